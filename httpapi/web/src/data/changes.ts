@@ -19,6 +19,8 @@ export function applyChanges(old: GameState, changes: Changes): GameState {
     hunt,
     team,
     rounds,
+    intro: changes.intro ?? old.intro,
+    ending: changes.ending ?? old.ending,
     clues: values ? clues.map((clue) => ({ ...clue, ...values.find(({ id }) => id === clue.id) })) : clues,
     notices: merge(old.notices, changes.notices, changes.notice_ids, (notice) => notice.id),
     timeline: timeline ? [...old.timeline.slice(0, timeline[0]!.seq - 1), ...timeline] : old.timeline,

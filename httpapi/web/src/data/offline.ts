@@ -5,9 +5,12 @@ import type { GameState } from './model';
 import { assets, huntId, prefix } from './page';
 
 /** Returns the ids of the uploaded files that a state refers to, those that matter most for play first. */
-export function mediaOf({ hunt, clues, rounds }: GameState): string[] {
+export function mediaOf({ hunt, clues, rounds, intro, ending }: GameState): string[] {
   const texts = [
     ...clues.flatMap((clue) => [clue.prompt, ...clue.hints.map((hint) => hint.text), clue.solution]),
+    ...clues.flatMap((clue) => [clue.directions, clue.after]),
+    intro,
+    ending,
     ...rounds.map((round) => round.description),
     hunt?.description,
   ];

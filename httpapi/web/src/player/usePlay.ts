@@ -18,7 +18,7 @@ const phases = {
 export function usePlay() {
   const state = useGameState();
   const clock: Clock = state.team?.clock ?? { state: 'running' };
-  const finished = clock.state === 'finished' || !!state.team?.finished_at;
+  const finished = clock.state === 'finished' || !!state.team?.finished_at || !!state.ending;
   // In a hunt without a clock, a team that has finished may go on with its open clues.
   const done = finished && clock.state === 'running' && !state.clues.some(isOpen);
   const phase = done ? 'ended' : phases[clock.state];

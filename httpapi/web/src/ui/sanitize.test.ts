@@ -75,3 +75,12 @@ test('a text that cannot be rendered is shown as written', () => {
   expect(render('<b>Go</b> *north*').textContent).toBe('<b>Go</b> *north*');
   expect(render('*north*').querySelector('em')).not.toBeNull();
 });
+
+test('uploaded recordings play in place, and remote ones do not load', () => {
+  const root = render(`![Guide](media:${id}#audio) [Film](media:${id}#video) ![](https://example.org/a#video)`);
+  const players = [...root.querySelectorAll('[controls]:not([autoplay])')];
+  expect(players.map((p) => [p.tagName, p.getAttribute('src'), p.getAttribute('aria-label')])).toEqual([
+    ['AUDIO', `/media/${id}`, 'Guide'],
+    ['VIDEO', `/media/${id}`, 'Film'],
+  ]);
+});

@@ -7,6 +7,7 @@ const tags = `a abbr b blockquote br caption code dd del details div dl dt em fi
 const attributes = 'align alt colspan dir href lang rowspan src start title';
 
 const mediaReference = /^media:([0-9a-f]{64})$/;
+const recordingReference = /^media:([0-9a-f]{64})#(audio|video)/;
 const externalLink = /^(https?:\/\/|mailto:|tel:|sms:|geo:)/i;
 
 /**
@@ -41,6 +42,11 @@ function renderSanitized(text: string, mediaUrl: (id: string) => string): Docume
     const id = mediaReference.exec(url)?.[1];
     return id && mediaUrl(id);
   };
+  for (const element of fragment.querySelectorAll('img, a')) {
+    const [, id, kind] =
+      recordingReference.exec(element.getAttribute('src') ?? element.getAttribute('href') ?? '') ?? [];
+    if (id) element.replaceWith(player(kind!, mediaUrl(id), element.getAttribute('alt') ?? element.textContent));
+  }
   for (const image of fragment.querySelectorAll('img')) rewriteImage(image, resolve(image.getAttribute('src') ?? ''));
   for (const link of fragment.querySelectorAll('a')) rewriteLink(link, resolve(link.getAttribute('href') ?? ''));
   for (const heading of fragment.querySelectorAll('h1')) heading.setAttribute('aria-level', '2');
@@ -66,6 +72,27 @@ function rewriteImage(image: HTMLImageElement, media?: string) {
   button.setAttribute('aria-label', t.picture.enlarge({ hasDescription: !!alt, description: alt }));
   image.replaceWith(button);
   button.append(image);
+  // A reference without #audio or #video may still be a recording.
+  image.onerror = async () => {
+    const response = await fetch(media, { method: 'HEAD' }).catch(() => undefined);
+    const kind = /^(audio|video)\//.exec(response?.headers.get('Content-Type') ?? '')?.[1];
+    if (kind) button.replaceWith(player(kind, media, alt));
+  };
+}
+
+/** Returns an audio or video element with its caption. It plays only on a tap. */
+function player(kind: string, src: string, caption: string): HTMLElement {
+  const media = Object.assign(document.createElement(kind), {
+    controls: true,
+    playsInline: true,
+    preload: 'metadata',
+    src,
+  });
+  if (caption) media.setAttribute('aria-label', caption);
+  const frame = document.createElement('span');
+  frame.className = 'markdown-recording';
+  frame.append(media, caption);
+  return frame;
 }
 
 function rewriteLink(link: HTMLAnchorElement, media?: string) {

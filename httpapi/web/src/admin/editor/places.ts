@@ -90,6 +90,7 @@ export function circlesOf(clue: JsonObject): Circle[] {
     ),
     ...circle('area', area, ['location', 'radius_m'], DEFAULT_AREA_M),
     ...circle('presence', pin, ['location', 'required_within_m']),
+    ...circle('presence', pin, ['arrive', 'within_m']),
   ];
 }
 

@@ -1,13 +1,16 @@
 /** The stations that clues share, and the answers that name them. */
 
-import { idOf, itemsOf, mapItems } from './items';
-import { asList, asObject, isObject, type JsonObject } from './json';
+import { idOf, itemsOf, mapItems, newId } from './items';
+import { asList, asObject, asText, isObject, type JsonObject } from './json';
 import { mapPoints, movePoint, pointOf, type Point } from './places';
 
 export const stationsOf = (document: JsonObject) => asList(document.stations).map(asObject);
 
+/** Returns the values of a clue that may name a station. */
+const referencesOf = (clue: JsonObject) => [clue.arrive, ...asList(clue.answers)];
+
 export function namesStation(clue: JsonObject, id: string): boolean {
-  return asList(clue.answers).some((answer) => asObject(answer).station === id);
+  return referencesOf(clue).some((value) => asObject(value).station === id);
 }
 
 export function cluesAt(document: JsonObject, id: string): JsonObject[] {
@@ -16,7 +19,7 @@ export function cluesAt(document: JsonObject, id: string): JsonObject[] {
 
 /** Returns the first station of a clue that has coordinates. A location without any takes them. */
 export function placedStation(document: JsonObject, clue: JsonObject): JsonObject | undefined {
-  return asList(clue.answers)
+  return referencesOf(clue)
     .flatMap((answer) => stationsOf(document).filter((station) => idOf(station) === asObject(answer).station))
     .find(pointOf);
 }
@@ -39,7 +42,7 @@ function redirect(clue: JsonObject, from: string, to: string | undefined): JsonO
   const answers = asList(clue.answers).map((old) =>
     isObject(old) && old.station === from ? { ...old, station: to } : old,
   );
-  return { ...clue, answers };
+  return { ...clue, answers, ...(asObject(clue.arrive).station === from && { arrive: to && { station: to } }) };
 }
 
 /** Whether a clue's location has no coordinates but those of the station. */
@@ -57,6 +60,21 @@ export function removeStation(document: JsonObject, id: string): JsonObject {
     const point = isLocatedAt(document, clue, id) && pointOf(placedStation(document, clue));
     return { ...redirect(clue, id, undefined), ...(point && { location: { ...asObject(clue.location), ...point } }) };
   });
+}
+
+/** Sets how teams arrive at a clue. A station that only its earlier arrival used is removed. */
+export function withArrival(document: JsonObject, id: string, arrive?: JsonObject): JsonObject {
+  const earlier = asText(asObject(itemsOf(document, 'clues').find((clue) => idOf(clue) === id)?.arrive).station);
+  const unused = cluesAt(document, earlier).length === 1 && arrive?.station !== earlier;
+  const tidied = unused ? removeStation(document, earlier) : document;
+  return mapItems(tidied, 'clues', (clue) => (idOf(clue) === id ? { ...clue, arrive } : clue));
+}
+
+/** Gives a clue a new station, whose sheet teams must scan to get the task. */
+export function withOwnSheet(document: JsonObject, clue: JsonObject): JsonObject {
+  const id = newId('station');
+  const changed = withArrival(document, idOf(clue), { station: id });
+  return { ...changed, stations: [...stationsOf(changed), { id, title: clue.title }] };
 }
 
 /** The server chooses a new center for a search area that has moved. */

@@ -1,4 +1,4 @@
-import { Check, LockOpen, MessageSquare, Plus } from 'lucide-preact';
+import { Check, LockOpen, MapPinCheck, MessageSquare, Plus } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { live } from '../../i18n/console';
@@ -17,7 +17,7 @@ import { describe } from './Grid';
 import { AnnounceDialog } from './Notices';
 
 const t = live.cell;
-const icons = { unlock: LockOpen, solve: Check, attempts: Plus };
+const icons = { unlock: LockOpen, arrive: MapPinCheck, solve: Check, attempts: Plus };
 const ADDED_ATTEMPTS = 3;
 
 type Kind = keyof typeof icons;
@@ -36,7 +36,12 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
   const params = { path: { hunt }, query: { team: team.team, clue: clue.id, page_size: 50 } };
   const guesses = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/submissions', { params })), { on: ['submission'] });
   const { state, progress } = cell;
-  const offered = { unlock: state === 'locked', attempts: !!progress?.exhausted, solve: state !== 'solved' };
+  const offered = {
+    unlock: state === 'locked',
+    arrive: !!progress?.away,
+    attempts: !!progress?.exhausted,
+    solve: state !== 'solved',
+  };
   const [name, ...facts] = describe(cell);
   const back = () => setAction(undefined);
 
@@ -72,7 +77,7 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
         <Button icon={MessageSquare} onClick={() => setAction('message')}>
           {t.message}
         </Button>
-        {(['unlock', 'attempts', 'solve'] as const).map(
+        {(['unlock', 'arrive', 'attempts', 'solve'] as const).map(
           (kind) =>
             offered[kind] && (
               <Button key={kind} icon={icons[kind]} onClick={() => setAction(kind)}>
@@ -103,7 +108,7 @@ function Adjust({ kind, team, clue, onClose }: { kind: Kind; team: TeamProgress;
   }
   return (
     <FormDialog title={t.actions[kind]} action={t.actions[kind]} onSubmit={send} onClose={onClose}>
-      {kind !== 'attempts' && (
+      {(kind === 'solve' || kind === 'unlock') && (
         <When solves={kind === 'solve' ? clue : undefined} clock={team.clock} value={at} onChange={setAt} />
       )}
       <Field label={t.reason} hint={t.reasonHint} required value={reason} onChange={setReason} />

@@ -187,6 +187,7 @@ export function describe({ state, progress }: Cell): string[] {
   const { open_for, attempts, hints, exhausted } = progress ?? {};
   return [
     t.states[state],
+    progress?.away && progress.state === 'open' && t.away,
     open_for && t.openFor({ duration: format.duration(parseDuration(open_for)) }),
     attempts && t.wrong({ n: attempts }),
     exhausted && t.exhausted,

@@ -25,6 +25,7 @@ const tones: Record<Guess['verdict'], Tone> = {
   already_solved: 'neutral',
   poor_fix: 'warn',
   not_there: 'warn',
+  arrived: 'info',
 };
 
 interface Repair {

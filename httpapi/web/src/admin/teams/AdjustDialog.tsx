@@ -30,6 +30,8 @@ export function applies(kind: Kind, clue?: Schemas['TeamClue'], hasParts = false
       return clue?.state === 'solved' || clue?.state === 'pending' || (clue?.state === 'unlocked' && hasParts);
     case 'unlock':
       return !clue;
+    case 'arrive':
+      return !!clue?.away;
     case 'attempts':
       return clue?.attempts_left !== undefined && clue.state !== 'solved';
     case 'cooldown_reset':

@@ -73,12 +73,13 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
   // A hunt may have 2,000 clues, so a prompt is rendered only while it is shown.
   const [open, setOpen] = useState(false);
   const state = team.clues?.find(({ id }) => id === clue.id);
-  const kinds = (['solve', 'unsolve', 'attempts', 'cooldown_reset'] satisfies Kind[]).filter((kind) =>
+  const kinds = (['arrive', 'solve', 'unsolve', 'attempts', 'cooldown_reset'] satisfies Kind[]).filter((kind) =>
     applies(kind, state, !!clue.parts?.found),
   );
   const taken = clue.hints.filter((hint) => hint.taken);
   const facts = [
     t.common.points({ n: clue.value ?? clue.points }),
+    clue.arrive && clue.state === 'open' && text.clues.away,
     clue.solved_at && text.clues.solvedAt({ time: format.time(clue.solved_at) }),
     clue.attempts > 0 && text.clues.attempts({ n: clue.attempts }),
     clue.state === 'open' && clue.attempts_left !== undefined && text.clues.left({ n: clue.attempts_left }),
@@ -96,7 +97,9 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
       </summary>
       {open && (
         <div className="stack">
+          {clue.directions && <Markdown text={clue.directions} />}
           {clue.prompt && <Markdown text={clue.prompt} />}
+          {clue.after && <Markdown text={clue.after} />}
           {clue.choices && (
             <ul>
               {clue.choices.map((choice) => (

@@ -6,6 +6,7 @@ import {
   Image,
   KeyRound,
   Lightbulb,
+  MapPinCheck,
   MapPinOff,
   MessageCircleQuestion,
   MessageSquare,
@@ -55,6 +56,7 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   partial: [Check, 'info'],
   pending: [Image, 'info'],
   incorrect: [X, 'bad'],
+  arrived: [MapPinCheck, 'info'],
   poor_fix: [MapPinOff, 'warn'],
   not_there: [MapPinOff, 'warn'],
 };

@@ -1,4 +1,5 @@
 import {
+  BookOpen,
   Camera,
   Check,
   Crosshair,
@@ -36,6 +37,7 @@ const kindIcons = {
   code: QrCode,
   photo: Camera,
   staff: UserCheck,
+  continue: BookOpen,
 };
 
 /** Returns the icon and the color that stand for a clue's state or, while it is open, its kind. */
@@ -47,6 +49,7 @@ export function clueStyle(clue: Clue): { icon: LucideIcon; tone: Tone } {
 }
 
 export function kindLabel(clue: Clue): string {
+  if (clue.arrive) return t.arrival.kinds[clue.arrive.by];
   return clue.kinds.map((kind) => t.clues.kinds[kind]).join(' / ');
 }
 
@@ -144,7 +147,7 @@ function Facts({ clue, position, solver }: { clue: Clue; position?: Position; so
       <span>
         {clue.parts
           ? t.clues.parts({ found: Math.min(clue.parts.found, clue.parts.needed), needed: clue.parts.needed })
-          : (clue.tags?.join(', ') ?? t.clues.kinds[clue.kinds[0] ?? 'text'])}
+          : (clue.tags?.join(', ') ?? (clue.arrive ? kindLabel(clue) : t.clues.kinds[clue.kinds[0] ?? 'text']))}
       </span>
       {place && position && <Direction from={position} to={place} />}
     </>

@@ -15,6 +15,7 @@ import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
+import { Story } from './Story';
 import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
 
 /** Longer lists get a search field. */
@@ -48,6 +49,7 @@ export function ClueList() {
       )}
       <RejectedGuesses />
       <DelayedGuesses />
+      <Story />
       <Rounds />
     </div>
   );

@@ -1,4 +1,4 @@
-import { ArrowLeft, Download, Flag, Lock, Megaphone, Timer } from 'lucide-preact';
+import { ArrowLeft, Download, Flag, Lock, MapPinCheck, Megaphone, Timer } from 'lucide-preact';
 import { useEffect, useSyncExternalStore } from 'preact/compat';
 import { mediaUrl, useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
@@ -55,13 +55,14 @@ export function ClueScreen({ id }: { id: string }) {
 }
 
 export function ClueBody({ clue }: { clue: Clue }) {
-  const { notices, phase } = usePlay();
+  const { notices, phase, timeline } = usePlay();
   const [seen, setSeen] = useSeenClues();
   useEffect(() => void (seen.includes(clue.id) || setSeen([...seen, clue.id])));
   const place = placeOf(clue);
+  const arrived = !clue.arrive && timeline.some((event) => event.clue === clue.id && event.verdict === 'arrived');
   return (
     <>
-      <Heading clue={clue} />
+      <Heading clue={clue} arrived={arrived} />
       {notices
         .filter((notice) => notice.clue === clue.id)
         .map((notice) => (
@@ -69,6 +70,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
             <Markdown text={notice.text} />
           </Callout>
         ))}
+      <Directions clue={clue} arrived={arrived} />
       {clue.prompt && <Markdown text={clue.prompt} />}
       {clue.files && (
         <ul className="plain row wrap" aria-label={t.clue.files}>
@@ -81,7 +83,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
           ))}
         </ul>
       )}
-      {hasPin(clue) && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
+      {hasPin(clue) && !arrived && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
       <Answer clue={clue} />
       {clue.solution && (
         <section className="card stack tight">
@@ -96,7 +98,19 @@ export function ClueBody({ clue }: { clue: Clue }) {
   );
 }
 
-function Heading({ clue }: { clue: Clue }) {
+/** The way to a clue, which makes room for the task once the team has arrived. */
+function Directions({ clue, arrived }: { clue: Clue; arrived: boolean }) {
+  const text = clue.directions && <Markdown text={clue.directions} />;
+  if (!text || !arrived) return text;
+  return (
+    <details className="disclosure">
+      <summary>{t.arrival.directions}</summary>
+      {text}
+    </details>
+  );
+}
+
+function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
   const { hunt, rounds } = usePlay();
   const round = rounds.find(({ id }) => id === clue.round);
   return (
@@ -117,6 +131,13 @@ function Heading({ clue }: { clue: Clue }) {
         {clue.tags?.map((tag) => (
           <Chip key={tag}>{tag}</Chip>
         ))}
+        <span aria-live="polite">
+          {arrived && isOpen(clue) && (
+            <Chip tone="good" icon={MapPinCheck}>
+              {t.verdict.arrived}
+            </Chip>
+          )}
+        </span>
       </p>
       {clue.value < clue.points && (
         <p className="muted">{t.clue.decayed({ initial: t.common.points({ n: clue.points }) })}</p>

@@ -5,16 +5,18 @@ import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
+import { navigate } from '../../ui/router';
 import { describePrice, isOpen, openedByPhoto } from '../clues/summary';
 import { usePlay } from '../usePlay';
-import { CheckIn, ChoiceForm, PhotoForm, TextForm } from './controls';
-import { describeGuess, useEntries, type ClueEntry } from './entries';
+import { CheckIn, ChoiceForm, Continue, PhotoForm, TextForm } from './controls';
+import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
 import { useSender, type Sender } from './useSender';
 import { Solved, Unlocked, Verdict } from './Verdict';
 
 const controls = [
+  { kinds: ['continue'], Control: Continue },
   { kinds: ['geo'], Control: CheckIn },
   { kinds: ['choice'], Control: ChoiceForm },
   { kinds: ['photo'], Control: PhotoForm },
@@ -30,7 +32,8 @@ export function Answer({ clue }: { clue: Clue }) {
   const playable = isOpen(clue) && phase !== 'ended';
 
   /** A verdict is outdated once a teammate or an organizer has changed the clue's state. */
-  function isCurrent({ result, clue: target }: ClueEntry): boolean {
+  function isCurrent({ result, problem, guess, clue: target }: ClueEntry): boolean {
+    if (isPastArrival(clue, guess, result?.verdict ?? problem?.code)) return false;
     if (result && timeline.some(({ type, at }) => type === 'reset' && at > result.at)) return false;
     if (target !== clue.id) return true;
     if (solved) return result?.verdict === 'correct';
@@ -40,6 +43,14 @@ export function Answer({ clue }: { clue: Clue }) {
     return !result || !timeline.some((event) => event.clue === clue.id && corrects(event) && event.at > result.at);
   }
   const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
+
+  // A step with nothing more to read leads on without a second press.
+  const result = solved && current?.key === sender.lastKey ? current?.result : undefined;
+  const leadsOn = clue.kinds.includes('continue') && !!result && !result.reply && !clue.after && !clue.solution;
+  useEffect(() => {
+    if (leadsOn)
+      navigate(result.unlocked.length === 1 ? `clues/${result.unlocked[0]}` : '', { replace: true, scroll: true });
+  }, [leadsOn]);
 
   // When the controls disappear with the focus in them, a keyboard or screen reader continues from here.
   const section = useRef<HTMLElement>(null);
@@ -92,6 +103,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
   const within = clue.location?.required_within_m;
   return (
     <div className="stack form">
+      {clue.arrive && <p>{t.arrival.help[clue.arrive.by]}</p>}
       {clue.parts && <Parts clue={clue} {...clue.parts} />}
       <WrongAnswerPrice clue={clue} />
       {shown.map(({ kinds, Control }, i) => (
@@ -110,7 +122,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
           <MapPin /> {t.clue.nearby({ distance: format.distance(within) })}
         </p>
       )}
-      {(wait > 0 || clue.attempts_left !== undefined) && (
+      {(wait > 0 || clue.attempts_left !== undefined) && !clue.kinds.includes('continue') && (
         <p className="row wrap numeric">
           {clue.attempts_left !== undefined && (
             <Chip tone={clue.attempts_left === 1 ? 'bad' : 'neutral'}>
@@ -131,7 +143,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
 
 function WrongAnswerPrice({ clue: { wrong_answer: price, kinds } }: { clue: Clue }) {
   // A scan of the wrong station is no answer to this clue.
-  if (!price || kinds.every((kind) => ['code', 'photo', 'staff'].includes(kind))) return null;
+  if (!price || kinds.every((kind) => ['code', 'continue', 'photo', 'staff'].includes(kind))) return null;
   return (
     <p className="row small">
       <TriangleAlert />{' '}

@@ -6,7 +6,7 @@ import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
-import { describeGuess, isRecordedBy, rejection, useEntries, verdictStyle } from './entries';
+import { describeGuess, isPastArrival, isRecordedBy, rejection, useEntries, verdictStyle } from './entries';
 import './guess.css';
 import { reviews } from './reviews';
 import { useSender } from './useSender';
@@ -15,6 +15,7 @@ const SHOWN = 6;
 
 /** A guess that missed its place no longer matters once the team has solved the clue. */
 function needsAttention(entry: Entry, clue?: Clue): boolean {
+  if (clue && isPastArrival(clue, entry.guess, rejection(entry))) return false;
   return !isMiss(entry) || clue?.state !== 'solved';
 }
 
@@ -31,8 +32,8 @@ export function Guesses({ clue }: { clue: Clue }) {
     );
   // A miss is shown as this phone's entry, which can be sent again, in place of the newest event like it.
   const misses = unsent.map((entry) => recorded.find((event) => isRecordedBy(entry, event)));
-  const events = recorded.filter((event) => !misses.includes(event));
-  if (unsent.length + events.length === 0) return null;
+  const events = recorded.filter((event) => !misses.includes(event) && !isPastArrival(clue, event, event.verdict));
+  if (unsent.length + events.length === 0 || clue.kinds.includes('continue')) return null;
   const reviewed = reviews(timeline);
   return (
     <section className="stack tight">

@@ -8,6 +8,7 @@ import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
+import { Chapter } from '../clues/Story';
 import { describePrice, solvers } from '../clues/summary';
 import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
@@ -118,7 +119,8 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
   // A result has the initial value, or 0 if the solve does not count.
   const points = result?.ranked === false ? 0 : clue.value + (clue.bonus ?? 0);
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
-  const answers = clue.accepted?.filter((guess) => guess.answer).map((guess) => describeGuess(guess, clue));
+  const step = clue.kinds.includes('continue');
+  const answers = clue.accepted?.filter((guess) => guess.answer && !step).map((guess) => describeGuess(guess, clue));
   return (
     <div className="stack form">
       <div className="solved brand" data-recent={recent}>
@@ -127,7 +129,13 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         </span>
         <div className="grow">
           <strong className="solved-title">
-            {result ? t.verdict.correct : solver ? t.clues.solvedBy({ player: solver }) : t.clues.states.solved}
+            {step
+              ? t.story.done
+              : result
+                ? t.verdict.correct
+                : solver
+                  ? t.clues.solvedBy({ player: solver })
+                  : t.clues.states.solved}
           </strong>
           <p className="muted" dir="auto">
             {elsewhere ? clue.title : answers?.join(', ')}
@@ -136,6 +144,7 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         {points > 0 && <strong className="solved-points">{format.signed(points)}</strong>}
       </div>
       {result?.reply && <Markdown text={result.reply} />}
+      <Chapter text={clue.after} />
       {result && Date.parse(result.at) >= Date.parse(hunt.ends_at ?? '') && !result.ranked && (
         <p className="muted">{t.verdict.unranked}</p>
       )}

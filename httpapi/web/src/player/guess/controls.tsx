@@ -1,6 +1,6 @@
 /** One control for each kind of guess. */
 
-import { Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
+import { ArrowRight, Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import type { Clue } from '../../data';
 import { t } from '../../i18n';
@@ -28,7 +28,7 @@ interface Props {
 const MAX_ANSWER = 1000;
 
 export function TextForm({ clue, sender, disabled }: Props) {
-  const [draft, setDraft] = useTeamValue(`draft/${clue.id}`, '');
+  const [draft, setDraft] = useTeamValue(`${clue.arrive ? 'code' : 'draft'}/${clue.id}`, '');
   const typed = clue.kinds.filter((kind) => ['text', 'number', 'coordinates', 'code'].includes(kind));
   const only = typed.length === 1 ? typed[0] : undefined;
 
@@ -112,6 +112,15 @@ export function ChoiceForm({ clue, sender, disabled }: Props) {
         {t.clue.submitChoice}
       </Button>
     </Form>
+  );
+}
+
+export function Continue({ clue, sender, disabled }: Props) {
+  const send = () => sender.send({ clue: clue.id, answer: 'continue' });
+  return (
+    <Button variant="primary" busy={sender.busy} disabled={disabled} onClick={send}>
+      {t.story.continue} <ArrowRight className="directional" />
+    </Button>
   );
 }
 

@@ -54,9 +54,16 @@ export function isRecordedBy(entry: Entry, event: TeamEvent): boolean {
   return entry.status === 'queued' && Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR;
 }
 
+/** Whether a scan or a check-in was made to arrive at a clue, and no longer matters because the team has the task. */
+export function isPastArrival(clue: Clue, guess: Guess & { media?: string }, verdict?: string): boolean {
+  const missed = (verdict === 'not_there' || verdict === 'poor_fix') && !guess.answer && !guess.photo && !guess.media;
+  return !clue.arrive && (verdict === 'arrived' || (missed && !clue.kinds.includes('geo')));
+}
+
 const styles = {
   correct: { tone: 'good', icon: Check },
   already_solved: { tone: 'good', icon: Check },
+  arrived: { tone: 'good', icon: MapPin },
   partial: { tone: 'good', icon: Puzzle },
   pending: { tone: 'info', icon: Hourglass },
   accepted: { tone: 'good', icon: Check },
@@ -86,6 +93,7 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
 export function describeGuess({ answer, photo, media }: Guess & { media?: string }, clue?: Clue): string {
   if (photo || media) return t.guesses.photo;
+  if (answer === 'continue' && clue?.kinds.includes('continue')) return t.story.continue;
   // An erased photo has neither an answer nor a file.
   if (!answer)
     return clue?.kinds.includes('photo') && !clue.kinds.includes('geo') ? t.guesses.photo : t.guesses.checkIn;

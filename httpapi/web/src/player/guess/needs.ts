@@ -23,6 +23,6 @@ export function needsOf(guess: Guess, clues: Clue[], origin?: string): Needs {
   return {
     position: located.length === 0 ? 'none' : located.length < targets.length ? 'optional' : 'required',
     maxAccuracy: limits.length > 0 ? Math.max(...limits) : undefined,
-    confirmation: targets.length > 0 && targets.every((clue) => clue.finish),
+    confirmation: targets.length > 0 && targets.every((clue) => clue.finish && !clue.arrive),
   };
 }

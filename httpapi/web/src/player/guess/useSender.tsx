@@ -1,14 +1,15 @@
-import { useState } from 'preact/compat';
+import { useEffect, useState } from 'preact/compat';
 import { useGame, type Guess } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
+import { navigate, usePath } from '../../ui/router';
 import { locator, usePosition } from '../device/position';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../openedLinks';
 import { usePlay } from '../usePlay';
-import { useScanOrigins } from './entries';
+import { useEntries, useScanOrigins } from './entries';
 import { FinishDialog } from './Finish';
 import { needsOf } from './needs';
 
@@ -27,6 +28,13 @@ export function useSender(origin?: string) {
   const [lastKey, setLastKey] = useState<string>();
   const [locating, setLocating] = useState(false);
   const [confirm, setConfirm] = useState<{ proceed: () => void }>();
+
+  // A scan outside a clue's screen leads to the task that it reveals.
+  const { guess: sent, result } = useEntries().find(({ key }) => key === lastKey) ?? {};
+  const revealed = result?.verdict === 'arrived' && !origin && !sent?.clue;
+  const task = clues.find(({ id, arrive }) => revealed && id === result.clue && !arrive)?.id;
+  const replace = usePath() === 'c';
+  useEffect(() => void (task && navigate(`clues/${task}`, { replace, scroll: true })), [task]);
 
   /** Calls onStored once the guess is in the outbox, so that a form keeps its content until then. */
   function send(guess: Guess, onStored?: () => void) {

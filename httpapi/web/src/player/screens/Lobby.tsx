@@ -7,6 +7,7 @@ import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
+import { Intro } from '../clues/Story';
 import { closeCamera, openCamera } from '../device/camera';
 import { locator } from '../device/position';
 import { useAction } from '../errors';
@@ -26,6 +27,7 @@ export function Lobby() {
         <p className="eyebrow muted">{t.lobby.welcome({ team: team.name })}</p>
         <Title>{hunt.title}</Title>
       </div>
+      <Intro />
       <div className="hero brand">
         {clock.state === 'ready' ? <strong className="hero-title">{t.lobby.ready}</strong> : <Countdown />}
         {limit > 0 && <Limit limit={limit} />}

@@ -6,6 +6,7 @@ import { AsOf } from '../../ui/AsOf';
 import { Mark } from '../../ui/Mark';
 import { Thumbnail } from '../../ui/Picture';
 import { ClueCards } from '../clues/ClueCard';
+import { Story } from '../clues/Story';
 import { Title } from '../frame/Title';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { divisionOf, finalStatus, timesOf } from '../standing';
@@ -31,6 +32,7 @@ export function Results() {
     <div className="page">
       <Summary rank={rank} row={row} held={held} />
       <AsOf time={ranks.asOf} />
+      <Story />
       <RejectedGuesses />
       <DelayedGuesses />
       <Photos />
@@ -38,7 +40,9 @@ export function Results() {
       {clues.length > 0 && (
         <section className="stack tight">
           <h2>{t.results.clues}</h2>
-          {hunt.state !== 'closed' && <p className="muted small">{t.results.solutionsLater}</p>}
+          {hunt.state !== 'closed' && !clues.some((clue) => clue.solution) && (
+            <p className="muted small">{t.results.solutionsLater}</p>
+          )}
           <ClueCards clues={clues} />
         </section>
       )}

@@ -13,16 +13,26 @@ import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import './screens.css';
 
-/** The target of a station's link. It sends the code only on a tap, because previews and mail scanners open links. */
+/**
+ * The target of a station's link. It sends the code only on a tap, because previews and mail scanners open links. Where
+ * scans reveal tasks, it does not wait for one.
+ */
 export function Station() {
-  const { team, phase } = usePlay();
+  const { team, phase, clues, timeline } = usePlay();
   const [code, setCode] = useCell(openedCodes.station);
   const sender = useSender();
+  const send = () => sender.send({ answer: code }, () => setCode(''));
   const entry = useEntries().find(({ key }) => key === sender.lastKey);
   useEffect(() => {
     history.replaceState(history.state, '', location.pathname + (code && `#${encodeURIComponent(code)}`));
   }, [code]);
   useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true, scroll: true })));
+
+  const reveals =
+    clues.some(({ arrive }) => arrive?.by === 'station') ||
+    timeline.some(({ verdict, answer }) => verdict === 'arrived' && answer);
+  const automatic = reveals && phase === 'playing' && !document.hidden;
+  useEffect(() => void (code && automatic && send()), [code, automatic]);
 
   /** A code that could not be sent yet is kept, and offered in the list of clues. */
   function leave() {
@@ -43,12 +53,7 @@ export function Station() {
           <div className="stack">
             <p className="printed-code">{code}</p>
             {phase !== 'playing' && <Callout tone="info">{t.code.notNow}</Callout>}
-            <Button
-              variant="primary"
-              busy={sender.busy}
-              disabled={phase !== 'playing'}
-              onClick={() => sender.send({ answer: code }, () => setCode(''))}
-            >
+            <Button variant="primary" busy={sender.busy} disabled={phase !== 'playing'} onClick={send}>
               {t.code.send}
             </Button>
             {sender.feedback}

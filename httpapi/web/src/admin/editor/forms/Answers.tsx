@@ -12,6 +12,7 @@ import {
   Columns,
   exactNumber,
   Items,
+  ListField,
   More,
   NumberField,
   SelectField,
@@ -128,11 +129,20 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     nudge: true,
     Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={catalog.answers.text} />,
     Options: ({ answer }) => (
-      <SelectField
-        at={answer.at('normalize')}
-        label={catalog.matching.label}
-        options={{ '': catalog.matching.inherit, ...catalog.matching.modes }}
-      />
+      <>
+        {answer.path.includes('answers') && <Toggle at={answer.at('typos')} label={catalog.matching.typos} on={1} />}
+        <GroupProblems at={answer.at('typos')} />
+        <ListField
+          at={answer.at('ignore')}
+          label={catalog.matching.ignore}
+          placeholder={catalog.matching.ignoreExample}
+        />
+        <SelectField
+          at={answer.at('normalize')}
+          label={catalog.matching.label}
+          options={{ '': catalog.matching.inherit, ...catalog.matching.modes }}
+        />
+      </>
     ),
   },
   number: {
@@ -191,6 +201,7 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
       </>
     ),
   },
+  continue: { Form: () => <p className="muted small">{catalog.answers.continueHelp}</p> },
   staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
 };
 

@@ -13,6 +13,7 @@ import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
+import { Arrival } from './Story';
 import { TryBox } from './TryBox';
 import { optionsOf, Unlock } from './Unlock';
 
@@ -33,6 +34,7 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <div className="stack form editor-basics">
         <GroupProblems at={clue} />
         <f.TextField at={clue.at('title')} label={catalog.form.title} />
+        <Arrival hunt={hunt} clue={clue} />
         <MarkdownField at={clue.at('prompt')} label={catalog.clue.prompt} placeholder={catalog.clue.promptExample} />
         <f.Columns>
           <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />
@@ -54,6 +56,9 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <Place clue={clue} station={placedStation(document, asObject(clue.value))} />
       <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
         <Hints at={clue.at('hints').optional} />
+      </f.Section>
+      <f.Section title={catalog.story.after} of={of('after')}>
+        <MarkdownField bare at={clue.at('after')} label={catalog.story.after} hint={catalog.story.afterHelp} />
       </f.Section>
       <f.Section title={catalog.clue.solution} of={of('solution')}>
         <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />

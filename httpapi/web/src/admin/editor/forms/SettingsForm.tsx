@@ -12,6 +12,7 @@ import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
 import { GroupProblems } from './problems';
 import { Stations } from './Stations';
+import { Story } from './Story';
 import { optionsOf } from './Unlock';
 
 const words = catalog.settings;
@@ -36,6 +37,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
           placeholder={words.descriptionExample}
         />
       </div>
+      <Story hunt={hunt} />
       <f.Section
         title={words.schedule}
         of={of('starts_at', 'ends_at', 'time_zone', 'after_end', 'freeze_at', 'reveal')}

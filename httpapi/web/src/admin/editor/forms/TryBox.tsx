@@ -26,7 +26,9 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
   const [result, setResult] = useState<{ clue: JsonObject; trial?: Schemas['Trial']; error?: string }>();
   const latest = useRef(0);
   const located =
-    asObject(clue.location).required_within_m || asList(clue.answers).some((item) => asObject(item).kind === 'geo');
+    asObject(clue.location).required_within_m ||
+    asObject(clue.arrive).within_m ||
+    asList(clue.answers).some((item) => asObject(item).kind === 'geo');
 
   async function submit() {
     const position = located && point ? { ...point, accuracy_m: ACCURACY_M } : undefined;

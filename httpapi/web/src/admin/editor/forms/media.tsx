@@ -1,6 +1,6 @@
 /** Fields that upload files. */
 
-import { ImagePlus, X, type LucideIcon } from 'lucide-preact';
+import { CirclePlay, ImagePlus, X, type LucideIcon } from 'lucide-preact';
 import { use, useRef, useState } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
@@ -22,6 +22,8 @@ interface Props {
   label: string;
   /** Whether the file is shown as a picture, and so must lose its metadata. */
   picture?: boolean;
+  /** The types of file to offer, unless it is a picture. */
+  accept?: string;
   multiple?: boolean;
   quiet?: boolean;
   /** Returns what to upload in place of a file. */
@@ -29,7 +31,7 @@ interface Props {
   onUploaded: (media: string, file: File) => void;
 }
 
-export function UploadButton({ icon, label, picture, multiple, quiet, prepare, onUploaded }: Props) {
+export function UploadButton({ icon, label, picture, accept, multiple, quiet, prepare, onUploaded }: Props) {
   const hunt = useHunt().id;
   const input = useRef<HTMLInputElement>(null);
   const [progress, setProgress] = useState({ name: '', fraction: 0 });
@@ -57,7 +59,7 @@ export function UploadButton({ icon, label, picture, multiple, quiet, prepare, o
         ref={input}
         hidden
         type="file"
-        accept={picture ? 'image/*' : undefined}
+        accept={picture ? 'image/*' : accept}
         multiple={multiple}
         onChange={({ currentTarget: target }) => {
           const files = [...(target.files ?? [])];
@@ -86,7 +88,14 @@ async function preparePicture(file: File): Promise<Blob> {
   return shrinkPhoto(file).catch(({ message }: Error) => Promise.reject(new UserError(message)));
 }
 
-/** Markdown, to which pictures can be added. The text has a marker for each upload, which is shown below it. */
+const recordingKind = (file: File) => /^(audio|video)\//.exec(file.type)?.[1];
+
+async function checkRecording(file: File): Promise<Blob> {
+  if (!recordingKind(file)) throw new UserError(catalog.uploads.notRecording);
+  return file;
+}
+
+/** Markdown with pictures and recordings. The text has a marker for each upload, which is shown below it. */
 export function MarkdownField({ at, ...props }: FieldProps) {
   // Markers keep their numbers while the user types, so that one can be cut and pasted.
   const typed = useRef({ text: '', embeds: [] as Embed[] });
@@ -127,14 +136,24 @@ export function MarkdownField({ at, ...props }: FieldProps) {
             </div>
           ),
       )}
-      <UploadButton
-        quiet
-        icon={ImagePlus}
-        label={catalog.uploads.picture}
-        picture
-        prepare={preparePicture}
-        onUploaded={append}
-      />
+      <div className="row wrap">
+        <UploadButton
+          quiet
+          icon={ImagePlus}
+          label={catalog.uploads.picture}
+          picture
+          prepare={preparePicture}
+          onUploaded={append}
+        />
+        <UploadButton
+          quiet
+          icon={CirclePlay}
+          label={catalog.uploads.recording}
+          accept="audio/*,video/*"
+          prepare={checkRecording}
+          onUploaded={(media, file) => append(`${media}#${recordingKind(file)}`)}
+        />
+      </div>
     </div>
   );
 }

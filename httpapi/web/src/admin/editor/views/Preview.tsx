@@ -4,11 +4,14 @@ import { Smartphone } from 'lucide-preact';
 import { useEffect, useMemo, useState } from 'preact/compat';
 import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
 import { Cell } from '../../../data/observable';
+import { t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { ClueBody } from '../../../player/clues/ClueScreen';
+import { Chapter } from '../../../player/clues/Story';
 import { Alert } from '../../../ui/Callout';
 import { Empty } from '../../../ui/Empty';
 import { Markdown } from '../../../ui/Markdown';
+import { Segmented } from '../../../ui/Segmented';
 import { api, body, errorMessage, useHunt } from '../../data';
 import { asText, type JsonObject } from '../json';
 import { idOf, itemsOf, titleOf } from '../items';
@@ -16,12 +19,14 @@ import type { ViewProps } from '../Workspace';
 
 const DELAY_MS = 150;
 
+type Stage = keyof typeof catalog.preview.stages;
+
 /** Asks the server what a team sees of a clue. The last result stays until the next arrives. */
-function useTeamView(document: JsonObject, clue: JsonObject) {
+function useTeamView(document: JsonObject, clue: JsonObject, away: boolean) {
   const [result, setResult] = useState<{ view?: Clue; error?: string }>({});
   useEffect(() => {
     let current = true;
-    const request = { document: { ...document, rounds: undefined, clues: [clue] }, clue: idOf(clue) };
+    const request = { document: { ...document, rounds: undefined, clues: [clue] }, clue: idOf(clue), away };
     const load = () =>
       body(api.POST('/v1/hunts:preview', { body: request as Schemas['NewPreview'] })).then(
         (view) => current && setResult({ view }),
@@ -32,12 +37,17 @@ function useTeamView(document: JsonObject, clue: JsonObject) {
       current = false;
       clearTimeout(timer);
     };
-  }, [document, clue]);
+  }, [document, clue, away]);
   return result;
 }
 
 export default function Preview({ document, clue }: ViewProps) {
-  if (!clue && !document.description) {
+  const [chosen, setChosen] = useState<Stage>('task');
+  const stages = (['away', 'task', 'solved'] as const).filter(
+    (stage) => ({ away: clue?.arrive, task: true, solved: clue?.after })[stage],
+  );
+  const stage = stages.includes(chosen) ? chosen : 'task';
+  if (!clue && !document.description && !document.intro && !document.ending) {
     return (
       <Empty icon={Smartphone} title={catalog.preview.empty}>
         {catalog.preview.emptyHelp}
@@ -46,19 +56,37 @@ export default function Preview({ document, clue }: ViewProps) {
   }
   return (
     <div className="editor-preview">
+      {stages.length > 1 && (
+        <Segmented
+          label={catalog.preview.stage}
+          options={stages.map((value) => ({ value, label: catalog.preview.stages[value] }))}
+          value={stage}
+          onChange={setChosen}
+        />
+      )}
       <div className="editor-phone">
         <p className="editor-phone-bar brand">{titleOf(document)}</p>
         <div className="editor-phone-screen" role="group" aria-label={catalog.preview.label} tabIndex={0}>
-          {clue ? <PreviewClue document={document} clue={clue} /> : <Markdown text={asText(document.description)} />}
+          {clue ? <PreviewClue document={document} clue={clue} stage={stage} /> : <PreviewStory document={document} />}
         </div>
       </div>
     </div>
   );
 }
 
-function PreviewClue({ document, clue }: { document: JsonObject; clue: JsonObject }) {
+function PreviewStory({ document }: { document: JsonObject }) {
+  return (
+    <div className="stack">
+      <Markdown text={asText(document.description)} />
+      <Chapter title={t.story.intro} text={asText(document.intro)} />
+      <Chapter title={t.story.ending} text={asText(document.ending)} />
+    </div>
+  );
+}
+
+function PreviewClue({ document, clue, stage }: { document: JsonObject; clue: JsonObject; stage: Stage }) {
   const hunt = useHunt();
-  const { view, error } = useTeamView(document, clue);
+  const { view, error } = useTeamView(document, clue, stage === 'away');
   const game = useMemo(() => {
     const rounds = itemsOf(document, 'rounds').map((round) => ({ id: idOf(round), title: titleOf(round) }));
     const team = { id: 'preview' } as GameState['team'];
@@ -80,7 +108,10 @@ function PreviewClue({ document, clue }: { document: JsonObject; clue: JsonObjec
   return (
     <PreviewGame value={game}>
       <article className="stack loose" inert>
-        <ClueBody key={view.id} clue={view} />
+        <ClueBody
+          key={view.id}
+          clue={stage === 'solved' ? { ...view, state: 'solved', skip: undefined, hints: [] } : view}
+        />
       </article>
     </PreviewGame>
   );

@@ -1,0 +1,65 @@
+import { useState } from 'preact/compat';
+import { t } from '../../i18n';
+import { Markdown } from '../../ui/Markdown';
+import { useEntries } from '../guess/entries';
+import { usePlay } from '../usePlay';
+import { useSeenClues } from './ClueCard';
+import './clues.css';
+
+/** A part of the story, unless its text is empty. */
+export function Chapter({ title, text }: { title?: string; text?: string }) {
+  if (!text) return null;
+  return (
+    <section className="card chapter stack tight">
+      {title && (
+        <h2 className="eyebrow muted">
+          <bdi>{title}</bdi>
+        </h2>
+      )}
+      <Markdown text={text} />
+    </section>
+  );
+}
+
+export function Intro() {
+  return <Chapter title={t.story.intro} text={usePlay().intro} />;
+}
+
+/** The parts of the story that are new to this phone. The earlier ones can be read again. */
+export function Story() {
+  const { intro, ending, clues } = usePlay();
+  const [seen] = useSeenClues();
+  const entries = useEntries();
+  const [open, setOpen] = useState(false);
+  const solved = clues
+    .filter((clue) => clue.solved_at)
+    .sort((a, b) => Date.parse(a.solved_at!) - Date.parse(b.solved_at!));
+  // The phone that solves a clue shows its text with the verdict, unless the guess had to wait.
+  const shown = (id: string) =>
+    entries.some(({ clue, result, delayed }) => clue === id && result?.verdict === 'correct' && !delayed);
+  const chapters = [
+    { id: ' intro', title: t.story.intro, text: intro, isNew: !ending && (solved.length === 0 || seen.length === 0) },
+    ...solved.map(({ id, title, after }, i) => ({
+      id,
+      title,
+      text: after,
+      isNew: i === solved.length - 1 && !shown(id),
+    })),
+    { id: ' ending', title: t.story.ending, text: ending, isNew: true },
+  ].filter(({ text }) => text);
+  const earlier = chapters.filter(({ isNew }) => !isNew);
+  const render = (list: typeof chapters) =>
+    list.map(({ id, title, text }) => <Chapter key={id} title={title} text={text} />);
+  if (chapters.length === 0) return null;
+  return (
+    <div className="stack">
+      {render(chapters.filter(({ isNew }) => isNew))}
+      {earlier.length > 0 && (
+        <details className="disclosure" onToggle={(event) => setOpen(event.currentTarget.open)}>
+          <summary>{t.story.again}</summary>
+          {open && <div className="stack">{render(earlier)}</div>}
+        </details>
+      )}
+    </div>
+  );
+}
