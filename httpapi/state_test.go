@@ -26,6 +26,7 @@ func tangle(rng *rand.Rand, start fsm.Time, dynamic bool) string {
 		scoring = `"first_solves": [7], "scoring": {"curve": "linear", "minimum": 1, "decay": 3},`
 	}
 	return fmt.Sprintf(`{"id": "tangle", "title": "Version %d", "public": true, "starts_at": %q, "ends_at": %q,
+		"intro": "Begin.", "ending": "Done.", "solutions": "on_solve",
 		"rounds": [{"id": "one", "title": "One"}, {"id": "two", "title": "Two"}], "clues": [
 		{"id": "a", "round": "one", "points": %d, %s "answers": ["a"], "solution": "It is a.", "attempts": {"cooldown": {"after": 1, "base": "20s"}},
 		 "hints": [{"id": "h", "text": "A letter.", "cost": 2}]},

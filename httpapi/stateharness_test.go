@@ -199,6 +199,8 @@ func (p *pipeServer) freshState(f *phone) (want client.State) {
 	}
 	want.Clues = clues.Clues
 	want.Rounds = clues.Rounds
+	want.Intro = clues.Intro
+	want.Ending = clues.Ending
 	var notices rest.Notices
 	p.must(p.t, &notices, "GET", hunt+"/notices", token, "")
 	want.Notices = notices.Notices

@@ -83,6 +83,8 @@ func (t *fakeCluster) Submit(
 	team := t.team(id)
 	if answer == stationCode {
 		clue = clueIDs[outward]
+	} else if answer == millCode {
+		clue = clueIDs[distant]
 	} else if clue == "" {
 		clue = clueIDs[paired]
 	}

@@ -231,7 +231,8 @@ func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {
 
 func (t *modelTeam) awaitsStart() bool {
 	return t.StartsAt != 0 && !slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
-		return slices.Contains([]string{"started", "submission", "hint", "skip"}, e.Type) || e.Detail == "solve"
+		play := []string{"started", "submission", "hint", "skip", "question"}
+		return slices.Contains(play, e.Type) || e.Detail == "solve"
 	})
 }
 

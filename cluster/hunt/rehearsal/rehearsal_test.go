@@ -84,6 +84,13 @@ var cases = []struct {
 	twin       [2]string
 }{
 	{
+		"arrivals too far apart, with a hint and a step to continue",
+		"FINISH; clock: {limit: 30m}; stations: [{id: s, lat: 47.05, lon: 8}]; clues: [" +
+			"{id: a, arrive: {station: s}, hints: [{id: h, text: t}], X}, {id: z, unlock: a, attempts: {limit: 1}, " +
+			"location: {lat: 47, lon: 8}, arrive: {within_m: 30}, answers: [{kind: continue}]}]", nil,
+		"too_long clock.limit", [2]string{"arrive: {station: s}, ", ""},
+	},
+	{
 		"attempts on the way to the finish",
 		"FINISH; clues: [{id: a, points: 1, attempts: {limit: 3}, X}, {id: z, points: 1, unlock: a, X}]", nil,
 		"stranded clues[0].attempts", [2]string{"limit: 3}", "limit: 3}, skip: {}"},

@@ -13,6 +13,7 @@ import { SettingsForm } from './forms/SettingsForm';
 import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
 import * as items from './items';
 import { readStats } from './server';
+import { hasOwnSheet, withArrival, withOwnSheet } from './stations';
 import type { ViewProps } from './Workspace';
 
 export function Inspector(props: ViewProps & { onBack: () => void }) {
@@ -86,7 +87,10 @@ function ItemMenu({
   const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
     const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), catalog.outline.copy({ title }));
-    editor.edit((latest) => items.insert(latest, list, copy, id));
+    editor.edit((latest) => {
+      const added = items.insert(latest, list, copy, id);
+      return hasOwnSheet(latest, item) ? withOwnSheet(added, copy) : added;
+    });
     select({ list, id: items.idOf(copy) });
   }
   async function askOrRemove() {
@@ -97,7 +101,10 @@ function ItemMenu({
     else setAsking({ solved });
   }
   function remove(revoke: boolean) {
-    editor.edit((latest) => (revoke ? items.revoke(latest, id) : items.remove(latest, list, id)));
+    editor.edit((latest) => {
+      const tidied = item.arrive ? withArrival(latest, id) : latest;
+      return revoke ? items.revoke(tidied, id) : items.remove(tidied, list, id);
+    });
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
     toast(catalog.outline.deleted({ title }));

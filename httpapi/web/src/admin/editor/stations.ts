@@ -62,6 +62,11 @@ export function removeStation(document: JsonObject, id: string): JsonObject {
   });
 }
 
+/** Whether teams arrive at a clue by a station that no other clue names. */
+export function hasOwnSheet(document: JsonObject, clue: JsonObject): boolean {
+  return cluesAt(document, asText(asObject(clue.arrive).station)).length === 1;
+}
+
 /** Sets how teams arrive at a clue. A station that only its earlier arrival used is removed. */
 export function withArrival(document: JsonObject, id: string, arrive?: JsonObject): JsonObject {
   const earlier = asText(asObject(itemsOf(document, 'clues').find((clue) => idOf(clue) === id)?.arrive).station);
@@ -72,7 +77,8 @@ export function withArrival(document: JsonObject, id: string, arrive?: JsonObjec
 
 /** Gives a clue a new station, whose sheet teams must scan to get the task. */
 export function withOwnSheet(document: JsonObject, clue: JsonObject): JsonObject {
-  const id = newId('station');
+  // A generated code follows from the id, so a printed sheet still works after the choice was turned off and on.
+  const id = stationsOf(document).some((station) => station.id === clue.id) ? newId('station') : idOf(clue);
   const changed = withArrival(document, idOf(clue), { station: id });
   return { ...changed, stations: [...stationsOf(changed), { id, title: clue.title }] };
 }

@@ -29,12 +29,12 @@ export function useClues() {
       return [location, ...named].find((place) => place?.lat !== undefined) as ClueSummary['location'];
     }
     const clues = (document?.clues ?? []).map(
-      ({ id, title, answers = [], require = 'any', location }): ClueSummary => ({
+      ({ id, title, answers = [], require = 'any', location, arrive }): ClueSummary => ({
         id,
         title: textOf(title) || id,
         typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
         single: require === 'any' || require === 1,
-        location: location && placeOf(location, answers),
+        location: location && placeOf(location, [{ station: arrive?.station }, ...answers]),
       }),
     );
     const byId = new Map(clues.map((clue) => [clue.id, clue]));

@@ -4,7 +4,7 @@ import { editor as catalog } from '../../../i18n/console';
 import { idOf, titleOf } from '../items';
 import { asObject, type Cursor, type JsonObject, type Value } from '../json';
 import { DEFAULT_RADIUS_M } from '../places';
-import { cluesAt, stationsOf, withArrival, withOwnSheet } from '../stations';
+import { hasOwnSheet, stationsOf, withArrival, withOwnSheet } from '../stations';
 import * as f from './fields';
 import { MarkdownField } from './media';
 import { GroupProblems } from './problems';
@@ -34,7 +34,7 @@ export function Arrival({ hunt, clue }: { hunt: Cursor; clue: Cursor }) {
   const arrive = clue.at('arrive');
   const id = arrive.at('station').text;
   const station = hunt.at('stations').items.find((station) => station.at('id').text === id);
-  const own = cluesAt(document, id).length === 1 ? station : undefined;
+  const own = hasOwnSheet(document, asObject(clue.value)) ? station : undefined;
   const choice = own ? OWN_SHEET : id || (arrive.value ? CHECK_IN : '');
   const shared = stationsOf(document)
     .filter((other) => !own || idOf(other) !== id)
