@@ -21,18 +21,25 @@ var archiveRoutes = []route{
 }
 
 func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
-	if err := c.Acquire(c.Pools.Archives); err != nil {
-		return err
-	}
 	// An archive with personal data must not be mistaken for one that can be passed on.
 	name := string(c.session.Ref().ID)
 	if p.Results {
 		name += "-results"
 	}
+	return c.serveZip(name, func(out io.Writer) error {
+		return c.game.Archives.Export(c.R.Context(), c.session, out, p.Results)
+	})
+}
+
+// serveZip responds with the archive that write generates.
+func (c *call) serveZip(name string, write func(io.Writer) error) error {
+	if err := c.Acquire(c.Pools.Archives); err != nil {
+		return err
+	}
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: name + ".zip"}, 64<<10)
 	c.Extend(archiveTimeout)
-	if err := c.game.Archives.Export(c.R.Context(), c.session, out, p.Results); err != nil {
+	if err := write(out); err != nil {
 		return err
 	}
 	return out.Flush()

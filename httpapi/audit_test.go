@@ -32,7 +32,7 @@ var unaudited = map[string]string{
 }
 
 // auditedReads are the GET operations that take everything out of a hunt or the cluster.
-var auditedReads = []string{"exportHunt"}
+var auditedReads = []string{"exportHunt", "exportPhotos"}
 
 // auditScript continues exampleScript with the operations that have no effect there, or no example.
 const auditScript = `-POST /cluster/recover {"accept_loss": true}

@@ -247,7 +247,7 @@ func TestDisplayIsFrozen(t *testing.T) {
 		s.answer(t, "blue", blue, "gate", "friend")
 		s.must(t, nil, "POST", "/v1/hunts/maze/notices", apitest.Organizer, `{"text":"Lunch"}`)
 		expire()
-		screen.expect("hunt open")
+		screen.expect("hunt open", "notice Lunch")
 
 		staff := s.signIn(t, apitest.Admin)
 		both := staff + "; " + s.signIn(t, display, "Cookie", staff)

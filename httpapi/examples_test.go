@@ -16,7 +16,8 @@ import (
 )
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
-	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"], "clues": [
+	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"],
+	"photos": {"slideshow": true, "feed": true}, "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
 	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
@@ -84,6 +85,10 @@ POST T/adjustments {"kind": "points", "value": 5, "reason": "Helped another team
 DELETE T/adjustments/$ADJUSTMENT
 POST H/notices {"text": "Lunch is at the **harbor** at noon."}
 GET H/notices
+GET H/gallery
+GET H/screen
+GET T/feed
+-GET H/photos.zip
 GET T/clues
 GET H/teams/blue/changes
 GET H/progress

@@ -129,7 +129,7 @@ func restEvent(e *view.Entry) rest.Event {
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
 		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt), Item: e.Item,
-		InGrace: e.InGrace, PlayedAt: optionalTime(e.PlayedAt),
+		InGrace: e.InGrace, PlayedAt: optionalTime(e.PlayedAt), Form: restForm(e.Form),
 	}
 	switch e.Type {
 	case "submission":

@@ -93,7 +93,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 func restItem(v *inbox.Item) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
-		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media,
+		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: restForm(v.Form),
 	}
 	if v.Definition != nil {
 		out.ClueTitle = v.Definition.Title

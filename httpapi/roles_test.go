@@ -109,6 +109,12 @@ POST   /v1/hunts/maze/inbox/blue.2/answer               a    f     f    f    f  
 POST   /v1/hunts/maze/inbox/blue.2/reject               a    f     f    f    f        y    y      y     y
 POST   /v1/hunts/maze/inbox/blue.9/accept               a    f     f    f    f        n    n      n     n
 POST   /v1/hunts/maze/inbox/blue.3/reopen               a    f     f    f    f        y    y      y     y
+GET    /v1/hunts/maze/gallery                           a    f     f    f    f        y    y      y     y
+GET    /v1/hunts/maze/photos.zip                        a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/photos/PHOTO                      n    n     n    n    n        n    n      n     n
+GET    /v1/hunts/maze/screen                            y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/secret/screen                          n    n     n    n    n        n    y      y     n
+GET    /v1/hunts/maze/teams/red/feed                    a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/judges                            a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/judges/tk-0004                    a    f     f    f    f        y    y      y     f
@@ -201,6 +207,8 @@ var displayRows = []string{
 	"GET /v1/hunts/maze/leaderboard?consistency=strong",
 	"GET /v1/hunts/maze/leaderboard/history",
 	"HEAD /v1/hunts/maze/events",
+	"GET /v1/hunts/maze/screen",
+	"GET /v1/hunts/maze/photos/PHOTO",
 	"GET /v1/whoami",
 }
 

@@ -38,6 +38,7 @@ import (
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/highlights"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/inbox"
 	"cairn/cluster/hunt/internal/aggregate"
@@ -83,6 +84,8 @@ type Service struct {
 	Archives  *archive.Service
 	Webhooks  *webhook.Service
 
+	Highlights *highlights.Service
+
 	meta       engine.Metadata
 	aggregates *aggregate.Server
 	snapshots  *standings.Snapshots
@@ -111,6 +114,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
 	s.Inbox = inbox.New(e, s.Teams)
+	s.Highlights = highlights.New(e, s.Teams, s.aggregates)
 	s.Privacy = privacy.New(e, s.Catalog, s.Access, s.Teams, conf.Logger)
 	s.Guesses = guesses.New(e, s.Catalog, conf.Rejected)
 	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media)

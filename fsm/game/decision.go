@@ -285,6 +285,7 @@ func (e *decided) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	}
 	if photo := find[*submitted](recordAt(t, it.Seq)); photo != nil {
 		entry.Media = photo.media
+		entry.Form = photo.form
 	}
 }
 

@@ -23,7 +23,7 @@ func init() {
 type Erase struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
-	// Photos includes the references to the files, and the judges' comments.
+	// Photos includes videos, open answers, the references to the files, and the judges' comments.
 	Photos    bool `cbor:"1,keyasint,omitempty"`
 	Positions bool `cbor:"2,keyasint,omitempty"` // with the distances
 	Nicknames bool `cbor:"3,keyasint,omitempty"` // of the players

@@ -205,5 +205,6 @@ var (
 	completionNames     = field.NamesOf(view.CompletionSolved + 1)
 	grantNames          = field.NamesOf(state.Grants)
 	verdictNames        = field.NamesOf(view.Verdict(view.Verdicts))
+	formNames           = field.Names[view.Form]{view.FormVideo: "video", view.FormText: "text"}
 	adjustmentKindNames = field.NamesOf(view.AdjustmentKind(len(adjustmentKinds)))
 )

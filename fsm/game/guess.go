@@ -40,8 +40,6 @@ type details struct {
 	photoErased bool // that part includes media
 }
 
-func (d *details) isPhoto() bool { return d.media != "" || d.photoErased }
-
 func (d *details) code(c *wire.Codec) {
 	present := *d != details{}
 	wire.Bool(c, &present)
@@ -174,7 +172,7 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *state.Team, now fsm.Time) *fsm.
 // e.found counts the parts that were found before it.
 func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) view.Verdict {
 	// Without this check, a revoked photo could be sent again.
-	if cmd.Media != "" && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
+	if e.isJudged() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
 		return view.VerdictDuplicate
 	}
 	if cmd.Match == Pending {

@@ -20,6 +20,8 @@ func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item 
 	case *submitted:
 		v.Player = e.player
 		v.Media = e.media
+		v.Text = e.answer
+		v.Form = e.form
 	}
 	if it.Outcome != view.ItemOpen {
 		e := find[*decided](recordAt(t, it.Decision))

@@ -114,7 +114,7 @@ func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 		if g.Seq > cmd.Mark.Seq || !t.IsSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.Numbers[i] && !e.implicit {
+		if e, _ := d.decode(t, g.Seq); e.isJudged() || e.clue != h.Numbers[i] && !e.implicit {
 			return nil, errOutdatedScan()
 		}
 	}
@@ -220,7 +220,7 @@ func (r *review) accepted() (list []state.Acceptance, complete bool) {
 
 func (r *review) isPhoto(a state.Acceptance) bool {
 	e, _ := new(guessDecoder).decode(r.t, a.Seq)
-	return e.isPhoto()
+	return e.isJudged()
 }
 
 func (r *review) isErased(a state.Acceptance) bool {
@@ -384,7 +384,7 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 		switch guess, _ := d.decode(t, a.Seq); {
 		case guess.clue != e.clue && !guess.implicit:
 			return impossible("an accepted guess is for another clue")
-		case !guess.isPhoto():
+		case !guess.isJudged():
 			answers++
 		case !p.HasAccepted(a.Seq):
 			return impossible("a rejudge cannot accept a photo")

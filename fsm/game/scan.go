@@ -102,7 +102,7 @@ func chooseGuess(
 		return g, s.Purpose != view.ScanWrong
 	}
 	g.Clue = h.ClueID(e.clue)
-	if e.isPhoto() || s.Clue != "" && g.Clue != s.Clue {
+	if e.isJudged() || s.Clue != "" && g.Clue != s.Clue {
 		return g, false
 	}
 	p := t.Progress(e.clue)

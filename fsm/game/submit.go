@@ -62,6 +62,11 @@ func codeVerdict(c *wire.Codec, v *view.Verdict) {
 	c.Require(*v < view.Verdict(view.Verdicts), "unknown verdict")
 }
 
+func codeForm(c *wire.Codec, f *view.Form) {
+	wire.Unsigned(c, f)
+	c.Require(*f < view.Forms, "unknown form")
+}
+
 // Submit records a guess; its result is a Submission. Matching sets Match, Digest,
 // Reply, Target, Part, Others, Distance and the envelope's Version. If another version is installed by
 // the time it is applied, the command is Stale and the leader matches it again.
@@ -88,6 +93,8 @@ type Submit struct {
 	Distance uint64     // millimeters from a missed position to the clue's pin; 0 if undisclosed
 	// Others are the further clues that have the code of Target, in the hunt's order.
 	Others []Target
+	// Form is FormVideo if the upload is a video. Matching sets FormText.
+	Form view.Form `level:"2"`
 }
 
 // Target is a clue that a station's code solves, with the fields of Submit that depend on it.
@@ -120,6 +127,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 		wire.String(c, &t.Reply)
 		wire.Unsigned(c, &t.Part)
 	})
+	wire.Added(c, 1, &cmd.Form, codeForm)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -157,6 +165,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player,
 		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
 		details:   details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: claimed},
+		form:      cmd.Form,
 	}
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
@@ -297,6 +306,7 @@ type submitted struct {
 	player    string
 	claimedAt fsm.Time // see Submit
 	details
+	form view.Form `level:"2"`
 }
 
 // isWrong reports whether the submission is a wrong answer that some rules have a price for.
@@ -340,6 +350,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Sparse(&b, &e.claimedAt, wire.Signed)
 	b.End()
 	e.details.code(c)
+	wire.Added(c, 1, &e.form, codeForm)
 }
 
 func (e *submitted) points() int64 { return -e.cost }
@@ -409,6 +420,7 @@ func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Text = abbreviate(e.answer)
 	entry.Player = abbreviate(e.player)
 	entry.Media = e.media
+	entry.Form = e.form
 	entry.ClaimedAt = e.claimedAt
 	entry.InGrace = e.graceClaim != 0
 }
@@ -421,6 +433,7 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Visit("position", &e.position)
 	f.Require("position", e.position.InRange())
 	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
+	formNames.Field(f, "form", &e.form)
 	f.Label("player", &e.player, rules.MaxName)
 	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.Time("claimed_at", &e.claimedAt)
@@ -546,9 +559,12 @@ func (h *hunt) submission(key string, rec *record) view.Submission {
 	return s
 }
 
+// isJudged reports whether the guess is a photo, a video or an open answer, which only staff can judge.
+func (e *submitted) isJudged() bool { return e.media != "" || e.photoErased || e.form == view.FormText }
+
 // needsReview reports whether the submission is a photo for the inbox.
 func (e *submitted) needsReview() bool {
-	return e.isPhoto() &&
+	return e.isJudged() &&
 		(e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial)
 }
 
@@ -560,13 +576,16 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 		e.media = ""
 		e.photoErased = true
 	}
+	if cmd.Photos && e.form == view.FormText {
+		e.answer = ""
+	}
 	if cmd.Positions {
 		e.position = view.Position{}
 		e.distance = 0
 		if e.missedPlace() { // it may state a distance
 			e.reply = ""
 		}
-		if typed {
+		if typed && e.form != view.FormText {
 			e.answer = ""
 		}
 	}

@@ -67,7 +67,7 @@ type ImportArchiveParams struct {
 
 // NewErasure says what to erase. At least one kind must be true, except that Teams without any kind erases every kind.
 type NewErasure struct {
-	// Photos erases every photo that a team has uploaded, and the judges' comments on them.
+	// Photos erases every photo, video and open answer of a team, and the judges' comments on them.
 	Photos *bool `json:"photos,omitempty"`
 	// Positions erases the positions that were sent with guesses, their distances, and the
 	// text of guesses for clues that take typed coordinates or have been removed.
@@ -102,6 +102,9 @@ type Privacy struct {
 	Retain   string `json:"retain,omitempty"`    // how long personal data is kept, such as 90d or 36h; forever or absent if it does not expire
 	Public   bool   `json:"public,omitempty"`    // anyone can read team names and scores once the hunt is not a draft
 	TileHost string `json:"tile_host,omitempty"` // the server from which phones load the map
+
+	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos are shown on the big screen
+	Feed      bool `json:"feed,omitempty"`      // they are shown to the teams that have solved the same clue
 }
 
 // Retention says when the personal data of a hunt's teams expires. Play and edits move the dates.

@@ -136,6 +136,8 @@ type Event struct {
 	Item  string `json:"item,omitempty"`  // the id of the inbox item that a question or a submitted photo created, or that a decision concerns
 	Text  string `json:"text,omitempty"`  // a question, its answer, or a comment on an accepted photo; plain text
 	Bonus int64  `json:"bonus,omitempty"` // of an accepted photo; negative if reopening it takes the bonus back
+	// Form is present if a submission, or the photo of a decision, is a video or an open answer.
+	Form string `json:"form,omitempty" enum:"video,text"`
 
 	// Before is the team's state of the clue before a rejudge.
 	Before string `json:"before,omitempty" enum:"unsolved,partial,solved"`

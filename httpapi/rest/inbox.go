@@ -149,8 +149,10 @@ type InboxItem struct {
 	ClueTitle string     `json:"clue_title,omitempty"` // the clue's current title, if it has one
 	At        fsm.Time   `json:"at"`                   // when it was sent
 	Player    string     `json:"player,omitempty"`     // the player who sent it
-	Text      string     `json:"text,omitempty"`       // the question, as plain text
-	Media     string     `json:"media,omitempty"`      // the id of the photo
+	Text      string     `json:"text,omitempty"`       // the question or the open answer, as plain text
+	Media     string     `json:"media,omitempty"`      // the id of the photo or video
+	// Form is present if an item of kind photo is a video or an open answer.
+	Form string `json:"form,omitempty" enum:"video,text"`
 	// Review is present for a photo. With before, its points wait for the decision. With after,
 	// it counts already, and rejecting it revokes the solve.
 	Review   string         `json:"review,omitempty" enum:"before,after"`

@@ -11,8 +11,9 @@ var (
 	UploadMedia = declare[UploadMediaParams, *io.SectionReader, Media](Operation{
 		ID: "uploadMedia", Method: "POST", Path: huntPath + "/media", Access: AccessMember,
 		Summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
-		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata. A team " +
-			"needs an open photo clue, and its upload is deleted unless a guess names it within 15 minutes.",
+		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and videos MP4 or WebM. Both are stored without " +
+			"their metadata. A team needs an open clue that asks for one, and its upload is deleted unless a guess " +
+			"names it within 15 minutes.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.BudgetExceeded,

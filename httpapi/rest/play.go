@@ -86,7 +86,7 @@ type Clue struct {
 
 	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
 	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
-	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff,continue"`
+	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff,continue,video,open"`
 	Choices      []Choice          `json:"choices,omitempty"`        // the options of a multiple-choice clue
 	Multiple     bool              `json:"multiple,omitempty"`       // several choices may be selected
 	Location     *Location         `json:"location,omitempty"`       // absent if the clue has no place

@@ -64,8 +64,8 @@ const defaultTileOrigin = "https://tile.openstreetmap.org"
 
 // setPolicies sets the security headers of a page.
 func setPolicies(h http.Header, entry Entry, tileOrigin string) {
-	sources := "img-src 'self'"
-	camera := "()"
+	sources := "media-src 'self'; img-src 'self'"
+	camera := "()" // and the microphone, for videos
 	geolocation := "()"
 	switch entry {
 	case Docs:
@@ -84,7 +84,8 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 		geolocation = "(self)"
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
-	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone=(), payment=(), usb=()")
+	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+camera+
+		", payment=(), usb=()")
 	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
 	h.Set("Referrer-Policy", "strict-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")

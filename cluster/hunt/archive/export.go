@@ -45,11 +45,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 	}
 	var schedule *Schedule
 	if results {
-		record := &controller.Audited{Act: session.Act().Describe("hunt.export", "", "with results")}
-		if err := step(ctx, func(ctx context.Context) error {
-			_, err := s.meta.Propose(ctx, record)
-			return err
-		}); err != nil {
+		if err := s.auditExport(ctx, session, "with results"); err != nil {
 			return err
 		}
 		schedule = &Schedule{State: session.Hunt().State, Pauses: session.Hunt().Pauses, Opened: session.Hunt().Opened}
@@ -81,6 +77,15 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		}
 	}
 	return w.Close()
+}
+
+// auditExport records an export of personal data, before any of it is sent.
+func (s *Service) auditExport(ctx context.Context, session *access.Session, detail string) error {
+	record := &controller.Audited{Act: session.Act().Describe("hunt.export", "", detail)}
+	return step(ctx, func(ctx context.Context) error {
+		_, err := s.meta.Propose(ctx, record)
+		return err
+	})
 }
 
 // huntFiles returns those of the files that the document refers to that have been uploaded.

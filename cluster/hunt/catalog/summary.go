@@ -47,6 +47,8 @@ type Privacy struct {
 	Retain   string // see document.Retention.String
 	Public   bool   // the document's setting, which a draft does not apply yet
 	TileHost string // from which phones load the map; may be empty
+
+	Slideshow, Feed bool // see document.Photos
 }
 
 // Summary is what a list of hunts needs of a document: its Overview with all rounds, and the
@@ -116,6 +118,8 @@ func (s *Summary) Size() int {
 
 func privacyOf(d *document.Document) Privacy {
 	p := Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
+	p.Slideshow = d.Photos.Slideshow
+	p.Feed = d.Photos.Feed
 	if d.Map != nil {
 		if tiles, err := url.Parse(d.Map.Tiles); err == nil {
 			p.TileHost = tiles.Hostname()

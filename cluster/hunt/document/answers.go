@@ -299,8 +299,8 @@ func (p *Problems) reporter(path string) answer.Report {
 
 func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 	switch {
-	case a.Kind == answer.Photo || a.Kind == answer.Staff:
-		v.problem(under(path, "kind"), "a near miss cannot be a %v answer", a.Kind)
+	case a.Kind.Judged() || a.Kind == answer.Staff:
+		v.problem(under(path, "kind"), "a near miss cannot be an answer that staff judge")
 	case (a.Kind == answer.Geo || a.Kind == answer.Choice) && !c.Has(a.Kind):
 		v.problem(under(path, "kind"), "this kind of near miss needs an answer of the same kind")
 	case a.Kind == answer.Continue:
@@ -326,7 +326,7 @@ func (v *validator) require(path string, c *Clue) {
 		switch where := at(under(path, "answers"), i); {
 		case needed > 0 && a.Kind == answer.Staff:
 			v.problem(where, "an adjustment solves the whole clue, so a staff answer cannot be one of its parts")
-		case needed > 0 && a.Kind == answer.Photo && !a.ReviewAfter:
+		case needed > 0 && a.Kind.Judged() && !a.ReviewAfter:
 			v.problem(where,
 				"a judge's decision solves the whole clue, so a photo that is one of its parts must count at once")
 		}

@@ -98,6 +98,8 @@ type Document struct {
 	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
+	// Where accepted photos and videos are shown. By default only the team and the staff see them.
+	Photos Photos `field:"photos" use:"service" level:"2"`
 	// The groups of teams that have leaderboards of their own. Without them, a team can name any division.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
 	// The physical places, each with one printed sheet. An answer of kind code can name one.

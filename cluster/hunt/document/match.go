@@ -28,6 +28,7 @@ type clueMatcher struct {
 	maxAccuracyM float64
 	hasShortCode bool
 	arrival      *arrivalMatcher // nil if the clue needs none
+	open         bool
 }
 
 // NewMatcher prepares the answers of a valid document for lookup.
@@ -38,6 +39,7 @@ func NewMatcher(d *Document) *Matcher {
 		cm := &clueMatcher{
 			answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM(),
 			arrival: newArrivalMatcher(d, c),
+			open:    c.HasKind(answer.Open),
 		}
 		if parts, _ := c.parts(); parts != nil {
 			cm.parts = make([]uint32, len(c.Answers))
@@ -88,6 +90,9 @@ func (m *Matcher) Match(s *game.Submit) {
 	s.Part = 0
 	s.Distance = 0
 	s.Others = nil
+	if s.Media == "" {
+		s.Form = 0
+	}
 	if s.Clue != "" {
 		m.clues[s.Clue].match(s)
 		return
@@ -157,7 +162,10 @@ func (c *clueMatcher) match(s *game.Submit) {
 	if c == nil {
 		return
 	}
-	g := answer.Guess{Text: s.Answer, Media: s.Media}
+	if c.open && s.Answer != "" {
+		s.Form = view.FormText
+	}
+	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo}
 	if p := s.Position; p.Valid {
 		g.Located = true
 		g.AccuracyM = float64(p.Accuracy) / 1000

@@ -93,7 +93,7 @@ func (c *Clue) UsesPosition() bool {
 
 func (d *Document) warnPrivacy(w *Problems) {
 	warnStrayField(w, "privacy.notice", d.Privacy.Notice)
-	personal := func(c Clue) bool { return c.UsesPosition() || c.HasKind(answer.Photo) }
+	personal := func(c Clue) bool { return c.UsesPosition() || c.TakesUpload() || c.HasKind(answer.Open) }
 	switch retain := d.Privacy.Retain.String(); {
 	case retain == "" && slices.ContainsFunc(d.Clues, personal):
 		w.add(0, "privacy.retain", "is not set, so players' photos and positions are kept until you erase them; "+

@@ -10,7 +10,6 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -41,7 +40,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		return b, closed
 	}
 	body, mediaType, err := sniff(u, MaxPhoto,
-		fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
+		fsm.Errorf(fsm.TooLarge, "a photo or video may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
 	switch {
 	case err != nil:
 		return b, err
@@ -49,7 +48,8 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		return b, fsm.Errorf(fsm.Invalid,
 			"HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
 	case !picture.CanStrip(mediaType):
-		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
+		return b, fsm.Errorf(fsm.Invalid,
+			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4 or WebM video")
 	}
 	b, err = s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
 		Hunt: session.Ref(), Owner: session.Team(), Type: mediaType, Quota: quota, Act: uploadAct(session, u),
@@ -65,6 +65,8 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	switch {
 	case closed != nil && fsm.KindOf(err) == fsm.TooLarge:
 		err = closed
+	case errors.Is(err, picture.ErrMalformed) && picture.IsVideo(mediaType):
+		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it in the app")
 	case errors.Is(err, picture.ErrMalformed):
 		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
 	case errors.Is(err, picture.ErrTooManyPixels):
@@ -193,7 +195,7 @@ func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session)
 func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session) error {
 	check := view.CheckAnyClueOpen{Team: session.Team(), Generation: session.Generation()}
 	for i := range session.Hunt().Document.Clues {
-		if c := &session.Hunt().Document.Clues[i]; (&answer.Clue{Answers: c.Answers}).Has(answer.Photo) {
+		if c := &session.Hunt().Document.Clues[i]; c.TakesUpload() {
 			check.Clues = append(check.Clues, c.ID)
 		}
 	}

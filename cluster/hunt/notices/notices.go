@@ -181,8 +181,6 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 // whether the caller must also have unlocked its clue.
 func Audience(session *access.Session, n *Notice) (addressed, locked bool) {
 	switch team := session.OwnTeam(); {
-	case session.Who().IsDisplay():
-		return false, false
 	case session.Organizes(), n.Clue == "" && n.Teams == nil:
 		return true, false
 	case team == "", n.Teams != nil && !slices.Contains(n.Teams, team):

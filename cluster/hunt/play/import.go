@@ -146,7 +146,9 @@ func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
 				earlier)
 		} else if l.Media != "" {
 			reads.Go(func() error {
-				l.Err = checkPicture(ctx, im.service.engine, new(im.command(l)))
+				cmd := im.command(l)
+				l.Err = checkPicture(ctx, im.service.engine, &cmd)
+				l.form = cmd.Form
 				return nil
 			})
 		}

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -31,6 +32,8 @@ type Guess struct {
 	Player    string    // optional
 	ClaimedAt *fsm.Time // when a guess that was queued offline was made
 	NoFinish  bool      // without Clue: fail with WouldFinish rather than end the team's play
+
+	form view.Form // of Media, once an import has checked it
 }
 
 // Position is a device's location on WGS84, in degrees.
@@ -107,7 +110,7 @@ func (g *Guess) check() error {
 func (g *Guess) command(e partition.Envelope) game.Submit {
 	cmd := game.Submit{
 		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media,
-		Player: g.Player, NoFinish: g.NoFinish,
+		Player: g.Player, NoFinish: g.NoFinish, Form: g.form,
 	}
 	if g.ClaimedAt != nil {
 		cmd.ClaimedAt = *g.ClaimedAt
@@ -177,13 +180,26 @@ func errNotThere(s *view.Submission) error {
 	return err
 }
 
+// FormOf returns the form of a team's upload.
+func FormOf(upload partition.Blob) view.Form {
+	if picture.IsVideo(upload.Type) {
+		return view.FormVideo
+	}
+	return view.FormPhoto
+}
+
 // checkPicture returns Invalid unless a submission names a picture that its team has uploaded. The
-// upload is then durable. A retry needs none, because the picture may have been erased since.
+// upload is then durable. A retry needs none, because the picture may have been erased since. It sets the Form.
 func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
 	if hash, ok := catalog.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
-		if found, err := query.Blob(ctx, e, ref, cmd.Team, hash); len(found) > 0 || err != nil {
+		found, err := query.Blob(ctx, e, ref, cmd.Team, hash)
+		if err != nil {
 			return err
+		}
+		if len(found) > 0 {
+			cmd.Form = FormOf(found[0])
+			return nil
 		}
 		retry, _, err := query.Team(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
 			view.WasSubmitted{Team: cmd.Team, Generation: cmd.Generation, Key: cmd.Key})

@@ -35,7 +35,7 @@ type judging uint8
 
 const (
 	automatic judging = iota
-	reviewed          // a photo that counts once a judge accepts it
+	reviewed          // a photo, video or open answer that counts once a judge accepts it
 	granted           // only staff can solve the clue
 )
 
@@ -95,7 +95,7 @@ func (c *clue) addAnswers(doc *document.Document) {
 func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
 	if a.Kind == answer.Staff {
 		t.judging = granted
-	} else if a.Kind == answer.Photo && !a.ReviewAfter {
+	} else if a.Kind.Judged() && !a.ReviewAfter {
 		t.judging = reviewed
 	}
 	switch station := doc.Station(a.Station); {
@@ -138,7 +138,7 @@ func (c *clue) guessable() bool {
 	if c.HasKind(answer.Continue) {
 		return false
 	}
-	return !c.rule.Staff && slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind != answer.Photo })
+	return !c.rule.Staff && slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return !a.Kind.Judged() })
 }
 
 // exhaustible reports whether wrong answers can leave a team without a way to solve the clue.

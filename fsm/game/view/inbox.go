@@ -16,9 +16,10 @@ type Item struct {
 	Clue     fsm.ClueID `cbor:"5,keyasint,omitempty"` // may be empty for a question
 	At       fsm.Time   `cbor:"6,keyasint,omitempty"`
 	Player   string     `cbor:"7,keyasint,omitempty"`
-	Text     string     `cbor:"8,keyasint,omitempty"`  // of a question
+	Text     string     `cbor:"8,keyasint,omitempty"`  // of a question or an open answer
 	Media    string     `cbor:"9,keyasint,omitempty"`  // of a photo
 	Counted  bool       `cbor:"10,keyasint,omitempty"` // the photo counts before it is reviewed
+	Form     Form       `cbor:"16,keyasint,omitempty"`
 
 	// Judge is the holder of the claim on an open item, or the author of the decision.
 	Judge        Judge    `cbor:"11,keyasint,omitempty"`

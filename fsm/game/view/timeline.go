@@ -35,6 +35,7 @@ type Entry struct {
 	// concerns. The Type of a decision is question_answered, question_dismissed, question_reopened,
 	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus.
 	Item string `cbor:"16,keyasint,omitempty"`
+	Form Form   `cbor:"40,keyasint,omitempty"` // of that item, if it is of KindPhoto
 
 	// Of a rejudge, whose Detail is the clue's new state and whose Text is the decisive guess.
 	Before    string   `cbor:"17,keyasint,omitempty"`

@@ -59,6 +59,7 @@ var (
 func document(id fsm.HuntID, public bool) rest.Document {
 	var doc bytes.Buffer
 	fmt.Fprintf(&doc, "brand: {logo: '%x'}\n", sha256.Sum256(logoFile))
+	doc.WriteString("photos: {slideshow: true, feed: true}\n")
 	fmt.Fprintf(&doc, "id: %s\npublic: %t\nclock: {start: team}\nattempts: {cooldown: none}\nclues:\n", id, public)
 	fmt.Fprintf(&doc, "- {id: photo, answers: [{kind: photo}], prompt: '[file](media:%s)'}\n", clueFileID)
 	doc.WriteString("- {id: unsolved, answers: [right]}\n")
@@ -87,6 +88,19 @@ func photo(n int) *io.SectionReader {
 	var b bytes.Buffer
 	png.Encode(&b, image.NewGray(image.Rect(0, 0, 8, 8+n)))
 	return file(b.Bytes())
+}
+
+// acceptPhotos accepts each phone's last photo.
+func (s *sim) acceptPhotos(phones crowd) {
+	admin := s.client(0, s.tokens.AdminToken)
+	for _, p := range phones {
+		own := rest.GalleryParams{Hunt: p.Hunt, Team: p.Team}
+		page, err := client.Call(s.t.Context(), admin, rest.ListGallery, own, nil)
+		s.check(err)
+		last := rest.ItemPath{Hunt: p.Hunt, Item: page.Gallery[len(page.Gallery)-1].ID}
+		_, err = client.Call(s.t.Context(), admin, rest.AcceptPhoto, last, rest.NewAcceptance{})
+		s.check(err)
+	}
 }
 
 // newCrowd creates hunts with their teams.

@@ -83,6 +83,7 @@ var (
 	wrongGuess = guess("incorrect", func(*phone, int) rest.NewSubmission {
 		return rest.NewSubmission{Clue: "unsolved", Answer: rand.Text()}
 	})
+	screen      = read(rest.GetScreen, "", asScreen, (*phone).hunt)
 	leaderboard = read(rest.GetLeaderboard, "", asPlayer, leaderboardParams)
 	history     = read(rest.GetLeaderboardHistory, "screen", asScreen, func(p *phone) rest.HistoryParams {
 		return rest.HistoryParams{Hunt: p.Hunt}
@@ -139,9 +140,12 @@ var reads = []operation{
 	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.MediaPath {
 		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
 	}),
-	read(rest.DownloadMedia, "photo", asPlayer, func(p *phone) rest.MediaPath {
-		return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}
+	read(rest.DownloadMedia, "photo", asPlayer, lastPhoto),
+	screen,
+	read(rest.GetPhotoFeed, "", asPlayer, func(p *phone) rest.PhotoFeedParams {
+		return rest.PhotoFeedParams{Hunt: p.Hunt, Team: p.Team}
 	}),
+	read(rest.DownloadSharedPhoto, "", asPlayer, lastPhoto),
 }
 
 // general are the operations that do not depend on the kind of hunt.
@@ -156,6 +160,10 @@ var general = []operation{
 }
 
 func leaderboardParams(p *phone) rest.LeaderboardParams { return rest.LeaderboardParams{Hunt: p.Hunt} }
+
+func lastPhoto(p *phone) rest.MediaPath {
+	return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}
+}
 
 func teamPage(p *phone) rest.TeamPage { return rest.TeamPage{Hunt: p.Hunt, Team: p.Team} }
 

@@ -87,8 +87,10 @@ func measureAll(t *testing.T, nodes int) []result {
 
 func (r *run) measureHunts(hunts string, phones crowd) {
 	r.record(hunts, phones, writes)
+	r.acceptPhotos(phones)
 	// More teams of a spread hunt have played in the large cluster, so their rows and scores are fetched first.
 	r.send(phones, history)
+	r.send(phones, screen)
 	r.record(hunts, phones, reads)
 	r.measureStreams(hunts, "streams", phones, r.openStreams)
 	r.measureStreams(hunts, "sockets", phones, r.openSockets)

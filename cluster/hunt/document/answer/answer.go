@@ -28,12 +28,14 @@ const (
 	Photo
 	Staff
 	Continue
+	Video
+	Open
 )
 
 // FeatureLevel implements feature.Leveled.
 func (k Kind) FeatureLevel() feature.Level {
 	switch k {
-	case Continue:
+	case Continue, Video, Open:
 		return 2
 	default:
 		return 1
@@ -54,7 +56,7 @@ type kind struct {
 }
 
 // kinds is the registry. It is filled by init, because some rows refer to it.
-var kinds [Continue + 1]kind
+var kinds [Open + 1]kind
 
 func init() {
 	kinds = [...]kind{
@@ -65,9 +67,11 @@ func init() {
 		Geo:         {"geo", checkIn, checkGeo, warnGeo, newGeoMatcher},
 		Coordinates: {"coordinates", typed, checkCircle, nil, newCoordinatesMatcher},
 		Code:        {"code", typed, checkCode, warnCode, newCodeMatcher},
-		Photo:       {"photo", upload, checkPhoto, nil, newPhotoMatcher},
+		Photo:       {"photo", upload, checkJudged, nil, newJudgedMatcher},
 		Staff:       {"staff", nothing, checkStaff, nil, nil},
 		Continue:    {"continue", typed, checkContinue, nil, newContinueMatcher},
+		Video:       {"video", clip, checkJudged, nil, newJudgedMatcher},
+		Open:        {"open", typed, checkOpen, nil, newJudgedMatcher},
 	}
 }
 
@@ -90,6 +94,7 @@ type Answer struct {
 	//
 	// `code` is scanned or typed. Only an organizer can award a `staff` answer.
 	// `continue` is a step with one button.
+	// A judge decides a `photo`, a `video` of up to 30 seconds, and an `open` answer, which is free text.
 	Kind Kind `field:"kind"`
 	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
 	// if this is absent.
@@ -114,8 +119,8 @@ type Answer struct {
 	Polygon geo.Polygon `field:"polygon" as:"position" items:"-" kinds:"geo"`
 	// For geo: a less accurate position is not judged. The default is 50.
 	MaxAccuracyM float64 `field:"max_accuracy_m" as:"meters" kinds:"geo"`
-	// For photo: whether points wait for a judge, which is the default, or come at once.
-	ReviewAfter bool `field:"review" enum:"before after" kinds:"photo"`
+	// For photo, video and open: whether points wait for a judge, which is the default, or come at once.
+	ReviewAfter bool `field:"review" enum:"before after" kinds:"photo video open"`
 	// Shown to a team whose guess matches.
 	Reply string `field:"reply" as:"reply"`
 	// With require, answers with the same part are alternatives.

@@ -17,6 +17,7 @@ import (
 type Guess struct {
 	Text  string
 	Media string
+	Video bool // Media is a video
 
 	Located   bool // Position and AccuracyM are set
 	Position  geo.Point
@@ -30,11 +31,14 @@ const (
 	typed form = iota
 	checkIn
 	upload
+	clip
 	nothing
 )
 
 func (g Guess) form() form {
 	switch {
+	case g.Video:
+		return clip
 	case g.Media != "":
 		return upload
 	case g.Text == "" && g.Located:
@@ -98,7 +102,7 @@ type kindMatcher struct {
 
 // bySyntax orders the kinds for a clue that has several. The first that can parse a guess defines
 // its duplicates, so those that parse any text come last.
-var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, Code, Geo, Photo, Continue}
+var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, Code, Geo, Photo, Continue, Video, Open}
 
 // NewMatcher prepares a clue whose answers are valid. It retains c.
 func NewMatcher(c *Clue) *Matcher {
@@ -165,7 +169,7 @@ func (m *Matcher) Match(g Guess) Result {
 		r.Match = game.Correct
 		r.Reply = a.Reply
 		r.Index = best
-		if a.Kind == Photo && !a.ReviewAfter {
+		if a.Kind.Judged() && !a.ReviewAfter {
 			r.Match = game.Pending
 		}
 	case best != none:
@@ -196,6 +200,7 @@ func (m *Matcher) usage() string {
 		typed:   "an answer",
 		checkIn: "a check-in (a position without an answer)",
 		upload:  "a photo (the media id of an upload)",
+		clip:    "a video (the media id of an upload)",
 	}
 	for f, text := range descriptions {
 		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == form(f) }) {

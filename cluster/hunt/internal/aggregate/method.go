@@ -24,6 +24,9 @@ const (
 	IDStats     ID = 4
 	IDTeamCount ID = 5
 	IDPhotos    ID = 6
+
+	IDAcceptedPhotos ID = 10
+	IDLatestSolves   ID = 11
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

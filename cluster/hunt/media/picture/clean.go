@@ -23,7 +23,7 @@ func IsPicture(mediaType string) bool { return strings.HasPrefix(mediaType, "ima
 
 // CanClean reports whether Clean supports a type.
 func CanClean(mediaType string) bool {
-	return CanStrip(mediaType) || mediaType == GIF || mediaType == SVG || mediaType == BMP
+	return CanStrip(mediaType) && IsPicture(mediaType) || mediaType == GIF || mediaType == SVG || mediaType == BMP
 }
 
 // IsRejection reports whether an error of Clean is about the picture, not about reading or writing.

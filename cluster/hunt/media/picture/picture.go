@@ -1,4 +1,4 @@
-// Package picture recognizes media types, and copies photos without their metadata.
+// Package picture recognizes media types, and copies photos and videos without their metadata.
 //
 // Strip parses only a picture's container and never decodes pixels, so it is lossless and needs
 // constant memory. It keeps the parts that are known to affect the display, and drops all others:
@@ -30,6 +30,8 @@ const (
 	BMP     = "image/bmp"
 	HEIC    = "image/heic"
 	SVG     = "image/svg+xml"
+	MP4     = "video/mp4"
+	WebM    = "video/webm"
 	PMTiles = "application/vnd.pmtiles"
 )
 
@@ -45,7 +47,7 @@ var svgStart = regexp.MustCompile(`^\x{FEFF}?(\s|<\?[^>]*>|<!--(?s:.*?)-->|<!DOC
 // brands maps the major brand of an ISO base media file to its type.
 var brands = map[string]string{
 	"heic": HEIC, "heix": HEIC, "hevc": HEIC, "mif1": HEIC, "msf1": HEIC, "avif": "image/avif", "avis": "image/avif",
-	"M4A ": "audio/mp4", "qt  ": "video/quicktime", "isom": "video/mp4", "M4V ": "video/mp4",
+	"M4A ": "audio/mp4", "qt  ": "video/quicktime", "isom": MP4, "iso5": MP4, "iso6": MP4, "M4V ": MP4,
 }
 
 // Type returns the media type of a file that starts with head. It extends the WHATWG's MIME
@@ -71,12 +73,14 @@ func Type(head []byte) string {
 }
 
 // strippers holds the types that Strip supports.
-var strippers = map[string]func(*copier){JPEG: (*copier).jpeg, PNG: (*copier).png, WebP: (*copier).webp}
+var strippers = map[string]func(*copier){
+	JPEG: (*copier).jpeg, PNG: (*copier).png, WebP: (*copier).webp, MP4: (*copier).mp4, WebM: (*copier).webm,
+}
 
 // CanStrip reports whether Strip supports a type.
 func CanStrip(mediaType string) bool { return strippers[mediaType] != nil }
 
-// Strip copies a picture without its metadata. The orientation of a JPEG or PNG is kept. It returns
+// Strip copies a picture or video without its metadata. The orientation of a JPEG, PNG or MP4 is kept. It returns
 // ErrMalformed, ErrTooManyPixels, or an error of r or w. It may stop before the end of r.
 func Strip(w io.Writer, r io.Reader, mediaType string) error {
 	if !CanStrip(mediaType) {

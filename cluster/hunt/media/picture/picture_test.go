@@ -117,6 +117,9 @@ func TestType(t *testing.T) {
 
 // FuzzStrip checks that stripping is idempotent, and never makes a picture much larger.
 func FuzzStrip(f *testing.F) {
+	for _, pair := range videoSamples() {
+		f.Add(pair[0])
+	}
 	for _, pair := range samples() {
 		f.Add(pair[0])
 	}

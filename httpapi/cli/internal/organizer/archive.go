@@ -45,6 +45,33 @@ freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
 	return cmd
 }
 
+// saveZip downloads an archive to file. The default is standard output, or fallback if that is a terminal.
+func saveZip(a *command.App, file, fallback string, download func(io.Writer) error) error {
+	line := a.StatusLine()
+	out := &command.CountingWriter{Progress: func(n int64) {
+		line.Update(func(int) string { return "Exporting: " + term.Thousands(int(n>>10)) + " KiB" })
+	}}
+	export := func(w io.Writer) error {
+		defer line.Clear()
+		out.Writer = w
+		return download(out)
+	}
+	if file == "-" || file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY {
+		return export(a.Stdout)
+	}
+	body := struct {
+		File  string `json:"file"`
+		Bytes int64  `json:"bytes"`
+	}{File: cmp.Or(file, fallback)}
+	if err := command.ReplaceFile(body.File, export); err != nil {
+		return err
+	}
+	body.Bytes = out.N
+	return a.Print(body, func(p *term.Page) {
+		p.Printf("Wrote %s, %s.\n", body.File, term.Count(out.N, "byte"))
+	})
+}
+
 func huntExport(a *command.App) *cobra.Command {
 	var file string
 	var results bool
@@ -59,29 +86,9 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 		Example: `  cairn hunt export spring --results -f spring.zip
   cairn hunt create -f spring.zip && cairn replay spring spring.zip`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			line := a.StatusLine()
-			out := &command.CountingWriter{Progress: func(n int64) {
-				line.Update(func(int) string { return "Exporting: " + term.Thousands(int(n>>10)) + " KiB" })
-			}}
-			export := func(w io.Writer) error {
-				defer line.Clear()
-				out.Writer = w
-				return client.Download(ctx, c, rest.ExportHunt,
-					rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results}, out)
-			}
-			if file == "-" || file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY {
-				return export(a.Stdout)
-			}
-			body := struct {
-				File  string `json:"file"`
-				Bytes int64  `json:"bytes"`
-			}{File: cmp.Or(file, args[0]+".zip")}
-			if err := command.ReplaceFile(body.File, export); err != nil {
-				return err
-			}
-			body.Bytes = out.N
-			return a.Print(body, func(p *term.Page) {
-				p.Printf("Wrote %s, %s.\n", body.File, term.Count(out.N, "byte"))
+			params := rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results}
+			return saveZip(a, file, args[0]+".zip", func(w io.Writer) error {
+				return client.Download(ctx, c, rest.ExportHunt, params, w)
 			})
 		}),
 	}

@@ -32,7 +32,7 @@ closed, latest first. "cairn media photos --pending --save DIR" downloads the ph
 }
 
 func itemTable(items ...rest.InboxItem) *term.Table {
-	t := term.NewTable("=ITEM", "@SENT", "KIND", "=CLUE", "STATE", "JUDGE", "QUESTION", "REPLY")
+	t := term.NewTable("=ITEM", "@SENT", "KIND", "=CLUE", "STATE", "JUDGE", "TEXT", "REPLY")
 	for _, item := range items {
 		state := item.State
 		judge := ""
@@ -44,10 +44,10 @@ func itemTable(items ...rest.InboxItem) *term.Table {
 			judge = item.Decision.Judge
 			reply = item.Decision.Text
 		}
-		t.Add(item.ID, &item.At, item.Kind, term.OrDash(item.Clue), state, term.OrDash(judge), oneLine(item.Text),
-			oneLine(reply))
+		t.Add(item.ID, &item.At, cmp.Or(item.Form, item.Kind), term.OrDash(item.Clue), state, term.OrDash(judge),
+			oneLine(item.Text), oneLine(reply))
 	}
-	return t.WithoutEmpty("QUESTION", "REPLY")
+	return t.WithoutEmpty("TEXT", "REPLY")
 }
 
 // oneLine joins the lines of a text for a table's cell.
@@ -63,7 +63,7 @@ func inboxShow(a *command.App) *cobra.Command {
 		p.Table(itemTable(item.InboxItem))
 		ref := cmp.Or(item.Reference, &rest.InboxReference{})
 		for _, part := range [][2]string{
-			{"Question", item.Text}, {"Photo", item.Media}, {"Prompt", ref.Prompt}, {"Solution", ref.Solution},
+			{"Text", item.Text}, {"Photo", item.Media}, {"Prompt", ref.Prompt}, {"Solution", ref.Solution},
 		} {
 			if part[1] != "" {
 				p.Printf("\n%s:\n%s\n", part[0], part[1])

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,7 +28,7 @@ import (
 
 func mediaCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("media", "Upload, download and delete files and photos", command.GroupHunt,
-		mediaUpload(a), mediaGet(a), mediaPhotos(a), mediaDelete(a)))
+		mediaUpload(a), mediaGet(a), mediaPhotos(a), mediaZip(a), mediaDelete(a)))
 }
 
 func mediaUpload(a *command.App) *cobra.Command {
@@ -108,6 +107,31 @@ func mediaGet(a *command.App) *cobra.Command {
 	return cmd
 }
 
+func mediaZip(a *command.App) *cobra.Command {
+	var file string
+	var params rest.PhotoExportParams
+	cmd := &cobra.Command{
+		Use:   "zip HUNT [-f FILE]",
+		Short: "Write the teams' photos, videos and open answers to a zip archive",
+		Long: `Write the photos, videos and open answers that are accepted or await a judge to a zip archive,
+with names like "Team - Clue.jpg".
+
+Without -f, the archive goes to standard output, or to HUNT-photos.zip if that is a terminal.`,
+		Example: "  cairn media zip spring -f photos.zip",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			params.Hunt = fsm.HuntID(args[0])
+			return saveZip(a, file, args[0]+"-photos.zip", func(w io.Writer) error {
+				return client.Download(ctx, c, rest.ExportPhotos, params, w)
+			})
+		}),
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
+	cmd.Flags().StringVar((*string)(&params.Clue), "clue", "", "only those of this `CLUE`")
+	cmd.Flags().StringVar((*string)(&params.Team), "team", "", "only those of this `TEAM`")
+	cmd.Flags().BoolVar(&params.All, "all", false, "include those that were rejected or replaced")
+	return cmd
+}
+
 func mediaDelete(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.DeleteMedia, &cobra.Command{
 		Use:   "delete HUNT ID",
@@ -183,6 +207,9 @@ func listPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, onlyPend
 			return nil, err
 		}
 		for _, item := range list.Inbox {
+			if item.Form == "text" {
+				continue
+			}
 			byItem[item.ID] = photo{
 				ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State,
 			}
@@ -215,7 +242,7 @@ func savePhotos(
 		} else if err != nil {
 			return err
 		}
-		_, format, _ := strings.Cut(http.DetectContentType(content.Bytes()), "image/")
+		_, format, _ := strings.Cut(picture.Type(content.Bytes()), "/")
 		name := fmt.Sprintf("%s_%s_%.8s.%s", p.Team, p.Clue, p.ID, format)
 		if err := root.WriteFile(name, content.Bytes(), 0o666); err != nil {
 			return err

@@ -85,7 +85,7 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
 	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
-	f.StringVar(&guess.media, "media", "", "the `ID` of a photo, from \"cairn media upload\"")
+	f.StringVar(&guess.media, "media", "", "the `ID` of a photo or video, from \"cairn media upload\"")
 	c.Before = func(args []string) (err error) {
 		c.Body, err = guess.submission(args)
 		return err

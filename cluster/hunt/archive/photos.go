@@ -1,0 +1,128 @@
+package archive
+
+import (
+	"archive/zip"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/inbox"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm/game/view"
+)
+
+// ExportPhotos writes a zip of the photos, videos and open answers of q's clue and team, one file at a time.
+// Unless all is set, it has only those that are accepted or await a judge. After an error, out has received an
+// incomplete archive. It needs access.Organize.
+func (s *Service) ExportPhotos(
+	ctx context.Context, session *access.Session, out io.Writer, q view.ListGallery, all bool,
+) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	if err := s.auditExport(ctx, session, "photos"); err != nil {
+		return err
+	}
+	w := zip.NewWriter(out)
+	names := fileNames{}
+	q.Limit = exportStep
+	for {
+		var items []view.Item
+		if err := step(ctx, func(ctx context.Context) (err error) {
+			items, err = inbox.ReadGallery(ctx, s.engine, session.Scope(), q)
+			return err
+		}); err != nil {
+			return err
+		}
+		for _, item := range items {
+			q.AfterTeam = item.Key.Team
+			q.AfterSeq = item.Key.Seq
+			if !all && item.State != view.ItemOpen && item.State != view.ItemAccepted {
+				continue
+			}
+			if err := s.exportItem(ctx, session, w, names, &item); err != nil {
+				return err
+			}
+		}
+		if len(items) < q.Limit {
+			return w.Close()
+		}
+	}
+}
+
+func (s *Service) exportItem(
+	ctx context.Context, session *access.Session, w *zip.Writer, names fileNames, item *view.Item,
+) error {
+	content, extension, err := s.openItem(ctx, session, item)
+	if err != nil || content == nil {
+		return err
+	}
+	defer content.Close()
+	var title string
+	if clue := session.Hunt().Document.Clue(item.Clue); clue != nil {
+		title = clue.Title
+	}
+	team := cmp.Or(namePart(item.TeamName), string(item.Key.Team))
+	name := names.unique(team + " - " + cmp.Or(namePart(title), string(item.Clue)))
+	file, err := w.CreateHeader(&zip.FileHeader{Name: name + extension, Modified: item.At.Std()})
+	if err == nil {
+		_, err = io.Copy(file, content)
+	}
+	return err
+}
+
+// openItem returns no content if it has been erased or deleted.
+func (s *Service) openItem(
+	ctx context.Context, session *access.Session, item *view.Item,
+) (content io.ReadCloser, extension string, _ error) {
+	if item.Text != "" {
+		return io.NopCloser(strings.NewReader(item.Text + "\n")), ".txt", nil
+	}
+	hash, ok := catalog.ParseMediaID(item.Media)
+	if !ok {
+		return nil, "", nil
+	}
+	err := step(ctx, func(ctx context.Context) error {
+		found, err := query.Blob(ctx, s.engine, session.Ref(), item.Key.Team, hash)
+		if err != nil || len(found) == 0 {
+			return err
+		}
+		extension = extensions[found[0].Type]
+		content, err = s.engine.Blobs().Open(ctx, session.Ref(), found[0])
+		return err
+	})
+	return content, extension, err
+}
+
+// maxNamePart keeps a name of two parts below the 255 bytes that file systems allow.
+const maxNamePart = 100
+
+// namePart returns text without what Windows, macOS or Linux treat specially in a file's name. It keeps no dot,
+// which could hide a file or, as in "NUL.x", name a device.
+func namePart(text string) string {
+	words := strings.FieldsFunc(norm.NFC.String(text), func(r rune) bool {
+		return !unicode.IsPrint(r) || strings.ContainsRune(` ./\:*?"<>|`, r)
+	})
+	text = strings.Join(words, " ")
+	return strings.Trim(strings.ToValidUTF8(text[:min(len(text), maxNamePart)], ""), " -")
+}
+
+// fileNames counts the uses of each name. It ignores case, as many file systems do.
+type fileNames map[string]int
+
+// unique appends a number to a name that is taken.
+func (n fileNames) unique(name string) string {
+	key := strings.ToUpper(name)
+	n[key]++
+	if n[key] == 1 {
+		return name
+	}
+	return n.unique(fmt.Sprintf("%s (%d)", name, n[key]))
+}

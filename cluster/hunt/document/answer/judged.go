@@ -1,0 +1,37 @@
+package answer
+
+import (
+	"slices"
+	"strings"
+)
+
+// Judged reports whether any guess of this kind matches, and goes to the inbox for a judge to decide.
+func (k Kind) Judged() bool { return k == Photo || k == Video || k == Open }
+
+func checkJudged(_ *Answer, c *Clue, report Report) {
+	if c.count(Photo)+c.count(Video)+c.count(Open) > 1 {
+		report("", "a clue can have only one photo, video or open answer; use a clue for each")
+	}
+}
+
+func checkOpen(a *Answer, c *Clue, report Report) {
+	checkJudged(a, c, report)
+	competes := func(other Answer) bool { return other.Kind != Open && kinds[other.Kind].takes == typed }
+	if slices.ContainsFunc(c.Answers, competes) || slices.ContainsFunc(c.Nudges, competes) {
+		report("", "an open answer takes any text, so the clue can have no other typed answer or near miss")
+	}
+}
+
+// judgedMatcher accepts any guess of its form. The service has checked that a file is the team's own upload.
+type judgedMatcher struct{ rank int }
+
+func newJudgedMatcher(*Clue) matcher { return &judgedMatcher{rank: none} }
+
+func (m *judgedMatcher) add(rank int, _ *Answer) { m.rank = min(m.rank, rank) }
+
+func (m *judgedMatcher) match(g Guess) (int, uint64, error) {
+	if g.Media == "" {
+		return m.rank, digestf("open %s", strings.TrimSpace(g.Text)), nil
+	}
+	return m.rank, digestf("photo %s", g.Media), nil
+}

@@ -1,0 +1,29 @@
+package document
+
+import (
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/game/rules"
+)
+
+// Photos is the audience of the photos and videos that a judge has accepted.
+type Photos struct {
+	// Whether a big screen that has a display token shows them.
+	Slideshow bool `field:"slideshow" use:"service"`
+	// Whether the teams that have solved a clue see those of that clue.
+	Feed bool `field:"feed" use:"service"`
+}
+
+// TakesUpload reports whether the clue asks for a photo or a video.
+func (c *Clue) TakesUpload() bool { return c.HasKind(answer.Photo) || c.HasKind(answer.Video) }
+
+// OpenToAll reports whether every team has the clue as soon as it starts.
+func (d *Document) OpenToAll(c *Clue) bool {
+	gates := func(r Round) bool { return r.ID == c.Round && (r.Unlock.Op != rules.Always || r.Open > 0) }
+	lacks := func(v Division) bool {
+		return c.Round != "" && len(v.Rounds) > 0 && !slices.Contains(v.Rounds, c.Round)
+	}
+	return c.Unlock.Op == rules.Always && !slices.ContainsFunc(d.Rounds, gates) &&
+		!slices.ContainsFunc(d.Divisions, lacks)
+}

@@ -1,0 +1,212 @@
+// Package highlights shows teams' play to others: the latest solves and the slideshow of the big screen, and
+// the feed of photos for teams.
+//
+// The hunt's aggregator reads one list of solves and one of photos at most once in cache.MaxAge, whatever the
+// number of nodes and phones. The list of photos also authorizes their downloads, so a freeze, a rejection, an
+// erasure or the hiding of a team affects both, within that time.
+package highlights
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Limits of the lists. Older entries are left out.
+const (
+	maxSolves     = 10
+	maxNotices    = 3
+	maxSlides     = 100
+	maxCluePhotos = 50
+	maxHuntPhotos = 1000 // divided among the clues, each of which has at least one
+)
+
+// Service reads highlights. It is safe for concurrent use.
+type Service struct {
+	engine engine.Engine
+	teams  *teams.Service
+	solves *aggregate.Shared[fsm.Time, view.LatestSolves] // by cutoff
+	photos *aggregate.Shared[fsm.Time, []view.Highlight]  // likewise
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, teams *teams.Service, aggregates *aggregate.Server) *Service {
+	s := &Service{engine: e, teams: teams}
+	s.solves = aggregate.NewShared(aggregates, aggregate.IDLatestSolves, s.readSolves)
+	s.photos = aggregate.NewShared(aggregates, aggregate.IDAcceptedPhotos, s.readPhotos)
+	return s
+}
+
+// Screen is what the big screen shows beside the leaderboard. Each list is newest first. A Clue is empty unless
+// every team has it.
+type Screen struct {
+	Notices []notices.Notice // to all teams
+	Solves  []view.Highlight
+	Photos  []view.Highlight
+}
+
+// Screen returns the content of the big screen. A room reads it, so the freeze applies to organizers too. Only
+// displays and staff get photos and the names of clues. It needs access.Read.
+func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen, error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	general, err := s.generalNotices(session.Ref())
+	if err != nil {
+		return nil, err
+	}
+	latest, err := s.solves.Get(ctx, session.Hunt(), s.cutoff(session))
+	if err != nil {
+		return nil, err
+	}
+	out := &Screen{Notices: general, Solves: slices.Clone(latest.Solves)}
+	if seesSlideshow(session) {
+		if out.Photos, err = s.selectPhotos(ctx, session, func(*view.Highlight) bool { return true }); err != nil {
+			return nil, err
+		}
+		out.Photos = out.Photos[:min(len(out.Photos), maxSlides)]
+	}
+	doc := session.Hunt().Document
+	for _, list := range [][]view.Highlight{out.Solves, out.Photos} {
+		for i := range list {
+			clue := doc.Clue(list[i].Clue)
+			if clue == nil || latest.Waiting || !atVenue(session) || !doc.OpenToAll(clue) {
+				list[i].Clue = ""
+			}
+		}
+	}
+	return out, nil
+}
+
+// atVenue reports whether the organizers control the caller's screen.
+func atVenue(session *access.Session) bool { return session.Who().IsDisplay() || session.Judges() }
+
+func seesSlideshow(session *access.Session) bool {
+	return session.Hunt().Document.Photos.Slideshow && atVenue(session)
+}
+
+func (s *Service) generalNotices(ref fsm.HuntRef) (list []notices.Notice, _ error) {
+	stored := s.engine.Metadata().State().Notices(ref.Incarnation)
+	for i := len(stored) - 1; i >= 0 && len(list) < maxNotices; i-- {
+		n, err := notices.Decode(stored, i)
+		if err != nil {
+			return nil, err
+		}
+		if n.Clue == "" && n.Teams == nil {
+			list = append(list, *n)
+		}
+	}
+	return list, nil
+}
+
+// Feed returns the photos of the clues that the request's team has solved, or of one of them, newest first. It
+// is empty unless the hunt has a feed. It needs access.Team.
+func (s *Service) Feed(ctx context.Context, session *access.Session, only fsm.ClueID) ([]view.Highlight, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	if err := session.Load(ctx); err != nil || !session.Hunt().Document.Photos.Feed {
+		return nil, err
+	}
+	team, _, err := s.teams.Get(ctx, session, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	solved := map[fsm.ClueID]bool{}
+	for _, clue := range team.Clues {
+		solved[clue.ID] = clue.SolvedAt != 0 && (only == "" || clue.ID == only)
+	}
+	return s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return solved[p.Clue] })
+}
+
+// File returns a photo of the caller's slideshow or feed. Any other id is NotFound. It needs access.Read.
+func (s *Service) File(ctx context.Context, session *access.Session, id string) (_ *media.File, err error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	hash, _ := catalog.ParseMediaID(id)
+	var visible []view.Highlight
+	if seesSlideshow(session) {
+		visible, err = s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return p.File.Hash == hash })
+	} else if team := session.OwnTeam(); team != "" {
+		if err := session.CheckToken(ctx, engine.Default); err != nil {
+			return nil, err
+		}
+		visible, err = s.Feed(ctx, session.ForTeam(team), "")
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range visible {
+		if p.File.Hash == hash {
+			return &media.File{Blob: p.File}, nil
+		}
+	}
+	return nil, media.ErrNoFile
+}
+
+func (s *Service) cutoff(session *access.Session) fsm.Time {
+	return session.Hunt().FreezeInterval().At(s.engine.Metadata().Now()).Cutoff
+}
+
+// selectPhotos returns a copy of a part of the shared list.
+func (s *Service) selectPhotos(
+	ctx context.Context, session *access.Session, keep func(*view.Highlight) bool,
+) (list []view.Highlight, _ error) {
+	all, err := s.photos.Get(ctx, session.Hunt(), s.cutoff(session))
+	if err != nil {
+		return nil, err
+	}
+	for i := range *all {
+		if p := &(*all)[i]; keep(p) {
+			list = append(list, *p)
+		}
+	}
+	return list, nil
+}
+
+func (s *Service) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
+	q := view.ListAcceptedPhotos{Cutoff: cutoff}
+	for i := range h.Document.Clues {
+		if clue := &h.Document.Clues[i]; clue.TakesUpload() {
+			q.Clues = append(q.Clues, clue.ID)
+			q.PerClue = min(max(maxHuntPhotos/len(q.Clues), 1), maxCluePhotos)
+		}
+	}
+	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
+	var photos []view.Highlight
+	count := map[fsm.ClueID]int{}
+	for _, p := range slices.SortedFunc(slices.Values(slices.Concat(parts...)), newestFirst) {
+		if count[p.Clue] < q.PerClue {
+			count[p.Clue]++
+			photos = append(photos, p)
+		}
+	}
+	return &photos, err
+}
+
+func (s *Service) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
+	scope := view.Scope{Hunt: h.Ref(), Now: s.engine.Metadata().Now()}
+	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
+	parts, _, err := query.All(ctx, s.engine, scope, engine.Default, q)
+	all := new(view.LatestSolves)
+	for _, part := range parts {
+		all.Solves = append(all.Solves, part.Solves...)
+		all.Waiting = all.Waiting || part.Waiting
+	}
+	slices.SortFunc(all.Solves, newestFirst)
+	all.Solves = all.Solves[:min(len(all.Solves), maxSolves)]
+	return all, err
+}
+
+func newestFirst(a, b view.Highlight) int { return b.Position.Compare(a.Position) }

@@ -1,0 +1,120 @@
+package picture
+
+import (
+	"encoding/binary"
+	"io"
+	"math/bits"
+)
+
+// Videos refer to their frames by offset, so metadata is overwritten with padding of the same size. A track
+// other than picture and sound, such as a camera's GPS log, is interleaved with the frames, and is ErrMalformed.
+
+// IsVideo reports whether a media type is that of a video that Strip supports.
+func IsVideo(mediaType string) bool { return mediaType == MP4 || mediaType == WebM }
+
+// more reports whether there is input left.
+func (c *copier) more() bool {
+	_, err := c.r.Peek(1)
+	if err != io.EOF { //nolint:errorlint // io.Reader returns it unwrapped
+		c.fail(err)
+	}
+	return err == nil && c.err == nil
+}
+
+// blank replaces n bytes with zeros.
+func (c *copier) blank(n int64) {
+	c.pass(n, false)
+	for ; n > 0 && c.err == nil; n-- {
+		c.fail(c.w.WriteByte(0))
+	}
+}
+
+// mp4 copies the boxes of ISO/IEC 14496-12. A container's children follow its header, so no recursion is needed.
+func (c *copier) mp4() {
+	for c.more() {
+		header := c.read(8)
+		size := int64(binary.BigEndian.Uint32(header))
+		if size == 1 {
+			header = append(header, c.read(8)...)
+			size = int64(binary.BigEndian.Uint64(header[8:]))
+		}
+		c.require(size >= int64(len(header)))
+		size -= int64(len(header))
+		switch name := string(header[4:8]); name {
+		case "moov", "trak", "mdia", "moof", "traf":
+			c.write(header...)
+		case "hdlr":
+			start := c.read(12)
+			handler := string(start[8:])
+			c.require(size >= 12 && (handler == "vide" || handler == "soun"))
+			c.sized = c.sized || handler == "vide"
+			c.write(append(header, start...)...)
+			c.blank(size - 12) // the track's name
+		case "ftyp", "styp", "sidx", "mdat", "mfra", "mvhd", "mvex", "tkhd", "edts", "mdhd", "minf",
+			"mfhd", "tfhd", "tfdt", "trun", "sdtp", "sbgp", "sgpd":
+			c.hasPixels = c.hasPixels || name == "mdat"
+			c.write(header...)
+			c.pass(size, true)
+		default:
+			copy(header[4:], "free")
+			c.write(header...)
+			c.blank(size)
+		}
+	}
+}
+
+// webm copies the elements of RFC 9559. It ignores the sizes of those that it enters, which recorders leave unknown.
+func (c *copier) webm() {
+	const video, audio = 1, 2
+	for c.more() {
+		id, _ := c.varint()
+		encodedSize, size := c.varint()
+		header := append(id, encodedSize...)
+		switch string(id) {
+		case "\x18\x53\x80\x67", "\x15\x49\xa9\x66", "\x1f\x43\xb6\x75", // Segment, Info, Cluster
+			"\x16\x54\xae\x6b", "\xae": // Tracks, TrackEntry
+			c.write(header...)
+		case "\x83": // TrackType
+			kind := c.read(1)[0]
+			c.require(size == 1 && (kind == video || kind == audio))
+			c.sized = c.sized || kind == video
+			c.write(append(header, kind)...)
+		case "\xa3", "\xa0": // SimpleBlock, BlockGroup
+			c.hasPixels = true
+			fallthrough
+		case "\x1a\x45\xdf\xa3", "\x11\x4d\x9b\x74", "\x1c\x53\xbb\x6b", // EBML, SeekHead, Cues
+			"\x2a\xd7\xb1", "\x44\x89", "\x4d\x80", "\x57\x41", // TimestampScale, Duration, MuxingApp, WritingApp
+			"\xd7", "\x73\xc5", "\x9c", "\x23\xe3\x83", // TrackNumber, TrackUID, FlagLacing, DefaultDuration
+			"\x86", "\x63\xa2", "\x56\xaa", "\x56\xbb", // CodecID, CodecPrivate, CodecDelay, SeekPreRoll
+			"\x55\xee", "\xe0", "\xe1", "\xe7": // MaxBlockAdditionID, Video, Audio, Timestamp
+			c.write(header...)
+			c.pass(size, true)
+		default:
+			c.write(voidHeader(len(header), size)...)
+			c.blank(size)
+		}
+	}
+}
+
+// varint reads a variable-size integer of RFC 8794, section 4.
+func (c *copier) varint() (encoded []byte, value int64) {
+	encoded = c.read(1)
+	c.require(encoded[0] != 0)
+	following := bits.LeadingZeros8(encoded[0])
+	value = int64(encoded[0] & (0x7f >> following))
+	for _, b := range c.read(following) {
+		encoded = append(encoded, b)
+		value = value<<8 | int64(b)
+	}
+	return encoded, value
+}
+
+// voidHeader returns the first n bytes of a Void element of n + size bytes.
+func voidHeader(n int, size int64) []byte {
+	width := min(n-1, 8)
+	size += int64(n - 1 - width)
+	header := make([]byte, n)
+	header[0] = 0xec
+	copy(header[1:], binary.BigEndian.AppendUint64(nil, uint64(size)|1<<(7*width))[8-width:])
+	return header
+}

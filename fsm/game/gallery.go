@@ -1,0 +1,117 @@
+package game
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+func (r Reader) ListGallery(q view.ListGallery) (items []view.Item, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+	h.Teams.Ascend(max(q.Team, q.AfterTeam), func(id fsm.TeamID, t *state.Team) bool {
+		if q.Team != "" && id != q.Team {
+			return false
+		}
+		for i := 0; i < len(t.Items) && len(items) < q.Limit; i++ {
+			it := &t.Items[i]
+			selected := it.Kind == view.KindPhoto && (q.Clue == "" || h.ClueID(it.Clue) == q.Clue)
+			if selected && (id != q.AfterTeam || it.Seq > q.AfterSeq) {
+				items = append(items, *h.viewItem(t, it, r.now()))
+			}
+		}
+		return len(items) < q.Limit
+	})
+	return items, nil
+}
+
+func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Highlight, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+	cutoff := cmp.Or(q.Cutoff, fsm.Never)
+	byClue := make([]newest, len(h.Durable.Dict))
+	for t := range h.AllTeams() {
+		for i := range t.Items {
+			it := &t.Items[i]
+			if it.Outcome != view.ItemAccepted || it.At >= cutoff || !t.HasRow() {
+				continue
+			}
+			if p := t.Progress(it.Clue); p.HasAccepted(it.Seq) {
+				byClue[it.Clue].offer(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
+			}
+		}
+	}
+	for _, clue := range q.Clues {
+		n, known := h.Number[clue]
+		if !known {
+			continue
+		}
+		for _, position := range byClue[n] {
+			t, _ := h.Teams.Get(position.Team)
+			if file, ok := r.submittedFile(t, position.Seq); ok {
+				photos = append(photos, view.Highlight{Position: position, TeamName: t.Name, Clue: clue, File: file})
+			}
+		}
+	}
+	return photos, nil
+}
+
+// submittedFile returns the file of a submission, unless it has been erased or deleted.
+func (r Reader) submittedFile(t *state.Team, seq uint32) (partition.Blob, bool) {
+	hash, err := hex.DecodeString(find[*submitted](recordAt(t, seq)).media)
+	if err != nil || len(hash) != sha256.Size {
+		return partition.Blob{}, false
+	}
+	file, ok := r.m.Blob(r.scope.Hunt, t.ID, [sha256.Size]byte(hash))
+	return file, ok && file.Expires == 0 // a temporary one was deleted, and uploaded again
+}
+
+func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves, _ error) {
+	h := r.hunt
+	if h == nil {
+		return out, nil
+	}
+	cutoff := cmp.Or(q.Cutoff, fsm.Never)
+	until := min(r.now(), cutoff)
+	var solves newest
+	for t := range h.AllTeams() {
+		if !t.HasRow() {
+			continue
+		}
+		out.Waiting = out.Waiting || h.Start(t) > until
+		for _, row := range t.Clues.Rows {
+			if row.Ranked && row.SolvedAt < cutoff {
+				solves.offer(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)
+			}
+		}
+	}
+	for _, position := range solves {
+		t, _ := h.Teams.Get(position.Team)
+		out.Solves = append(out.Solves,
+			view.Highlight{Position: position, TeamName: t.Name, Clue: h.ClueID(position.Seq)})
+	}
+	return out, nil
+}
+
+// newest holds the latest positions that it was offered, newest first.
+type newest []view.FeedPosition
+
+func (n *newest) offer(p view.FeedPosition, limit int) {
+	i := len(*n)
+	for i > 0 && (*n)[i-1].Compare(p) < 0 {
+		i--
+	}
+	if i < limit {
+		*n = slices.Insert((*n)[:min(len(*n), limit-1)], i, p)
+	}
+}

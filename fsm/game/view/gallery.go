@@ -1,0 +1,66 @@
+package view
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Form tells the guesses apart that judges decide. The rules treat all as photos, and all are items of KindPhoto.
+// Values are stored: append only.
+type Form uint8
+
+const (
+	FormPhoto Form = iota // also of every guess that needs no judge
+	FormVideo
+	FormText // an open answer
+	Forms
+)
+
+// String returns the form's name in the API.
+func (f Form) String() string { return nameOf(f, "photo", "video", "text") }
+
+// ListGallery returns the items of KindPhoto by team, oldest first. Decisions do not change that order.
+type ListGallery struct {
+	Clue      fsm.ClueID `cbor:"1,keyasint,omitempty"` // empty for all
+	Team      fsm.TeamID `cbor:"2,keyasint,omitempty"` // likewise
+	AfterTeam fsm.TeamID `cbor:"3,keyasint,omitempty"` // of the previous page's last item
+	AfterSeq  uint32     `cbor:"4,keyasint,omitempty"` // likewise
+	Limit     int        `cbor:"5,keyasint,omitempty"`
+}
+
+func (ListGallery) Number() Number[[]Item] { return 60 }
+func (q ListGallery) InRange() bool        { return validLimit(q.Limit) }
+
+// Highlight is a solve or an accepted photo of a team that is on the leaderboard.
+type Highlight struct {
+	Position FeedPosition   `cbor:"1,keyasint,omitempty"` // the Seq of a solve only breaks ties
+	TeamName string         `cbor:"2,keyasint,omitempty"`
+	Clue     fsm.ClueID     `cbor:"3,keyasint,omitempty"`
+	File     partition.Blob `cbor:"4,keyasint,omitzero"` // of a photo
+}
+
+// ListAcceptedPhotos returns for each clue the latest photos and videos that a judge has accepted and that still
+// count. It leaves out those whose file is gone. It visits every item.
+type ListAcceptedPhotos struct {
+	Clues   []fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Cutoff  fsm.Time     `cbor:"2,keyasint,omitempty"` // hides those that were sent from then on; 0 for none
+	PerClue int          `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListAcceptedPhotos) Number() Number[[]Highlight] { return 61 }
+func (q ListAcceptedPhotos) InRange() bool             { return validLimit(q.PerClue) }
+
+// ListLatestSolves returns the latest ranked solves. It visits every team.
+type ListLatestSolves struct {
+	Cutoff fsm.Time `cbor:"1,keyasint,omitempty"` // hides solves from then on; 0 for none
+	Limit  int      `cbor:"2,keyasint,omitempty"`
+}
+
+func (ListLatestSolves) Number() Number[LatestSolves] { return 62 }
+func (q ListLatestSolves) InRange() bool              { return validLimit(q.Limit) }
+
+// LatestSolves is the response to ListLatestSolves.
+type LatestSolves struct {
+	Solves  []Highlight `cbor:"1,keyasint,omitempty"` // newest first
+	Waiting bool        `cbor:"2,keyasint,omitempty"` // a team has yet to start, so it has no clue
+}

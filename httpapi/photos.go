@@ -1,0 +1,100 @@
+package httpapi
+
+import (
+	"encoding/hex"
+	"fmt"
+	"io"
+
+	"cairn/cluster/hunt/play"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+	"cairn/httpapi/rest"
+)
+
+var photoRoutes = []route{
+	bind(rest.ListGallery, listGallery),
+	bindWriter(rest.ExportPhotos, exportPhotos),
+	bind(rest.GetScreen, getScreen),
+	bind(rest.GetPhotoFeed, getPhotoFeed),
+	bindWriter(rest.DownloadSharedPhoto, downloadSharedPhoto),
+}
+
+func listGallery(c *call, p rest.GalleryParams, _ rest.None) (*rest.Gallery, error) {
+	l := c.listing(fmt.Sprint(p.Clue, "/", p.Team))
+	position, err := l.position(p.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	var after view.ItemKey
+	if position != nil && wire.UnmarshalStrict(position.B, &after) != nil {
+		return nil, errCursor
+	}
+	items, err := c.game.Inbox.Gallery(c.Ctx, c.session, view.ListGallery{
+		Clue: p.Clue, Team: p.Team, AfterTeam: after.Team, AfterSeq: after.Seq, Limit: p.PageSize + 1,
+	})
+	if err != nil {
+		return nil, err
+	}
+	out := rest.Gallery{Gallery: convert(items[:min(len(items), p.PageSize)], restItem)}
+	if len(items) > p.PageSize {
+		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))
+	}
+	return &out, nil
+}
+
+func exportPhotos(c *call, p rest.PhotoExportParams, _ rest.None) error {
+	return c.serveZip(string(p.Hunt)+"-photos", func(out io.Writer) error {
+		q := view.ListGallery{Clue: p.Clue, Team: p.Team}
+		return c.game.Archives.ExportPhotos(c.R.Context(), c.session, out, q, p.All)
+	})
+}
+
+func getScreen(c *call, _ rest.HuntPath, _ rest.None) (*rest.Screen, error) {
+	screen, err := c.game.Highlights.Screen(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Screen{
+		Notices: convert(screen.Notices, restNotice),
+		Solves:  convert(screen.Solves, c.restHighlight),
+		Photos:  convert(screen.Photos, c.restSharedPhoto),
+	}, nil
+}
+
+func getPhotoFeed(c *call, p rest.PhotoFeedParams, _ rest.None) (*rest.PhotoFeed, error) {
+	photos, err := c.game.Highlights.Feed(c.Ctx, c.session, p.Clue)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.PhotoFeed{Photos: convert(photos, c.restSharedPhoto)}, nil
+}
+
+func downloadSharedPhoto(c *call, p rest.MediaPath, _ rest.None) error {
+	f, err := c.game.Highlights.File(c.Ctx, c.session, p.Media)
+	if err != nil {
+		return err
+	}
+	return c.serveFile(p.Media, f)
+}
+
+func (c *call) restHighlight(v *view.Highlight) rest.Highlight {
+	out := rest.Highlight{At: v.Position.At, Team: v.Position.Team, TeamName: v.TeamName, Clue: v.Clue}
+	if clue := c.session.Hunt().Document.Clue(v.Clue); clue != nil {
+		out.ClueTitle = clue.DisplayTitle()
+	}
+	return out
+}
+
+func (c *call) restSharedPhoto(v *view.Highlight) rest.SharedPhoto {
+	return rest.SharedPhoto{
+		Highlight: c.restHighlight(v), Media: hex.EncodeToString(v.File.Hash[:]), Form: play.FormOf(v.File).String(),
+	}
+}
+
+// restForm omits the form of a photo, and of a guess that needs no judge.
+func restForm(f view.Form) string {
+	if f == view.FormPhoto {
+		return ""
+	}
+	return f.String()
+}

@@ -1,0 +1,97 @@
+package rest
+
+import "cairn/fsm"
+
+// Endpoints for the gallery, the feed and the big screen.
+var (
+	ListGallery = declare[GalleryParams, None, Gallery](Operation{
+		ID: "listGallery", Method: "GET", Path: huntPath + "/gallery", Access: AccessJudge,
+		Summary: "List all photos, videos and open answers, by team and oldest first",
+	})
+	ExportPhotos = declare[PhotoExportParams, None, Raw](Operation{
+		ID: "exportPhotos", Method: "GET", Path: huntPath + "/photos.zip", Access: AccessOrganize,
+		Summary: "Download the photos, videos and open answers as a zip",
+		Doc:     "Files are named like `Team - Clue.jpg`, with a number if that name is taken.",
+		Media:   "application/zip", Localized: true,
+	})
+	GetScreen = declare[HuntPath, None, Screen](Operation{
+		ID: "getScreen", Method: "GET", Path: huntPath + "/screen", Access: AccessRead,
+		Summary:   "Get the big screen's announcements, latest solves and slideshow",
+		Doc:       "Only displays and staff get photos, if the hunt has `photos.slideshow`." + highlightDoc,
+		BigScreen: true, Localized: true,
+	})
+	GetPhotoFeed = declare[PhotoFeedParams, None, PhotoFeed](Operation{
+		ID: "getPhotoFeed", Method: "GET", Path: teamPath + "/feed", Access: AccessTeam,
+		Summary:   "List all teams' accepted photos of the clues that a team has solved",
+		Doc:       "It is empty unless the hunt has `photos.feed`." + highlightDoc,
+		Localized: true,
+	})
+	DownloadSharedPhoto = declare[MediaPath, None, Raw](Operation{
+		ID: "downloadSharedPhoto", Method: "GET", Path: huntPath + "/photos/{media}", Access: AccessRead,
+		Summary:  "Download a photo or video of the caller's slideshow or feed",
+		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
+		CookieOnly: true, BigScreen: true,
+	})
+)
+
+const highlightDoc = " The freeze applies to every caller, and hidden, disqualified and test teams are left out. " +
+	"The result is up to a second old."
+
+// GalleryParams are the parameters of ListGallery.
+type GalleryParams struct {
+	Hunt      fsm.HuntID `path:"hunt"`
+	Clue      fsm.ClueID `query:"clue"`
+	Team      fsm.TeamID `query:"team"` // Only rows of this team.
+	PageSize  int        `query:"page_size"`
+	PageToken string     `query:"page_token"`
+}
+
+// PhotoExportParams are the parameters of ExportPhotos.
+type PhotoExportParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Clue fsm.ClueID `query:"clue"` // Only files of this clue.
+	Team fsm.TeamID `query:"team"` // Only files of this team.
+	All  bool       `query:"all"`  // Whether to include those that were rejected or are obsolete.
+}
+
+// PhotoFeedParams are the parameters of GetPhotoFeed.
+type PhotoFeedParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Team fsm.TeamID `path:"team"`
+	Clue fsm.ClueID `query:"clue"`
+}
+
+// Gallery is a page of photos, videos and open answers.
+type Gallery struct {
+	Gallery       []InboxItem `json:"gallery"`                   // by the id of the team, then oldest first
+	NextPageToken string      `json:"next_page_token,omitempty"` // present if there are more items
+}
+
+// Highlight is a team's solve or photo as others see it.
+type Highlight struct {
+	At       fsm.Time   `json:"at"`        // when the clue was solved, or the photo sent
+	Team     fsm.TeamID `json:"team"`      // the id of the team
+	TeamName string     `json:"team_name"` // its current name
+	// Clue is present on the big screen only for displays and staff, and if no team has yet to unlock it.
+	Clue      fsm.ClueID `json:"clue,omitempty"`
+	ClueTitle string     `json:"clue_title,omitempty"` // present with the clue
+}
+
+// SharedPhoto is a photo or video that a judge has accepted.
+type SharedPhoto struct {
+	Highlight
+	Media string `json:"media"`                   // the id for downloadSharedPhoto
+	Form  string `json:"form" enum:"photo,video"` // what the file is
+}
+
+// PhotoFeed lists the photos that a team may see.
+type PhotoFeed struct {
+	Photos []SharedPhoto `json:"photos"` // newest first; up to 50 for each clue, or fewer beyond 20 clues
+}
+
+// Screen is what the big screen shows beside the leaderboard.
+type Screen struct {
+	Notices []Notice      `json:"notices"` // the last 3 that are for all teams and about no clue, newest first
+	Solves  []Highlight   `json:"solves"`  // the last 10, newest first
+	Photos  []SharedPhoto `json:"photos"`  // up to 100, newest first
+}
