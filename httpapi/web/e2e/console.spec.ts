@@ -53,7 +53,7 @@ test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
   await page.getByRole('button', { name: 'account and settings' }).click();
   await button('Sign out').click();
   await signIn(judge.token);
-  await expect(sections).toHaveText(['Inbox']);
+  await expect(sections).toHaveText(['Inbox', 'Gallery']);
   await expect(page).toHaveURL(`${cluster.url}/admin/h/mine/inbox`);
 });
 

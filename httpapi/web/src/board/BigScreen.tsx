@@ -15,7 +15,8 @@ import { Mark } from '../ui/Mark';
 import { Segmented } from '../ui/Segmented';
 import './board.css';
 import { Countdown } from './Countdown';
-import { events, useConnection, useHunt } from './data';
+import { events, useConnection, useHighlights, useHunt } from './data';
+import { Announcement, LatestSolves, Slideshow } from './Highlights';
 import { Ranks } from './Ranks';
 import { SignIn } from './SignIn';
 
@@ -38,6 +39,8 @@ function Standings({ hunt }: { hunt: Hunt }) {
       {t.bigScreen.offline}
     </Chip>
   );
+  const { notices, solves, photos } = useHighlights();
+  const slideshow = photos.length > 0 && <Slideshow photos={photos} />;
   const held = resultsHeld(hunt, board, useNow(5000));
 
   // The list stays while another division loads, so that its control keeps the focus.
@@ -57,11 +60,13 @@ function Standings({ hunt }: { hunt: Hunt }) {
         </h1>
         <Countdown hunt={hunt} />
       </header>
+      <Announcement notice={notices[0]} />
       {held ? (
         <main className="screen-held">
           <Empty icon={Trophy} title={t.leaderboard.held}>
             {t.leaderboard.heldHelp}
           </Empty>
+          {slideshow}
           <div role="status">{offline}</div>
         </main>
       ) : (
@@ -80,14 +85,17 @@ function Standings({ hunt }: { hunt: Hunt }) {
             </div>
             <AsOf time={asOf} />
           </Ranks>
-          <section className="card screen-graph">
-            <h2 className="eyebrow muted">{t.graph.title}</h2>
-            {history && <ScoreGraph history={history} />}
-            {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
-          </section>
+          {slideshow || (
+            <section className="card screen-graph">
+              <h2 className="eyebrow muted">{t.graph.title}</h2>
+              {history && <ScoreGraph history={history} />}
+              {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
+            </section>
+          )}
           <Invitation hunt={hunt} />
         </main>
       )}
+      {!held && <LatestSolves solves={solves} />}
     </div>
   );
 }

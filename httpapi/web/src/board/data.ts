@@ -2,7 +2,7 @@
 
 import { api, body } from '../data/api';
 import { pageLifetime, useObservable, useQuery } from '../data/live';
-import type { Connection, Hunt, Live } from '../data/model';
+import type { Connection, Hunt, Live, Schemas } from '../data/model';
 import { huntId } from '../data/page';
 import { EventStream } from '../data/stream';
 
@@ -20,4 +20,16 @@ export function useHunt(): Live<Hunt> {
     spacing: 1000,
     isOlder: (a, b) => a.version < b.version,
   });
+}
+
+/** Returns the announcements, solves and photos. It also polls, because no event reports a judge's decision. */
+export function useHighlights(): Schemas['Screen'] {
+  const { data, error } = useQuery('', events, {
+    read: () => body(api.GET('/v1/hunts/{hunt}/screen', { params: { path: { hunt: huntId } } })),
+    changedBy: ({ type }) => ['hunt', 'notice', 'leaderboard'].includes(type),
+    spacing: 1000,
+    interval: 3000,
+  });
+  // Without a connection, a photo that a judge has withdrawn would stay on the screen.
+  return { notices: [], solves: [], ...data, photos: (!error && data?.photos) || [] };
 }

@@ -54,6 +54,7 @@ export interface Guess {
   answer?: string;
   position?: Position;
   /** Already shrunk. The outbox uploads it before it sends the guess. */
+  /** A photo or a video. */
   photo?: Blob;
   /** The player has agreed to finish. Otherwise a station code that would end play is rejected with would_finish. */
   mayFinish?: boolean;

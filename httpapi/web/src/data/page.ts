@@ -26,6 +26,11 @@ export function mediaUrl(id: string, hunt = huntId): string {
   return `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;
 }
 
+/** Returns the URL of a photo or video of the slideshow or the feed. */
+export function sharedPhotoUrl(id: string): string {
+  return `${prefix}/v1/hunts/${huntId}/photos/${id}`;
+}
+
 /** Returns the absolute URL of the player app, for QR codes and links that are shared. */
 export function shareUrl(hunt: { id: string; url?: string }): string {
   return hunt.url ?? location.origin + huntPath(hunt.id);

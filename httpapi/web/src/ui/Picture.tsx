@@ -1,5 +1,5 @@
-import { ZoomIn, ZoomOut } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { Play, ZoomIn, ZoomOut } from 'lucide-preact';
+import { useEffect, useRef, useState } from 'preact/compat';
 import { t } from '../i18n';
 import { Button } from './Button';
 import { Dialog } from './Dialog';
@@ -24,9 +24,10 @@ export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }
   );
 }
 
-/** A square preview that opens a Lightbox. */
-export function Thumbnail({ src, alt }: Source) {
+/** A square preview that opens a Lightbox, or plays a video. */
+export function Thumbnail({ src, alt, video }: Source & { video?: boolean }) {
   const [open, setOpen] = useState(false);
+  if (video) return <VideoThumbnail src={src} alt={alt} />;
   return (
     <>
       <button
@@ -38,6 +39,33 @@ export function Thumbnail({ src, alt }: Source) {
         <img src={src} alt="" loading="lazy" />
       </button>
       {open && <Lightbox src={src} alt={alt} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function VideoThumbnail({ src, alt }: Source) {
+  const [open, setOpen] = useState(false);
+  // Videos have no lazy loading, and browsers limit the number of players on a page.
+  const [visible, setVisible] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => setVisible(entries.at(-1)!.isIntersecting));
+    observer.observe(button.current!);
+    return () => observer.disconnect();
+  }, []);
+  const label = t.picture.play({ description: alt });
+  return (
+    <>
+      <button ref={button} type="button" className="thumbnail clip" aria-label={label} onClick={() => setOpen(true)}>
+        {/* Without a start time, Safari shows no frame. */}
+        {visible && <video src={`${src}#t=0.1`} preload="metadata" muted playsInline aria-hidden="true" />}
+        <Play />
+      </button>
+      {open && (
+        <Dialog full title={alt} onClose={() => setOpen(false)}>
+          <video className="lightbox" src={src} controls autoPlay playsInline />
+        </Dialog>
+      )}
     </>
   );
 }

@@ -30,6 +30,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   team: lazy(() => import('../teams/TeamPage')),
   live: lazy(() => import('../live/LivePage')),
   inbox: lazy(() => import('../inbox/InboxPage')),
+  gallery: lazy(() => import('../inbox/GalleryPage')),
   results: lazy(() => import('../results/ResultsPage')),
 };
 

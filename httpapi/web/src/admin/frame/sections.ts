@@ -1,4 +1,4 @@
-import { Compass, Inbox, PencilRuler, Radio, ScrollText, Server, Trophy, Users } from 'lucide-preact';
+import { Compass, Images, Inbox, PencilRuler, Radio, ScrollText, Server, Trophy, Users } from 'lucide-preact';
 import type { Staff } from '../data/session';
 
 export const icons = {
@@ -9,6 +9,7 @@ export const icons = {
   teams: Users,
   live: Radio,
   inbox: Inbox,
+  gallery: Images,
   results: Trophy,
 };
 
@@ -18,6 +19,6 @@ export type Section = keyof typeof icons;
 export function sectionsOf({ role }: Staff): { global: Section[]; ofHunt: Section[] } {
   return {
     global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster', 'audit'] : ['hunts', 'audit'],
-    ofHunt: role === 'judge' ? ['inbox'] : ['build', 'teams', 'live', 'inbox', 'results'],
+    ofHunt: role === 'judge' ? ['inbox', 'gallery'] : ['build', 'teams', 'live', 'inbox', 'gallery', 'results'],
   };
 }

@@ -52,7 +52,8 @@ export default function InboxPage() {
     <p className="inbox-subtitle">
       {list.data && text.waiting({ n: list.data.open })}
       <bdi role="status">
-        {last && text.decided[last.state as keyof typeof text.decided]?.({ team: last.team_name })}
+        {last &&
+          text.decided[last.state as keyof typeof text.decided]?.({ team: last.team_name, form: last.form ?? 'photo' })}
       </bdi>
     </p>
   );
@@ -104,7 +105,10 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
     ![...skipped, ...unavailable, ...decided].includes(item.id) && !foreignClaim(item, now);
   const next = page.inbox.find((item) => isFree(item) && item.id !== selection?.item.id);
   useEffect(() => void (!selection && next && onSelect({ item: next, chosen: false })));
-  useEffect(() => void (next?.media && (new Image().src = fileUrl(hunt, next.id, next.media))), [next?.id]);
+  useEffect(
+    () => void (next?.media && !next.form && (new Image().src = fileUrl(hunt, next.id, next.media))),
+    [next?.id],
+  );
 
   function leave(skip = false) {
     const { id } = selection!.item;

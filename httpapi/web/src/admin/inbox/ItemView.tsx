@@ -13,7 +13,7 @@ import { PhotoForm, ReplyForm } from './forms';
 import { useClaim, usePresence } from './hooks';
 import { claim, decide, fileUrl, foreignClaim, readItem, type Decision, type Item } from './items';
 import { KeyButton } from './KeyButton';
-import { Age, subjectOf, tones } from './Queue';
+import { Age, describe, subjectOf, tones } from './Queue';
 import { Reference } from './Reference';
 
 interface Props {
@@ -69,11 +69,19 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
         </KeyButton>
       </header>
       <div className="inbox-main stack">
-        {item.media ? (
+        {item.media && item.form === 'video' ? (
+          <video
+            className="inbox-photo"
+            src={fileUrl(hunt, id, item.media)}
+            aria-label={describe(item)}
+            controls
+            playsInline
+          />
+        ) : item.media ? (
           <Photo item={item} onShown={() => setSeen(true)} />
-        ) : item.kind === 'photo' ? (
+        ) : item.kind === 'photo' && !item.text ? (
           <Callout tone="neutral" icon={ImageOff}>
-            {text.photoErased}
+            {text.photoErased({ form: item.form ?? 'photo' })}
           </Callout>
         ) : (
           <blockquote className="inbox-question" dir="auto">
@@ -93,7 +101,9 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           />
         )}
         <Alert>{action.error}</Alert>
-        {open && item.kind === 'photo' && <PhotoForm disabled={(!!item.media && !seen) || !!taken} onSend={send} />}
+        {open && item.kind === 'photo' && (
+          <PhotoForm reasons={!item.form} disabled={(!!item.media && !item.form && !seen) || !!taken} onSend={send} />
+        )}
         {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
       </div>
       <MediaUrl value={useCallback((media: string) => fileUrl(hunt, id, media), [hunt, id])}>
@@ -105,7 +115,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
 
 function Photo({ item, onShown }: { item: Item; onShown: () => void }) {
   const src = fileUrl(useHunt().id, item.id, item.media!);
-  const alt = text.photoOf({ team: item.team_name, clue: subjectOf(item) });
+  const alt = describe(item);
   const [enlarged, setEnlarged] = useState(false);
   const [failed, setFailed] = useState(false);
   if (failed) {

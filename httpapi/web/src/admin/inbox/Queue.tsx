@@ -1,4 +1,4 @@
-import { Camera, Eye, MessageCircleQuestion } from 'lucide-preact';
+import { Camera, Eye, MessageCircleQuestion, PenLine, Video } from 'lucide-preact';
 import { format } from '../../i18n';
 import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
@@ -16,8 +16,15 @@ export const tones: Record<Item['state'], Tone> = {
   obsolete: 'neutral',
 };
 
+const icons = { question: MessageCircleQuestion, photo: Camera, video: Video, text: PenLine };
+
 export function subjectOf(item: Item): string {
   return item.clue_title ?? item.clue ?? text.general;
+}
+
+/** Names a photo, a video or an open answer. */
+export function describe(item: Item): string {
+  return text.photoOf({ form: item.form ?? 'photo', team: item.team_name, clue: subjectOf(item) });
 }
 
 /** How long ago something happened, to the minute. */
@@ -48,7 +55,7 @@ export function Queue({ view, page, current, onSelect, onMore }: Props) {
     <Panel title={text.queue[view]} className="inbox-queue" flush>
       <ol className="plain">
         {page.inbox.map((item) => {
-          const Icon = item.kind === 'photo' ? Camera : MessageCircleQuestion;
+          const Icon = icons[item.form ?? item.kind];
           const claim = foreignClaim(item, now);
           return (
             <li key={item.id}>

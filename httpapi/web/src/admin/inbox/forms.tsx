@@ -9,14 +9,15 @@ import { useKeys } from './hooks';
 import type { Decision } from './items';
 import { KeyButton } from './KeyButton';
 
-const MAX_MESSAGE = 1000;
+export const MAX_MESSAGE = 1000;
 
 interface Props {
   disabled: boolean;
   onSend: (decision: Decision) => void;
 }
 
-export function PhotoForm({ disabled, onSend }: Props) {
+/** The prepared reasons for a rejection suit only photos. */
+export function PhotoForm({ reasons, disabled, onSend }: Props & { reasons: boolean }) {
   const [note, setNote] = useState('');
   const [bonus, setBonus] = useState('');
   const message = note.trim() || undefined;
@@ -32,14 +33,22 @@ export function PhotoForm({ disabled, onSend }: Props) {
           {text.accept}
         </KeyButton>
       </div>
-      <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
-        <span className="muted small">{text.rejectAs}</span>
-        {Object.values(text.reasons).map((reason, i) => (
-          <KeyButton key={i} shortcut={String(i + 1)} title={reason} disabled={disabled} onClick={() => reject(reason)}>
-            {Object.values(text.reasonLabels)[i]}
-          </KeyButton>
-        ))}
-      </div>
+      {reasons && (
+        <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
+          <span className="muted small">{text.rejectAs}</span>
+          {Object.values(text.reasons).map((reason, i) => (
+            <KeyButton
+              key={i}
+              shortcut={String(i + 1)}
+              title={reason}
+              disabled={disabled}
+              onClick={() => reject(reason)}
+            >
+              {Object.values(text.reasonLabels)[i]}
+            </KeyButton>
+          ))}
+        </div>
+      )}
       <div className="inbox-extras">
         <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
         <Field

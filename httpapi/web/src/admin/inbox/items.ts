@@ -1,6 +1,6 @@
 /** The inbox's requests. */
 
-import { api, apiUrl, body, type Schemas } from '../data';
+import { api, apiUrl, body, newKey, type Schemas } from '../data';
 
 export type Item = Schemas['InboxItem'];
 export type Detail = Schemas['InboxDetail'];
@@ -16,6 +16,19 @@ export type Decision =
 export function listItems(hunt: string, state: View, kind: Kind, size: number) {
   const query = { state, kind: kind === 'all' ? undefined : kind, page_size: size };
   return body(api.GET('/v1/hunts/{hunt}/inbox', { params: { path: { hunt }, query } }));
+}
+
+/** Reads the first pages of the gallery. */
+export async function readGallery(hunt: string, pages: number): Promise<{ items: Item[]; more: boolean }> {
+  const items: Item[] = [];
+  let page_token: string | undefined;
+  do {
+    const params = { path: { hunt }, query: { page_size: 1000, page_token } };
+    const page: Schemas['Gallery'] = await body(api.GET('/v1/hunts/{hunt}/gallery', { params }));
+    items.push(...page.gallery);
+    page_token = page.next_page_token;
+  } while (page_token && --pages > 0);
+  return { items, more: !!page_token };
 }
 
 export function readItem(hunt: string, item: string): Promise<Detail> {
@@ -37,6 +50,17 @@ export function decide(hunt: string, item: string, { action, ...fields }: Decisi
   const params = { path: { hunt, item }, header: { 'Idempotency-Key': key } };
   const path = `/v1/hunts/{hunt}/inbox/{item}/${action}` as '/v1/hunts/{hunt}/inbox/{item}/accept';
   return body(api.POST(path, { params, body: action === 'reopen' ? undefined : (fields as never) }));
+}
+
+/** Accepts or rejects an item, and first reverses a decision that differs. Repeating it changes nothing. */
+export async function overrule(hunt: string, item: Item, decision: Decision): Promise<void> {
+  const same =
+    decision.action === 'accept'
+      ? item.state === 'accepted' && (decision.bonus === undefined || decision.bonus === (item.decision?.bonus ?? 0))
+      : item.state === 'rejected';
+  if (same) return;
+  if (item.decision) await decide(hunt, item.id, { action: 'reopen' }, newKey());
+  await decide(hunt, item.id, decision, newKey());
 }
 
 /** Returns the URL of an item's photo, or of a file that its clue links to. */

@@ -5,6 +5,7 @@ import {
   FileCode,
   FileSpreadsheet,
   Grid3x3,
+  Images,
   Package,
   type LucideIcon,
 } from 'lucide-preact';
@@ -22,6 +23,13 @@ export function Exports() {
   const files = [
     { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp, name: `${id}-results.csv`, url: everyTeam('csv') },
     { icon: Grid3x3, title: t.clues, help: t.cluesHelp, name: `${id}-clues.csv`, url: everyTeam('clues') },
+    {
+      icon: Images,
+      title: t.photos,
+      help: t.photosHelp,
+      name: `${id}-photos.zip`,
+      url: downloadUrl(`/v1/hunts/${id}/photos.zip`),
+    },
     { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: downloadUrl(archive) },
     {
       icon: Archive,

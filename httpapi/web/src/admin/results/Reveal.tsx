@@ -9,7 +9,7 @@ import { Mark } from '../../ui/Mark';
 import { Place } from './Place';
 import { showTime, timeCriteria, type Rules } from './places';
 import './reveal.css';
-import { pageStart, stepsOf } from './steps';
+import { move, pageStart, stepsOf } from './steps';
 
 const t = results.reveal;
 const PAGE_SIZE = 10;
@@ -48,10 +48,11 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
   const ref = useRef<HTMLDialogElement>(null);
   const [steps] = useState(() => stepsOf(rows));
   const [step, setStep] = useState(0);
-  const go = (by: number) => setStep((step) => Math.max(0, Math.min(steps.length, step + by)));
+  // The step that follows the opening. The places below it appear in the list without a step of their own.
+  const [begin, setBegin] = useState(1);
+  const go = (by: number) => setStep((step) => move(step, by, begin, steps.length));
   const revealed = steps.slice(0, step).flat().length;
   const first = pageStart(rows.length, revealed, PAGE_SIZE);
-  const beforeTop = steps.filter(([row]) => row!.rank > PAGE_SIZE).length;
   const [latest = [], done] = [steps[step - 1], step === steps.length];
 
   useLayoutEffect(() => {
@@ -64,7 +65,9 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
   useEffect(() => void (ref.current?.contains(document.activeElement) || ref.current?.focus()));
 
   function onKeyDown(event: KeyboardEvent) {
-    const advances = event.target === ref.current && (event.key === ' ' || event.key === 'Enter');
+    const choosing = event.target instanceof HTMLSelectElement;
+    if (choosing && (event.key === 'ArrowUp' || event.key === 'ArrowDown')) return;
+    const advances = (choosing || event.target === ref.current) && (event.key === ' ' || event.key === 'Enter');
     const by = advances ? 1 : keys[event.key];
     if (!by) return;
     event.preventDefault();
@@ -124,10 +127,19 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
         <div className="grow">
           <Alert>{publish?.error}</Alert>
         </div>
-        {step < beforeTop && (
-          <Button variant="quiet" onClick={() => setStep(beforeTop)}>
-            {t.skip({ n: PAGE_SIZE })}
-          </Button>
+        {step === 0 && steps.length > 1 && (
+          <label className="row reveal-begin">
+            {t.begin}
+            <select className="input" value={begin} onChange={(event) => setBegin(Number(event.currentTarget.value))}>
+              {steps
+                .map(([row], i) => (
+                  <option key={i} value={i + 1}>
+                    {t.place({ rank: row!.rank, tied: false })}
+                  </option>
+                ))
+                .reverse()}
+            </select>
+          </label>
         )}
         {!done && (
           <Button variant="quiet" onClick={() => go(1)}>

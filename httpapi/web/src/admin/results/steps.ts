@@ -17,3 +17,9 @@ export function stepsOf<T extends { rank: number }>(rows: T[]): T[][] {
 export function pageStart(total: number, revealed: number, size: number): number {
   return Math.floor(Math.max(0, total - Math.max(revealed, 1)) / size) * size;
 }
+
+/** Returns the next or the previous step. Step 0 is the opening, which `begin` follows. */
+export function move(step: number, by: number, begin: number, last: number): number {
+  if (by > 0) return Math.min(Math.max(step + 1, begin), last);
+  return step > begin ? step - 1 : 0;
+}

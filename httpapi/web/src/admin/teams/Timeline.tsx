@@ -61,11 +61,11 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   not_there: [MapPinOff, 'warn'],
 };
 
-function describe({ type, verdict, kind, value, after = 'solved' }: TeamEvent, clue: string): string {
+function describe({ type, verdict, kind, value, form, after = 'solved' }: TeamEvent, clue: string): string {
   type Sentences = Partial<Record<string, string | ((_: typeof values) => string)>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
-  const values = { clue, hasClue: !!clue, amount };
+  const values = { clue, hasClue: !!clue, amount, form: form ?? 'photo' };
   if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
   if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
   if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);
@@ -170,7 +170,7 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
       player={event.player}
       quote={event.answer ?? event.text ?? event.reason}
     >
-      {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} />}
+      {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} video={event.form === 'video'} />}
       {undone && <Chip>{text.timeline.undone}</Chip>}
       {event.type === 'adjustment' && !undone && (
         <Button aria-label={text.timeline.undoLabel({ what: title })} onClick={undo}>

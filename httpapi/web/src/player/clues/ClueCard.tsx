@@ -10,10 +10,12 @@ import {
   Lock,
   MapPin,
   Medal,
+  PenLine,
   Puzzle,
   QrCode,
   SkipForward,
   UserCheck,
+  Video,
   type LucideIcon,
 } from 'lucide-preact';
 import type { Clue, Position } from '../../data';
@@ -36,6 +38,8 @@ const kindIcons = {
   coordinates: Crosshair,
   code: QrCode,
   photo: Camera,
+  video: Video,
+  open: PenLine,
   staff: UserCheck,
   continue: BookOpen,
 };
@@ -101,7 +105,7 @@ export function ClueCards({ clues, position, numbers }: Props) {
                   {isOpen(clue) && queued.has(clue.id) && <Chip tone="warn">{t.clues.states.queued}</Chip>}
                   {isOpen(clue) && isNew(clue) && <Chip tone="accent">{t.clues.states.new}</Chip>}
                   {isOpen(clue) &&
-                    clue.kinds.includes('photo') &&
+                    clue.kinds.some((kind) => ['photo', 'video', 'open'].includes(kind)) &&
                     !queued.has(clue.id) &&
                     declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
                   <Facts clue={clue} position={position} solver={solver.get(clue.id)} />

@@ -1,11 +1,12 @@
 import { ArrowLeft, Download, Flag, Lock, MapPinCheck, Megaphone, Timer } from 'lucide-preact';
-import { useEffect, useSyncExternalStore } from 'preact/compat';
+import { lazy, useEffect, useSyncExternalStore } from 'preact/compat';
 import { mediaUrl, useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { goBack } from '../../ui/router';
+import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { Answer } from '../guess/Answer';
 import { Guesses } from '../guess/Guesses';
@@ -16,6 +17,8 @@ import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
 import { hasPin, isOpen, placeOf } from './summary';
+
+const PhotoFeed = lazy(() => import('./PhotoFeed'));
 
 const wideScreen = matchMedia('(min-width: 64rem)');
 
@@ -91,6 +94,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
           <Markdown text={clue.solution} />
         </section>
       )}
+      <Feed clue={clue} />
       <Guesses clue={clue} />
       <Hints clue={clue} />
       <ClueQuestions clue={clue} />
@@ -107,6 +111,16 @@ function Directions({ clue, arrived }: { clue: Clue; arrived: boolean }) {
       <summary>{t.arrival.directions}</summary>
       {text}
     </details>
+  );
+}
+
+function Feed({ clue }: { clue: Clue }) {
+  const shared = usePlay().hunt.privacy?.feed && clue.kinds.some((kind) => kind === 'photo' || kind === 'video');
+  if (!shared || clue.state !== 'solved') return null;
+  return (
+    <Boundary>
+      <PhotoFeed clue={clue.id} />
+    </Boundary>
   );
 }
 

@@ -50,12 +50,12 @@ export function News() {
     },
   );
   useAdded(timeline.length, (index) => {
-    const { clue, player, points, verdict, kind, type, before, after } = timeline[index]!;
+    const { clue, player, points, verdict, kind, type, before, after, form = 'photo' } = timeline[index]!;
     if ((kind === 'unsolve' || type === 'photo_rejected') && declinedBy(timeline, clue) === timeline[index]) {
-      show({ icon: CameraOff, text: t.toast.declined({ clue: titleOf(clue) }), to: `clues/${clue}`, points });
+      show({ icon: CameraOff, text: t.toast.declined({ form, clue: titleOf(clue) }), to: `clues/${clue}`, points });
     }
     if (type === 'photo_accepted')
-      show({ icon: Sparkles, text: t.toast.accepted({ clue: titleOf(clue) }), to: `clues/${clue}`, points });
+      show({ icon: Sparkles, text: t.toast.accepted({ form, clue: titleOf(clue) }), to: `clues/${clue}`, points });
     if (type === 'question_answered') show({ icon: MessageCircleQuestion, text: t.toast.answered, to: 'messages' });
     const rejudged = after === 'solved' && before !== 'solved';
     const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || rejudged;

@@ -8,7 +8,7 @@ import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
 import { describePrice, isOpen, openedByPhoto } from '../clues/summary';
 import { usePlay } from '../usePlay';
-import { CheckIn, ChoiceForm, Continue, PhotoForm, TextForm } from './controls';
+import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';
 import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
@@ -20,6 +20,8 @@ const controls = [
   { kinds: ['geo'], Control: CheckIn },
   { kinds: ['choice'], Control: ChoiceForm },
   { kinds: ['photo'], Control: PhotoForm },
+  { kinds: ['video'], Control: VideoForm },
+  { kinds: ['open'], Control: OpenForm },
   { kinds: ['text', 'number', 'coordinates', 'code'], Control: TextForm },
 ];
 
@@ -88,7 +90,7 @@ function Declined({ clue }: { clue: Clue }) {
   if (!decision) return null;
   return (
     <div className="declined" role="status">
-      <Callout tone="bad" title={t.photo.declined}>
+      <Callout tone="bad" title={t.photo.declined({ form: decision.form ?? 'photo' })}>
         {decision.reason && <p dir="auto">{decision.reason}</p>}
         <p>{t.photo.declinedHelp}</p>
       </Callout>
@@ -143,7 +145,8 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
 
 function WrongAnswerPrice({ clue: { wrong_answer: price, kinds } }: { clue: Clue }) {
   // A scan of the wrong station is no answer to this clue.
-  if (!price || kinds.every((kind) => ['code', 'continue', 'photo', 'staff'].includes(kind))) return null;
+  if (!price || kinds.every((kind) => ['code', 'continue', 'photo', 'video', 'open', 'staff'].includes(kind)))
+    return null;
   return (
     <p className="row small">
       <TriangleAlert />{' '}

@@ -42,15 +42,21 @@ export function Guesses({ clue }: { clue: Clue }) {
         {unsent.reverse().map((entry) => (
           <UnsentRow key={entry.key} entry={entry} />
         ))}
-        {events.slice(0, all ? undefined : SHOWN).map(({ seq, answer, media, player, at, verdict }) => (
+        {events.slice(0, all ? undefined : SHOWN).map(({ seq, answer, media, form, player, at, verdict }) => (
           <li key={seq} className="guess">
             <Summary
-              text={describeGuess({ answer, media }, clue)}
+              text={
+                form && !answer
+                  ? t.clues.kinds[form === 'text' ? 'open' : form]
+                  : describeGuess({ answer, media }, clue)
+              }
               by={player}
               at={at}
               verdict={reviewed.get(seq)?.outcome ?? verdict}
             >
-              {media && <Thumbnail src={mediaUrl(media)} alt={t.guesses.photo} />}
+              {media && (
+                <Thumbnail src={mediaUrl(media)} alt={describeGuess({ media }, clue)} video={form === 'video'} />
+              )}
             </Summary>
           </li>
         ))}

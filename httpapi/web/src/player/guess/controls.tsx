@@ -1,7 +1,7 @@
 /** One control for each kind of guess. */
 
 import { ArrowRight, Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
-import { useEffect, useState } from 'preact/compat';
+import { lazy, useEffect, useId, useState } from 'preact/compat';
 import type { Clue } from '../../data';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
@@ -15,10 +15,11 @@ import { placeOf } from '../clues/summary';
 import { shrinkPhoto } from '../device/photo';
 import { ScanButton } from '../device/ScanButton';
 import { useAction } from '../errors';
+import { Boundary } from '../frame/Boundary';
 import { useTeamValue } from '../storage';
 import type { Sender } from './useSender';
 
-interface Props {
+export interface Props {
   clue: Clue;
   sender: Sender;
   disabled: boolean;
@@ -80,6 +81,41 @@ export function TextForm({ clue, sender, disabled }: Props) {
         </Button>
       )}
     </Form>
+  );
+}
+
+export function OpenForm({ clue, sender, disabled }: Props) {
+  const [draft, setDraft] = useTeamValue(`draft/${clue.id}`, '');
+  const id = useId();
+  return (
+    <Form onSubmit={() => draft.trim() && sender.send({ clue: clue.id, answer: draft }, () => setDraft(''))}>
+      <div className="field">
+        <label htmlFor={id}>{t.clue.answer}</label>
+        <textarea
+          id={id}
+          className="input question-input"
+          dir="auto"
+          rows={4}
+          required
+          maxLength={MAX_ANSWER}
+          value={draft}
+          onChange={(event) => setDraft(event.currentTarget.value)}
+        />
+      </div>
+      <Button type="submit" variant="primary" disabled={disabled}>
+        {t.clue.submit}
+      </Button>
+    </Form>
+  );
+}
+
+const Recorder = lazy(() => import('./Recorder'));
+
+export function VideoForm(props: Props) {
+  return (
+    <Boundary>
+      <Recorder {...props} />
+    </Boundary>
   );
 }
 

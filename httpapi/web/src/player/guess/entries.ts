@@ -92,6 +92,7 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
 
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
 export function describeGuess({ answer, photo, media }: Guess & { media?: string }, clue?: Clue): string {
+  if (clue?.kinds.includes('video') && (photo || media)) return t.clues.kinds.video;
   if (photo || media) return t.guesses.photo;
   if (answer === 'continue' && clue?.kinds.includes('continue')) return t.story.continue;
   // An erased photo has neither an answer nor a file.

@@ -16,7 +16,7 @@ export function reviews(timeline: TeamEvent[]): Map<number, Review> {
   // By clue, the photos that count or await review.
   const standing = new Map<string | undefined, TeamEvent[]>();
   for (const event of timeline) {
-    const { type, clue, verdict = '', kind, media } = event;
+    const { type, clue, verdict = '', kind, media, form } = event;
     const photos = standing.get(clue) ?? [];
     const waiting = photos.filter((photo) => photo.verdict === 'pending' && !result.has(photo.seq));
     const decide = (which: TeamEvent[], outcome: Review['outcome']) =>
@@ -25,7 +25,7 @@ export function reviews(timeline: TeamEvent[]): Map<number, Review> {
     if (type === 'submission' && ['pending', 'correct', 'partial'].includes(verdict)) {
       const replaced = verdict === 'partial' ? [] : waiting;
       decide(replaced, 'replaced');
-      standing.set(clue, [...photos.filter((photo) => !replaced.includes(photo)), ...(media ? [event] : [])]);
+      standing.set(clue, [...photos.filter((photo) => !replaced.includes(photo)), ...(media || form ? [event] : [])]);
     } else if (type.startsWith('photo_')) {
       const photo = timeline.filter((other) => other.type === 'submission' && other.item === event.item);
       const others = photos.filter((other) => !photo.includes(other));
@@ -46,7 +46,11 @@ export function reviews(timeline: TeamEvent[]): Map<number, Review> {
 /** Returns the event that declined the team's latest photo for a clue, if one did. */
 export function declinedBy(timeline: TeamEvent[], clue?: string): TeamEvent | undefined {
   const photo = timeline.findLast(
-    (event) => event.type === 'submission' && event.clue === clue && event.media && event.verdict !== 'duplicate',
+    (event) =>
+      event.type === 'submission' &&
+      event.clue === clue &&
+      (event.media || event.form) &&
+      event.verdict !== 'duplicate',
   );
   const review = photo && reviews(timeline).get(photo.seq);
   return review?.outcome === 'declined' ? review.by : undefined;

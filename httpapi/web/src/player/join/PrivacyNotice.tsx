@@ -41,7 +41,18 @@ export function PrivacyButton({ privacy }: Props) {
   );
 }
 
+/** Shared photos are mentioned even if the organizers have written their own notice. */
 function NoticeText({ privacy = {} }: Props) {
+  return (
+    <>
+      <Storage privacy={privacy} />
+      {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
+      {privacy.feed && <p>{t.privacy.feed}</p>}
+    </>
+  );
+}
+
+function Storage({ privacy = {} }: Props) {
   if (privacy.notice) return <Markdown text={privacy.notice} />;
   const words = t.privacy;
   const retain = parseDuration(privacy.retain);

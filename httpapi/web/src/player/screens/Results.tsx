@@ -94,14 +94,14 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
 
 function Photos() {
   const titleOf = useClueTitle();
-  const photos = new Map(usePlay().timeline.flatMap(({ media, clue }) => (media ? [[media, clue] as const] : [])));
+  const photos = new Map(usePlay().timeline.flatMap((event) => (event.media ? [[event.media, event] as const] : [])));
   if (photos.size === 0) return null;
   return (
     <section className="stack tight">
       <h2>{t.results.photos}</h2>
       <div className="photos">
-        {[...photos].map(([media, clue]) => (
-          <Thumbnail key={media} src={mediaUrl(media)} alt={titleOf(clue)} />
+        {[...photos].map(([media, { clue, form }]) => (
+          <Thumbnail key={media} src={mediaUrl(media)} alt={titleOf(clue)} video={form === 'video'} />
         ))}
       </div>
     </section>

@@ -14,7 +14,7 @@ export function Timeline() {
   );
   const items = timeline.flatMap((event) => {
     const title = titleOf(event.clue);
-    const text = declined.has(event) ? t.timeline.events.photo_rejected({ clue: title }) : describeEvent(event, title);
+    const text = describeEvent(declined.has(event) ? { ...event, type: 'photo_rejected' } : event, title);
     const bonus =
       (event.bonus ?? 0) > 0 ? t.timeline.bonus({ points: t.common.points({ n: event.bonus! }) }) : undefined;
     const note = event.reason ?? event.text ?? bonus ?? event.player;

@@ -8,7 +8,7 @@ import { fill, t } from '../../i18n';
 export function describeEvent(event: TeamEvent, clue: string): string | undefined {
   const words = t.timeline;
   const sentence = words.events[event.type as keyof typeof words.events];
-  if (sentence) return fill(sentence, { clue });
+  if (sentence) return fill(sentence, { clue, form: event.form ?? 'photo' });
   switch (event.type) {
     case 'rejudged':
       if (event.after === event.before)

@@ -182,11 +182,9 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
   },
   coordinates: { nudge: true, Form: Circle },
   code: { nudge: true, Form: Code },
-  photo: {
-    Form: ({ answer }) => (
-      <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />
-    ),
-  },
+  photo: { Form: Review },
+  video: { Form: Review },
+  open: { Form: Review },
   regex: {
     nudge: true,
     Form: ({ answer }) => (
@@ -204,6 +202,10 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
   continue: { Form: () => <p className="muted small">{catalog.answers.continueHelp}</p> },
   staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
 };
+
+function Review({ answer }: Props) {
+  return <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />;
+}
 
 /** A code of the clue's own, or that of a shared station. */
 function Code({ answer, stations = [] }: Props) {

@@ -113,6 +113,8 @@ function Privacy({ hunt }: { hunt: Cursor }) {
   return (
     <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
       <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
+      <f.Toggle at={hunt.at('photos').optional.at('slideshow')} label={words.slideshow} on={true} />
+      <f.Toggle at={hunt.at('photos').optional.at('feed')} label={words.feed} on={true} />
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
       <f.TextArea at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
     </f.Section>

@@ -1,0 +1,222 @@
+import { Check, Download, Images, X } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format, locale } from '../../i18n';
+import { frame, inbox as text } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Chip } from '../../ui/Callout';
+import { Empty } from '../../ui/Empty';
+import { Field } from '../../ui/Field';
+import { Thumbnail } from '../../ui/Picture';
+import { Progress } from '../../ui/Progress';
+import { Segmented } from '../../ui/Segmented';
+import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff } from '../data';
+import { Loaded, Page, Panel, Select, toast } from '../ui';
+import { MAX_MESSAGE } from './forms';
+import './gallery.css';
+import { fileUrl, overrule, readGallery, type Decision, type Item } from './items';
+import { describe, subjectOf, tones } from './Queue';
+
+type Grouping = 'clue' | 'team';
+
+const words = text.gallery;
+const nameBy = { clue: subjectOf, team: (item: Item) => item.team_name };
+const groupings = (['clue', 'team'] as const).map((value) => ({ value, label: words.groups[value] }));
+const states = [
+  { value: '', label: words.all },
+  ...(['open', 'accepted', 'rejected'] as const).map((value) => ({ value, label: text.states[value] })),
+];
+
+function groupsOf(items: Item[], by: Grouping) {
+  const groups = new Map<string, { id: string; name: string; items: Item[] }>();
+  for (const item of items) {
+    const id = item[by]!;
+    if (!groups.has(id)) groups.set(id, { id, name: nameBy[by](item), items: [] });
+    groups.get(id)!.items.push(item);
+  }
+  return [...groups.values()].sort((a, b) => a.name.localeCompare(b.name, locale, { numeric: true }));
+}
+
+/** All photos, videos and open answers, of which many can be judged at once. */
+export default function GalleryPage() {
+  const { id: hunt, privacy } = useHunt();
+  const organizer = useStaff().role !== 'judge';
+  const [by, setBy] = useState<Grouping>('clue');
+  const [state, setState] = useState('');
+  const [pages, setPages] = useState(1);
+  const list = useQuery(`${hunt} ${pages}`, () => readGallery(hunt, pages), {
+    on: ['inbox'],
+    spacing: 1000 * pages,
+    keep: true,
+  });
+  const items = list.data?.items.filter((item) => !state || item.state === state) ?? [];
+  // An item leaves the selection when its state changes, so that a colleague's new decision is not overruled unseen.
+  const [selection, setSelection] = useState<Record<string, Item['state'] | undefined>>({});
+  const isSelected = (item: Item) => selection[item.id] === item.state;
+  const select = (which: Item[], on: boolean) =>
+    setSelection((old) => ({
+      ...old,
+      ...Object.fromEntries(which.map(({ id, state }) => [id, on ? state : undefined])),
+    }));
+
+  function selectWaiting(among: Item[]) {
+    const waiting = among.filter((item) => item.state === 'open');
+    return (
+      waiting.length > 0 && (
+        <Button onClick={() => select(waiting, true)}>{words.selectWaiting({ n: waiting.length })}</Button>
+      )
+    );
+  }
+  const zipUrl = (only = {}) => downloadUrl(`/v1/hunts/${hunt}/photos.zip`, only);
+  const download = organizer && items.length > 0 && (
+    <a className="button secondary" href={zipUrl()} download>
+      <Download /> {words.download}
+    </a>
+  );
+  return (
+    <Page
+      title={frame.sections.gallery}
+      subtitle={(privacy?.slideshow || privacy?.feed) && words.shared}
+      actions={download}
+      wide
+    >
+      <div className="gallery-toolbar row wrap">
+        <Segmented label={words.groupBy} options={groupings} value={by} onChange={setBy} />
+        <Select compact label={text.view} options={states} value={state} onChange={setState} />
+        {selectWaiting(items)}
+      </div>
+      <Loaded query={list}>
+        {() =>
+          items.length === 0 && (
+            <div className="panel empty-state">
+              <Empty icon={Images} title={words.empty}>
+                {words.emptyHelp}
+              </Empty>
+            </div>
+          )
+        }
+      </Loaded>
+      {groupsOf(items, by).map(({ id, name, items }) => (
+        <Panel
+          key={id}
+          title={name}
+          actions={
+            <>
+              {selectWaiting(items)}
+              {organizer && (
+                <a
+                  className="button quiet square"
+                  href={zipUrl({ [by]: id })}
+                  aria-label={words.downloadGroup({ name })}
+                  download
+                >
+                  <Download />
+                </a>
+              )}
+            </>
+          }
+        >
+          <ul className="gallery plain">
+            {items.map((item) => (
+              <Tile
+                key={item.id}
+                item={item}
+                caption={nameBy[by === 'clue' ? 'team' : 'clue'](item)}
+                selected={isSelected(item)}
+                onSelect={(on) => select([item], on)}
+              />
+            ))}
+          </ul>
+        </Panel>
+      ))}
+      {list.data?.more && <Button onClick={() => setPages(pages + 1)}>{words.more}</Button>}
+      <Verdicts items={items.filter(isSelected)} onDeselect={(which) => select(which, false)} />
+    </Page>
+  );
+}
+
+interface TileProps {
+  item: Item;
+  caption: string;
+  selected: boolean;
+  onSelect: (on: boolean) => void;
+}
+
+function Tile({ item, caption, selected, onSelect }: TileProps) {
+  const hunt = useHunt().id;
+  return (
+    <li className={item.state}>
+      {item.media ? (
+        <Thumbnail src={fileUrl(hunt, item.id, item.media)} alt={describe(item)} video={item.form === 'video'} />
+      ) : (
+        <blockquote dir="auto" tabIndex={0}>
+          {item.text ?? text.photoErased({ form: item.form ?? 'photo' })}
+        </blockquote>
+      )}
+      <label className="checkbox">
+        <input
+          type="checkbox"
+          aria-label={describe(item)}
+          checked={selected}
+          disabled={item.state === 'obsolete'}
+          onChange={(event) => onSelect(event.currentTarget.checked)}
+        />
+        <bdi>{caption}</bdi>
+      </label>
+      <Chip tone={tones[item.state]}>
+        {text.states[item.state]} {item.decision?.bonus && format.signed(item.decision.bonus)}
+      </Chip>
+    </li>
+  );
+}
+
+/** Decides the selected items, one request at a time. A conflict skips one item, and an outage stops the rest. */
+function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: Item[]) => void }) {
+  const hunt = useHunt().id;
+  const [note, setNote] = useState('');
+  const [bonus, setBonus] = useState('');
+  const [progress, setProgress] = useState<{ value: number; max: number }>();
+  if (items.length === 0 && !progress) return null;
+
+  async function send(decision: Decision) {
+    let left = items.length;
+    let reason = '';
+    for (const [value, item] of items.entries()) {
+      setProgress({ value, max: items.length });
+      try {
+        await overrule(hunt, item, decision);
+        onDeselect([item]);
+        left--;
+      } catch (cause) {
+        reason = errorMessage(cause);
+        if (asApiError(cause).transient) break;
+      }
+    }
+    setProgress(undefined);
+    refresh();
+    if (left > 0) return toast(words.failed({ n: left, reason }), { tone: 'bad' });
+    toast(words.done({ accepted: decision.action === 'accept', n: items.length }));
+    setNote('');
+    setBonus('');
+  }
+  const message = note.trim() || undefined;
+  const accept = () => send({ action: 'accept', text: message, bonus: bonus ? Number(bonus) : undefined });
+  return (
+    <div className="gallery-verdicts panel">
+      <div className="row">
+        <strong role="status">{words.selected({ n: items.length })}</strong>
+        <Button variant="quiet" disabled={!!progress} onClick={() => onDeselect(items)}>
+          {words.clear}
+        </Button>
+      </div>
+      <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
+      <Field label={text.bonus} type="number" min={0} placeholder="0" value={bonus} onChange={setBonus} />
+      <Button variant="danger" icon={X} busy={!!progress} onClick={() => send({ action: 'reject', reason: message })}>
+        {text.reject}
+      </Button>
+      <Button variant="primary" icon={Check} busy={!!progress} onClick={accept}>
+        {text.accept}
+      </Button>
+      {progress && <Progress {...progress} />}
+    </div>
+  );
+}

@@ -1,0 +1,38 @@
+import { useState } from 'preact/compat';
+import { api, body } from '../../data/api';
+import { NO_EVENTS, useQuery } from '../../data/live';
+import { sharedPhotoUrl } from '../../data/page';
+import { t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Thumbnail } from '../../ui/Picture';
+import { usePlay } from '../usePlay';
+
+/** Each photo is loaded in full, often over a mobile network. */
+const STEP = 6;
+
+/** All teams' accepted photos of a clue that this team has solved. It is loaded on demand, and polls. */
+export default function PhotoFeed({ clue }: { clue: string }) {
+  const { hunt, team } = usePlay();
+  const [shown, setShown] = useState(STEP);
+  const params = { path: { hunt: hunt.id, team: team.id }, query: { clue } };
+  const { data } = useQuery(clue, NO_EVENTS, {
+    read: () => body(api.GET('/v1/hunts/{hunt}/teams/{team}/feed', { params })),
+    changedBy: 'reset',
+    spacing: 1000,
+  });
+  if (!data?.photos.length) return null;
+  return (
+    <section className="stack tight">
+      <h2>{t.photo.feed}</h2>
+      <ul className="photos plain" aria-label={t.photo.feed}>
+        {data.photos.slice(0, shown).map(({ team, team_name, media, form }) => (
+          <li key={team + media}>
+            <Thumbnail src={sharedPhotoUrl(media)} alt={team_name} video={form === 'video'} />
+            <bdi className="small plain-text">{team_name}</bdi>
+          </li>
+        ))}
+      </ul>
+      {data.photos.length > shown && <Button onClick={() => setShown(shown + STEP)}>{t.photo.more}</Button>}
+    </section>
+  );
+}
