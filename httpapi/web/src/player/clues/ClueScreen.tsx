@@ -145,7 +145,7 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
         {clue.tags?.map((tag) => (
           <Chip key={tag}>{tag}</Chip>
         ))}
-        <span aria-live="polite">
+        <span className="row" aria-live="polite">
           {arrived && isOpen(clue) && (
             <Chip tone="good" icon={MapPinCheck}>
               {t.verdict.arrived}

@@ -123,6 +123,7 @@ export function MarkdownField({ at, ...props }: FieldProps) {
               <Field
                 label={catalog.uploads.description({ marker: marker(i) })}
                 placeholder={catalog.uploads.descriptionExample}
+                hint={embed.source.includes('#video') ? catalog.uploads.videoHelp : undefined}
                 value={embed.description}
                 onChange={(description) => replace(embed, described(embed, description))}
               >

@@ -1,0 +1,71 @@
+import { expect, test } from './fixtures';
+import { button, chooseFile, createHunt, join, verdicts } from './player';
+
+/** One second of silence: a WAV header for 8-bit mono at 8 kHz, and the samples. */
+const recording = Buffer.concat([
+  Buffer.from('52494646641f000057415645666d74201000000001000100401f0000401f00000100080064617461401f0000', 'hex'),
+  Buffer.alloc(8000, 128),
+]);
+
+test('a teacher hides a task behind a sheet, and a team follows the story to its end', async ({
+  cluster,
+  device,
+  organizer,
+}) => {
+  const code = await createHunt(cluster, {
+    id: 'owl',
+    intro: 'The owl has lost her glasses.',
+    ending: 'She can read again.',
+    clues: [
+      { id: 'tree', title: 'The tree', points: 10, prompt: 'What is it?', answers: ['oak'], after: 'A feather falls.' },
+      {
+        id: 'pond',
+        title: 'The pond',
+        unlock: 'tree',
+        location: { lat: 47.2, lon: 8.5 },
+        arrive: { within_m: 30 },
+        prompt: 'The glasses lie in the reeds.',
+        answers: [{ kind: 'continue' }],
+      },
+    ],
+  });
+  const teacher = await organizer('/h/owl/build?clue=tree');
+  const editor = teacher.page;
+  await chooseFile(editor, 'Add audio or video', recording, 'audio/wav');
+  await editor.getByLabel('Before teams see the task').selectOption('They must scan a sheet at the place');
+  await editor.getByRole('textbox', { name: 'Directions' }).fill('Look behind the gym.');
+  await editor.getByRole('radio', { name: 'Preview' }).check();
+  await editor.getByRole('radio', { name: 'On the way' }).check();
+  await expect(editor.getByRole('group', { name: 'What teams see' })).toContainText('Scan the code at the station');
+  await expect(editor.locator('.editor-embed audio')).toBeVisible();
+  await button(editor, 'Save').click();
+  await expect(button(editor, 'Saved')).toBeVisible();
+  const { document } = await cluster.api<{ document: { stations: { code: string }[] } }>('GET', '/hunts/owl');
+
+  const phone = await device('owl');
+  const { page } = phone;
+  const main = page.getByRole('main');
+  await join(phone, 'owl', code);
+  await expect(main).toContainText('The owl has lost her glasses.');
+  await page.getByRole('link', { name: /^The tree/ }).click();
+  await expect(main).toContainText('Look behind the gym.');
+
+  await phone.open(`/h/owl/c#${document.stations[0]!.code}`);
+  await expect(main).toContainText('What is it?');
+  await expect(main.locator('audio')).toHaveJSProperty('duration', 1);
+
+  // A teammate solves the clue.
+  await cluster.api('POST', '/hunts/owl/teams/otters/submissions', { clue: 'tree', answer: 'oak' });
+  await expect(main).toContainText('A feather falls.');
+  await button(page, 'Back').click();
+  await expect(main).toContainText('A feather falls.');
+  await page.getByRole('link', { name: /^The pond/ }).click();
+  await phone.moveTo(47.2, 8.5);
+  await button(page, 'I am here').click();
+  await button(page, 'Continue').click();
+  await expect(main).toContainText('She can read again.');
+  await page.getByText('Read the story again').click();
+  await expect(main).toContainText('The owl has lost her glasses.');
+  await phone.audit('story');
+  expect(await verdicts(cluster, 'owl')).toEqual(['arrived', 'correct', 'arrived', 'correct']);
+});
