@@ -273,7 +273,6 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   const { page } = await organizer('/h/relay/build?clue=steps', { locale: 'de-DE' });
   await field(page, 'Number').fill('3,5');
   await field(page, 'Points').fill('1.000');
-  await section(page, 'More settings');
   await section(page, 'Attempts');
   await field(page, 'Penalty for each').fill('1,5');
 

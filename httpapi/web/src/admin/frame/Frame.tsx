@@ -112,10 +112,10 @@ export function Frame({ hunt, connection, children }: Props) {
           onClick={() => setAccountOpen(true)}
         >
           <CircleUser />
-          <span className="on-desktop grow">{staff.name ?? text.roles[staff.role]}</span>
-          {connection && (
-            <span className={`on-desktop console-connection ${connection}`}>{text.connection[connection]}</span>
-          )}
+          <span className="on-desktop grow">
+            {staff.name ?? text.roles[staff.role]}
+            {connection && <span className={`console-connection ${connection}`}>{text.connection[connection]}</span>}
+          </span>
         </button>
       </header>
       <main ref={main} className="console-main" tabIndex={-1}>

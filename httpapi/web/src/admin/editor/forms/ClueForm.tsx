@@ -63,6 +63,7 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <f.Section title={catalog.clue.solution} of={of('solution')}>
         <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
       </f.Section>
+      <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
       <f.Advanced>
         <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
           <Nudges clue={clue} />
@@ -73,7 +74,6 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
           always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
         />
         <Scoring clue={clue} />
-        <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
         <f.Section
           title={catalog.skip.title}
           of={of('skip', 'closes_at')}
