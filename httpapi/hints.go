@@ -33,7 +33,8 @@ func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error
 func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustment, error) {
 	kind, ok := view.ParseAdjustmentKind(in.Kind)
 	if !ok {
-		return nil, problem.Invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, arrive, solve or unsolve")
+		return nil, problem.Invalid("kind",
+			"must be points, time, attempts, cooldown_reset, unlock, arrive, solve or unsolve")
 	}
 	value, err := parseValue(kind, in.Value)
 	if err != nil {

@@ -29,7 +29,8 @@ var taleSecret = regexp.MustCompile(`<[a-z]+>`)
 func taleSecrets() []string { return append(taleSecret.FindAllString(tale, -1), "<notice>") }
 
 func withTaleFiles(text string, replacements ...string) string {
-	return taleSecret.ReplaceAllStringFunc(strings.NewReplacer(replacements...).Replace(text), func(name string) string {
+	text = strings.NewReplacer(replacements...).Replace(text)
+	return taleSecret.ReplaceAllStringFunc(text, func(name string) string {
 		return "[](media:" + mediaID(name) + ")"
 	})
 }
@@ -54,7 +55,8 @@ func (w walker) knows(names string) {
 		id := mediaID(name)
 		downloads := w.do(w.t, "GET", "/v1/hunts/out/media/"+id, w.token, "").status == http.StatusOK
 		got := [...]bool{strings.Contains(read, id), strings.Contains(pushed, id), downloads}
-		if want := slices.Contains(strings.Fields(names), strings.Trim(name, "<>")); got != [...]bool{want, want, want} {
+		want := slices.Contains(strings.Fields(names), strings.Trim(name, "<>"))
+		if got != [...]bool{want, want, want} {
 			w.t.Errorf("%s is read, pushed and downloaded: %v, want %t", name, got, want)
 		}
 	}

@@ -27,8 +27,8 @@ func TestLenientText(t *testing.T) {
 		},
 		game.Nudged: {"Eichel", "eine Eichel", "die Linde"},
 		game.Wrong: {
-			"keine Eiche", "eine", "Aihce", "Eich3", "rad squirrel", "a big red squirrel", "Apollo 12346", "Apollo 2345",
-			"Apollo 112345", "Louis XVII", "Bor", "erabel", "eine rote Buche", "Lindo",
+			"keine Eiche", "eine", "Aihce", "Eich3", "rad squirrel", "a big red squirrel", "Apollo 12346",
+			"Apollo 2345", "Apollo 112345", "Louis XVII", "Bor", "erabel", "eine rote Buche", "Lindo",
 		},
 	} {
 		for _, guess := range guesses {

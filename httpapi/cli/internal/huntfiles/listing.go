@@ -41,7 +41,8 @@ func audience(doc *document.Document, path string) string {
 		if strings.HasPrefix(path, "ending") {
 			return "teams that finish"
 		}
-		if !strings.HasPrefix(path, "map.") && !strings.HasPrefix(path, "intro") && (doc.Public || doc.OpenRegistration) {
+		if !strings.HasPrefix(path, "map.") && !strings.HasPrefix(path, "intro") &&
+			(doc.Public || doc.OpenRegistration) {
 			return "anyone, without signing in"
 		}
 		return "all teams"
