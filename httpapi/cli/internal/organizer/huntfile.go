@@ -300,10 +300,13 @@ func huntInit(a *command.App) *cobra.Command {
 		Short: "Start a hunt from an example",
 		Long: `Copy an example hunt and its pictures into a new directory. No server is needed.
 
-  city-trail   stations with QR codes, check-ins, pictures, a photo task and a map
-  score-event  controls in any order against a time limit, on a street map
-  puzzle-hunt  puzzles that feed a final one; teams register themselves
-  ctf          flags, a download, and a round that opens by score`,
+  school-yard    a detective story for children, at eight stations
+  company-rally  photo tasks and puzzles for any town, with a slideshow
+  museum         a self-guided trail for visitors
+  city-trail     stations with QR codes, check-ins, pictures, a photo task and a map
+  score-event    stations in any order against a time limit, on a street map
+  puzzle-hunt    puzzles that feed a final one; teams register themselves
+  ctf            flags, a download, and a round that opens by score`,
 		Example: "  cairn hunt init spring --example score-event",
 		RunE: func(_ *cobra.Command, args []string) error {
 			files, err := a.Example(name)
