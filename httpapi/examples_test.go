@@ -117,6 +117,12 @@ GET H/budget
 PUT H/budget {"bytes": 268435456}
 GET H/time
 POST H/time/repair
+POST H/runs {"starts_at": "2030-06-01T10:00:00Z"}
+-DELETE /hunts/old-town-2
+POST H/runs:find {"station_code": "7KQ4-M9XD"}
+-POST /hunts {"id": "museum", "registration": "visitors", "clues": [{"id": "vase", "answers": ["clay"]}]}
+-POST /hunts/museum/teams {}
+GET /hunts/museum/visits
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 GET H/retention

@@ -211,6 +211,11 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		Divisions: convert(v.Divisions, restDivision), Pauses: convert(v.Pauses, restPause),
 		Languages: v.Languages, Language: v.Language, Brand: a.restBrand(v),
 	}
+	out.Series = v.Run.Series
+	out.Run = v.Run.Number
+	if v.NoLeaderboard {
+		out.Leaderboard = "none"
+	}
 	if v.FinishRequired {
 		out.PlaceRequires = "finish"
 	}

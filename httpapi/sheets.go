@@ -26,7 +26,9 @@ func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
-	set.Poster = nil
+	if !c.session.Hunt().Document.HasVisitors() || p.Clue != "" { // a trail has no cards to print it with
+		set.Poster = nil
+	}
 	if clue := string(p.Clue); clue != "" {
 		set.Stations = slices.DeleteFunc(set.Stations, func(s sheets.Station) bool { return !s.Matches(clue) })
 	}

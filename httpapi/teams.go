@@ -211,7 +211,7 @@ func teamStatus(word string) (view.TeamStatus, error) {
 func restTeam(t *view.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
-		JoinCode: t.JoinCode.String(), PlaceStatus: t.Placing.String(),
+		JoinCode: t.JoinCode.String(), PlaceStatus: t.Placing.String(), Visitor: t.Visitor,
 		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
 		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),

@@ -125,7 +125,7 @@ func (n realNode) Authenticate(ctx context.Context, token string) (*access.Princ
 }
 
 // newRealServer is newServer with the real token service in place of a stub.
-func newRealServer(t *testing.T) *server {
+func newRealServer(t testing.TB) *server {
 	t.Helper()
 	dir, err := store.Open(t.TempDir(), store.Options{NoSync: true, HungAfter: time.Minute})
 	if err != nil {

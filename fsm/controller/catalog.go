@@ -20,6 +20,11 @@ type CreateHunt struct {
 
 	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
 	Spread  bool   `cbor:"7,keyasint,omitempty"` // the hunt is never small; see fsm.Layout
+
+	// RunOf, unless it is 0, makes the hunt the next run of that hunt's series. If a run of the series was
+	// created with RunKey, the command returns that one.
+	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty" level:"2"`
+	RunKey string          `cbor:"51,keyasint,omitempty" level:"2"`
 }
 
 func (c *CreateHunt) apply(t *tx) Result {
@@ -33,12 +38,23 @@ func (c *CreateHunt) apply(t *tx) Result {
 	case !validHuntState(c.State):
 		return rejected(errHuntState(c.State))
 	}
+	run, earlier, err := c.nextRun(&t.State)
+	if err != nil {
+		return rejected(err)
+	}
+	if earlier != nil {
+		return huntResult(earlier, false)
+	}
 	if old := t.hunts.get(c.Hunt); old != nil {
-		if old.Hash == c.Hash {
+		if old.Hash == c.Hash && (c.RunOf == 0 || old.Run.Series == run.Series) {
 			return huntResult(old, false)
 		}
 		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id",
 			c.Hunt)
+	}
+	if len(t.Runs(c.Hunt)) > 0 {
+		return reject(fsm.Conflict,
+			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
 	}
 	if t.hunts.len() >= MaxHunts {
 		return reject(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
@@ -52,7 +68,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.meta.NextHunt, Version: 1, Document: 1, Creator: c.Creator,
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now, Opened: c.Now,
-		Budget: DefaultBudget,
+		Budget: DefaultBudget, Run: run,
 	}
 	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)

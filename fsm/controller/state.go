@@ -139,6 +139,8 @@ type Hunt struct {
 
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 	Opened fsm.Time   `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
+
+	Run Run `cbor:"50,keyasint,omitempty" level:"2"` // zero for a first run
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

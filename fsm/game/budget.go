@@ -19,6 +19,15 @@ const (
 	largeTeam = 32 << 10
 )
 
+// IsLow reports whether a use of the budget calls for a warning. Visitors are expected to fill it up to
+// evictPercent.
+func IsLow(percent int, visitors bool) bool {
+	if visitors {
+		return percent >= LargeTeamPercent
+	}
+	return percent >= WarnPercent
+}
+
 var errLargeTeam = fsm.Errorf(fsm.BudgetExceeded, "the hunt's storage budget is nearly used up, and the rest is kept "+
 	`for teams that have stored less; an admin can raise it in the console or with "cairn hunt budget"`)
 

@@ -48,7 +48,8 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if *rec, err = cmd.decide(h, t, now); err != nil {
 			return nil, err
 		}
-		if err := checkBudget(h.scratch.usage, cmd, t, rec); err != nil {
+		evicts := h.canEvict(c.Team, rec, now)
+		if err := checkBudget(h.scratch.usage, cmd, t, rec); err != nil && !evicts {
 			return nil, err
 		}
 		if rec.rewrite != nil {
@@ -60,6 +61,9 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 		tx.KeepBlob(upload)
+		if evicts {
+			h.evict(tx, c.Team, now)
+		}
 		t, _ = tx.Derived().(*state.Team) // the command may have created, replaced or deleted it
 		return cmd.result(h, t, rec), nil
 	})

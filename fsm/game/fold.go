@@ -46,6 +46,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		j.Derived = t
 	}
 	before := h.Standing(t)
+	h.Visitors.Remove(t)
 	for _, e := range rec.events {
 		if err := e.fold(h, t, rec.at); err != nil {
 			return err
@@ -61,6 +62,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	h.teamsMemory -= t.Memory
 	t.Memory = t.EstimateMemory()
 	h.teamsMemory += t.Memory
+	h.Visitors.Add(t)
 	switch {
 	case incomplete:
 		return nil

@@ -154,9 +154,11 @@ func TestNoCommandStops(t *testing.T) {
 var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(c *CreateTeam) {
 		c.Team = c.Team + "x"
+		c.VisitDay = 0
 		c.JoinCode = ""
 	}),
 	arbitrary(func(*PatchTeam) {}),
+	arbitrary(func(*ImportVisits) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
@@ -216,6 +218,7 @@ func arbitrary[T any, P interface {
 func TestRegistriesAreCovered(t *testing.T) {
 	// these leave no record
 	kinds := map[partition.Kind]bool{kindOf(new(Tick)).number: true, kindOf(new(Claim)).number: true}
+	kinds[kindOf(new(ImportVisits)).number] = true
 	tags := map[uint8]bool{}
 	h := goldenMachine(t).hunt("h", 300)
 	for _, team := range h.Teams.Values() {
@@ -244,7 +247,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 	}
 	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
 	for range 2_000 {
-		if _, op := gen.nextOrRewrite(); encode(op).ForTeam() {
+		if _, op := gen.nextOfAnyKind(); encode(op).ForTeam() {
 			generated[encode(op).Kind] = true
 		}
 	}

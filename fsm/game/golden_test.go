@@ -148,6 +148,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{epoch + 1, &nudge},
 		{later, &TakeHint{Envelope: red("k1"), Clue: "start", Hint: "h1", Player: "bob"}},
 		{later, &Tick{Envelope: red("")}},
+		{later, &ImportVisits{Envelope: red(""), Visits: someVisits}},
 		{later, &SkipClue{Envelope: red("k1"), Clue: "well", Player: "bob"}},
 		{later, &right},
 		{later, &wrong},

@@ -12,6 +12,7 @@ import (
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -64,12 +65,14 @@ func emptyHunt() *hunt {
 }
 
 // State implements partition.Hunt.
-func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.Claims}) }
+func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits}) }
 
 // storedState is the part of a snapshot that is neither rules nor a journal.
 type storedState struct {
 	Durable []byte       `cbor:"1,keyasint,omitempty"` // a state.History, which is encoded only when it changes
 	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
+
+	PastVisits view.Visits `cbor:"50,keyasint,omitempty" level:"2"`
 }
 
 func (h *hunt) decodeState(data []byte) error {
@@ -78,11 +81,14 @@ func (h *hunt) decodeState(data []byte) error {
 		return err
 	}
 	h.Claims = stored.Claims
+	h.PastVisits = stored.PastVisits
 	s := &h.Durable
 	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
 		return err
 	}
 	switch {
+	case len(h.PastVisits.Submissions) > int(view.Verdicts):
+		return errors.New("the visits have an unknown verdict")
 	case len(s.Kept) != len(s.Dict):
 		return errors.New("the points do not match the dictionary")
 	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > state.MaxRevisions || len(h.Claims) > rules.MaxClaims:
@@ -127,7 +133,7 @@ func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "ther
 // Deleted implements partition.Hunt.
 func (h *hunt) Deleted(id fsm.TeamID) bool {
 	_, found := h.deleted.Get(id)
-	return found
+	return found || h.wasVisitor(id)
 }
 
 // Forget implements partition.Hunt.

@@ -333,7 +333,7 @@ func TestFreezeWhileApplying(t *testing.T) {
 	errs := make(chan error, 1000)
 	for range 60 {
 		var b batch
-		for b.Len() < 100 && b.Add(gen.nextOrRewrite()) {
+		for b.Len() < 100 && b.Add(gen.nextOfAnyKind()) {
 			continue
 		}
 		if _, err := m.Apply(b.Bytes()); err != nil {

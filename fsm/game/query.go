@@ -29,6 +29,7 @@ func init() {
 	registerQuery(Reader.CountBetter)
 	registerQuery(Reader.ListSolves)
 	registerQuery(Reader.GetStats)
+	registerQuery(Reader.GetVisits)
 	registerQuery(Reader.ListInbox)
 	registerQuery(Reader.ListQuestions)
 	registerQuery(Reader.GetItem)

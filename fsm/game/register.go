@@ -2,6 +2,7 @@ package game
 
 import (
 	"errors"
+	"math"
 	"strings"
 	"time"
 
@@ -45,6 +46,10 @@ type CreateTeam struct {
 	// MinGeneration is the lowest generation that the team's token may have. A restored cluster
 	// sets it, so that no token that the old cluster issued after the backup becomes valid.
 	MinGeneration uint32 `cbor:"9,keyasint,omitempty"`
+
+	// VisitDay, unless it is 0, makes the team a visitor that is counted on that day. It requires a hunt
+	// that admits visitors. The sender supplies it, because time zones change between releases.
+	VisitDay view.Day `cbor:"50,keyasint,omitempty" level:"2"`
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -67,7 +72,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	switch {
 	case t != nil:
 		return record{}, fsm.Errorf(fsm.Conflict, "team %s already exists; choose another id", cmd.Team)
-	case cmd.Public && !h.Rules.Registration:
+	case cmd.Public && !h.Rules.Registration, cmd.VisitDay != 0 && !h.Rules.Visitors:
 		return record{}, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
 	case cmd.Public && h.Rules.Over(now):
 		return record{}, ErrRegistrationOver
@@ -82,6 +87,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	rec := newRecord(now, &registered{
 		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
 		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position, predecessor: predecessor,
+		visitDay: cmd.VisitDay,
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
@@ -112,6 +118,8 @@ type registered struct {
 	predecessor *deleted // the tombstone that this team has replaced, or nil; MinGeneration may raise or create it
 	opened      fsm.Time // see team
 	imported    fsm.Time // when an ImportTeam created the team, or 0
+
+	visitDay view.Day `level:"2"`
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -128,6 +136,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Optional(c, &e.predecessor, func(c *wire.Codec, gone *deleted) { gone.code(c) })
 	wire.Signed(c, &e.opened)
 	wire.Signed(c, &e.imported)
+	wire.Added(c, 1, &e.visitDay, wire.Unsigned)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -141,6 +150,7 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Division = strings.Clone(e.division)
 	t.Kind = e.kind
 	t.Public = e.public
+	t.VisitDay = e.visitDay
 	t.Created = at
 	t.Opened = e.opened
 	gone := deref(e.predecessor)
@@ -168,6 +178,7 @@ func (e *registered) fields(f *field.Walker) {
 	f.Time("starts_at", &e.startsAt)
 	f.Duration("time_limit", &e.timeLimit)
 	f.Time("opened_at", &e.opened)
+	field.Ranged(f, "visit_day", &e.visitDay, 0, math.MaxUint16)
 }
 
 func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {

@@ -15,7 +15,7 @@ func init() {
 
 // Expire erases all personal data of a team whose retention period is over, and revokes its tokens
 // and join code; its result is a Rewritten. It has no effect on any other team, so it may race with
-// play, with edits and with itself.
+// play, with edits and with itself. A visitor is deleted instead.
 type Expire struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
@@ -32,6 +32,9 @@ func (cmd *Expire) validate() *fsm.Error { return checkClueCount(len(cmd.Typed))
 func (cmd *Expire) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	if at := h.ExpiresAt(t, cmd.Restored); at == fsm.Never || cmd.Now < at {
 		return record{}, nil
+	}
+	if t.IsVisitor() {
+		return record{rewrite: &rewrite{visitor: t}}, nil
 	}
 	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: cmd.Typed}
 	w, err := all.rewriteJournal(h, t)

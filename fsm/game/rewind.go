@@ -48,7 +48,7 @@ func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 			}
 		}
 	}
-	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims)}
+	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims), PastVisits: h.PastVisits}
 	for i := range moved.Claims {
 		c := &moved.Claims[i]
 		c.Expires = move(c.Expires-state.Micros(rules.ClaimTTL)) + state.Micros(rules.ClaimTTL)

@@ -18,6 +18,7 @@ type rewrite struct {
 	rules       *state.Ruleset // replaces the hunt's if it is set; see withClues
 	removeFiles bool           // of the team
 	useReserve  bool           // for the command's record; see partition.Journal.AppendReserved
+	visitor     *state.Team    // if it is set, the only effect is to delete it
 
 	growth  int64            // bytes of memory that an import adds
 	changed int              // records that were erased or imported
@@ -32,6 +33,10 @@ func (w *rewrite) keep(stored partition.Record) *fsm.Error {
 // commitRewrite applies rec.rewrite. A new journal without records leaves the old one in place.
 func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
 	w := rec.rewrite
+	if w.visitor != nil {
+		w.removed = h.deleteVisitor(tx, w.visitor)
+		return nil
+	}
 	if len(rec.events) > 0 {
 		add := w.journal.Append
 		if w.useReserve {

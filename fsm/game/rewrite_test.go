@@ -42,6 +42,15 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	return now, erase
 }
 
+// nextOfAnyKind adds the command whose effect belongs to no team.
+func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
+	now, op := g.nextOrRewrite()
+	if e := op.Header(); encode(op).ForTeam() && g.one(100) {
+		return now, &ImportVisits{Envelope: *e, Visits: someVisits}
+	}
+	return now, op
+}
+
 // history is a random history of the hunt "hunt-0".
 type history struct {
 	*machine

@@ -1,6 +1,8 @@
 package game
 
 import (
+	"math"
+
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -63,6 +65,9 @@ func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 		if h := r.hunt; h != nil {
 			if gone, ok := h.deleted.Get(q.Team); ok {
 				return view.Tail{Generation: gone.generation + 1, Epoch: gone.Epoch}, nil
+			}
+			if h.wasVisitor(q.Team) {
+				return view.Tail{Generation: math.MaxUint32}, nil
 			}
 		}
 		return view.Tail{}, nil

@@ -39,8 +39,8 @@ type Hunt interface {
 	// State, and they share no memory that either modifies later.
 	Split(moves func(fsm.TeamID) bool) Hunt
 
-	// Deleted reports whether a team's journal only records that the team no
-	// longer exists. Such a team cannot own blobs.
+	// Deleted reports whether a team no longer exists: its journal only records that, or
+	// Tx.Remove may have removed it. Such a team cannot own blobs.
 	Deleted(team fsm.TeamID) bool
 
 	// Memory returns an estimate of the bytes that the hunt takes here, journals included, and

@@ -67,6 +67,22 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	return nil
 }
 
+// Remove deletes any team of the hunt, and returns the references that it owned. Nothing of the team
+// remains, so its id and its keys are unknown again. The audit log does not record it.
+func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
+	h := tx.hunt
+	h.state.Forget(team)
+	h.bytes -= int64(len(h.teams[team].log))
+	delete(h.teams, team)
+	owned := h.blobs.ownedBy(team)
+	for _, b := range owned {
+		h.blobs.remove(b)
+	}
+	tx.Discard()
+	tx.m.changes = append(tx.m.changes, Change{tx.cmd.Ref(), team, 0, tags})
+	return owned
+}
+
 // Discard reports that the command removes data of the team; see Machine.Discarded.
 func (tx *Tx) Discard() { tx.m.discarded = true }
 

@@ -107,13 +107,17 @@ type Hunt struct {
 	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
 	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create, an update or a change of state: at most 100 things that the author may not expect
 
-	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
-	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
-	Privacy      Privacy    `json:"privacy,omitzero"`                     // what to tell a player before joining
-	Preview      bool       `json:"preview,omitempty"`                    // the hunt is private, and this view has only what its registration form needs
-	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers: the clue whose solve is the finish
-	Clock        *Clock     `json:"clock,omitempty"`                      // absent if teams have no clocks
-	Map          *Map       `json:"map,omitempty"`                        // for teams and organizers
+	URL          string     `json:"url,omitempty"`                                 // the address of the player app; present if the node has a public URL
+	Registration string     `json:"registration" enum:"closed,open,code,visitors"` // whether teams may register themselves; code means with a registration code
+	Privacy      Privacy    `json:"privacy,omitzero"`                              // what to tell a player before joining
+	Preview      bool       `json:"preview,omitempty"`                             // the hunt is private, and this view has only what its registration form needs
+	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                         // for organizers: the clue whose solve is the finish
+	Clock        *Clock     `json:"clock,omitempty"`                               // absent if teams have no clocks
+	Map          *Map       `json:"map,omitempty"`                                 // for teams and organizers
+
+	Series      fsm.HuntID `json:"series,omitempty"`                  // of a later run: the id of the first, to which all sheets link
+	Run         int        `json:"run,omitempty"`                     // of a later run: its number, from 2
+	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"` // present if only organizers get ranks; others get empty leaderboards
 
 	// AutoCheckIn lets a phone check in by itself when it reaches a pin. It is shown to those who see Map.
 	AutoCheckIn bool `json:"auto_check_in,omitempty"`
@@ -182,7 +186,7 @@ type Budget struct {
 	// Percent, from 0 to 100, is how much of its share the fullest partition uses. The largest teams
 	// stop playing at 75, new teams are rejected at 90, and all play stops at 95.
 	Percent int  `json:"percent"`
-	Low     bool `json:"low"` // percent is at least 50, so an admin should raise the budget
+	Low     bool `json:"low"` // percent is at least 50, or 75 with visitors, so an admin should raise the budget
 }
 
 // NewBudget is a request to set a hunt's storage budget.

@@ -111,7 +111,7 @@ type TeamParams struct {
 // NewTeam registers a team.
 type NewTeam struct {
 	ID       fsm.TeamID `json:"id,omitempty"`                            // generated if absent; only organizers may set it
-	Name     string     `json:"name"`                                    // at most 200 characters; it need not be unique
+	Name     string     `json:"name,omitempty"`                          // required, except of a visitor; at most 200 characters, and need not be unique
 	Kind     string     `json:"kind,omitempty" enum:"normal,test,guest"` // default normal; a test team may play before the start, and nothing that it does counts; a guest is listed without a rank
 	Division string     `json:"division,omitempty"`                      // teams of a division also have a leaderboard of their own
 	// Position, from 1, selects the team's order in rounds with order: spread. Only organizers
@@ -156,6 +156,8 @@ type Team struct {
 	Rank       int             `json:"rank,omitempty"`          // from 1; present with ?rank=true if the team is on the leaderboard
 	Clues      []TeamClue      `json:"clues,omitzero"`          // its unlocked clues; absent in lists
 	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
+
+	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
 	// PlaceStatus says why the team has no place, by all of its own play. The leaderboard shows it after a freeze.
 	PlaceStatus string `json:"place_status,omitempty" enum:"over_time,not_finished,guest"`

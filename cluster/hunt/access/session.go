@@ -153,7 +153,7 @@ func (s *Session) Visible() bool {
 
 // Previews reports whether the caller is admitted only because the hunt's registration is open.
 func (s *Session) Previews() bool {
-	return s.req.Level == Preview && s.hunt.Document.OpenRegistration && !s.Visible()
+	return s.req.Level == Preview && s.hunt.Document.OpenRegistration() && !s.Visible()
 }
 
 // CheckToken returns Unauthenticated if the caller is a team whose token has been revoked.
@@ -338,6 +338,9 @@ func (s *Session) ViewAsPublic() { s.public = true }
 
 // SeesLive reports whether the freeze does not apply to the session.
 func (s *Session) SeesLive() bool { return s.Organizes() && !s.public }
+
+// SeesRanks reports whether the loaded hunt shows its leaderboard to the caller.
+func (s *Session) SeesRanks() bool { return !s.hunt.Document.NoLeaderboard || s.SeesLive() }
 
 // Frozen reports whether the loaded hunt is frozen.
 func (s *Session) Frozen() bool { return s.hunt.FreezeInterval().At(s.authorizer.meta.Now()).Frozen }

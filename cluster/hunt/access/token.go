@@ -39,6 +39,12 @@ func (a *Authorizer) RestoredAt() int64 { return int64(a.meta.State().Backups().
 // faster than organizers rotate a team's token, and stays below 2^31 until the year 2242.
 func (a *Authorizer) MinGeneration() uint32 { return uint32(a.RestoredAt() / 4) }
 
+// VisitorGeneration is MinGeneration for a new visitor. It grows with the current time, because a deleted
+// visitor has no tombstone, and a late replay of its registration must not make its token valid again.
+func (a *Authorizer) VisitorGeneration() uint32 {
+	return max(a.MinGeneration(), uint32(min(a.meta.Now().Std().Unix()/4, 1<<30)))
+}
+
 // IsTeamToken reports whether a token is one for AuthenticateTeam.
 func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
 

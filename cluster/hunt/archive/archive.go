@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/hunt/document/zipfs"
 	"cairn/fsm"
 	"cairn/fsm/feature"
+	"cairn/fsm/game/view"
 )
 
 const (
@@ -60,6 +61,7 @@ type results struct {
 	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
 	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
+	PastVisits   *visits              `json:"deleted_visitors,omitempty"`
 }
 
 type pause struct {
@@ -74,4 +76,6 @@ type Schedule struct {
 	Opened fsm.Time // see controller.Hunt; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
+	// PastVisits are the counts of deleted visitors. It may be nil.
+	PastVisits *view.Visits
 }

@@ -52,6 +52,11 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		if f := session.Hunt().Freeze; f.Set && f.Replaces == session.Hunt().Document.FreezeAt {
 			schedule.FreezeAt = &f.At
 		}
+		past, err := s.pastVisits(ctx, session.Ref())
+		if err != nil {
+			return err
+		}
+		schedule.PastVisits = past
 	}
 	files, err := s.huntFiles(ctx, session)
 	if err != nil {

@@ -70,6 +70,9 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	}); err != nil {
 		return nil, err
 	}
+	if err := s.importVisits(ctx, session, a.Schedule.PastVisits); err != nil {
+		return nil, err
+	}
 	out, err := s.importTeams(ctx, session, a)
 	if err != nil {
 		return nil, err

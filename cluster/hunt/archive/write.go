@@ -41,6 +41,7 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 	}
 	r := &results{
 		State: schedule.State, Pauses: []pause{}, OpenedAt: schedule.Opened, RemovedClues: map[fsm.ClueID]int64{},
+		PastVisits: encodeVisits(schedule.PastVisits),
 	}
 	for _, p := range schedule.Pauses {
 		if p.Until == fsm.Never {

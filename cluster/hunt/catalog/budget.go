@@ -34,8 +34,12 @@ func (c *Catalog) checkDocumentBudget(id fsm.HuntID, document int, rules int64) 
 func (c *Catalog) logLowBudget(r engine.Replica, entry *controller.Hunt) {
 	ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
 	var percent int
-	r.View(func(m *partition.Machine) { percent = min(m.Usage(ref).Percent(), 100) })
-	if percent < game.WarnPercent {
+	var visitors bool
+	r.View(func(m *partition.Machine) {
+		percent = min(m.Usage(ref).Percent(), 100)
+		visitors = game.NewReader(m, ref).AdmitsVisitors()
+	})
+	if !game.IsLow(percent, visitors) {
 		return
 	}
 	if logged, _ := c.lowBudgets.ContainsOrAdd(lowBudget{ref, entry.Budget, percent / 10}, struct{}{}); !logged {

@@ -28,15 +28,17 @@ func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *
 	if err := c.meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
 	}
-	h, created, err = c.create(ctx, act, source)
+	h, created, err = c.create(ctx, act, source, runOf{})
 	if fsm.KindOf(err) == fsm.Conflict {
 		// A concurrent attempt may have stored the same document with another salt.
-		return c.create(ctx, act, source)
+		return c.create(ctx, act, source, runOf{})
 	}
 	return h, created, err
 }
 
-func (c *Catalog) create(ctx context.Context, act audit.Act, source []byte) (h *Hunt, created bool, err error) {
+func (c *Catalog) create(
+	ctx context.Context, act audit.Act, source []byte, run runOf,
+) (h *Hunt, created bool, err error) {
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
@@ -48,11 +50,15 @@ func (c *Catalog) create(ctx context.Context, act audit.Act, source []byte) (h *
 	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
 		return &controller.CreateHunt{
 			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: creator(act),
-			Spread: c.spread,
+			Spread: c.spread, RunOf: run.hunt, RunKey: run.key,
 		}
 	})
 	if err != nil {
 		return nil, false, err
+	}
+	if run.hunt != 0 && !res.Created { // an earlier attempt may have stored another document
+		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
+		return h, false, err
 	}
 	h, err = c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
 	return h, res.Created, err
@@ -277,6 +283,9 @@ func (c *Catalog) commit(
 	case *controller.CreateHunt:
 		act.Action = "hunt.create"
 		act.Detail = cmd.State
+		if cmd.RunOf != 0 {
+			act.Detail = "next run"
+		}
 	case *controller.PutHunt:
 		act.Action = "hunt.update"
 		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)

@@ -108,6 +108,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
+	doc.Series = entry.Run.Series
 	state, ok := document.ParseState(entry.State)
 	if !ok {
 		return nil, fmt.Errorf("unknown state %q", entry.State)

@@ -18,7 +18,7 @@ type Overview struct {
 	EndsAt       fsm.Time // 0 if unset
 	Ranking      []string
 	Rounds       []Round
-	Registration string // closed, open, or code: open with a registration code
+	Registration string // closed, open, visitors, or code: open with a registration code
 	Clock        rules.Clock
 	Privacy      Privacy
 	Dynamic      bool // a clue has a dynamic value or bonuses
@@ -26,6 +26,7 @@ type Overview struct {
 	TimeZone       string // empty if unset
 	TimePrecision  time.Duration
 	FinishRequired bool
+	NoLeaderboard  bool
 	Divisions      []Division // those that are declared
 
 	Languages []string // the first is the default
@@ -78,6 +79,7 @@ func summarize(d *document.Document) *Summary {
 	s.Languages = d.Languages
 	s.Language = d.Language()
 	s.brand = d.Brand
+	s.NoLeaderboard = d.NoLeaderboard
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {
@@ -87,13 +89,10 @@ func summarize(d *document.Document) *Summary {
 }
 
 func registrationOf(d *document.Document) string {
-	switch {
-	case !d.OpenRegistration:
-		return "closed"
-	case d.RegistrationCode != "":
+	if d.OpenRegistration() && d.RegistrationCode != "" {
 		return "code"
 	}
-	return "open"
+	return string(d.Registration)
 }
 
 func roundsOf(rounds []document.Round) []Round {

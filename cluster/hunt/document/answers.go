@@ -38,7 +38,8 @@ type Choice struct {
 // Guessable returns the part of a clue that defines which guesses it takes.
 func (d *Document) Guessable(c *Clue) *answer.Clue {
 	out := &answer.Clue{
-		ID: string(c.ID), Hunt: string(d.ID), Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges,
+		ID: string(c.ID), Hunt: string(d.ID), Series: string(d.Series),
+		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges,
 		Limited: d.attemptLimit(c) > 0,
 	}
 	for _, choice := range c.Choices {

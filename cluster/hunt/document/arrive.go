@@ -85,9 +85,9 @@ func (c *Clue) ArrivalForm() Form {
 
 // arrivalMatcher recognizes the submissions with which a team arrives at a clue.
 type arrivalMatcher struct {
-	hunt string
-	clue *Clue
-	code string // the answer.CodeKey of the station, if there is one
+	hunt, series string
+	clue         *Clue
+	code         string // the answer.CodeKey of the station, if there is one
 	// withClue means that the code also counts in a guess that names the clue. Before the arrival, such guesses are
 	// rejected without a cooldown, so a team could search for a short code.
 	withClue bool
@@ -98,7 +98,7 @@ func newArrivalMatcher(d *Document, c *Clue) *arrivalMatcher {
 	if c.Arrive == nil {
 		return nil
 	}
-	m := &arrivalMatcher{hunt: string(d.ID), clue: c}
+	m := &arrivalMatcher{hunt: string(d.ID), series: string(d.Series), clue: c}
 	if s := d.Station(c.Arrive.Station); s != nil {
 		m.code = answer.CodeKey(s.Code)
 		isCode := func(a answer.Answer) bool { return answer.CodeKey(a.Value) == m.code }
@@ -119,7 +119,7 @@ func (m *arrivalMatcher) match(s *game.Submit, g answer.Guess) bool {
 	if m.code == "" || s.Clue != "" && !m.withClue {
 		return false
 	}
-	code, digest, err := answer.ReadCode(m.hunt, g.Text)
+	code, digest, err := answer.ReadCode(m.hunt, m.series, g.Text)
 	if err != nil || answer.CodeKey(code) != m.code {
 		return false
 	}

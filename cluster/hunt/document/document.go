@@ -55,8 +55,9 @@ type Document struct {
 	// Whether anyone can read the title, description, times and leaderboard. The default is false,
 	// and a draft is never public.
 	Public bool `field:"public" use:"service"`
-	// Whether teams can register themselves. The default is closed.
-	OpenRegistration bool `field:"registration" enum:"closed open"`
+	// Whether teams can register themselves. Visitors play without a name or a code, and are deleted when they
+	// are idle. The default is closed.
+	Registration Registration `field:"registration" enum:"closed open visitors" default:"closed"`
 	// Required of teams that register themselves. The server replaces the word generate with a random code.
 	RegistrationCode string `field:"registration_code" as:"registrationCode" use:"service"`
 	// Self-registration stops at this many teams. The default is 500.
@@ -75,6 +76,8 @@ type Document struct {
 	FreezeAt fsm.Time `field:"freeze_at" use:"service"`
 	// Whether the freeze ends with the hunt, or when an organizer ends it, which is the default.
 	RevealAtEnd bool `field:"reveal" enum:"manual at_end" use:"service"`
+	// With none, only organizers see ranks and the scores of other teams. The default is shown.
+	NoLeaderboard bool `field:"leaderboard" enum:"shown none" use:"service" level:"2"`
 	// The criteria that order the leaderboard, most significant first. The default is points, then last_score.
 	Ranking []string `field:"ranking" as:"ranking" items:"-" default:"[\"points\", \"last_score\"]"`
 	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
@@ -111,6 +114,9 @@ type Document struct {
 	// The ids of deleted clues whose solves and costs no longer count. Otherwise teams keep them.
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 
+	// Series is the id of the first run, to which the sheets link. The catalog sets it for later runs.
+	Series fsm.HuntID
+
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 
 	translations map[string]translated // by path, so the lists that contain them must not be rearranged
@@ -131,7 +137,8 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 		Starts:       d.StartsAt,
 		Ends:         d.EndsAt,
 		Unranked:     d.UnrankedAfterEnd,
-		Registration: d.OpenRegistration,
+		Registration: d.OpenRegistration(),
+		Visitors:     d.HasVisitors(),
 		Finish:       d.FinishClue,
 		Retain:       d.Privacy.Retain.Period,
 		Clock:        d.Clock.Rule(),
@@ -276,6 +283,7 @@ func checkDocument(v *validator, d *Document) {
 		v.problem("finish_clue", "is missing, but only teams that reach the finish get a place")
 	}
 	v.bonuses(d)
+	v.visitors(d)
 	if v.stopped() {
 		return
 	}

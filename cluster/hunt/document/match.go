@@ -16,6 +16,7 @@ import (
 // for concurrent use.
 type Matcher struct {
 	hunt     fsm.HuntID
+	series   fsm.HuntID
 	clues    map[fsm.ClueID]*clueMatcher
 	codes    map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
 	hasCodes bool
@@ -33,7 +34,10 @@ type clueMatcher struct {
 
 // NewMatcher prepares the answers of a valid document for lookup.
 func NewMatcher(d *Document) *Matcher {
-	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string][]fsm.ClueID{}}
+	m := &Matcher{
+		hunt: d.ID, series: d.Series,
+		clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string][]fsm.ClueID{},
+	}
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		cm := &clueMatcher{
@@ -97,7 +101,7 @@ func (m *Matcher) Match(s *game.Submit) {
 		m.clues[s.Clue].match(s)
 		return
 	}
-	code, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
+	code, digest, err := answer.ReadCode(string(m.hunt), string(m.series), s.Answer)
 	switch {
 	case !m.hasCodes:
 		s.Match = game.Malformed

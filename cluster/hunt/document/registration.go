@@ -8,7 +8,57 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/feature"
 )
+
+// Registration says who can create a team.
+type Registration string
+
+// The values of Registration.
+const (
+	RegistrationClosed   Registration = "closed"
+	RegistrationOpen     Registration = "open"
+	RegistrationVisitors Registration = "visitors"
+)
+
+// FeatureLevel implements feature.Leveled.
+func (r Registration) FeatureLevel() feature.Level {
+	switch r {
+	case "visitors":
+		return 2
+	default:
+		return 1
+	}
+}
+
+// OpenRegistration reports whether players can create teams, with a name or as visitors.
+func (d *Document) OpenRegistration() bool {
+	return d.Registration == RegistrationOpen || d.HasVisitors()
+}
+
+// HasVisitors reports whether the hunt is a self-guided trail.
+func (d *Document) HasVisitors() bool { return d.Registration == RegistrationVisitors }
+
+// visitors rejects the settings that need input from a visitor, or that deleting one would change.
+func (v *validator) visitors(d *Document) {
+	if !d.HasVisitors() {
+		return
+	}
+	if d.RegistrationCode != "" {
+		v.problem("registration_code", "cannot be used with visitors, who start without a code; remove it")
+	}
+	if d.MaxTeams != 0 {
+		v.problem("max_teams", "cannot be used with visitors, whose number has no limit; remove it")
+	}
+	if len(d.Divisions) > 0 {
+		v.problem("divisions", "cannot be used with visitors, who start without choosing one; remove them")
+	}
+	for i := range d.Clues {
+		if d.Clues[i].Dynamic() {
+			v.problem(at("clues", i), "has points that depend on other teams; with visitors, give it fixed points")
+		}
+	}
+}
 
 // TeamLimit is the number of teams, of any kind and status, at which
 // self-registration stops. Organizers can always add teams.

@@ -41,7 +41,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPrivacy(&w)
 	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
-	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool {
+	if d.Registration == RegistrationOpen && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool {
 		return d.attemptLimit(&c) > 0
 	}) {
 		w.add(0,

@@ -1,8 +1,12 @@
 package document
 
 import (
+	"math"
 	"time"
 	_ "time/tzdata" // so that all nodes know the same zones, whatever their systems have
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // maxZoneName is longer than any name in the IANA database.
@@ -19,6 +23,20 @@ func checkZone(v *validator, path string, name *string) {
 	if _, err := time.LoadLocation(*name); err != nil || *name == "Local" || len(*name) > maxZoneName {
 		v.problem(path, "must be the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
 	}
+}
+
+const secondsPerDay = 24 * 60 * 60
+
+// Day returns the date of a time in the hunt's zone. It is never 0.
+func (d *Document) Day(at fsm.Time) view.Day {
+	local := at.Std().In(d.Zone())
+	_, offset := local.Zone()
+	return view.Day(min(max((local.Unix()+int64(offset))/secondsPerDay, 1), math.MaxUint16))
+}
+
+// FormatDay returns a date such as 2026-05-01.
+func FormatDay(day view.Day) string {
+	return time.Unix(int64(day)*secondsPerDay, 0).UTC().Format(time.DateOnly)
 }
 
 // Zone returns the hunt's time zone, or UTC if it has none that this release knows.

@@ -23,10 +23,12 @@ const budgetPerTeam = 64 << 10
 type Budget struct {
 	Bytes, Used int64
 	Percent     int // of its share that the fullest partition uses
+
+	visitors bool
 }
 
 // Low reports whether an admin should raise the budget.
-func (b *Budget) Low() bool { return b.Percent >= game.WarnPercent }
+func (b *Budget) Low() bool { return game.IsLow(b.Percent, b.visitors) }
 
 // Budget reads the usage from all partitions. It needs access.Organize.
 func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.Consistency) (*Budget, error) {
@@ -39,6 +41,7 @@ func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.
 	}
 	session.Observe(age)
 	b := &Budget{Bytes: session.Hunt().Budget, Used: int64(len(session.Hunt().JSON))}
+	b.visitors = session.Hunt().Document.HasVisitors()
 	for _, n := range s.meta.State().Notices(session.Ref().Incarnation) {
 		b.Used += int64(len(n.Body))
 	}
@@ -86,7 +89,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 // warnBudget returns a warning if more teams can register than the budget is likely to hold.
 func warnBudget(h *catalog.Hunt) document.Problems {
 	teams := h.Budget / budgetPerTeam
-	if !h.Document.OpenRegistration || int64(h.Document.TeamLimit()) <= teams {
+	if h.Document.Registration != document.RegistrationOpen || int64(h.Document.TeamLimit()) <= teams {
 		return nil
 	}
 	const format = "the hunt's storage budget of %d MiB suits about %d teams; ask an admin to raise it"

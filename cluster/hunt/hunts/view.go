@@ -18,6 +18,7 @@ type View struct {
 	fsm.HuntRef
 	Version uint64
 	State   string
+	Run     controller.Run
 	catalog.Overview
 	Brand catalog.Brand
 	// Stable is false if the view can change without a new version, which happens
@@ -48,8 +49,10 @@ func (s *Service) Get(session *access.Session) *View {
 	}
 	return &View{
 		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true, Brand: catalog.BrandOf(&h.Hunt, h.Summary),
+		Run: h.Run,
 		Overview: catalog.Overview{
-			Title: h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
+			NoLeaderboard: h.Summary.NoLeaderboard,
+			Title:         h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
 			Ranking: []string{}, Divisions: h.Summary.Divisions,
 			Languages: h.Summary.Languages, Language: h.Summary.Language,
 		},
@@ -115,6 +118,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 		Version: entry.Version, State: entry.State, Overview: sum.Overview, Stable: true,
 	}
 	v.Brand = catalog.BrandOf(entry, sum)
+	v.Run = entry.Run
 	v.Public = catalog.IsPublic(entry, sum)
 	f := catalog.FreezeOf(entry, sum)
 	v.FreezeAt = f.From

@@ -51,11 +51,12 @@ func (s *StateStream) pollBoard(sink StateSink) error {
 		b.sent = nil
 		b.outdated = false
 	}
-	if needed := b.watch.Size > 0 || s.state.view.Dynamic; needed != b.needed {
+	watching := b.watch.Size > 0 && s.session.SeesRanks()
+	if needed := watching || s.state.view.Dynamic; needed != b.needed {
 		b.needed = needed
 		s.hub.needBoards(&s.subscriber, needed)
 	}
-	if b.watch.Size == 0 {
+	if !watching {
 		return nil
 	}
 	since := fsm.Time(s.hunt.outdated.Load())

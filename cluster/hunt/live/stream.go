@@ -220,6 +220,9 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 }
 
 func (s *Stream) pollBoard(sink Sink) {
+	if !s.session.SeesRanks() {
+		return
+	}
 	board := &s.hunt.public
 	if s.session.SeesLive() {
 		board = &s.hunt.live

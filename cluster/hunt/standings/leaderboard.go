@@ -124,6 +124,10 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
+	if !session.SeesRanks() {
+		empty := newLeaderboard(summary{Version: session.Version()}, catalog.Visibility{}, nil)
+		return empty.page(q), nil
+	}
 	if q.Consistency == engine.Strong {
 		if session.Who() == nil {
 			return nil, fsm.Errorf(fsm.Unauthenticated,
@@ -304,7 +308,7 @@ func (s *Service) Rank(
 	if err := session.RequireTeam(access.Team); err != nil {
 		return Ranks{}, err
 	}
-	if !t.Listed {
+	if !t.Listed || !session.SeesRanks() {
 		return Ranks{}, nil
 	}
 	if c != engine.Strong {

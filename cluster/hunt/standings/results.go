@@ -220,11 +220,12 @@ func newPlay(r *Result, row *view.TeamProgress) *Play {
 func (s *Service) readScans(ctx context.Context, session *access.Session, p *Play) error {
 	list, _, err := query.Team(ctx, s.engine, session.Scope(), p.Team, engine.Default,
 		view.ListSubmissions{Team: p.Team, Limit: maxScans})
+	series := string(session.Hunt().Series())
 	for _, sub := range list {
 		if sub.Verdict == view.VerdictCorrect {
 			break
 		}
-		if _, digest, bad := answer.ReadCode(string(session.Ref().ID), sub.Answer); bad == nil {
+		if _, digest, bad := answer.ReadCode(string(session.Ref().ID), series, sub.Answer); bad == nil {
 			p.Scans = append(p.Scans, Scan{digest, sub.At})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/base32"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -85,7 +86,8 @@ type TeamWithToken struct {
 
 // Register creates a team, or returns the one that an earlier call with the same
 // key created. Callers other than organizers are subject to the hunt's
-// registration settings. It needs access.Register.
+// registration settings. In a hunt with visitors they create a visitor, and so does an
+// organizer who describes no team. It needs access.Register.
 func (s *Service) Register(ctx context.Context, session *access.Session, r Registration) (*TeamWithToken, error) {
 	// A player needs the current settings. The hunt is loaded after validation, so
 	// that a validation error does not reveal a private hunt.
@@ -108,11 +110,18 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}
-	if err := r.clean(); err != nil {
-		return nil, err
+	invalid := r.clean()
+	if invalid != nil && r.NewTeam != (NewTeam{}) { // a visitor sends no fields
+		return nil, invalid
 	}
-	if err := load(ctx); err != nil {
+	err := load(ctx)
+	switch {
+	case err != nil && (invalid == nil || fsm.KindOf(err) != fsm.NotFound):
 		return nil, err
+	case err == nil && session.Hunt().Document.HasVisitors() && (by == byPlayer || invalid != nil):
+		return s.registerVisitor(ctx, session, by, r)
+	case invalid != nil:
+		return nil, invalid
 	}
 	cmd, err := s.createCommand(ctx, session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if err != nil {
@@ -122,6 +131,24 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		cmd.Act = new(session.Act().Describe("team.create", "team/"+string(cmd.Team), ""))
 		return s.createTeam(ctx, session.Ref(), cmd)
 	}
+	return (&selfRegistration{service: s, session: session, in: r, cmd: cmd}).run(ctx)
+}
+
+// visitorNameLength is the number of characters of its id by which staff can tell a visitor from the others.
+const visitorNameLength = 6
+
+// registerVisitor ignores the team that r describes, so a visitor stores no name.
+func (s *Service) registerVisitor(
+	ctx context.Context, session *access.Session, by string, r Registration,
+) (*TeamWithToken, error) {
+	cmd, err := s.createCommand(ctx, session.Ref(), by, r.Key, r.Key, NewTeam{})
+	if err != nil {
+		return nil, err
+	}
+	cmd.Name = strings.ToUpper(string(cmd.Team[len(cmd.Team)-visitorNameLength:]))
+	cmd.Public = true
+	cmd.VisitDay = session.Hunt().Document.Day(s.meta.Now())
+	cmd.MinGeneration = s.access.VisitorGeneration()
 	return (&selfRegistration{service: s, session: session, in: r, cmd: cmd}).run(ctx)
 }
 
@@ -229,7 +256,7 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 			out.JoinCode = 0
 		}
 		return out, nil
-	case rejection != nil && !r.session.Hunt().Document.OpenRegistration && !r.session.Visible():
+	case rejection != nil && !r.session.Hunt().Document.OpenRegistration() && !r.session.Visible():
 		return nil, access.HiddenHunt(r.session.Ref().ID)
 	}
 	return nil, err
@@ -249,9 +276,9 @@ func (r *selfRegistration) invite() (refund func(), rejection error) {
 	const closed = "registration is closed: only an organizer can add teams"
 	doc := r.session.Hunt().Document
 	switch {
-	case !doc.OpenRegistration && r.session.Who() != nil:
+	case !doc.OpenRegistration() && r.session.Who() != nil:
 		return nil, fsm.Errorf(fsm.Forbidden, closed)
-	case !doc.OpenRegistration:
+	case !doc.OpenRegistration():
 		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
 	}
 	if err := r.checkCode(); err != nil {
@@ -287,6 +314,9 @@ func (r *selfRegistration) checkCode() error {
 func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err error) {
 	if state, _ := document.ParseState(r.session.Hunt().State); state == rules.Closed {
 		return r.replay(ctx, game.ErrRegistrationOver)
+	}
+	if r.cmd.VisitDay != 0 {
+		return r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}
 	count, err := r.service.teamCounts.Get(ctx, r.session.Hunt(), struct{}{})
 	if err != nil {

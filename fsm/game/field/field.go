@@ -46,7 +46,7 @@ func (f *Walker) Require(name string, ok bool) {
 	}
 }
 
-func Ranged[T ~int64 | ~uint32 | ~uint64](f *Walker, name string, v *T, lowest, highest T) {
+func Ranged[T ~int64 | ~uint16 | ~uint32 | ~uint64](f *Walker, name string, v *T, lowest, highest T) {
 	f.Visit(name, v)
 	f.Require(name, lowest <= *v && *v <= highest)
 }

@@ -31,6 +31,8 @@ type Hunt struct {
 	CodeCooldown Cooldown      `cbor:"14,keyasint,omitempty"` // of codes that belong to no unlocked clue
 	// Budget is the bytes that all partitions together may use; 0 means unlimited.
 	Budget int64 `cbor:"15,keyasint,omitempty"`
+	// Visitors admits teams without a name, which are deleted when they are idle.
+	Visitors bool `cbor:"50,keyasint,omitempty" level:"2"`
 
 	// Opened is when the hunt was created or last left draft. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`

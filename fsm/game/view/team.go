@@ -54,6 +54,8 @@ type Team struct {
 
 	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.
 	Placing Placing `cbor:"28,keyasint,omitempty"`
+
+	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.

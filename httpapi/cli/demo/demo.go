@@ -197,8 +197,8 @@ func createDemoHunt(
 	if err != nil {
 		return nil, nil, err
 	}
-	doc.Public = true           // so that the big screen needs no token
-	doc.OpenRegistration = true // so that the QR code on the big screen works without a card
+	doc.Public = true                            // so that the big screen needs no token
+	doc.Registration = document.RegistrationOpen // so that the QR code on the big screen works without a card
 	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
 	pictures, err := huntfiles.Resolve(doc, files)
 	if err != nil {

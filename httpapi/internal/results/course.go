@@ -30,7 +30,7 @@ type control struct {
 func newControl(doc *document.Document, c *document.Clue) control {
 	k := control{clue: c.ID}
 	for _, a := range doc.Guessable(c).Answers {
-		if _, digest, err := answer.ReadCode(string(doc.ID), a.Value); a.Kind == answer.Code && err == nil {
+		if _, digest, err := answer.ReadCode(string(doc.ID), "", a.Value); a.Kind == answer.Code && err == nil {
 			k.code = cmp.Or(k.code, a.Station)
 			k.scans = append(k.scans, digest)
 		}

@@ -26,9 +26,12 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 		zone = doc.Zone()
 	}
 	set := &Set{Title: h.Title, URL: app, Stations: stations(doc)}
+	if h.Series != "" {
+		set.seriesURL = strings.TrimSuffix(app, string(h.ID)) + string(h.Series)
+	}
 	for i := range teams {
 		t := &teams[i]
-		if t.JoinCode == "" { // it has expired
+		if t.JoinCode == "" || t.Visitor { // it has expired, or needs no card
 			continue
 		}
 		set.Cards = append(set.Cards, Card{
@@ -36,7 +39,7 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 		})
 	}
 	if h.Registration != "closed" {
-		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode}
+		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode, Visitors: doc.HasVisitors()}
 	}
 	return set, nil
 }

@@ -6,6 +6,7 @@
 package sheets
 
 import (
+	"cmp"
 	_ "embed"
 	"html/template"
 	"io"
@@ -23,7 +24,12 @@ type Set struct {
 	Cards    []Card
 	Poster   *Poster
 	Next     string // link to further cards; may be empty
+
+	seriesURL string // of the first run, if this is a later one
 }
+
+// PostedURL returns the URL on station sheets and on the poster. It is the same in all runs of a hunt.
+func (s *Set) PostedURL() string { return cmp.Or(s.seriesURL, s.URL) }
 
 // Station is one of the hunt's stations, or a code that belongs to one clue.
 type Station struct {
@@ -48,6 +54,7 @@ type Card struct {
 // Poster invites teams to register themselves.
 type Poster struct {
 	RegistrationCode string // may be empty
+	Visitors         bool
 }
 
 // JoinLink returns the link that joins a team. The code is in the fragment, which browsers do not send.

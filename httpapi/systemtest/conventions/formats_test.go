@@ -17,7 +17,10 @@ var updateFormats = flag.Bool("update", false, "rewrite testdata/golden/formats.
 
 // renamed maps the Go names in the lists of released versions to today's. Names are not encoded, so a
 // rename is compatible, but the test cannot tell it from the reuse of a key.
-var renamed = strings.NewReplacer()
+var renamed = strings.NewReplacer(
+	// A document stores the words, whatever their Go type.
+	"registration OpenRegistration bool", "registration Registration string",
+)
 
 // item is a line of the list of formats: a field, a row of a registry or a value of an enumeration.
 type item struct {

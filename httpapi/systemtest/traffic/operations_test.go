@@ -77,6 +77,9 @@ func solve(group string) operation {
 }
 
 var (
+	findRun = write(rest.FindRun, "", func(p *phone, _ int) (rest.HuntPath, rest.RunSearch) {
+		return rest.HuntPath{Hunt: p.Hunt}, rest.RunSearch{}
+	})
 	start = write(rest.StartClock, "", func(p *phone, _ int) (rest.TeamPath, rest.NewStart) {
 		return p.TeamPath, rest.NewStart{}
 	})
@@ -93,6 +96,7 @@ var (
 // writes are in an order in which a team can send them.
 var writes = []operation{
 	start,
+	findRun,
 	wrongGuess,
 	solve("easy"),
 	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {

@@ -153,6 +153,8 @@ type Clue struct {
 	Nudges  []Answer
 	Choices []string // ids
 	Limited bool     // attempts are limited
+
+	Series string // the id of the hunt's first run, or empty
 }
 
 // Has reports whether the clue has an accepted answer of the kind.

@@ -58,11 +58,11 @@ func CodeQualifier(code string) string {
 }
 
 // ReadCode returns the code in a typed guess or a scanned station link, and its digest. The error,
-// which is for the player, depends on the syntax only.
-func ReadCode(hunt, guess string) (code string, digest uint64, err error) {
+// which is for the player, depends on the syntax only. A link must name the hunt or its series.
+func ReadCode(hunt, series, guess string) (code string, digest uint64, err error) {
 	code = trim(guess)
 	if link := stationLink.FindStringSubmatch(code); link != nil {
-		if !strings.EqualFold(link[1], hunt) {
+		if !strings.EqualFold(link[1], hunt) && !strings.EqualFold(link[1], series) {
 			return "", 0, errors.New("this code belongs to another hunt; look for a station of this one")
 		}
 		if code, err = url.PathUnescape(link[2]); err != nil {
@@ -101,10 +101,10 @@ func warnCode(a *Answer, _ *Clue, report Report) {
 
 type codeMatcher struct {
 	entries[string]
-	hunt, clue string
+	hunt, series, clue string
 }
 
-func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt, clue: c.ID} }
+func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt, series: c.Series, clue: c.ID} }
 
 func (m *codeMatcher) add(rank int, a *Answer) {
 	if a.Value == "" {
@@ -117,7 +117,7 @@ func (m *codeMatcher) add(rank int, a *Answer) {
 }
 
 func (m *codeMatcher) match(g Guess) (int, uint64, error) {
-	code, digest, err := ReadCode(m.hunt, g.Text)
+	code, digest, err := ReadCode(m.hunt, m.series, g.Text)
 	if err != nil {
 		return none, 0, err
 	}

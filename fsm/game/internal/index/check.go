@@ -1,6 +1,7 @@
 package index
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -23,6 +24,9 @@ func (h *Hunt) Compare(other *Hunt) error {
 	sameCode := func(a, b *state.Team) bool { return a.ID == b.ID && a.JoinCode == b.JoinCode }
 	if !slices.EqualFunc(h.JoinCodes.Items(), other.JoinCodes.Items(), sameCode) {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.JoinCodes.Len())
+	}
+	if !slices.EqualFunc(h.Visitors[:], other.Visitors[:], visitorGroup.equal) {
+		return errors.New("the order of the visitors differs from the restored one")
 	}
 	other.Rescore()
 	if err := h.verifyInbox(other); err != nil {

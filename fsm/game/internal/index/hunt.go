@@ -13,6 +13,7 @@ import (
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // Hunt holds the teams of a hunt under its installed rules.
@@ -23,6 +24,7 @@ import (
 //     and unlisted holds the other teams that have a row.
 //  2. The statistics equal a recount over the competing teams.
 //  3. The inbox has one entry for each item of each team, under its current state.
+//  4. Visitors has each visitor once, in its current group and order.
 type Hunt struct {
 	state.Ruleset
 	Teams     *btree.Map[fsm.TeamID, *state.Team]
@@ -32,6 +34,9 @@ type Hunt struct {
 	JoinCodes *btree.BTreeG[*state.Team]
 	Inbox     inbox
 	Claims    Claims // not derived, but stored; some may no longer be in effect
+
+	Visitors   visitors
+	PastVisits view.Visits // of the visitors that were deleted; stored, like Claims
 }
 
 func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
@@ -80,6 +85,7 @@ func New() Hunt {
 		Teams:     btree.NewMap[fsm.TeamID, *state.Team](0),
 		JoinCodes: newJoinIndex(),
 		Inbox:     newInbox(),
+		Visitors:  newVisitors(),
 	}
 }
 
@@ -157,6 +163,7 @@ func (h *Hunt) Remove(t *state.Team) {
 	h.Move(h.Standing(t), state.Standing{})
 	h.SetJoinCode(t, "")
 	h.Inbox.remove(t)
+	h.Visitors.Remove(t)
 	if t.Competes() {
 		h.CountTeam(t, -1)
 	}

@@ -21,6 +21,8 @@ func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
 	h.Inbox, child.Inbox = h.Inbox.split(moves)
 	child.Claims = slices.DeleteFunc(slices.Clone(h.Claims), func(c Claim) bool { return !moves(c.Team) })
 	h.Claims = slices.DeleteFunc(h.Claims, func(c Claim) bool { return moves(c.Team) })
+	h.Visitors, child.Visitors = h.Visitors.split(moves)
+	child.PastVisits = view.Visits{} // they belong to no slot, and must count once
 	h.recount()
 	child.recount()
 }

@@ -24,7 +24,7 @@ type clueTally struct {
 }
 
 // add counts a team's progress, and reports whether that removed one of the first solves.
-func (c *clueTally) add(id fsm.TeamID, p *state.ProgressRow, attempts uint32, sign int) (lostFirst bool) {
+func (c *clueTally) add(t *state.Team, p *state.ProgressRow, attempts uint32, sign int) (lostFirst bool) {
 	c.attempts += sign * int(attempts)
 	if p.Solved {
 		c.solved += sign
@@ -33,10 +33,13 @@ func (c *clueTally) add(id fsm.TeamID, p *state.ProgressRow, attempts uint32, si
 		return false
 	}
 	c.ranked += sign
-	if sign < 0 {
-		return c.first.remove(view.FirstSolve{At: p.SolvedAt, Team: id})
+	if t.IsVisitor() { // the oldest visitor would hold the first solves, so each eviction would need a scan
+		return false
 	}
-	c.first.offer(view.FirstSolve{At: p.SolvedAt, Team: id})
+	if sign < 0 {
+		return c.first.remove(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
+	}
+	c.first.offer(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
 	return false
 }
 
@@ -101,7 +104,7 @@ func (h *Hunt) CountTeam(t *state.Team, sign int) {
 	}
 	var lost []uint32
 	for i := range t.Clues.Rows {
-		if row := &t.Clues.Rows[i]; h.Tally.clues[row.Clue].add(t.ID, row, t.Clues.Attempts(row), sign) {
+		if row := &t.Clues.Rows[i]; h.Tally.clues[row.Clue].add(t, row, t.Clues.Attempts(row), sign) {
 			lost = append(lost, uint32(row.Clue))
 		}
 	}
@@ -111,8 +114,8 @@ func (h *Hunt) CountTeam(t *state.Team, sign int) {
 // countProgress accounts for a change in the progress of a competing team.
 func (h *Hunt) countProgress(t *state.Team, before, after *state.Progress) {
 	c := &h.Tally.clues[after.Clue]
-	lost := c.add(t.ID, new(before.Row()), before.Attempts, -1)
-	c.add(t.ID, new(after.Row()), after.Attempts, 1)
+	lost := c.add(t, new(before.Row()), before.Attempts, -1)
+	c.add(t, new(after.Row()), after.Attempts, 1)
 	if lost && !after.Ranked {
 		h.findFirstSolves(after.Clue)
 	}
@@ -125,7 +128,7 @@ func (h *Hunt) findFirstSolves(clues ...uint32) {
 		return
 	}
 	for t := range h.AllTeams() {
-		if !t.Competes() {
+		if !t.Competes() || t.IsVisitor() {
 			continue
 		}
 		state.CountSteps(1)
@@ -141,6 +144,10 @@ func (h *Hunt) findFirstSolves(clues ...uint32) {
 
 func (h *Hunt) Stats() view.Stats {
 	s := view.Stats{Registered: h.Teams.Len(), Teams: h.Tally.teams, Submissions: h.Tally.Verdicts}
+	s.Teams += h.PastVisits.Visitors
+	for verdict, n := range h.PastVisits.Submissions {
+		s.Submissions[verdict] += n
+	}
 	for _, n := range h.Numbers {
 		s.Clues = append(s.Clues, h.clueStats(n))
 	}
@@ -157,6 +164,10 @@ func (h *Hunt) Stats() view.Stats {
 func (h *Hunt) clueStats(n uint32) view.ClueStats {
 	c := &h.Tally.clues[n]
 	s := view.ClueStats{ID: h.ClueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
+	past := h.PastVisits.Clue(s.ID)
+	s.Solved += past.Solved
+	s.Ranked += past.Solved
+	s.Attempts += past.Attempts
 	if first := c.first.solves; len(first) > 0 {
 		s.FirstSolve = first[0].At
 		s.FirstTeam = first[0].Team
@@ -172,7 +183,7 @@ func (h *Hunt) Solves(cutoff fsm.Time) (out []view.ClueSolves) {
 		for t := range h.AllTeams() {
 			for i := range t.Clues.Rows {
 				if row := &t.Clues.Rows[i]; row.Counts(cutoff) && t.Competes() {
-					clues[row.Clue].add(t.ID, row, 0, 1)
+					clues[row.Clue].add(t, row, 0, 1)
 				}
 			}
 		}

@@ -45,12 +45,14 @@ func (h *Ruleset) ExpiresAt(t *Team, restored fsm.Time) fsm.Time {
 	if h.Rules.Retain == 0 || t.Retention.Expired {
 		return fsm.Never
 	}
-	if !t.Retention.Played && (h.end() == 0 || h.Rules.State == rules.Draft) {
+	if !t.IsVisitor() && !t.Retention.Played && (h.end() == 0 || h.Rules.State == rules.Draft) {
 		return fsm.Never
 	}
 	// Questions are accepted after the end, where they would let any holder of a card postpone the expiry.
 	end := h.end()
-	if end == 0 {
+	if t.IsVisitor() { // a trail may be open for years
+		end = 0
+	} else if end == 0 {
 		end = t.Retention.Asked
 	}
 	since := min(max(end, t.Retention.since, restored), rules.MaxTime)

@@ -51,6 +51,7 @@ type Team struct {
 	Meta      string
 	JoinCode  joincode.Sealed
 	Position  uint32   // see CreateTeam.Position
+	VisitDay  view.Day // see CreateTeam.VisitDay
 	StartedAt fsm.Time // startsAt if the team took it, else 0
 
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
@@ -69,6 +70,12 @@ type Team struct {
 
 // Competes reports whether t counts for statistics, values and bonuses.
 func (t *Team) Competes() bool { return t.Kind == view.Normal && t.HasRow() }
+
+// IsVisitor reports whether t is deleted when it is idle.
+func (t *Team) IsVisitor() bool { return t.VisitDay != 0 }
+
+// IdleSince returns when t last played, or else when it registered.
+func (t *Team) IdleSince() fsm.Time { return max(t.Created, t.LastEvent) }
 
 // HasRow reports whether t appears on leaderboards.
 func (t *Team) HasRow() bool {
@@ -176,7 +183,7 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
 		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
 		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, Elapsed: Duration(h.elapsed(t)), LatePoints: t.Score - score,
-		Placing: s.Place.Key.Placing(),
+		Placing: s.Place.Key.Placing(), Visitor: t.IsVisitor(),
 	}
 }
 

@@ -42,7 +42,7 @@ func audience(doc *document.Document, path string) string {
 			return "teams that finish"
 		}
 		if !strings.HasPrefix(path, "map.") && !strings.HasPrefix(path, "intro") &&
-			(doc.Public || doc.OpenRegistration) {
+			(doc.Public || doc.OpenRegistration()) {
 			return "anyone, without signing in"
 		}
 		return "all teams"

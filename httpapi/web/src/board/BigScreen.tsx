@@ -61,7 +61,13 @@ function Standings({ hunt }: { hunt: Hunt }) {
         <Countdown hunt={hunt} />
       </header>
       <Announcement notice={notices[0]} />
-      {held ? (
+      {hunt.leaderboard === 'none' ? (
+        <main className="screen-held screen-unranked">
+          <Invitation hunt={hunt} />
+          {slideshow}
+          <div role="status">{offline}</div>
+        </main>
+      ) : held ? (
         <main className="screen-held">
           <Empty icon={Trophy} title={t.leaderboard.held}>
             {t.leaderboard.heldHelp}

@@ -7,6 +7,7 @@ import { Cell } from './observable';
 import { hasWorker, keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
+import { rememberRun } from './runs';
 import { teamIdentity } from './snapshot';
 import { GameStore, lastErasure } from './store';
 import { backoff } from './task';
@@ -77,16 +78,18 @@ export class Game {
     if (this.state.get().session !== 'joined') {
       throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
     }
+    rememberRun(this.state.get().hunt!);
     void this.current?.outbox.flush();
   };
 
-  /** Creates a team in a hunt with open registration, and joins it. */
-  register = async (team: { name: string; division?: string; registration_code?: string }, player: string) => {
+  /** Creates a team in a hunt with open registration, and joins it. A visitor has no name. */
+  register = async (team: { name?: string; division?: string; registration_code?: string }, player: string) => {
     const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
     this.registrations.set(JSON.stringify(team), key);
     const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
     const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', { params, body: team })));
     await this.join(created.team.join_code ?? '', player);
+    this.registrations.clear();
   };
 
   /** Ends the session and forgets the team's data. Queued guesses are kept, and sent if the same team joins again. */
@@ -229,7 +232,7 @@ export class Game {
     // On a first visit, the worker's downloads would compete with joining and with the first clues.
     if (state.session !== 'joined' && !hasWorker()) return;
     const media = mediaOf(state);
-    if (media.join() !== this.keptMedia) keepOffline(media);
+    if (media.join() !== this.keptMedia) keepOffline(media, state.hunt?.series);
     this.keptMedia = media.join();
   }
 

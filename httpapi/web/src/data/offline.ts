@@ -30,10 +30,10 @@ export function hasWorker(): boolean {
 let registered: Promise<ServiceWorkerRegistration> | undefined;
 
 /** Asks the service worker to keep the app and exactly these uploaded files for offline use. */
-export function keepOffline(media: string[]): void {
+export function keepOffline(media: string[], series?: string): void {
   const workers = globalThis.navigator?.serviceWorker;
   if (!workers) return;
   registered ??= workers.register(`${prefix}/sw.js`).then(() => workers.ready);
-  const message: Keep = { hunt: huntId, assets, media };
+  const message: Keep = { hunt: huntId, assets, media, series };
   registered.then(({ active }) => active?.postMessage(message)).catch(() => (registered = undefined));
 }

@@ -99,10 +99,12 @@ function HuntCard({ hunt, phase, tone, now }: { hunt: Hunt; phase: Phase; tone: 
         >
           {phase === 'over' ? t.home.open : t.home.play}
         </a>
-        <a className="button secondary" href={`${huntPath(hunt.id)}/board`} aria-describedby={titleId}>
-          <Trophy />
-          {t.home.board}
-        </a>
+        {hunt.leaderboard !== 'none' && (
+          <a className="button secondary" href={`${huntPath(hunt.id)}/board`} aria-describedby={titleId}>
+            <Trophy />
+            {t.home.board}
+          </a>
+        )}
       </div>
     </li>
   );

@@ -11,6 +11,7 @@ test.each([
   ['https://example.org/games/h/town/c', { type: 'hunt' }],
   ['https://example.org/games/h/town/board#x', { type: 'hunt' }],
   ['https://example.org/games/h/town2/c#AB', { type: 'otherHunt' }],
+  ['https://example.org/games/h/town-2/join#AB', { type: 'join', code: 'AB' }],
   ['https://example.org/h/town/c#AB', { type: 'otherHunt' }],
   ['https://example.org.evil.test/games/h/town/join#AB', { type: 'otherHunt' }],
   ['https://example.org/menu#AB', { type: 'foreign' }],

@@ -9,7 +9,9 @@ export function parseLink(text: string, bases: string[]): Scanned {
   const [, path, page] = match;
   const type = page === 'c' ? 'station' : page === 'join' ? 'join' : undefined;
   const code = fragmentCode(url.hash);
-  if (!bases.some((base) => parseUrl(base)?.href === url.origin + path)) {
+  // A team card of another hunt on this server may be that of another run, which only the server can tell.
+  const scope = (app = '') => (type === 'join' && code ? app.replace(/[^/]+$/, '') : app);
+  if (!bases.some((base) => scope(parseUrl(base)?.href) === scope(url.origin + path))) {
     return { type: type && code ? 'otherHunt' : 'foreign' };
   }
   return type && code ? { type, code } : { type: 'hunt' };

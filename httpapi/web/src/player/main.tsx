@@ -2,13 +2,16 @@ import '../ui/base.css';
 import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { huntPath } from '../data';
+import { followLastRun } from '../data/runs';
 import { startRouter } from '../ui/router';
 import { App } from './App';
 import { takeLinkCode } from './openedLinks';
 import { applyTheme } from './theme';
 
 applyTheme();
-takeLinkCode();
-addEventListener('popstate', takeLinkCode);
-startRouter(huntPath());
-createRoot(document.getElementById('root')!).render(<App />);
+if (!followLastRun()) {
+  takeLinkCode();
+  addEventListener('popstate', takeLinkCode);
+  startRouter(huntPath());
+  createRoot(document.getElementById('root')!).render(<App />);
+}

@@ -22,5 +22,7 @@ export function takeLinkCode(): void {
 /** Returns the URLs under which this hunt's links may have been printed. */
 export function useLinkBases(): string[] {
   const { hunt } = useGameState();
-  return [location.origin + huntPath(), ...(hunt ? [shareUrl(hunt)] : [])];
+  const own = [location.origin + huntPath(), ...(hunt ? [shareUrl(hunt)] : [])];
+  const series = hunt?.series;
+  return series ? own.flatMap((base) => [base, base.replace(/[^/]+$/, series)]) : own;
 }

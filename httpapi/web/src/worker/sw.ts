@@ -9,6 +9,8 @@ import { Shell } from './shell';
 /** What a running player app asks the worker to keep. */
 export interface Keep {
   hunt: string;
+  /** The first run, whose page a scanned sheet opens. */
+  series?: string;
   /** Paths relative to the root. */
   assets: string[];
   /** Ids of uploaded files. */
@@ -51,8 +53,9 @@ self.addEventListener('fetch', (event) => {
   }
 });
 
-async function keepShell({ hunt, assets }: Keep): Promise<void> {
+async function keepShell({ hunt, series, assets }: Keep): Promise<void> {
   await shell.keep(`${root}h/${hunt}`, assets);
+  if (series) await shell.keep(`${root}h/${series}`, []);
   const running = await self.clients.matchAll({ includeUncontrolled: true });
   if (running.length === 1) await shell.prune(assets);
 }

@@ -28,6 +28,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   build: lazy(() => import('../editor/EditorPage')),
   teams: lazy(() => import('../teams/TeamsPage')),
   team: lazy(() => import('../teams/TeamPage')),
+  visits: lazy(() => import('../visits/VisitsPage')),
   live: lazy(() => import('../live/LivePage')),
   inbox: lazy(() => import('../inbox/InboxPage')),
   gallery: lazy(() => import('../inbox/GalleryPage')),
@@ -70,7 +71,7 @@ function Console() {
 }
 
 function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): ReactNode {
-  const { global, ofHunt } = sectionsOf(staff);
+  const { global, ofHunt } = sectionsOf(staff, hunt.data);
   if (!route.hunt) {
     if (staff.role === 'judge') return <Redirect to={`h/${staff.hunt}`} />;
     if (route.page === 'new') return <pages.new />;
@@ -80,9 +81,11 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): Reac
   }
   if (!hunt.data && ['not_found', 'forbidden'].includes(hunt.error?.code ?? '')) return <NotFound />;
   if (!hunt.data) return <Loaded query={hunt}>{() => null}</Loaded>;
-  const section = ofHunt.find((name) => name === route.page);
+  // A trail has no link to its teams in the navigation, but other pages lead there.
+  const section = [...ofHunt, ...sectionsOf(staff).ofHunt].find((name) => name === route.page);
   if (!section) {
-    const first = staff.role === 'judge' ? 'inbox' : hunt.data.state === 'draft' ? 'build' : 'live';
+    const running = ofHunt.includes('visits') ? 'visits' : 'live';
+    const first = staff.role === 'judge' ? 'inbox' : hunt.data.state === 'draft' ? 'build' : running;
     return <Redirect to={`h/${route.hunt}/${first}`} />;
   }
   if (section === 'teams' && route.rest[0]) return <pages.team key={route.rest[0]} />;

@@ -15,7 +15,7 @@ import { useObservable } from '../../data/live';
 import type { Connection } from '../../data/model';
 import { huntPath, prefix } from '../../data/page';
 import { format } from '../../i18n';
-import { frame as text } from '../../i18n/console';
+import { frame as text, hunts } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -46,7 +46,7 @@ export function Frame({ hunt, connection, children }: Props) {
   const [accountOpen, setAccountOpen] = useState(false);
   const [inviting, setInviting] = useState(false);
   const offline = useObservable(reachable) === false;
-  const { global, ofHunt } = sectionsOf(staff);
+  const { global, ofHunt } = sectionsOf(staff, hunt);
   const main = useRef<HTMLElement>(null);
   // A navigation removes the focused link if it was in the page.
   useEffect(() => {
@@ -83,6 +83,7 @@ export function Frame({ hunt, connection, children }: Props) {
         {hunt && (
           <div className="console-hunt">
             <strong dir="auto">{hunt.title}</strong>
+            {hunt.run && <span className="small">{hunts.runs.number({ n: hunt.run })}</span>}
             <PhaseChip hunt={hunt} />
           </div>
         )}

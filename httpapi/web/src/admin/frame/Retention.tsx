@@ -20,6 +20,7 @@ export function useRetention({ id, version, privacy }: Hunt) {
 
 function useImminentErasure(hunt: Hunt): string | undefined {
   const at = useRetention(hunt)?.first_at;
+  if (hunt.registration === 'visitors') return undefined; // some visitor is always about to be deleted
   return at && Date.parse(at) - serverClock.now() <= WARNING_PERIOD ? format.time(at) : undefined;
 }
 

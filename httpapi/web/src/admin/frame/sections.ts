@@ -1,4 +1,16 @@
-import { Compass, Images, Inbox, PencilRuler, Radio, ScrollText, Server, Trophy, Users } from 'lucide-preact';
+import {
+  ChartColumn,
+  Compass,
+  Images,
+  Inbox,
+  PencilRuler,
+  Radio,
+  ScrollText,
+  Server,
+  Trophy,
+  Users,
+} from 'lucide-preact';
+import type { Hunt } from '../data';
 import type { Staff } from '../data/session';
 
 export const icons = {
@@ -7,6 +19,7 @@ export const icons = {
   audit: ScrollText,
   build: PencilRuler,
   teams: Users,
+  visits: ChartColumn,
   live: Radio,
   inbox: Inbox,
   gallery: Images,
@@ -16,9 +29,12 @@ export const icons = {
 export type Section = keyof typeof icons;
 
 /** Returns the sections that a user's role permits. The server enforces the permissions. */
-export function sectionsOf({ role }: Staff): { global: Section[]; ofHunt: Section[] } {
+export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; ofHunt: Section[] } {
   return {
     global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster', 'audit'] : ['hunts', 'audit'],
-    ofHunt: role === 'judge' ? ['inbox', 'gallery'] : ['build', 'teams', 'live', 'inbox', 'gallery', 'results'],
+    ofHunt:
+      role === 'judge'
+        ? ['inbox', 'gallery']
+        : ['build', hunt?.registration === 'visitors' ? 'visits' : 'teams', 'live', 'inbox', 'gallery', 'results'],
   };
 }

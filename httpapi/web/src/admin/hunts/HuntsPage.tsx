@@ -1,4 +1,4 @@
-import { Lock, MapPinned, Plus, Printer, Radio, SearchX, Trash2 } from 'lucide-preact';
+import { Lock, MapPinned, Plus, Printer, Radio, Repeat, SearchX, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
@@ -14,6 +14,7 @@ import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
 import { AddressWarning, ConfirmAction, Loaded, Menu, Page, PhaseChip, SearchBox, toast } from '../ui';
 import './hunts.css';
+import { RunAgainDialog } from './RunAgain';
 
 const order: Phase[] = ['running', 'paused', 'upcoming', 'draft', 'over'];
 const SHOWN_AT_ONCE = 60;
@@ -73,10 +74,13 @@ function List({ hunts }: { hunts: Hunt[] }) {
   const [search, setSearch] = useState('');
   const [limit, setLimit] = useState(SHOWN_AT_ONCE);
   const [deleting, setDeleting] = useState<Hunt>();
+  const [repeating, setRepeating] = useState<Hunt>();
   const rank = (hunt: Hunt) => order.indexOf(phaseOf(hunt, now));
-  const found = hunts
-    .filter(({ id, title }) => `${id} ${title}`.toLowerCase().includes(search.trim().toLowerCase()))
-    .sort((a, b) => rank(a) - rank(b) || a.title.localeCompare(b.title));
+  const found = groupRuns(
+    hunts
+      .filter(({ id, title }) => `${id} ${title}`.toLowerCase().includes(search.trim().toLowerCase()))
+      .sort((a, b) => rank(a) - rank(b) || a.title.localeCompare(b.title)),
+  );
   return (
     <>
       <AddressWarning hunt={hunts[0]!} />
@@ -87,11 +91,12 @@ function List({ hunts }: { hunts: Hunt[] }) {
       )}
       {found.length === 0 && <Empty icon={SearchX} title={text.noMatch} />}
       <ul className="plain hunt-cards">
-        {found.slice(0, limit).map((hunt) => (
-          <Card key={hunt.id} hunt={hunt} now={now} onDelete={() => setDeleting(hunt)} />
+        {found.slice(0, limit).map((runs) => (
+          <Card key={runs[0]!.id} runs={runs} now={now} onRunAgain={setRepeating} onDelete={setDeleting} />
         ))}
       </ul>
       {found.length > limit && <Button onClick={() => setLimit(limit + SHOWN_AT_ONCE)}>{text.more}</Button>}
+      {repeating && <RunAgainDialog hunt={repeating} onClose={() => setRepeating(undefined)} />}
       {deleting && <DeleteHunt hunt={deleting} onClose={() => setDeleting(undefined)} />}
     </>
   );
@@ -106,21 +111,47 @@ function schedule(hunt: Hunt, now: number): string | undefined {
   return end && hunt.state !== 'closed' ? text.ends({ time: time(end) }) : undefined;
 }
 
-function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () => void }) {
-  const sections = sectionsOf(useStaff()).ofHunt.map((section) => ({
+/** Returns the runs of each series, newest first. The series keep the order of their first hunts in the list. */
+function groupRuns(hunts: Hunt[]): Hunt[][] {
+  const groups = new Map<string, Hunt[]>();
+  for (const hunt of hunts) {
+    const series = hunt.series ?? hunt.id;
+    groups.set(series, [...(groups.get(series) ?? []), hunt]);
+  }
+  return [...groups.values()].map((runs) => runs.sort((a, b) => (b.run ?? 1) - (a.run ?? 1)));
+}
+
+interface Actions {
+  onRunAgain: (hunt: Hunt) => void;
+  onDelete: (hunt: Hunt) => void;
+}
+
+function HuntMenu({ hunt, name, onRunAgain, onDelete }: Actions & { hunt: Hunt; name: string }) {
+  const staff = useStaff();
+  const items = sectionsOf(staff, hunt).ofHunt.map((section) => ({
     label: frame.sections[section],
     icon: icons[section],
     onSelect: () => navigate(`h/${hunt.id}/${section}`),
   }));
+  if (!staff.hunt) items.push({ label: text.runs.action, icon: Repeat, onSelect: () => onRunAgain(hunt) });
+  return (
+    <Menu
+      label={text.actions({ hunt: name })}
+      items={[...items, { label: text.delete.action, icon: Trash2, danger: true, onSelect: () => onDelete(hunt) }]}
+    />
+  );
+}
+
+function Card({ runs, now, ...actions }: Actions & { runs: Hunt[]; now: number }) {
+  const hunt = runs[0]!;
+  const numberOf = ({ run = 1 }: Hunt) => text.runs.number({ n: run });
   return (
     <li className="panel">
       <div className="row">
         <PhaseChip hunt={hunt} />
+        {hunt.run && <Chip>{numberOf(hunt)}</Chip>}
         {!hunt.public && <Chip icon={Lock}>{text.private}</Chip>}
-        <Menu
-          label={text.actions({ hunt: hunt.title })}
-          items={[...sections, { label: text.delete.action, icon: Trash2, danger: true, onSelect: onDelete }]}
-        />
+        <HuntMenu hunt={hunt} name={hunt.title} {...actions} />
       </div>
       <h2 dir="auto">
         <Link to={`h/${hunt.id}`}>{hunt.title}</Link>
@@ -130,6 +161,23 @@ function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () =
         {schedule(hunt, now)}
       </p>
       <RetentionChip hunt={hunt} />
+      {runs.length > 1 && (
+        <ul className="plain hunt-runs" aria-label={text.runs.others({ hunt: hunt.title })}>
+          {runs.slice(1).map((run) => (
+            <li key={run.id}>
+              <div className="row">
+                <Link to={`h/${run.id}`}>{numberOf(run)}</Link>
+                <PhaseChip hunt={run} />
+                <span className="muted small grow" dir="auto">
+                  {run.title === hunt.title ? schedule(run, now) : run.title}
+                </span>
+                <HuntMenu hunt={run} name={numberOf(run)} {...actions} />
+              </div>
+              <RetentionChip hunt={run} />
+            </li>
+          ))}
+        </ul>
+      )}
     </li>
   );
 }

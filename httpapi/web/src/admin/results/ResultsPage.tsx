@@ -9,6 +9,7 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
 import { StoragePanel } from '../frame/Storage';
+import { RunAgainButton } from '../hunts/RunAgain';
 import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
@@ -48,6 +49,7 @@ export default function ResultsPage() {
       subtitle={!over && t.provisional}
       actions={
         <>
+          <RunAgainButton hunt={hunt} />
           {hunt.frozen && (
             <Button icon={Megaphone} onClick={() => setConfirming(true)}>
               {t.publish.action}

@@ -30,7 +30,7 @@ export function ClueList() {
       <div className="list-head">
         <div className="stack tight">
           <p className="eyebrow muted">
-            <bdi>{team.name}</bdi>
+            <bdi>{team.visitor ? t.visit.title : team.name}</bdi>
           </p>
           <Title>{hunt.title}</Title>
           {hunt.description && !begun && (

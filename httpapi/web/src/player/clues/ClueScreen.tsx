@@ -16,6 +16,7 @@ import { Bonus, kindLabel, useSeenClues } from './ClueCard';
 import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
+import { VisitorIntro } from './Story';
 import { hasPin, isOpen, placeOf } from './summary';
 
 const PhotoFeed = lazy(() => import('./PhotoFeed'));
@@ -37,6 +38,7 @@ export function ClueScreen({ id }: { id: string }) {
         <Button variant="quiet" className="back" onClick={goBack}>
           <ArrowLeft className="directional" /> {t.common.back}
         </Button>
+        <VisitorIntro clue={id} />
         {clue ? (
           <ClueBody clue={clue} />
         ) : (

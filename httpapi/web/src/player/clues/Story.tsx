@@ -25,6 +25,12 @@ export function Intro() {
   return <Chapter title={t.story.intro} text={usePlay().intro} />;
 }
 
+/** A visitor goes straight to a clue, so the intro is above the first one that the phone opens. */
+export function VisitorIntro({ clue }: { clue: string }) {
+  const [[first = clue]] = useSeenClues();
+  return usePlay().team.visitor && first === clue ? <Intro /> : null;
+}
+
 /** The parts of the story that are new to this phone. The earlier ones can be read again. */
 export function Story() {
   const { intro, ending, clues } = usePlay();

@@ -4,6 +4,7 @@ import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
+import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
 
@@ -30,6 +31,7 @@ export function Banners() {
           {t.banner.resetHelp}
         </Callout>
       )}
+      {phase === 'ended' && hunt.registration !== 'closed' && <NextRun />}
       {phase === 'paused' && (
         <Callout tone="warn" icon={Pause} title={t.banner.paused}>
           {t.banner.pausedHelp}

@@ -6,7 +6,7 @@ import { useUnread } from '../screens/Messages';
 import { usePlay } from '../usePlay';
 
 export function Tabs() {
-  const { phase, hunt, clues } = usePlay();
+  const { phase, hunt, team, clues } = usePlay();
   const { unread } = useUnread();
   const [section = ''] = usePath().split('/');
   const current = ['map', 'leaderboard', 'messages', 'team'].includes(section) ? section : '';
@@ -31,9 +31,9 @@ export function Tabs() {
       {(phase === 'playing' || phase === 'paused') && tab('', Compass, t.tabs.clues)}
       {phase === 'ended' && tab('', Flag, t.tabs.results)}
       {(hunt.map || clues.some(placeOf)) && tab('map', Map, t.tabs.map)}
-      {tab('leaderboard', Trophy, t.tabs.leaderboard)}
+      {hunt.leaderboard !== 'none' && tab('leaderboard', Trophy, t.tabs.leaderboard)}
       {tab('messages', Megaphone, t.tabs.messages, unread.length)}
-      {tab('team', Users, t.tabs.team)}
+      {tab('team', Users, team.visitor ? t.visit.tab : t.tabs.team)}
     </nav>
   );
 }

@@ -13,6 +13,8 @@ import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { CodeForm, ConfirmForm, RegisterForm, type Invitation } from './forms';
 import './join.css';
+import { useOpenRun } from './runs';
+import { StartVisit } from './StartVisit';
 
 /** Joins a team by a link, a scan or a typed code, or registers a new one. Nothing changes before the last tap. */
 export function Join() {
@@ -23,6 +25,7 @@ export function Join() {
   const [step, setStep] = useState<'code' | 'register' | Invitation>('code');
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
   const path = usePath();
+  const stays = useOpenRun();
 
   /** Goes on to the station that is waiting, or to the screen of a deep link. */
   function leave() {
@@ -38,6 +41,9 @@ export function Join() {
     leave();
   }
 
+  if (hunt?.registration === 'visitors' && !linkCode) {
+    return <Cover>{stays ? <StartVisit hunt={hunt} /> : <Loading />}</Cover>;
+  }
   return (
     <Cover huntTitle={typeof step === 'object' ? step.title : undefined}>
       <div className="card stack">

@@ -1,6 +1,6 @@
 import { ShieldCheck } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import type { Privacy } from '../../data';
+import { useGameState, type Privacy } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
@@ -53,16 +53,21 @@ function NoticeText({ privacy = {} }: Props) {
 }
 
 function Storage({ privacy = {} }: Props) {
+  const { hunt, team } = useGameState();
+  const visitor = team ? team.visitor : hunt?.registration === 'visitors';
   if (privacy.notice) return <Markdown text={privacy.notice} />;
   const words = t.privacy;
   const retain = parseDuration(privacy.retain);
   return (
     <>
       <p>
-        {words.stored} {privacy.public ? words.public : words.private}{' '}
+        {visitor ? words.visitorStored : words.stored}{' '}
+        {!hunt?.leaderboard && (privacy.public ? words.public : words.private)}{' '}
         {privacy.tile_host && words.tiles({ host: privacy.tile_host })}
       </p>
-      <p>{retain ? words.retained({ period: format.duration(retain) }) : words.kept}</p>
+      <p>
+        {retain ? (visitor ? words.visitorRetained : words.retained)({ period: format.duration(retain) }) : words.kept}
+      </p>
     </>
   );
 }

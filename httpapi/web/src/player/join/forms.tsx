@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { useDivisions, useGame, useGameState, type Privacy, type Team } from '../../data';
+import { asApiError, useDivisions, useGame, useGameState, type Privacy, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -13,6 +13,7 @@ import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../openedLinks';
 import { PrivacyNotice } from './PrivacyNotice';
+import { followJoinCode } from './runs';
 
 /** A join code and the team that it belongs to. */
 export interface Invitation {
@@ -52,7 +53,10 @@ export function CodeForm({
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      const { team, title, privacy } = await game.previewJoin(link.code);
+      const { team, title, privacy } = await game.previewJoin(link.code).catch(async (error: unknown) => {
+        if (asApiError(error).code === 'not_found') await followJoinCode(link.code);
+        throw error;
+      });
       await onFound({ code: link.code, team, title, privacy });
     });
   }

@@ -24,7 +24,7 @@ export function Lobby() {
   return (
     <div className="page">
       <div className="stack tight">
-        <p className="eyebrow muted">{t.lobby.welcome({ team: team.name })}</p>
+        <p className="eyebrow muted">{team.visitor ? t.visit.title : t.lobby.welcome({ team: team.name })}</p>
         <Title>{hunt.title}</Title>
       </div>
       <Intro />

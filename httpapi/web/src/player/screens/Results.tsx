@@ -66,7 +66,7 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
       <Mark size={72} className="stacking" />
       <Title>{finished ? t.results.finished : t.results.over}</Title>
       <p className="eyebrow">
-        <bdi>{team.name}</bdi>
+        <bdi>{team.visitor ? t.visit.title : team.name}</bdi>
       </p>
       {placed && <strong className="hero-figure">{t.results.rank({ n: rank })}</strong>}
       {placed && division && <p dir="auto">{t.results.inDivision({ division: division.title })}</p>}

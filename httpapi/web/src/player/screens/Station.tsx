@@ -1,13 +1,16 @@
 import { QrCode } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
+import { useGame } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { navigate } from '../../ui/router';
+import { useSeenClues } from '../clues/ClueCard';
 import { Title } from '../frame/Title';
 import { useEntries } from '../guess/entries';
 import { useSender } from '../guess/useSender';
 import { Verdict } from '../guess/Verdict';
+import { openFirstTask } from '../join/StartVisit';
 import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
@@ -31,8 +34,14 @@ export function Station() {
   const reveals =
     clues.some(({ arrive }) => arrive?.by === 'station') ||
     timeline.some(({ verdict, answer }) => verdict === 'arrived' && answer);
-  const automatic = reveals && phase === 'playing' && !document.hidden;
+  const automatic = (reveals || team.visitor) && phase === 'playing' && !document.hidden;
   useEffect(() => void (code && automatic && send()), [code, automatic]);
+
+  // A visitor may begin at a station that the trail reaches only later.
+  const game = useGame();
+  const [seen] = useSeenClues();
+  const early = team.visitor && seen.length === 0 && entry && entry.status !== 'queued' && !entry.clue;
+  useEffect(() => void (early && openFirstTask(game)), [early]);
 
   /** A code that could not be sent yet is kept, and offered in the list of clues. */
   function leave() {
@@ -46,7 +55,7 @@ export function Station() {
           <QrCode />
         </span>
         <Title>{t.code.found}</Title>
-        {code && <p className="muted">{t.code.foundHelp({ team: team.name })}</p>}
+        {code && !team.visitor && <p className="muted">{t.code.foundHelp({ team: team.name })}</p>}
       </div>
       <div>
         {code && (

@@ -34,7 +34,7 @@ export function TeamScreen() {
   return (
     <div className="page">
       <div className="stack tight">
-        <Title>{team.name}</Title>
+        <Title>{team.visitor ? t.visit.title : team.name}</Title>
         <p className="row wrap">
           {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points({ n: team.score })}</Chip>}
           <Chip>{t.leaderboard.solves({ n: team.solves })}</Chip>
@@ -46,7 +46,7 @@ export function TeamScreen() {
       <AddPhone primary />
       <section className="card stack">
         <h2>{t.team.phone}</h2>
-        <NicknameField value={nickname} onChange={rename} />
+        {!team.visitor && <NicknameField value={nickname} onChange={rename} />}
         <Segmented
           label={t.team.theme}
           options={themes.map((value) => ({ value, label: t.team.themes[value] }))}
@@ -116,6 +116,9 @@ function SignOut() {
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
   const [asking, setAsking] = useState(false);
   const action = useAction();
+  const words = usePlay().team.visitor
+    ? { signOut: t.visit.restart, signOutTitle: t.visit.restartTitle, signOutHelp: t.visit.restartHelp }
+    : t.team;
   const signOut = () =>
     action.run(async () => {
       await game.leave();
@@ -125,19 +128,19 @@ function SignOut() {
   return (
     <>
       <Button icon={LogOut} busy={action.busy} onClick={() => setAsking(true)}>
-        {t.team.signOut}
+        {words.signOut}
       </Button>
       <Alert>{action.error}</Alert>
       {asking && (
         <Confirm
           danger
-          title={t.team.signOutTitle}
-          action={t.team.signOut}
+          title={words.signOutTitle}
+          action={words.signOut}
           onConfirm={signOut}
           onClose={() => setAsking(false)}
         >
           {queued > 0 && <Callout tone="bad">{t.team.signOutQueued({ n: queued })}</Callout>}
-          <p>{t.team.signOutHelp}</p>
+          <p>{words.signOutHelp}</p>
         </Confirm>
       )}
     </>

@@ -25,6 +25,10 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const revoked = hunt.at('revoked_clues').optional;
   const registration = hunt.at('registration');
+  function setRegistration(value: Value) {
+    if (value === 'visitors') of('registration_code', 'max_teams').forEach((field) => field.set(undefined));
+    registration.set(value);
+  }
   return (
     <>
       <div className="stack form editor-basics">
@@ -56,9 +60,18 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       <f.Section
         title={words.registration}
         of={of('registration', 'registration_code', 'max_teams')}
-        summary={words.registrations[registration.value === 'open' ? 'open' : '']}
+        summary={
+          words.registrations[
+            registration.value === 'open' || registration.value === 'visitors' ? registration.value : ''
+          ]
+        }
       >
-        <f.SelectField at={registration} label={words.who} options={words.registrations} />
+        <f.SelectField
+          at={registration.with(registration.value, setRegistration)}
+          hint={registration.value === 'visitors' ? words.visitorsHelp : undefined}
+          label={words.who}
+          options={words.registrations}
+        />
         {registration.value === 'open' && (
           <f.Columns>
             <f.TextField
@@ -111,8 +124,13 @@ function Privacy({ hunt }: { hunt: Cursor }) {
     parseDuration(period) ? words.eraseAfter({ period: format.duration(parseDuration(period)) }) : words.keep;
   const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
   return (
-    <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
+    <f.Section
+      title={words.privacy}
+      of={[privacy, hunt.at('public'), hunt.at('leaderboard')]}
+      summary={describe(retain.text)}
+    >
       <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
+      <f.Toggle at={hunt.at('leaderboard')} label={words.noLeaderboard} on="none" />
       <f.Toggle at={hunt.at('photos').optional.at('slideshow')} label={words.slideshow} on={true} />
       <f.Toggle at={hunt.at('photos').optional.at('feed')} label={words.feed} on={true} />
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />

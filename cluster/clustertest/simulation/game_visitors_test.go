@@ -1,0 +1,97 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+)
+
+// visit registers a visitor, who solves clue a. Repeating it has no effect.
+func (n *Node) visit(ctx context.Context, h HuntRef, number int) error {
+	session, err := n.authorize(ctx, access.Request{Level: access.Register, Hunt: h.ID})
+	if err != nil {
+		return err
+	}
+	v, err := session.game.Teams.Register(ctx, session.Session, teams.Registration{
+		Key: fmt.Sprintf("%032d", number), Charge: func() (func(), error) { return func() {}, nil },
+	})
+	if err != nil {
+		return err
+	}
+	guess := Submission{Hunt: h, Team: v.ID, Generation: v.Generation, Key: "k", Clue: "a", Answer: "yes"}
+	return onlyErr(n.Submit(ctx, guess))
+}
+
+// wantVisitors checks that each visitor is counted once, and that few are kept.
+func (s *sim) wantVisitors(h HuntRef, visitors, mostKept int) {
+	s.t.Helper()
+	s.do("count the visitors", func(ctx context.Context) error {
+		v, _, err := standings.ReadVisits(ctx, s.live(0).engine(), h, Default, view.GetVisits{})
+		if err != nil {
+			return err
+		}
+		stats, _, err := s.live(0).Stats(ctx, h, Default)
+		if err == nil && (v.Visitors != visitors || v.Finished != visitors || stats.Registered > mostKept) {
+			s.t.Errorf("%+v with %d kept, want %d with at most %d", v, stats.Registered, visitors, mostKept)
+		}
+		return err
+	})
+}
+
+// TestVisitorsCountOnceUnderFaults sleeps in virtual time.
+func TestVisitorsCountOnceUnderFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const phones, each = 50, 5
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.createFrom(`{"id":"h","registration":"visitors","privacy":{"retain":"1m"},
+			"clues":[{"id":"a","answers":["yes"]}]}`, 0)
+		s.do("lower the budget", func(ctx context.Context) error {
+			cmd := &controller.SetBudget{Hunt: h, Bytes: controller.MinBudget}
+			return onlyErr(s.live(0).game().Catalog.Change(ctx, audit.Act{}, h.ID, cmd))
+		})
+		visitors := 0
+		visitDuring := func(n *Node, fault func()) {
+			var wg sync.WaitGroup
+			begun := make(chan struct{}, phones*each)
+			for range phones {
+				first := visitors
+				visitors += each
+				wg.Go(func() {
+					for i := range each {
+						s.do("visit", func(ctx context.Context) error { return n.visit(ctx, h, first+i) })
+						begun <- struct{}{}
+					}
+				})
+			}
+			<-begun
+			fault()
+			wg.Wait()
+		}
+		visitDuring(s.live(0), func() {})
+		for i := range s.nodes {
+			visitDuring(s.live((i+1)%len(s.nodes)), func() { s.crash(i) })
+			s.start(i)
+			s.settle()
+		}
+		visitDuring(s.live(0), func() { s.split(0) })
+		s.wantVisitors(h, visitors, visitors/2)
+
+		archive := s.takeArchive()
+		time.Sleep(80 * time.Second)
+		s.wantVisitors(h, visitors, 0)
+		r := s.restored(archive, 1)
+		defer r.stopNodes()
+		r.wantVisitors(h, visitors, visitors/2)
+	})
+}

@@ -1,0 +1,65 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// CreateRun creates the next run of the hunt, copies its files, and binds the session to it. Repeating it
+// with the same key copies what is missing, and returns created false.
+//
+// It needs access.Organize for all hunts. An organizer of only this one could not open the run, and must not
+// be able to redirect the sheets of the other runs.
+func (s *Service) CreateRun(ctx context.Context, session *access.Session, run catalog.NewRun) (created bool, _ error) {
+	if err := session.Require(access.Organize); err != nil {
+		return false, err
+	}
+	if session.Who().Hunt.ID != "" {
+		return false, fsm.Errorf(fsm.Forbidden,
+			"a run is a new hunt, and your access is for this one only; ask an organizer of all hunts")
+	}
+	source := session.Hunt()
+	files, err := s.huntFiles(ctx, session)
+	if err != nil {
+		return false, err
+	}
+	if err := step(ctx, func(ctx context.Context) error {
+		h, isNew, err := s.catalog.CreateRun(ctx, session.Act(), source, run)
+		if err != nil {
+			return err
+		}
+		created = created || isNew
+		return session.BindCreated(ctx, h.Ref())
+	}); err != nil {
+		return false, err
+	}
+	for _, b := range files {
+		err := step(ctx, func(ctx context.Context) error { return s.copyFile(ctx, session, source.Ref(), b) })
+		if err != nil {
+			return false, fmt.Errorf("copy the files to %s: %w", session.Ref().ID, err)
+		}
+	}
+	return created, nil
+}
+
+// copyFile stores a file of another hunt as an upload, so it outlives that hunt.
+func (s *Service) copyFile(ctx context.Context, session *access.Session, from fsm.HuntRef, b partition.Blob) error {
+	if found, err := query.Blob(ctx, s.engine, session.Ref(), "", b.Hash); err != nil || len(found) > 0 {
+		return err
+	}
+	content, err := s.engine.Blobs().Open(ctx, from, b)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	upload := media.Upload{Size: -1, Body: content, Bulk: session.BulkAct("import.media", "")}
+	_, err = s.media.Upload(ctx, session, upload)
+	return err
+}

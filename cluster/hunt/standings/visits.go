@@ -1,0 +1,45 @@
+package standings
+
+import (
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// Visits counts the hunt's visitors, including deleted ones. It needs access.Organize.
+func (s *Service) Visits(
+	ctx context.Context, session *access.Session, c engine.Consistency,
+) (_ *view.Visits, today view.Day, _ error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, 0, err
+	}
+	visits, age, err := ReadVisits(ctx, s.engine, session.Ref(), c, view.GetVisits{})
+	session.Observe(age)
+	return visits, session.Hunt().Document.Day(s.meta.Now()), err
+}
+
+// ReadVisits sums the results of q over all partitions.
+func ReadVisits(
+	ctx context.Context, e engine.Engine, ref fsm.HuntRef, c engine.Consistency, q view.GetVisits,
+) (*view.Visits, engine.Staleness, error) {
+	total := new(view.Visits)
+	// Until the cluster's level allows visitors, a hunt has none, and a node may not know the query.
+	if err := e.Metadata().CheckLevel(ctx, &rules.Hunt{Visitors: true}); fsm.KindOf(err) == fsm.Conflict {
+		return total, 0, nil
+	} else if err != nil {
+		return nil, 0, err
+	}
+	parts, age, err := query.All(ctx, e, view.Scope{Hunt: ref}, c, q)
+	if err != nil {
+		return nil, 0, err
+	}
+	for i := range parts {
+		total.Add(&parts[i])
+	}
+	return total, age, nil
+}

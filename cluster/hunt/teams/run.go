@@ -1,0 +1,95 @@
+package teams
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// maxJoinRuns is the number of runs in which FindTeamRun looks for a join code. Older ones need their own link.
+const maxJoinRuns = 8
+
+// FindRun returns the newest open run of a hunt, for a phone that has joined none. It needs no session, because it
+// names a private run only for the code of one of its stations. If there is no such run it returns id, whether or
+// not that hunt exists.
+func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.HuntID, error) {
+	s.meta.AwaitStartup(ctx)
+	st := s.meta.State()
+	runs := st.Runs(id)
+	if len(runs) == 1 && runs[0].ID == id {
+		return id, nil
+	}
+	open, err := s.newestOpen(ctx, st, runs)
+	if err != nil || open == nil {
+		return id, err
+	}
+	h, err := s.catalog.Compile(st, *open)
+	if err != nil {
+		return "", err
+	}
+	if h.Public() || h.Document.OpenRegistration() || h.Document.HasGeneratedStationCode(code) {
+		return h.ID, nil
+	}
+	return id, nil
+}
+
+// newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
+// ahead of its day thus does not take the players of the current one.
+func (s *Service) newestOpen(
+	ctx context.Context, st *controller.State, runs []controller.Hunt,
+) (next *controller.Hunt, _ error) {
+	now := s.meta.Now()
+	nextStart := fsm.Never
+	for i, run := range runs {
+		if catalog.IsDraft(&run) || isClosed(run) {
+			continue
+		}
+		sum, err := s.catalog.Summary(ctx, st, run)
+		switch {
+		case err != nil:
+			return nil, err
+		case sum.EndsAt != 0 && sum.EndsAt <= now:
+		case sum.StartsAt <= now:
+			return &runs[i], nil
+		case sum.StartsAt < nextStart:
+			next = &runs[i]
+			nextStart = sum.StartsAt
+		}
+	}
+	return next, nil
+}
+
+func isClosed(run controller.Hunt) bool { return run.State == "closed" }
+
+// FindTeamRun returns the run of a hunt in which a team has the join code, or else id. The reads are concurrent,
+// and a missing hunt causes one too, so that the latency is about the same.
+func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode string) (fsm.HuntID, error) {
+	code, err := ParseJoinCode(joinCode)
+	if err != nil || !fsm.ValidID(string(id)) {
+		return id, err
+	}
+	runs := slices.DeleteFunc(s.meta.State().Runs(id), isClosed)
+	if len(runs) == 0 {
+		runs = []controller.Hunt{{ID: id}}
+	}
+	found := make([]bool, min(len(runs), maxJoinRuns))
+	var reads errgroup.Group
+	for i := range found {
+		reads.Go(func() error {
+			_, err := ByJoinCode(ctx, s.engine, fsm.HuntRef{ID: runs[i].ID, Incarnation: runs[i].Incarnation}, code)
+			found[i] = err == nil
+			return query.IgnoreNotFound(err)
+		})
+	}
+	err = reads.Wait()
+	if i := slices.Index(found, true); i >= 0 {
+		return runs[i].ID, nil
+	}
+	return id, err
+}

@@ -1,0 +1,58 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// Run places a hunt in a series, whose runs share their printed sheets. It is set only when the hunt is
+// created, and is no part of the document, so no edit or import can add a hunt to a series.
+type Run struct {
+	// Series is the id of the first run, to which all sheets link. While the series has a run, no new hunt
+	// can take that id.
+	Series fsm.HuntID `cbor:"1,keyasint,omitempty"`
+	Number int        `cbor:"2,keyasint,omitempty"` // from 2
+	Key    string     `cbor:"3,keyasint,omitempty"` // of the request that created it
+}
+
+// Series returns the id of the hunt's first run, which may be its own.
+func (h *Hunt) Series() fsm.HuntID { return cmp.Or(h.Run.Series, h.ID) }
+
+// RunNumber returns the hunt's position in its series, from 1.
+func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
+
+// Runs returns the runs of the series that has or had a run with this id, newest first. Of deleted runs
+// it knows only the first. It visits every hunt.
+func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
+	if h := s.hunts.get(id); h != nil {
+		id = h.Series()
+	}
+	for _, h := range s.hunts.all() {
+		if h.Series() == id {
+			runs = append(runs, *h)
+		}
+	}
+	slices.SortFunc(runs, func(a, b Hunt) int { return cmp.Compare(b.Incarnation, a.Incarnation) })
+	return runs
+}
+
+// nextRun returns the Run of the new hunt, or the hunt that an earlier attempt has created.
+func (c *CreateHunt) nextRun(s *State) (next Run, earlier *Hunt, _ *fsm.Error) {
+	if c.RunOf == 0 {
+		return Run{}, nil, nil
+	}
+	source := s.byIncarnation.get(c.RunOf)
+	if source == nil {
+		return Run{}, nil, fsm.Errorf(fsm.NotFound, "the hunt to run again has been deleted")
+	}
+	if !validName(c.RunKey) {
+		return Run{}, nil, fsm.Errorf(fsm.Invalid, "the run has no valid key")
+	}
+	runs := s.Runs(source.ID)
+	if i := slices.IndexFunc(runs, func(h Hunt) bool { return h.Run.Key == c.RunKey }); i >= 0 {
+		return Run{}, &runs[i], nil
+	}
+	return Run{Series: source.Series(), Number: runs[0].RunNumber() + 1, Key: c.RunKey}, nil, nil
+}

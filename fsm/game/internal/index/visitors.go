@@ -1,0 +1,172 @@
+package index
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+const (
+	// visitTimeout is the idle time after which a visitor is assumed to have left.
+	visitTimeout = 2 * time.Hour
+
+	// A visitor is large beyond these bytes, which is several times what ordinary play takes.
+	largeVisitor  = 8 << 10
+	largePerSolve = 1 << 10
+)
+
+// The groups of visitors.
+const (
+	groupNew = iota // no right answer yet
+	groupPlaying
+	groupLarge
+	groups
+)
+
+// visitors orders the visitors for eviction. The order depends only on their journals, so a restored
+// replica evicts the same ones. A team must be removed before it changes, and added again afterwards.
+type visitors [groups]visitorGroup
+
+type visitorGroup struct {
+	byIdle *btree.BTreeG[*state.Team]
+	memory int64
+}
+
+func newVisitors() (v visitors) {
+	for i := range v {
+		v[i].byIdle = btree.NewBTreeGOptions(idleLonger, btree.Options{NoLocks: true})
+	}
+	return v
+}
+
+func idleLonger(a, b *state.Team) bool {
+	return cmp.Or(cmp.Compare(a.IdleSince(), b.IdleSince()), cmp.Compare(a.ID, b.ID)) < 0
+}
+
+func (v *visitors) groupOf(t *state.Team) *visitorGroup {
+	switch solves := int64(t.Verdicts[view.VerdictCorrect]); {
+	case t.Memory > largeVisitor+largePerSolve*solves:
+		return &v[groupLarge]
+	case solves > 0:
+		return &v[groupPlaying]
+	}
+	return &v[groupNew]
+}
+
+// Add adds t if it is a visitor.
+func (v *visitors) Add(t *state.Team) {
+	if t.IsVisitor() {
+		g := v.groupOf(t)
+		g.byIdle.Set(t)
+		g.memory += t.Memory
+	}
+}
+
+// Remove is the inverse of Add.
+func (v *visitors) Remove(t *state.Team) {
+	if t.IsVisitor() {
+		g := v.groupOf(t)
+		g.byIdle.Delete(t)
+		g.memory -= t.Memory
+	}
+}
+
+// NextToEvict returns the longest idle visitor other than except, or nil. If even that one may still be
+// playing, the hunt is flooded, and it returns the longest idle of the group that uses the most memory.
+// A flood of registrations or of guesses thus displaces its own kind.
+func (v *visitors) NextToEvict(now fsm.Time, except fsm.TeamID) *state.Team {
+	var (
+		oldest, ofLargest *state.Team
+		largest           int64
+	)
+	for i := range v {
+		g := &v[i]
+		t, _ := g.byIdle.Min()
+		if t != nil && t.ID == except {
+			t, _ = g.byIdle.GetAt(1)
+		}
+		if t == nil {
+			continue
+		}
+		if oldest == nil || idleLonger(t, oldest) {
+			oldest = t
+		}
+		if g.memory > largest {
+			ofLargest = t
+			largest = g.memory
+		}
+	}
+	if oldest != nil && now-oldest.IdleSince() >= state.Micros(visitTimeout) {
+		return oldest
+	}
+	return ofLargest
+}
+
+func (v *visitors) split(moves func(fsm.TeamID) bool) (kept, moved visitors) {
+	kept = newVisitors()
+	moved = newVisitors()
+	for i := range v {
+		for t := range v[i].byIdle.Scan {
+			half := &kept[i]
+			if moves(t.ID) {
+				half = &moved[i]
+			}
+			half.byIdle.Load(t)
+			half.memory += t.Memory
+		}
+	}
+	return kept, moved
+}
+
+func (g visitorGroup) equal(other visitorGroup) bool {
+	sameTeam := func(a, b *state.Team) bool { return a.ID == b.ID }
+	return g.memory == other.memory && slices.EqualFunc(g.byIdle.Items(), other.byIdle.Items(), sameTeam)
+}
+
+// CountVisit adds t to v if it is a visitor that competes.
+func (h *Hunt) CountVisit(v *view.Visits, t *state.Team) {
+	if !t.IsVisitor() || !t.Competes() {
+		return
+	}
+	for verdict, n := range t.Verdicts {
+		v.AddSubmissions(view.Verdict(verdict), int(n))
+	}
+	var last *state.ProgressRow
+	for i := range t.Clues.Rows {
+		row := &t.Clues.Rows[i]
+		counts := view.ClueVisits{ID: h.ClueID(uint32(row.Clue)), Attempts: int(t.Clues.Attempts(row))}
+		if row.Ranked {
+			counts.Solved = 1
+			if last == nil || row.SolvedAt >= last.SolvedAt {
+				last = row
+			}
+		}
+		v.AddClue(counts)
+	}
+	day := view.DayVisits{Day: t.VisitDay, Visitors: 1}
+	if h.completed(t) {
+		day.Finished = 1
+	} else if last != nil {
+		v.AddClue(view.ClueVisits{ID: h.ClueID(uint32(last.Clue)), Stopped: 1})
+	}
+	v.AddDay(day)
+	v.Visitors++
+	v.Finished += day.Finished
+}
+
+// completed reports whether t has solved the finish or, if there is none, has no clue left.
+func (h *Hunt) completed(t *state.Team) bool {
+	if n, ok := h.Number[h.Rules.Finish]; ok {
+		return t.Progress(n).Solved
+	}
+	return len(h.Numbers) > 0 && !slices.ContainsFunc(h.Numbers, func(n uint32) bool {
+		p := t.Progress(n)
+		return !p.Solved && !p.Skipped
+	})
+}

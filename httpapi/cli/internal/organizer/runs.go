@@ -1,0 +1,60 @@
+package organizer
+
+import (
+	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/rest"
+)
+
+func huntRunAgain(a *command.App) *cobra.Command {
+	var at string
+	c := command.NewCall(a, rest.CreateRun, &cobra.Command{
+		Use:   "run-again HUNT",
+		Short: "Create the next run of a hunt, which uses the same printed sheets",
+		Long: `Create a draft with the same clues, files and station codes, and no teams. All of its times
+move with its start. Earlier runs keep their results.
+
+A sheet or poster of any run leads to the run that the phone joined last, or else to the
+newest open one. Only the team cards must be printed again.`,
+		Example: "  cairn hunt run-again city\n  cairn hunt run-again city --id city-may --at 2027-05-01T10:00:00+02:00",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Flags().StringVar((*string)(&c.Body.ID), "id", "", "`ID` of the run (default: the first run's, with a number)")
+	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the run starts (default now)")
+	c.KeyFlag("idempotency `KEY`; repeating the command with it creates no second run")
+	c.Before = func([]string) (err error) {
+		c.Body.StartsAt, err = parseAt(at)
+		return err
+	}
+	return c.Print(func(p *term.Page, h *rest.Hunt) {
+		p.Printf("Created %s, run %d of %s. Open it with: cairn hunt open %s\n", h.ID, h.Run, h.Series, h.ID)
+	})
+}
+
+// shownDays is the length of the table of "hunt visits". Its JSON has all days.
+const shownDays = 31
+
+func huntVisits(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.GetVisits, &cobra.Command{
+		Use:   "visits HUNT",
+		Short: "Show a trail's visitors by day, and where they stop",
+	})
+	c.Bind(&c.Params.Hunt)
+	return c.Print(func(p *term.Page, v *rest.Visits) {
+		p.Printf("visitors  %s\nfinished  %s\nno solve  %s\n\n",
+			term.Thousands(v.Visitors), term.Thousands(v.Finished), term.Thousands(v.NoSolve))
+		days := term.NewTable("=DATE", ">VISITORS", ">FINISHED")
+		for _, d := range v.Days[max(len(v.Days)-shownDays, 0):] {
+			days.Add(d.Date, d.Visitors, d.Finished)
+		}
+		p.Table(days)
+		p.Printf("\n")
+		clues := term.NewTable("CLUE", ">SOLVED", ">ATTEMPTS", ">STOPPED AFTER")
+		for _, c := range v.Clues {
+			clues.Add(c.ID, c.Solved, c.Attempts, c.Stopped)
+		}
+		p.Table(clues)
+	})
+}

@@ -1,0 +1,72 @@
+package rest
+
+import "cairn/fsm"
+
+// Endpoints for runs and visitors.
+var (
+	CreateRun = declare[HuntPath, NewRun, Hunt](Operation{
+		ID: "createRun", Method: "POST", Path: huntPath + "/runs", Access: AccessOrganize,
+		Summary: "Create the next run of a hunt",
+		Doc: "The run is a draft with the same clues, files and station codes, shifted times, and no teams. It " +
+			"counts as a new hunt, so a token for one hunt cannot create it. A retry with the same " +
+			"`Idempotency-Key` copies the files that a failure left out.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true,
+	})
+	FindRun = declare[HuntPath, RunSearch, FoundRun](Operation{
+		ID: "findRun", Method: "POST", Path: huntPath + "/runs:find", Access: AccessOpen,
+		Summary: "Find the run that a sheet, a poster or a join code leads to",
+		Doc: "That is the run of the join code or, without one, the newest open one. A private run with closed " +
+			"registration needs one of its codes. If there is none, the result is the id in the path, whether " +
+			"or not that hunt exists.",
+		Idempotent: true, OptionalBody: true,
+	})
+	GetVisits = declare[HuntRead, None, Visits](Operation{
+		ID: "getVisits", Method: "GET", Path: huntPath + "/visits", Access: AccessOrganize,
+		Summary: "Count a trail's visitors by day, and by where they stop",
+	})
+)
+
+// NewRun is a request to run a hunt again.
+type NewRun struct {
+	ID fsm.HuntID `json:"id,omitempty"` // by default the first run's id with a number, as in city-2
+	// StartsAt is the run's start, with which all other times move. A hunt without a start counts from when it was
+	// opened. By default, a start in the past moves to now.
+	StartsAt *fsm.Time `json:"starts_at,omitempty"`
+}
+
+// RunSearch is a request to find a run.
+type RunSearch struct {
+	JoinCode    string `json:"join_code,omitempty"`    // of a team in one of the 8 newest runs that are not closed
+	StationCode string `json:"station_code,omitempty"` // from a sheet; only a generated code reveals a private run
+}
+
+// FoundRun is the response to RunSearch.
+type FoundRun struct {
+	Hunt fsm.HuntID `json:"hunt"` // the id of the run
+}
+
+// Visits are the counts of a hunt's visitors, including those that were deleted for being idle.
+type Visits struct {
+	Visitors int          `json:"visitors"` // all that have started
+	Finished int          `json:"finished"` // solved the finish or, without one, solved or skipped every clue
+	NoSolve  int          `json:"no_solve"` // have neither finished nor solved a clue
+	Today    string       `json:"today"`    // the current date in the hunt's time zone, or else in UTC
+	Days     []DayVisits  `json:"days"`     // the last 3,660 that had visitors, oldest first
+	Clues    []ClueVisits `json:"clues"`    // in the hunt's order, followed by removed clues
+}
+
+// DayVisits counts the visitors that started on one day.
+type DayVisits struct {
+	Date     string `json:"date"`     // such as 2026-05-01, in the time zone that the hunt had then
+	Visitors int    `json:"visitors"` // all of that day
+	Finished int    `json:"finished"` // those of them that have finished
+}
+
+// ClueVisits counts what visitors did at one clue.
+type ClueVisits struct {
+	ID       fsm.ClueID `json:"id"`       // the clue's id
+	Solved   int        `json:"solved"`   // visitors that solved it
+	Attempts int        `json:"attempts"` // incorrect answers
+	Stopped  int        `json:"stopped"`  // visitors that solved it last and have not finished, or not yet
+}

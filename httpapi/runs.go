@@ -1,0 +1,78 @@
+package httpapi
+
+import (
+	"context"
+
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/rest"
+)
+
+var runRoutes = []route{
+	bind(rest.CreateRun, createRun),
+	bind(rest.FindRun, findRun),
+	bind(rest.GetVisits, getVisits),
+}
+
+func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
+	run := catalog.NewRun{ID: in.ID, Key: c.key}
+	if in.StartsAt != nil {
+		run.StartsAt = *in.StartsAt
+		if run.StartsAt <= 0 {
+			return nil, errStartsAt
+		}
+	}
+	// Copying the files costs as much as importing them.
+	if err := c.Acquire(c.Pools.Archives); err != nil {
+		return nil, err
+	}
+	c.Extend(archiveTimeout + pipeline.TransferIdle)
+	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
+	defer cancel()
+	created, err := c.game.Archives.CreateRun(ctx, c.session, run)
+	if err != nil {
+		return nil, err
+	}
+	c.existed = !created
+	if created {
+		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: c.session.Ref().ID}))
+	}
+	return c.presentHunt(c.game.Hunts.Get(c.session)), nil
+}
+
+func findRun(c *call, p rest.HuntPath, in rest.RunSearch) (*rest.FoundRun, error) {
+	if in.JoinCode != "" {
+		id, err := c.game.Teams.FindTeamRun(c.Ctx, p.Hunt, in.JoinCode)
+		return &rest.FoundRun{Hunt: id}, err
+	}
+	id, err := c.game.Teams.FindRun(c.Ctx, p.Hunt, in.StationCode)
+	return &rest.FoundRun{Hunt: id}, err
+}
+
+func getVisits(c *call, _ rest.HuntRead, _ rest.None) (*rest.Visits, error) {
+	v, today, err := c.game.Standings.Visits(c.Ctx, c.session, c.consistency)
+	if err != nil {
+		return nil, err
+	}
+	out := &rest.Visits{
+		Visitors: v.Visitors, Finished: v.Finished, NoSolve: v.Visitors - v.Finished,
+		Today: document.FormatDay(today), Days: convert(v.Days, restDayVisits), Clues: []rest.ClueVisits{},
+	}
+	doc := c.session.Hunt().Document
+	for i := range doc.Clues {
+		out.Clues = append(out.Clues, rest.ClueVisits(v.Clue(doc.Clues[i].ID)))
+	}
+	for _, clue := range v.Clues {
+		out.NoSolve -= clue.Stopped
+		if doc.Clue(clue.ID) == nil {
+			out.Clues = append(out.Clues, rest.ClueVisits(clue))
+		}
+	}
+	return out, nil
+}
+
+func restDayVisits(d *view.DayVisits) rest.DayVisits {
+	return rest.DayVisits{Date: document.FormatDay(d.Day), Visitors: d.Visitors, Finished: d.Finished}
+}

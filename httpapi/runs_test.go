@@ -1,0 +1,119 @@
+package httpapi_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"cairn/fsm/controller"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+const schoolYard = `{"id":"yard","stations":[{"id":"oak","code":"7KQ4-M9XD"},{"id":"gate","code":"the-old-gate"}],
+	"clues":[{"id":"oak","points":1,"answers":[{"kind":"code","station":"oak"}]}]}`
+
+func (s *server) runAgain(t *testing.T, hunt, body string, headers ...string) (run rest.Hunt) {
+	t.Helper()
+	s.must(t, &run, "POST", "/v1/hunts/"+hunt+"/runs", apitest.Organizer, body, headers...)
+	return run
+}
+
+func TestRunShiftsTimesAndKeepsFiles(t *testing.T) {
+	s := newServer(t)
+	var first rest.Hunt
+	s.must(t, &first, "POST", "/v1/hunts", apitest.Organizer, strings.ReplaceAll(`{"id":"yard","state":"draft",
+		"description":"![](media:`+mediaID("plan")+`)","registration":"open","registration_code":"generate",
+		"starts_at":"DAY10:00:00Z","ends_at":"DAY18:00:00Z","freeze_at":"DAY17:00:00Z",
+		"rounds":[{"id":"r","unlock":{"at":"DAY11:00:00Z"}}],
+		"clues":[{"id":"a","round":"r","answers":[{"kind":"code"}],"closes_at":"DAY16:00:00Z",
+		"unlock":{"all":[{"after":"1m"},{"at":"DAY12:00:00Z"}]},"hints":[{"id":"h","text":"?","at":"DAY13:00:00Z"}]}]}`,
+		"DAY", "2020-01-01T"))
+	s.must(t, nil, "POST", "/v1/hunts/yard/media", apitest.Organizer, "plan")
+
+	run := s.runAgain(t, "yard", `{"starts_at":"2031-02-03T10:00:00Z"}`)
+	want := strings.NewReplacer("2020-01-01", "2031-02-03", `"yard"`, `"yard-2"`).Replace(string(first.Document))
+	if string(run.Document) != want || run.Series != "yard" || run.Run != 2 {
+		t.Errorf("run %d of %s is\n%s, want\n%s", run.Run, run.Series, run.Document, want)
+	}
+	for range 2 {
+		run = s.runAgain(t, "yard", "", rest.KeyHeader, "k")
+		if age := s.cluster.Now() - *run.StartsAt; run.ID != "yard-3" || age < 0 || age > 120e6 {
+			t.Errorf("the third run is %s, and starts at %v", run.ID, run.StartsAt)
+		}
+	}
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	if a := s.must(t, nil, "GET", "/v1/hunts/yard-3/media/"+mediaID("plan"), apitest.Organizer, ""); a.body != "plan" {
+		t.Errorf("the file is %q", a.body)
+	}
+}
+
+func TestSheetsLeadToTheNewestOpenRun(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, schoolYard)
+	wantRun := func(code, want string) {
+		t.Helper()
+		field := "station_code"
+		if len(code) == len("7KQ2-M9XD-40TB") {
+			field = "join_code"
+		}
+		var found rest.FoundRun
+		s.must(t, &found, "POST", "/v1/hunts/yard/runs:find", "", `{"`+field+`":"`+code+`"}`)
+		if string(found.Hunt) != want {
+			t.Errorf("the code %q leads to %s, want %s", code, found.Hunt, want)
+		}
+	}
+	openRun := func(id string) {
+		s.must(t, nil, "POST", "/v1/hunts/"+id+"/state", apitest.Organizer, `{"state":"open"}`)
+	}
+	s.runAgain(t, "yard", "")
+	wantRun("7KQ4-M9XD", "yard") // the new run is a draft
+	openRun("yard-2")
+	s.runAgain(t, "yard-2", `{"id":"later","starts_at":"2090-01-01T00:00:00Z"}`)
+	openRun("later")
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	wantRun("7KQ4-M9XD", "yard-2")
+
+	var team rest.TeamCreated
+	s.must(t, &team, "POST", "/v1/hunts/later/teams", apitest.Organizer, `{"name":"Owls"}`)
+	wantRun(team.Team.JoinCode, "later")
+	for _, guess := range []string{"", "7KQ4-M9XE", "the-old-gate", "7KQ2-M9XD-40TB"} {
+		wantRun(guess, "yard") // as for a hunt that does not exist
+	}
+
+	sheets := s.must(t, nil, "GET", "/v1/hunts/yard-2/sheets/stations", apitest.Organizer, "").body
+	if !regexp.MustCompile(`/h/yard[^-]`).MatchString(sheets) {
+		t.Error("the sheets do not link to the series")
+	}
+	scan := s.must(t, nil, "POST", "/v1/hunts/yard-2/teams/red/submissions", s.team(t, "yard-2", "red"),
+		`{"answer":"https://example.org/h/yard/c#7KQ4-M9XD"}`)
+	if !strings.Contains(scan.body, `"verdict":"correct"`) {
+		t.Errorf("a scan of the first run's sheet: %s", scan.body)
+	}
+}
+
+func TestSeriesCannotBeCaptured(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, schoolYard)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
+	run := s.runAgain(t, "yard", "")
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	var copied rest.Hunt
+	s.must(t, &copied, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(string(run.Document), "yard-2", "copy", 1))
+	for path, body := range map[string]string{
+		"": schoolYard, "/secret/runs": `{"id":"yard"}`, "/yard-2/runs": `{"id":"copy"}`,
+	} {
+		if a := s.do(t, "POST", "/v1/hunts"+path, apitest.Organizer, body); a.status != 409 {
+			t.Errorf("POST %s %s: %d %s", path, body, a.status, a.body)
+		}
+	}
+	if copied.Series != "" {
+		t.Error("a copy of the document has joined the series")
+	}
+	for range controller.MaxCreatedHunts - 3 {
+		s.runAgain(t, "secret", "")
+	}
+	if a := s.do(t, "POST", "/v1/hunts/secret/runs", apitest.Organizer, ""); a.code(t) != "budget_exceeded" {
+		t.Errorf("a run beyond the quota: %s", a.body)
+	}
+}
