@@ -132,11 +132,11 @@ func TestLanguageOfEachPhone(t *testing.T) {
 }
 
 func TestBrandOfPrivateHunt(t *testing.T) {
-	s := newServer(t)
+	s := newServer(t, withPages)
 	guessed := "/v1/hunts/g/brand/" + mediaID(photo(3))
 	missing := s.do(t, "GET", guessed, "", "")
 	page := s.do(t, "GET", "/h/g", "", "")
-	s.withYard(t)
+	red := s.withYard(t)
 	if a := s.do(t, "GET", guessed, "", ""); a.status != missing.status || !strings.Contains(a.body, "is no hunt") {
 		t.Errorf("the logo's hash reveals the hunt: %d %s", a.status, a.body)
 	}
@@ -153,6 +153,12 @@ func TestBrandOfPrivateHunt(t *testing.T) {
 	}
 	if a := s.must(t, nil, "GET", joined.Brand.LogoURL, "", ""); a.body != photo(3) {
 		t.Errorf("the logo is %q", a.body)
+	}
+	for _, path := range []string{"/h/g", "/h/g/manifest.webmanifest"} {
+		a := s.must(t, nil, "GET", path, "", "", "Cookie", "cairn_team_g="+red)
+		if !strings.Contains(a.body, joined.Brand.LogoURL+"?icon=192") || !strings.Contains(a.body, "#0055bb") {
+			t.Errorf("%s lacks the brand: %s", path, a.body)
+		}
 	}
 	icon, err := png.Decode(strings.NewReader(s.must(t, nil, "GET", joined.Brand.LogoURL+"?icon=192", "", "").body))
 	if err != nil {

@@ -101,6 +101,21 @@ func (c *call) openFile(f *media.File) (io.ReadSeekCloser, error) {
 	return c.game.Media.Open(ctx, c.session, f)
 }
 
+// copyFile writes a file that the caller may download to w.
+func (c *call) copyFile(id string, w io.Writer) error {
+	f, err := c.game.Media.Find(c.Ctx, c.session, id)
+	if err != nil {
+		return err
+	}
+	file, err := c.openFile(f)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = io.Copy(w, file)
+	return err
+}
+
 // mediaPolicy keeps a file that is opened as a page from running script, submitting forms or
 // loading anything. allow-same-origin lets the browser's own player send the cookie.
 const mediaPolicy = "sandbox allow-same-origin allow-downloads; default-src 'none'; img-src 'self' data:; " +

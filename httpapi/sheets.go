@@ -92,6 +92,9 @@ func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location) (*sheet
 }
 
 func writeSheets(c *call, set *sheets.Set) error {
+	if err := set.LoadPictures(c.copyFile); err != nil {
+		return err
+	}
 	var page bytes.Buffer
 	if err := set.Write(&page); err != nil {
 		return err
@@ -101,7 +104,8 @@ func writeSheets(c *call, set *sheets.Set) error {
 	}
 	h := c.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
+	h.Set("Content-Security-Policy",
+		"default-src 'none'; img-src data:; style-src 'unsafe-inline'; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
 	_, err := page.WriteTo(c.W)
 	return err

@@ -2,6 +2,8 @@ package web
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
@@ -18,6 +20,32 @@ var (
 	onBrand = color.RGBA{0xfb, 0xf5, 0xe6, 0xff}
 	blaze   = color.RGBA{0xff, 0xa2, 0x4d, 0xff}
 )
+
+// look is the color and the icons that a browser shows around a page.
+type look struct {
+	Color  string
+	logo   string // see Hunt
+	prefix string
+}
+
+// look returns that of the hunt's brand. The console keeps Cairn's.
+func (s *Site) look(entry Entry, hunt Hunt) look {
+	if entry == Admin {
+		hunt = Hunt{}
+	}
+	return look{cmp.Or(hunt.Color, themeColor), hunt.Logo, s.prefix}
+}
+
+// minLogoIcon is the smallest icon that the API draws of a logo.
+const minLogoIcon = 192
+
+// Icon returns the URL of an icon of at least one of the sizes of icons.
+func (l look) Icon(size int) string {
+	if l.logo != "" {
+		return fmt.Sprintf("%s?icon=%d", l.logo, max(size, minLogoIcon))
+	}
+	return fmt.Sprintf("%s/icons/%d.png", l.prefix, size)
+}
 
 // stone is an ellipse in the 64 x 64 box of src/ui/Mark.tsx. Its tilt is in radians.
 type stone struct {

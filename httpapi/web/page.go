@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"html/template"
 	"io"
 	"io/fs"
@@ -94,11 +95,11 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 // head replaces the marker in an entry's HTML. The meta elements are read by src/data/page.ts and
 // by the service worker.
 var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
-    <meta name="theme-color" content="` + themeColor + `" />
+    <meta name="theme-color" content="{{.Brand.Color}}" />
     <meta name="cairn-prefix" content="{{.Prefix}}" />
     <meta name="cairn-hunt" content="{{.Hunt}}" />
-    <link rel="icon" href="{{.Prefix}}/icons/64.png" />
-    <link rel="apple-touch-icon" href="{{.Prefix}}/icons/180.png" />
+    <link rel="icon" href="{{.Brand.Icon 64}}" />
+    <link rel="apple-touch-icon" href="{{.Brand.Icon 180}}" />
     <meta name="cairn-tiles" content="{{.Tiles}}" />
 {{- if .Assets}}
     <meta name="cairn-assets" content="{{.Assets}}" />
@@ -140,9 +141,11 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 		return err
 	}
 	data := struct {
+		Brand                              look
 		Title, Prefix, Hunt, Tiles, Assets string
 		Catalogs                           []string
 	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, "en")}
+	data.Brand = s.look(entry, hunt)
 	switch entry {
 	case Player:
 		data.Tiles = hunt.tileOrigin()
@@ -163,19 +166,19 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 // ServeManifest responds with the manifest that makes a hunt's player app installable.
 func (s *Site) ServeManifest(w http.ResponseWriter, r *http.Request, hunt Hunt) error {
 	type object = map[string]any
+	brand := s.look(Player, hunt)
 	var icons []object
-	for _, size := range []string{"192", "512"} {
+	for _, size := range []int{192, 512} {
 		for _, purpose := range []string{"any", "maskable"} {
 			icons = append(icons, object{
-				"src": s.prefix + "/icons/" + size + ".png", "sizes": size + "x" + size, "type": "image/png",
-				"purpose": purpose,
+				"src": brand.Icon(size), "sizes": fmt.Sprintf("%dx%[1]d", size), "purpose": purpose,
 			})
 		}
 	}
 	app := s.prefix + "/h/" + hunt.ID
 	body, err := json.Marshal(object{
 		"id": app, "start_url": app, "scope": app, "name": hunt.name(), "display": "standalone",
-		"theme_color": themeColor, "background_color": themeColor, "icons": icons,
+		"theme_color": brand.Color, "background_color": brand.Color, "icons": icons,
 	})
 	if err != nil {
 		return err

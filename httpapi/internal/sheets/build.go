@@ -26,6 +26,7 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 		zone = doc.Zone()
 	}
 	set := &Set{Title: h.Title, URL: app, Stations: stations(doc)}
+	set.Brand = h.Brand
 	if h.Series != "" {
 		set.seriesURL = strings.TrimSuffix(app, string(h.ID)) + string(h.Series)
 	}

@@ -14,6 +14,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"cairn/httpapi/rest"
 )
 
 // Set is everything to print for one hunt. Empty lists are omitted from the page.
@@ -24,6 +26,9 @@ type Set struct {
 	Cards    []Card
 	Poster   *Poster
 	Next     string // link to further cards; may be empty
+
+	Brand       rest.Brand
+	Logo, Cover template.URL // see LoadPictures
 
 	seriesURL string // of the first run, if this is a later one
 }

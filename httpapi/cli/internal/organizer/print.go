@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -55,6 +56,10 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return err
 			}
 			if err := flags.filter(set); err != nil {
+				return err
+			}
+			download := func(id string, w io.Writer) error { return c.DownloadMedia(ctx, fsm.HuntID(args[0]), id, w) }
+			if err := set.LoadPictures(download); err != nil {
 				return err
 			}
 			if warning := sheets.LinkWarning(set.URL); warning != "" {

@@ -8,6 +8,7 @@ import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
 import { phaseOf, resultsHeld } from '../data/phase';
 import { t } from '../i18n';
+import { useBrand } from '../ui/Brand';
 import { AsOf } from '../ui/AsOf';
 import { Chip } from '../ui/Callout';
 import { Empty, Loading } from '../ui/Empty';
@@ -25,6 +26,7 @@ const MAX_ROWS = 200;
 
 export function BigScreen() {
   const { data: hunt, error } = useHunt();
+  useBrand(hunt?.brand);
   useWakeLock();
   if (error?.code === 'not_found' || hunt?.preview) return <SignIn />;
   return hunt ? <Standings hunt={hunt} /> : <Loading />;

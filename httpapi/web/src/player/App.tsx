@@ -2,6 +2,7 @@ import { lazy } from 'preact/compat';
 import { mediaUrl, useGameState } from '../data';
 import { MediaUrl } from '../ui/Markdown';
 import { usePath } from '../ui/router';
+import { useAppBrand } from './brand';
 import { ClueList } from './clues/ClueList';
 import { ClueScreen } from './clues/ClueScreen';
 import { Boundary } from './frame/Boundary';
@@ -33,6 +34,7 @@ function Session() {
   const { session, hunt, team } = useGameState();
   const [joinCode] = useCell(openedCodes.join);
   const path = usePath();
+  useAppBrand(hunt);
   if (session === 'loading') return <Connecting />;
   if (session !== 'joined' || !hunt || !team || (path === 'join' && joinCode)) return <Join key={joinCode} />;
   return (

@@ -4,11 +4,13 @@ import { Button } from './Button';
 interface Props extends ComponentProps<typeof Button> {
   /** Opens the rear camera of a phone instead of its gallery. */
   capture?: boolean;
+  /** The types of file. The default is pictures. */
+  accept?: string;
   onFile: (file: File) => void;
 }
 
-/** A button that asks for a picture file. */
-export function FileButton({ capture, onFile, ...rest }: Props) {
+/** A button that asks for a file. */
+export function FileButton({ capture, accept = 'image/*', onFile, ...rest }: Props) {
   const input = useRef<HTMLInputElement>(null);
   return (
     <>
@@ -17,7 +19,7 @@ export function FileButton({ capture, onFile, ...rest }: Props) {
         ref={input}
         hidden
         type="file"
-        accept="image/*"
+        accept={accept}
         capture={capture ? 'environment' : undefined}
         onChange={({ currentTarget: target }) => {
           const file = target.files?.[0];

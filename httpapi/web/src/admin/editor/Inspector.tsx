@@ -12,6 +12,8 @@ import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
 import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
 import * as items from './items';
+import { LanguageBar } from './LanguageBar';
+import { languagesOf, withTranslation } from './languages';
 import { readStats } from './server';
 import { hasOwnSheet, withArrival, withOwnSheet } from './stations';
 import type { ViewProps } from './Workspace';
@@ -28,7 +30,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
   const firstId = firstIds.get(id) ?? id;
 
   function form() {
-    if (!list || !item) return <SettingsForm hunt={hunt} />;
+    if (!list || !item) return <SettingsForm hunt={hunt} saved={props.saved} />;
     // An upload may end after the item has moved, so it is looked up by its id.
     const at = new Cursor(item, [list, index], (change, source) =>
       editor.edit((latest) => {
@@ -66,6 +68,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
         </h2>
         {list && item && <ItemMenu {...props} list={list} item={item} />}
       </header>
+      <LanguageBar {...props} />
       <div className="editor-form">{form()}</div>
     </section>
   );
@@ -86,7 +89,9 @@ function ItemMenu({
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
   const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
-    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), catalog.outline.copy({ title }));
+    const [first = 'und', ...others] = languagesOf(document);
+    const named = withTranslation(item.title, [first, ...others], first, catalog.outline.copy({ title }));
+    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), named);
     editor.edit((latest) => {
       const added = items.insert(latest, list, copy, id);
       return hasOwnSheet(latest, item) ? withOwnSheet(added, copy) : added;

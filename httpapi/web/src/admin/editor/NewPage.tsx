@@ -20,7 +20,8 @@ import { itemsOf, newId, nextId, slug, titleOf } from './items';
 import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
-import { coverOf, inLanguages, offeredLanguages } from './templates';
+import { languagesOf } from './languages';
+import { coverOf, inLanguages } from './templates';
 import { isExport, postFile, uploadMedia } from './upload';
 
 const words = catalog.create;
@@ -81,7 +82,7 @@ function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; 
         cover={FEATURED.includes(name) ? coverOf(template) : undefined}
         title={title}
         help={help}
-        onClick={() => onSelect({ heading: title, document, files, offered: offeredLanguages(document) })}
+        onClick={() => onSelect({ heading: title, document, files, offered: languagesOf(document) })}
       />
     );
   }
@@ -210,7 +211,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   const document = languages.length > 0 ? inLanguages(full, languages) : full;
   const reimport = useAction();
   const [typedTitle, setTitle] = useState<string>();
-  const title = typedTitle ?? asText(asObject(document.title)[offeredLanguages(document)[0] ?? ''] ?? document.title);
+  const title = typedTitle ?? asText(document.title);
   const [typedId, setId] = useState<string>();
   const [fallbackId] = useState(() => newId('hunt'));
   const [results, setResults] = useState(false);

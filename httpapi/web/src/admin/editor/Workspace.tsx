@@ -10,8 +10,10 @@ import { Segmented } from '../../ui/Segmented';
 import { useRoute } from '../route';
 import type { Editor, EditorState } from './editor';
 import { focusPath, type Problem } from './forms/problems';
+import { EditedLanguage } from './forms/translation';
 import { Inspector } from './Inspector';
 import { asText, type JsonObject } from './json';
+import { languagesOf } from './languages';
 import { Outline } from './Outline';
 import { idOf, itemsOf, selectionParameters, type Selection } from './items';
 import { pointOf, pointsOf } from './places';
@@ -41,6 +43,8 @@ export interface ViewProps extends EditorState {
   /** The round that a new clue joins. */
   round?: string;
   select: Select;
+  /** Chooses the language being edited. */
+  setLanguage: (language: string) => void;
 }
 
 const wideScreen = matchMedia('(min-width: 75rem)');
@@ -85,12 +89,15 @@ export function useNavigation(hunt: string) {
   };
 }
 
-type Props = Omit<ViewProps, 'select'> & { navigation: ReturnType<typeof useNavigation> };
+type Props = Omit<ViewProps, 'select' | 'setLanguage'> & { navigation: ReturnType<typeof useNavigation> };
 
 export function Workspace({ navigation, ...state }: Props) {
   const { document, unparsed } = state;
   const { select, focus, show } = navigation;
   const wide = useSyncExternalStore(onResize, () => wideScreen.matches);
+  const [chosen, setLanguage] = useState('');
+  const languages = languagesOf(document);
+  const language = languages.includes(chosen) ? chosen : (languages[0] ?? '');
   const [expanded, setExpanded] = useState(false);
   const [outdoors] = useState(
     () =>
@@ -102,6 +109,8 @@ export function Workspace({ navigation, ...state }: Props) {
   useEffect(() => {
     if (!focus) return undefined;
     setExpanded(false);
+    // The path of a translation's problem ends with its language.
+    setLanguage(languages.find((code) => focus.path.endsWith(`.${code}`)) ?? chosen);
     const frame = requestAnimationFrame(() => focusPath(root.current!, focus.path));
     return () => cancelAnimationFrame(frame);
   }, [focus]);
@@ -111,7 +120,14 @@ export function Workspace({ navigation, ...state }: Props) {
   const settings = list === 'settings' || (wide && !item) ? ({ list: 'settings', id: '' } as const) : undefined;
   const selection = item ? navigation.selection : settings;
   const clue = list === 'clues' ? item : undefined;
-  const props = { ...state, selection, select, clue, round: asText(clue ? clue.round : item?.id) || undefined };
+  const props = {
+    ...state,
+    selection,
+    select,
+    setLanguage,
+    clue,
+    round: asText(clue ? clue.round : item?.id) || undefined,
+  };
 
   const offered = [...(wide ? [] : ['edit']), ...Object.keys(views)] as View[];
   const view = offered.find((name) => name === navigation.view) ?? (outdoors ? 'map' : wide ? 'preview' : 'edit');
@@ -128,38 +144,40 @@ export function Workspace({ navigation, ...state }: Props) {
     />
   );
   return (
-    <div ref={root} className="editor-workspace" data-expanded={expanded}>
-      {!wide && tabs}
-      {editing && (wide || !selection) && (
-        <div className="editor-pane" inert={locked}>
-          <Outline {...props} />
-        </div>
-      )}
-      {editing && selection && (
-        <div className="editor-pane" inert={locked}>
-          <Inspector {...props} onBack={() => select(undefined)} />
-        </div>
-      )}
-      {Shown && (
-        <div className="editor-pane editor-viewer">
-          {wide && (
-            <div className="editor-toolbar row">
-              <div className="grow">{tabs}</div>
-              <IconButton
-                variant="quiet"
-                icon={expanded ? Minimize2 : Maximize2}
-                label={expanded ? catalog.views.shrink : catalog.views.expand}
-                onClick={() => setExpanded(!expanded)}
-              />
-            </div>
-          )}
-          <div className="editor-view" inert={locked && view !== 'yaml'}>
-            <Suspense fallback={<Loading />}>
-              <Shown {...props} />
-            </Suspense>
+    <EditedLanguage value={{ document, language }}>
+      <div ref={root} className="editor-workspace" data-expanded={expanded}>
+        {!wide && tabs}
+        {editing && (wide || !selection) && (
+          <div className="editor-pane" inert={locked}>
+            <Outline {...props} />
           </div>
-        </div>
-      )}
-    </div>
+        )}
+        {editing && selection && (
+          <div className="editor-pane" inert={locked}>
+            <Inspector {...props} onBack={() => select(undefined)} />
+          </div>
+        )}
+        {Shown && (
+          <div className="editor-pane editor-viewer">
+            {wide && (
+              <div className="editor-toolbar row">
+                <div className="grow">{tabs}</div>
+                <IconButton
+                  variant="quiet"
+                  icon={expanded ? Minimize2 : Maximize2}
+                  label={expanded ? catalog.views.shrink : catalog.views.expand}
+                  onClick={() => setExpanded(!expanded)}
+                />
+              </div>
+            )}
+            <div className="editor-view" inert={locked && view !== 'yaml'}>
+              <Suspense fallback={<Loading />}>
+                <Shown {...props} />
+              </Suspense>
+            </div>
+          </div>
+        )}
+      </div>
+    </EditedLanguage>
   );
 }

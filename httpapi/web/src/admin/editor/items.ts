@@ -127,7 +127,7 @@ export function removeHint(hints: Value, index: number): Json[] {
 }
 
 /** Returns a copy of a clue without what the server generated for the original: its codes and the ids of its parts. */
-export function copyOf(clue: JsonObject, id: string, title: string): JsonObject {
+export function copyOf(clue: JsonObject, id: string, title: Value): JsonObject {
   const fresh = (list: Value) =>
     list &&
     asList(list).map((answer) =>

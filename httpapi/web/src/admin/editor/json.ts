@@ -17,7 +17,20 @@ export function isObject(value: Value): value is JsonObject {
 export const asObject = (value: Value): JsonObject => (isObject(value) ? value : {});
 export const asList = (value: Value): Json[] => (Array.isArray(value) ? value : []);
 export const asNumber = (value: Value) => (typeof value === 'number' ? value : undefined);
-export const asText = (value: Value) => (typeof value === 'string' || typeof value === 'number' ? String(value) : '');
+
+/** Whether a value has the form of a text by language. */
+export function isTranslations(value: Value): boolean {
+  const entries = Object.entries(asObject(value));
+  return (
+    entries.length > 0 && entries.every(([code, text]) => /^[a-z]{2,3}(-|$)/.test(code) && typeof text === 'string')
+  );
+}
+
+/** Of a text by language, it returns the first. */
+export function asText(value: Value): string {
+  if (typeof value === 'string' || typeof value === 'number') return String(value);
+  return isTranslations(value) ? String(Object.values(value!)[0]) : '';
+}
 
 /** Compares deeply. The order of an object's fields does not matter, and an undefined field is absent. */
 export function equal(a: Value, b: Value): boolean {

@@ -1,7 +1,8 @@
 /** The three-way merge of two edits of a hunt's document. */
 
 import { withoutRestored } from './items';
-import { asObject, equal, isObject, type Json, type JsonObject, type Value } from './json';
+import { asObject, equal, isObject, isTranslations, type Json, type JsonObject, type Value } from './json';
+import { byLanguage, fromLanguages, languagesOf, TEXT_FIELDS } from './languages';
 
 export type Side = 'mine' | 'theirs';
 
@@ -16,7 +17,7 @@ export interface Conflict {
 /** Objects whose fields make sense only together: two valid edits of one would not combine to a valid one. */
 const INDIVISIBLE = ['unlock', 'arrive', 'location', 'map', 'scoring'];
 /** Lists without ids whose order does not matter, so that additions of both sides can be kept. */
-const SETS = ['answers', 'nudges', 'files', 'tags', 'revoked_clues'];
+const SETS = ['answers', 'nudges', 'files', 'tags', 'revoked_clues', 'languages'];
 
 /**
  * Combines the changes from base to mine with those from base to theirs. Objects are merged by field, and lists whose
@@ -29,6 +30,10 @@ export function merge(
   choose: (path: string[]) => Side = () => 'mine',
 ): { merged: JsonObject; conflicts: Conflict[] } {
   const conflicts: Conflict[] = [];
+  const defaults = [mine, theirs].flatMap(languagesOf);
+  // The texts of a side without languages are in the one that the other side has named.
+  const languages = [base, mine, theirs].map((side) => [...languagesOf(side), ...defaults]);
+  const mergedLanguages = equal(base.languages, mine.languages) ? languages[2]! : languages[1]!;
 
   function resolve<T extends Value>(path: string[], mine: T, theirs: T): T {
     conflicts.push({ path, mine, theirs });
@@ -40,6 +45,8 @@ export function merge(
     if (equal(base, theirs) || equal(mine, theirs)) return mine;
     // Paths alternate between fields and ids, and a clue may be called "map".
     const field = path.length % 2 === 1 ? path.at(-1)! : '';
+    if (TEXT_FIELDS.includes(path.at(-1)!) && [mine, theirs].some(isTranslations))
+      return text(path, base, mine, theirs);
     if (isObject(mine) && isObject(theirs) && !INDIVISIBLE.includes(field)) {
       return fields(path, isObject(base) ? base : {}, mine, theirs);
     }
@@ -54,6 +61,11 @@ export function merge(
       if (list) return list.length > 0 ? list : undefined;
     }
     return resolve(path, mine, theirs);
+  }
+
+  function text(path: string[], ...sides: Value[]): Value {
+    const [b, m, t] = sides.map((side, i) => byLanguage(side, languages[i]!));
+    return fromLanguages(fields(path, b!, m!, t!), mergedLanguages);
   }
 
   function fields(path: string[], base: JsonObject, mine: JsonObject, theirs: JsonObject): JsonObject {

@@ -1,13 +1,12 @@
 /** Templates are written in several languages, of which a new hunt keeps some. */
 
 import type { Schemas } from '../../data/model';
-import { asList, asObject, asText, isObject, type Json, type JsonObject } from './json';
-
-export const offeredLanguages = (document: JsonObject) => asList(document.languages).map(asText);
+import { asObject, isObject, type Json, type JsonObject } from './json';
+import { languagesOf } from './languages';
 
 /** Returns a template with only the given languages. The first becomes its default. */
 export function inLanguages(document: JsonObject, languages: string[]): JsonObject {
-  const [original] = offeredLanguages(document);
+  const [original] = languagesOf(document);
   if (!original) return document;
   function reduce(value: Json): Json {
     if (Array.isArray(value)) return value.map(reduce);

@@ -3,9 +3,11 @@ import { createPortal, useEffect, useLayoutEffect, useRef, useState, type Keyboa
 import type { Row } from '../../data/model';
 import { t as common, format } from '../../i18n';
 import { results, inSentence } from '../../i18n/console';
+import { useBrand } from '../../ui/Brand';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Mark } from '../../ui/Mark';
+import { useHunt } from '../data';
 import { Place } from './Place';
 import { showTime, timeCriteria, type Rules } from './places';
 import './reveal.css';
@@ -41,6 +43,7 @@ interface Props {
 
 /** Shows the places from last to first, on the whole screen. A place is not in the page until it is shown. */
 export function Reveal({ title, division, standings, rules, publish, onClose }: Props) {
+  useBrand(useHunt().brand);
   const rows = standings.filter((row): row is Placed => !!row.rank);
   const unplaced = standings.flatMap(({ name, status }) =>
     status ? t.unplaced({ team: name, status: inSentence(results.statuses[status].label) }) : [],

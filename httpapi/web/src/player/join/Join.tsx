@@ -1,6 +1,7 @@
 import { useState, type ReactNode } from 'preact/compat';
 import { useConnection, useGame, useGameState, useOutbox } from '../../data';
 import { t } from '../../i18n';
+import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Loading } from '../../ui/Empty';
@@ -96,6 +97,7 @@ function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNod
   const title = useGameState().hunt?.title ?? huntTitle;
   return (
     <main className="cover">
+      <BrandCover />
       <div className="cover-head brand">
         <Mark size={76} className="stacking" />
         {title && <p className="eyebrow">{t.common.tagline}</p>}

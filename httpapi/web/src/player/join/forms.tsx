@@ -7,6 +7,7 @@ import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { Segmented } from '../../ui/Segmented';
+import { invitedBrand } from '../brand';
 import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
@@ -53,10 +54,11 @@ export function CodeForm({
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      const { team, title, privacy } = await game.previewJoin(link.code).catch(async (error: unknown) => {
+      const { team, title, privacy, brand } = await game.previewJoin(link.code).catch(async (error: unknown) => {
         if (asApiError(error).code === 'not_found') await followJoinCode(link.code);
         throw error;
       });
+      invitedBrand.set(brand);
       await onFound({ code: link.code, team, title, privacy });
     });
   }

@@ -3,6 +3,7 @@ import { useState } from 'preact/compat';
 import { useGame, useNow } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
+import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
@@ -23,6 +24,7 @@ export function Lobby() {
   const rules = placeRules(hunt, team);
   return (
     <div className="page">
+      <BrandCover />
       <div className="stack tight">
         <p className="eyebrow muted">{team.visitor ? t.visit.title : t.lobby.welcome({ team: team.name })}</p>
         <Title>{hunt.title}</Title>

@@ -5,7 +5,17 @@ import type { ReactNode } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
-import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
+import {
+  asList,
+  asObject,
+  asText,
+  equal,
+  isObject,
+  isTranslations,
+  type Cursor,
+  type JsonObject,
+  type Value,
+} from '../json';
 import { idOf, newId, titleOf } from '../items';
 import * as places from '../places';
 import {
@@ -27,8 +37,11 @@ import { GroupProblems } from './problems';
 /** Reads a plain string as a text answer, and writes one back where that is enough. */
 function expanded(at: Cursor): Cursor {
   return at.view(
-    (value) => (value === undefined || isObject(value) ? value : { value }),
-    (value) => (isObject(value) && equal({ ...value, value: undefined }, {}) ? asText(value.value) : value),
+    (value) => (value === undefined || (isObject(value) && !isTranslations(value)) ? value : { value }),
+    (value) =>
+      isObject(value) && !isObject(value.value) && equal({ ...value, value: undefined }, {})
+        ? asText(value.value)
+        : value,
   );
 }
 

@@ -7,8 +7,10 @@ import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
 import { clockDefaults } from '../places';
 import { Attempts } from './Attempts';
+import { Brand } from './Brand';
 import { Divisions } from './Divisions';
 import * as f from './fields';
+import { Languages } from './Languages';
 import { MarkdownField, UploadButton } from './media';
 import { GroupProblems } from './problems';
 import { Stations } from './Stations';
@@ -20,7 +22,7 @@ const words = catalog.settings;
 const ZONES = [...new Set(['UTC', ...Intl.supportedValuesOf('timeZone')])];
 const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.replaceAll('_', ' ')])] as f.Options;
 
-export function SettingsForm({ hunt }: { hunt: Cursor }) {
+export function SettingsForm({ hunt, saved }: { hunt: Cursor; saved: boolean }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const revoked = hunt.at('revoked_clues').optional;
@@ -85,6 +87,8 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
           </f.Columns>
         )}
       </f.Section>
+      <Languages hunt={hunt} saved={saved} />
+      <Brand at={hunt.at('brand').optional} />
       <Privacy hunt={hunt} />
       <Background at={hunt.at('map')} autoCheckIn={hunt.at('auto_check_in')} />
       <f.Advanced>

@@ -10,6 +10,7 @@ import { Checkbox, timeInput } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { localNumber, plainNumber } from '../numbers';
 import { AllProblems, GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
+import { Original, useTranslation, type Translation } from './translation';
 
 export interface FieldProps {
   at: Cursor;
@@ -30,10 +31,11 @@ interface FrameProps extends FieldProps {
   exact?: boolean;
   /** Why the typed text is not in the draft. */
   error?: string;
+  translation?: Translation;
 }
 
 /** A control with its label, its hint and its problems. */
-export function Frame({ at, label, hint, bare, control, exact, error, children }: FrameProps) {
+export function Frame({ at, label, hint, bare, control, exact, error, translation, children }: FrameProps) {
   const id = useId();
   const path = formatPath(at.path);
   const problems = [...useProblems([at], exact), ...(error ? [{ path, detail: error, tone: 'bad' as const }] : [])];
@@ -48,6 +50,7 @@ export function Frame({ at, label, hint, bare, control, exact, error, children }
         {children}
       </div>
       <div id={`${id}-notes`} className="editor-notes">
+        {translation && <Original {...translation} />}
         <Messages problems={problems} />
         {hint && <p className="muted small">{hint}</p>}
       </div>
@@ -86,16 +89,19 @@ interface InputProps extends FieldProps {
 }
 
 export function TextField({ codec = plain, unreadable, verbatim, attributes, placeholder, ...frame }: InputProps) {
-  const { unreadable: failed, ...typed } = useTyped(frame.at, codec);
+  const translation = useTranslation(frame.at);
+  const { unreadable: failed, ...typed } = useTyped(translation.at, codec);
   const [editing, setEditing] = useState(false);
   return (
     <Frame
       {...frame}
+      translation={translation}
       error={failed && !editing ? unreadable : undefined}
       control={(common) => (
         <input
           className="input grow"
           dir="auto"
+          lang={translation.language}
           autoComplete="off"
           placeholder={placeholder}
           onFocus={() => setEditing(true)}
@@ -187,7 +193,18 @@ export function ListField({ numbers, ...props }: FieldProps & { numbers?: boolea
   return <TextField verbatim codec={codec} {...props} />;
 }
 
-export function TextArea({ codec = plain, unreadable, placeholder, ...frame }: InputProps) {
+export function TextArea(props: InputProps) {
+  const translation = useTranslation(props.at);
+  return <TranslatedArea {...props} at={translation.at} translation={translation} />;
+}
+
+/** A TextArea whose cursor is already narrowed to the language being edited. */
+export function TranslatedArea({
+  codec = plain,
+  unreadable,
+  placeholder,
+  ...frame
+}: InputProps & { translation: Translation }) {
   const { unreadable: failed, ...typed } = useTyped(frame.at, codec);
   const rows = Math.min(12, Math.max(3, typed.value.split('\n').length));
   return (
@@ -195,7 +212,15 @@ export function TextArea({ codec = plain, unreadable, placeholder, ...frame }: I
       {...frame}
       error={failed ? unreadable : undefined}
       control={(common) => (
-        <textarea className="input grow" dir="auto" rows={rows} placeholder={placeholder} {...common} {...typed} />
+        <textarea
+          className="input grow"
+          dir="auto"
+          lang={frame.translation.language}
+          rows={rows}
+          placeholder={placeholder}
+          {...common}
+          {...typed}
+        />
       )}
     />
   );

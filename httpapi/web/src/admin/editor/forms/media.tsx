@@ -14,8 +14,9 @@ import { UserError } from '../../data/errors';
 import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
 import { asText } from '../json';
 import { uploadMedia } from '../upload';
-import { TextArea, type FieldProps } from './fields';
+import { TranslatedArea, type FieldProps } from './fields';
 import { GroupProblems } from './problems';
+import { useTranslation } from './translation';
 
 interface Props {
   icon: LucideIcon;
@@ -96,7 +97,9 @@ async function checkRecording(file: File): Promise<Blob> {
 }
 
 /** Markdown with pictures and recordings. The text has a marker for each upload, which is shown below it. */
-export function MarkdownField({ at, ...props }: FieldProps) {
+export function MarkdownField(props: FieldProps) {
+  const translation = useTranslation(props.at);
+  const { at } = translation;
   // Markers keep their numbers while the user types, so that one can be cut and pasted.
   const typed = useRef({ text: '', embeds: [] as Embed[] });
   if (typed.current.text !== at.text) typed.current = { text: at.text, embeds: embedsOf(at.text) };
@@ -114,7 +117,7 @@ export function MarkdownField({ at, ...props }: FieldProps) {
     at.type(at.text.replaceAll(source, () => by).trimEnd() || undefined);
   return (
     <div className="editor-markdown">
-      <TextArea {...props} at={marked} />
+      <TranslatedArea {...props} translation={translation} at={marked} />
       {embeds.map(
         (embed, i) =>
           at.text.includes(embed.source) && (

@@ -1,7 +1,7 @@
 /** A clue in the components of the player app, with a Game that only has state. */
 
 import { Smartphone } from 'lucide-preact';
-import { useEffect, useMemo, useState } from 'preact/compat';
+import { use, useEffect, useMemo, useState } from 'preact/compat';
 import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
 import { Cell } from '../../../data/observable';
 import { t } from '../../../i18n';
@@ -10,11 +10,14 @@ import { ClueBody } from '../../../player/clues/ClueScreen';
 import { Chapter } from '../../../player/clues/Story';
 import { Alert } from '../../../ui/Callout';
 import { Empty } from '../../../ui/Empty';
-import { Markdown } from '../../../ui/Markdown';
+import { Markdown, MediaUrl } from '../../../ui/Markdown';
+import { palette } from '../../../ui/palette';
 import { Segmented } from '../../../ui/Segmented';
 import { api, body, errorMessage, useHunt } from '../../data';
-import { asText, type JsonObject } from '../json';
+import { asObject, asText, type JsonObject } from '../json';
 import { idOf, itemsOf, titleOf } from '../items';
+import { EditedLanguage } from '../forms/translation';
+import { localized } from '../languages';
 import type { ViewProps } from '../Workspace';
 
 const DELAY_MS = 150;
@@ -41,13 +44,18 @@ function useTeamView(document: JsonObject, clue: JsonObject, away: boolean) {
   return result;
 }
 
-export default function Preview({ document, clue }: ViewProps) {
+export default function Preview(props: ViewProps) {
+  const { language } = use(EditedLanguage);
+  const document = useMemo(() => localized(props.document, language), [props.document, language]);
+  const clue = props.clue && itemsOf(document, 'clues').find(({ id }) => id === props.clue!.id);
+  const { color, logo, cover } = asObject(document.brand);
+  const url = use(MediaUrl);
   const [chosen, setChosen] = useState<Stage>('task');
   const stages = (['away', 'task', 'solved'] as const).filter(
     (stage) => ({ away: clue?.arrive, task: true, solved: clue?.after })[stage],
   );
   const stage = stages.includes(chosen) ? chosen : 'task';
-  if (!clue && !document.description && !document.intro && !document.ending) {
+  if (!clue && !document.description && !document.intro && !document.ending && !document.brand) {
     return (
       <Empty icon={Smartphone} title={catalog.preview.empty}>
         {catalog.preview.emptyHelp}
@@ -64,9 +72,13 @@ export default function Preview({ document, clue }: ViewProps) {
           onChange={setChosen}
         />
       )}
-      <div className="editor-phone">
-        <p className="editor-phone-bar brand">{titleOf(document)}</p>
+      <div className="editor-phone" style={palette(asText(color))}>
+        <p className="editor-phone-bar brand">
+          {logo && <img className="logo" src={url(asText(logo))} height={28} alt="" />}
+          {titleOf(document)}
+        </p>
         <div className="editor-phone-screen" role="group" aria-label={catalog.preview.label} tabIndex={0}>
+          {!clue && cover && <img className="brand-cover" src={url(asText(cover))} alt="" />}
           {clue ? <PreviewClue document={document} clue={clue} stage={stage} /> : <PreviewStory document={document} />}
         </div>
       </div>

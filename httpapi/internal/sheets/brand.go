@@ -1,0 +1,62 @@
+package sheets
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"html/template"
+	"io"
+	"strings"
+
+	"cairn/cluster/hunt/media/picture"
+	"cairn/fsm"
+)
+
+// maxPicture bounds the bytes of the logo and of the cover, which are part of the page. A larger one is left out.
+const maxPicture = 8 << 20
+
+var errLargePicture = errors.New("the picture is too large to print")
+
+// LoadPictures adds the brand's pictures, so that the page stays one file. download writes the file with a media
+// id. One that is NotFound is left out.
+func (s *Set) LoadPictures(download func(id string, w io.Writer) error) (err error) {
+	s.Logo, err = dataURL(s.Brand.Logo, download)
+	if err == nil && s.Poster != nil {
+		s.Cover, err = dataURL(s.Brand.Cover, download)
+	}
+	return err
+}
+
+// dataURL returns "" if there is no picture to print.
+func dataURL(id string, download func(string, io.Writer) error) (template.URL, error) {
+	if id == "" {
+		return "", nil
+	}
+	var file pictureBuffer
+	if err := download(id, &file); err != nil {
+		if file.tooLarge || fsm.KindOf(err) == fsm.NotFound {
+			return "", nil
+		}
+		return "", fmt.Errorf("read a picture of the brand: %w", err)
+	}
+	data := file.data.Bytes()
+	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
+	if !strings.HasPrefix(mediaType, "image/") {
+		return "", nil
+	}
+	return template.URL("data:" + mediaType + ";base64," + base64.StdEncoding.EncodeToString(data)), nil
+}
+
+type pictureBuffer struct {
+	data     bytes.Buffer
+	tooLarge bool
+}
+
+func (b *pictureBuffer) Write(p []byte) (int, error) {
+	if b.data.Len()+len(p) > maxPicture {
+		b.tooLarge = true
+		return 0, errLargePicture
+	}
+	return b.data.Write(p)
+}

@@ -1,0 +1,42 @@
+import { Languages } from 'lucide-preact';
+import { use, useMemo, useRef } from 'preact/compat';
+import { editor as catalog } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Select } from '../ui';
+import { EditedLanguage, languageName } from './forms/translation';
+import { subjectOf } from './items';
+import { formatPath } from './json';
+import { missingTexts } from './languages';
+import './languages.css';
+import type { ViewProps } from './Workspace';
+
+const words = catalog.languages;
+
+/** Chooses the language being edited, and leads to one missing translation after another. */
+export function LanguageBar({ select, setLanguage }: Pick<ViewProps, 'select' | 'setLanguage'>) {
+  const { document, language } = use(EditedLanguage);
+  const missing = useMemo(() => missingTexts(document), [document]);
+  const shown = useRef('');
+  if (missing.size < 2) return null;
+  const paths = missing.get(language)!.map(formatPath);
+  const options = [...missing].map(([value, { length }]) => ({
+    value,
+    label: words.option({ language: languageName(value), n: length }),
+  }));
+  function showNext() {
+    const path = paths[(paths.indexOf(shown.current) + 1) % paths.length]!;
+    shown.current = path;
+    select(subjectOf(document, path), { path });
+  }
+  return (
+    <div className="editor-languages row">
+      <Languages />
+      <Select compact label={words.editing} value={language} options={options} onChange={setLanguage} />
+      {paths.length > 0 && (
+        <Button variant="quiet" onClick={showNext}>
+          {words.next}
+        </Button>
+      )}
+    </div>
+  );
+}
