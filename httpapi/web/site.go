@@ -74,24 +74,6 @@ func (s *Site) assets(entry Entry, lazy bool) []string {
 	return slices.Compact(files)
 }
 
-// catalogs returns the scripts that have an entry's messages in a language; see build/messages.ts.
-func (s *Site) catalogs(entry Entry, language string) []string {
-	names := []string{"player"}
-	switch entry {
-	case Admin:
-		names = append(names, "console")
-	case Docs:
-		return nil
-	}
-	var files []string
-	for _, name := range names {
-		if c, ok := s.chunks["src/i18n/"+name+"/"+language+".json"]; ok {
-			files = append(files, c.File)
-		}
-	}
-	return files
-}
-
 // mediaTypes lists the kinds of file that are served. Package mime is not used, because its
 // table depends on the machine.
 var mediaTypes = map[string]string{

@@ -2,11 +2,7 @@
 
 import type { Plugin, Rolldown } from 'vite';
 
-const PLACEHOLDER = `<div id="root">
-      <p class="placeholder">Loading… If nothing appears, <a id="reload" href="">reload this page</a>.</p>
-    </div>`;
-
-/** Shows a line of text until a page's script has run. */
+/** Makes room for the line of text that the server writes, which shows until a page's script has run. */
 export function firstScreen(): Plugin {
   return {
     name: 'first-screen',
@@ -20,7 +16,7 @@ export function firstScreen(): Plugin {
         return html
           .replace(sheet, '')
           .replace('<script', `<script type="module" async crossorigin src="./${reload}"></script>\n    <script`)
-          .replace('<div id="root"></div>', PLACEHOLDER)
+          .replace('<div id="root"></div>', '<div id="root"><!--placeholder--></div>')
           .replace('  </body>', `${html.match(sheet)!.join('')}  </body>`);
       },
     },

@@ -8,6 +8,7 @@ import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
 import { phaseOf, resultsHeld } from '../data/phase';
 import { t } from '../i18n';
+import { followHuntLanguages } from '../i18n/choice';
 import { useBrand } from '../ui/Brand';
 import { AsOf } from '../ui/AsOf';
 import { Chip } from '../ui/Callout';
@@ -28,6 +29,7 @@ export function BigScreen() {
   const { data: hunt, error } = useHunt();
   useBrand(hunt?.brand);
   useWakeLock();
+  useEffect(() => followHuntLanguages(hunt?.languages), [hunt]);
   if (error?.code === 'not_found' || hunt?.preview) return <SignIn />;
   return hunt ? <Standings hunt={hunt} /> : <Loading />;
 }
@@ -127,7 +129,10 @@ function Invitation({ hunt }: { hunt: Hunt }) {
 function useDivision(): [string, (division: string) => void] {
   const [division, setDivision] = useState(() => new URLSearchParams(location.search).get('division') ?? '');
   const select = (division: string) => {
-    history.replaceState(null, '', division ? `?${new URLSearchParams({ division })}` : location.pathname);
+    const url = new URL(location.href);
+    if (division) url.searchParams.set('division', division);
+    else url.searchParams.delete('division');
+    history.replaceState(null, '', url);
     setDivision(division);
   };
   return [division, select];

@@ -5,7 +5,7 @@ import { parseDuration } from '../i18n/format';
 import { addCredentials } from './credentials';
 import type { Problem } from './model';
 import { Cell } from './observable';
-import { prefix } from './page';
+import { preferredLanguages, prefix } from './page';
 import type { paths } from './schema';
 import { serverClock } from './time';
 
@@ -52,6 +52,7 @@ export async function send(request: Request, timeout: number): Promise<Response>
   request.signal.addEventListener('abort', () => abort.abort());
   try {
     addCredentials(request.headers);
+    request.headers.set('Accept-Language', preferredLanguages.join());
     const sent = Date.now();
     const response = await fetch(request, { signal: abort.signal, redirect: 'error', cache: 'no-store' });
     const received = Date.now();

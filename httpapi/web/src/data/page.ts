@@ -16,6 +16,12 @@ export const tileOrigin = meta('tiles');
 /** The files of the player app, including those that it loads on demand. */
 export const assets = meta('assets').split(' ');
 
+/** The languages into which the page is translated. */
+export const pageLanguages = meta('languages').split(' ');
+
+/** The languages from which the server chose the page's, best first. Requests send them, so a hunt's texts agree. */
+export const preferredLanguages = meta('preference').split(' ');
+
 /** Returns the path of a hunt's player app. The server answers every path below it with the same page. */
 export function huntPath(hunt = huntId): string {
   return `${prefix}/h/${hunt}`;
@@ -45,14 +51,18 @@ export function allowTiles(tiles: string | undefined, mayReload: boolean): boole
   if (!tiles) return true;
   const { origin } = new URL(tiles);
   if (origin === location.origin || (tileOrigin && origin === new URL(tileOrigin).origin)) return true;
+  if (mayReload) reloadOnce(`${huntPath()} ${origin}`);
+  return false;
+}
+
+/** Reloads the page, unless this tab has done so for the same reason. */
+export function reloadOnce(reason: string): void {
   try {
-    const key = `cairn reloaded ${huntPath()} ${origin}`;
-    if (mayReload && !sessionStorage.getItem(key)) {
-      sessionStorage.setItem(key, 'true');
-      location.reload();
-    }
+    const key = `cairn reloaded ${reason}`;
+    if (sessionStorage.getItem(key)) return;
+    sessionStorage.setItem(key, 'true');
+    location.reload();
   } catch {
     // Without storage, a reload could repeat for ever.
   }
-  return false;
 }

@@ -4,6 +4,7 @@ import { api, ApiError, asApiError, baseUrl, body, reachable, REQUEST_TIMEOUT, w
 import { isVisible, onEnvironmentChange, sleep } from './browser';
 import type { Changes, Connection, Schemas, Submission } from './model';
 import { Cell } from './observable';
+import { preferredLanguages } from './page';
 import { backoff } from './task';
 
 /** Milliseconds without a message after which a socket counts as dead. The server sends one at least every 15 s. */
@@ -106,6 +107,7 @@ export class Sync {
   private readSocket(team: string, ended: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       const query = new URLSearchParams({ version: this.listener.resume() ?? '' });
+      if (preferredLanguages[0]) query.set('lang', preferredLanguages.join());
       const socket = new WebSocket(
         `${baseUrl.replace('http', 'ws')}/v1/hunts/${this.hunt}/teams/${team}/socket?${query}`,
       );

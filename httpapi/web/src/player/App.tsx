@@ -1,5 +1,6 @@
-import { lazy } from 'preact/compat';
+import { lazy, useEffect } from 'preact/compat';
 import { mediaUrl, useGameState } from '../data';
+import { followHuntLanguages } from '../i18n/choice';
 import { MediaUrl } from '../ui/Markdown';
 import { usePath } from '../ui/router';
 import { useAppBrand } from './brand';
@@ -35,6 +36,8 @@ function Session() {
   const [joinCode] = useCell(openedCodes.join);
   const path = usePath();
   useAppBrand(hunt);
+  const languages = session === 'joined' && path !== 'join' ? hunt?.languages : undefined;
+  useEffect(() => followHuntLanguages(languages), [languages]);
   if (session === 'loading') return <Connecting />;
   if (session !== 'joined' || !hunt || !team || (path === 'join' && joinCode)) return <Join key={joinCode} />;
   return (

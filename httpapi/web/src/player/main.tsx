@@ -3,11 +3,13 @@ import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { huntPath } from '../data';
 import { followLastRun } from '../data/runs';
+import { takeLinkLanguage } from '../i18n/choice';
 import { startRouter } from '../ui/router';
 import { App } from './App';
 import { takeLinkCode } from './openedLinks';
 import { applyTheme } from './theme';
 
+takeLinkLanguage();
 applyTheme();
 if (!followLastRun()) {
   takeLinkCode();

@@ -19,6 +19,7 @@ import { frame as text, hunts } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
+import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
@@ -200,6 +201,7 @@ function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => voi
         value={useObservable(theme)}
         onChange={(value) => theme.set(value)}
       />
+      <LanguageMenu scope="admin" />
       {hunt && (
         <div className="pair">
           <HuntLinks hunt={hunt} className="button secondary" />

@@ -16,6 +16,7 @@ import { Bonus, kindLabel, useSeenClues } from './ClueCard';
 import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
+import { ReadAloud } from './ReadAloud';
 import { VisitorIntro } from './Story';
 import { hasPin, isOpen, placeOf } from './summary';
 
@@ -35,9 +36,9 @@ export function ClueScreen({ id }: { id: string }) {
   return (
     <div className="clue-layout">
       <article key={id} className="page clue">
-        <Button variant="quiet" className="back" onClick={goBack}>
+        <div className="row clue-tools"><Button variant="quiet" className="back" onClick={goBack}>
           <ArrowLeft className="directional" /> {t.common.back}
-        </Button>
+        </Button>{clue && <ReadAloud />}</div>
         <VisitorIntro clue={id} />
         {clue ? (
           <ClueBody clue={clue} />

@@ -5,6 +5,7 @@ import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Loading } from '../../ui/Empty';
+import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { navigate, usePath } from '../../ui/router';
@@ -69,6 +70,7 @@ export function Join() {
           <Button onClick={() => setStep('register')}>{t.register.open}</Button>
         </div>
       )}
+      <LanguageMenu hunt={hunt} />
       {hunt?.description && <Markdown text={hunt.description} />}
     </Cover>
   );

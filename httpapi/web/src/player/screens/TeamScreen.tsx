@@ -1,10 +1,11 @@
 import { Check, Copy, LogOut, Share2, Smartphone } from 'lucide-preact';
 import { lazy, useState } from 'preact/compat';
-import { shareUrl, useGame, useOutbox } from '../../data';
+import { shareUrl, useConnection, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Confirm, Dialog } from '../../ui/Dialog';
+import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Markdown } from '../../ui/Markdown';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
@@ -27,6 +28,7 @@ export function TeamScreen() {
   const { hunt, team, player } = usePlay();
   const [nickname, setNickname] = useState(player);
   const [currentTheme, setTheme] = useCell(theme);
+  const offline = useConnection() === 'offline';
   function rename(value: string) {
     setNickname(value);
     game.setPlayer(value.trim());
@@ -53,6 +55,7 @@ export function TeamScreen() {
           value={currentTheme}
           onChange={setTheme}
         />
+        <LanguageMenu hunt={hunt} disabled={offline} />
         <PrivacyButton privacy={hunt.privacy} />
         <SignOut />
       </section>
