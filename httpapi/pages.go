@@ -100,7 +100,8 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	}
 	for _, who := range append(principals, nil) {
 		req := access.Request{
-			Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true, Language: c.language(),
+			Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true,
+			Language: strings.Join(web.Preference(c.R), ","),
 		}
 		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {
 			view := p.api.game.Hunts.Get(session)

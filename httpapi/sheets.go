@@ -22,7 +22,7 @@ var sheetRoutes = []route{
 const maxCards = 300
 
 func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
-	set, err := c.api.newSheets(c, nil, time.UTC)
+	set, err := c.api.newSheets(c, nil, time.UTC, p.Lang)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
-	set, err := c.api.newSheets(c, teams, zone)
+	set, err := c.api.newSheets(c, teams, zone, p.Lang)
 	if err != nil {
 		return err
 	}
@@ -82,13 +82,13 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 	return convert(page, restTeam), next, err
 }
 
-func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location) (*sheets.Set, error) {
+func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {
 	h := a.restHunt(c.game.Hunts.Get(c.session))
 	scheme := "http://"
 	if a.site.Secure(c.R) {
 		scheme = "https://"
 	}
-	return sheets.New(&h, teams, cmp.Or(h.URL, scheme+c.R.Host+"/h/"+string(h.ID)), zone)
+	return sheets.New(&h, teams, cmp.Or(h.URL, scheme+c.R.Host+"/h/"+string(h.ID)), zone, language)
 }
 
 func writeSheets(c *call, set *sheets.Set) error {

@@ -28,6 +28,8 @@ type PrintStationsParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	// Only the sheets of the clue, or of the station, with this id.
 	Clue fsm.ClueID `query:"clue"`
+	// The main language of the page, such as de. The default is the hunt's first, or else English.
+	Lang string `query:"lang"`
 }
 
 // PrintCardsParams are the parameters of PrintCards.
@@ -39,4 +41,6 @@ type PrintCardsParams struct {
 	// The IANA time zone in which times are printed if the hunt has none, such as Europe/Zurich. The default is UTC.
 	TimeZone  string `query:"time_zone"`
 	PageToken string `query:"page_token"`
+	// The main language of the page, such as de. The default is the hunt's first, or else English.
+	Lang string `query:"lang"`
 }

@@ -18,27 +18,30 @@ func builtSite(t *testing.T) *Site {
 	return s
 }
 
-// TestFirstLoadBudget limits what a phone transfers before it can play. It measures gzip, because
-// browsers accept Brotli only over HTTPS.
+// TestFirstLoadBudget limits what a phone transfers before it can play, in each language. It measures gzip,
+// because browsers accept Brotli only over HTTPS.
 func TestFirstLoadBudget(t *testing.T) {
 	const budget = 150_000
 	s := builtSite(t)
-	size := firstLoad(t, s, "gzip")
-	t.Logf("%d bytes with gzip, %d with Brotli", size, firstLoad(t, s, "br"))
-	if size > budget {
-		t.Errorf("the first load has %d bytes, at most %d: load more on demand", size, budget)
+	for _, code := range s.languages(Player) {
+		size := firstLoad(t, s, code, "gzip")
+		t.Logf("%s: %d bytes with gzip, %d with Brotli", code, size, firstLoad(t, s, code, "br"))
+		if size > budget {
+			t.Errorf("the first load in %s has %d bytes, at most %d: load more on demand", code, size, budget)
+		}
 	}
 }
 
 // firstLoad returns the bytes of the player app's page and of the files that it loads at once.
-func firstLoad(t *testing.T, s *Site, coding string) int {
+func firstLoad(t *testing.T, s *Site, language, coding string) int {
 	t.Helper()
 	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
 	r.Header.Set("Accept-Encoding", coding)
+	r.Header.Set("Accept-Language", language)
 	if err := s.ServePage(w, r, Player, Hunt{ID: "city"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(s.assets(Player, false), s.catalogs(Player, "en")...) {
+	for _, name := range append(s.assets(Player, false), s.catalogs(Player, language)...) {
 		if !s.ServeAsset(w, r, path.Base(name)) {
 			t.Fatalf("%s is not served", name)
 		}
@@ -50,7 +53,10 @@ func firstLoad(t *testing.T, s *Site, coding string) int {
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
 	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
-		s.assets(Docs, true), s.catalogs(Admin, "en"))
+		s.assets(Docs, true))
+	for _, code := range s.languages(Player) {
+		listed = slices.Concat(listed, s.catalogs(Player, code), s.catalogs(Admin, code))
+	}
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {
 		ext := path.Ext(name)

@@ -101,6 +101,8 @@ var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
     <link rel="icon" href="{{.Brand.Icon 64}}" />
     <link rel="apple-touch-icon" href="{{.Brand.Icon 180}}" />
     <meta name="cairn-tiles" content="{{.Tiles}}" />
+    <meta name="cairn-languages" content="{{.Languages}}" />
+    <meta name="cairn-preference" content="{{.Preference}}" />
 {{- if .Assets}}
     <meta name="cairn-assets" content="{{.Assets}}" />
     <meta name="mobile-web-app-capable" content="yes" />
@@ -140,11 +142,16 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	if err != nil {
 		return err
 	}
+	preference := Preference(r)
+	messages := s.messages(entry, hunt, preference)
 	data := struct {
 		Brand                              look
 		Title, Prefix, Hunt, Tiles, Assets string
+		Languages, Preference              string
 		Catalogs                           []string
-	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, "en")}
+	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, messages.Language)}
+	data.Languages = strings.Join(s.languages(entry), " ")
+	data.Preference = strings.Join(preference, " ")
 	data.Brand = s.look(entry, hunt)
 	switch entry {
 	case Player:
@@ -157,10 +164,23 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	if err := head.Execute(&elements, data); err != nil {
 		return err
 	}
-	page := strings.NewReplacer(marker, elements.String(), `"./assets/`, `"`+template.HTMLEscapeString(s.prefix)+"/assets/").Replace(string(source))
+	page := strings.NewReplacer(
+		`<html lang="en"`, `<html lang="`+messages.Language+`" dir="`+messages.Direction+`"`,
+		marker, elements.String(),
+		"<!--placeholder-->", placeholder(messages),
+		`"./assets/`, `"`+template.HTMLEscapeString(s.prefix)+"/assets/",
+	).Replace(string(source))
 	setPolicies(w.Header(), entry, data.Tiles)
 	write(w, r, htmlType, pageCaching, strings.NewReader(page))
 	return nil
+}
+
+// placeholder returns what a page shows until its script has run; see build/first-screen.ts.
+func placeholder(m *Messages) string {
+	escaped := func(name string) string { return template.HTMLEscapeString(string(m.Shell[name])) }
+	link := `<a id="reload" href="">` + escaped("reload") + "</a>"
+	return `<p class="placeholder">` + Message(escaped("loading")).Format("link", link) +
+		"<noscript> " + escaped("noScript") + "</noscript></p>"
 }
 
 // ServeManifest responds with the manifest that makes a hunt's player app installable.

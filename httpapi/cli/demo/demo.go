@@ -129,7 +129,7 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 	if err != nil {
 		return fmt.Errorf("register the teams: %w", err)
 	}
-	stations, err := sheets.New(h, nil, h.URL, time.Local)
+	stations, err := sheets.New(h, nil, h.URL, time.Local, "")
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package sheets
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,12 +10,15 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/web"
 )
 
 // New returns the sheets of a hunt and its teams, as an organizer reads them from the API.
 // app is the URL of the player app. Start times are printed in zone, unless the hunt has its own.
-func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set, error) {
+// language, which may be empty, is the main one of the page instead of the hunt's first.
+func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location, language string) (*Set, error) {
 	if len(h.Document) == 0 {
 		return nil, errors.New("only an organizer's token can read a hunt's codes")
 	}
@@ -25,7 +29,13 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 	if doc.TimeZone != "" {
 		zone = doc.Zone()
 	}
-	set := &Set{Title: h.Title, URL: app, Stations: stations(doc)}
+	if language != "" && web.MessagesIn(language) == nil && !slices.Contains(doc.Languages, language) {
+		return nil, fsm.Errorf(fsm.Invalid, "neither the hunt nor the sheets are in the language %.35q", language)
+	}
+	doc = doc.In(language)
+	set := &Set{Title: cmp.Or(doc.Title, h.Title), URL: app, Stations: stations(doc)}
+	set.languages = messagesOf(append([]string{language}, doc.Languages...))
+	set.translateTitles(doc)
 	set.Brand = h.Brand
 	if h.Series != "" {
 		set.seriesURL = strings.TrimSuffix(app, string(h.ID)) + string(h.Series)
@@ -36,7 +46,7 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 			continue
 		}
 		set.Cards = append(set.Cards, Card{
-			Team: string(t.ID), Name: t.Name, Details: details(doc, t, zone), Code: t.JoinCode,
+			Team: string(t.ID), Name: t.Name, Details: set.details(doc, t, zone), Code: t.JoinCode,
 		})
 	}
 	if h.Registration != "closed" {
@@ -79,10 +89,10 @@ func position(p *geo.Point) string {
 	return fmt.Sprintf("%.5f, %.5f", p.Lat, p.Lon)
 }
 
-func details(doc *document.Document, t *rest.Team, zone *time.Location) string {
+func (s *Set) details(doc *document.Document, t *rest.Team, zone *time.Location) string {
 	var parts []string
 	if t.Kind == "test" {
-		parts = append(parts, "Test team")
+		parts = append(parts, s.Text("testTeam"))
 	}
 	if i := slices.IndexFunc(doc.Divisions, func(d document.Division) bool { return d.ID == t.Division }); i >= 0 {
 		parts = append(parts, doc.Divisions[i].DisplayTitle())
@@ -90,7 +100,7 @@ func details(doc *document.Document, t *rest.Team, zone *time.Location) string {
 		parts = append(parts, t.Division)
 	}
 	if t.StartsAt != nil {
-		parts = append(parts, t.StartsAt.Std().In(zone).Format("Starts Jan 2, 15:04 MST"))
+		parts = append(parts, s.startText(t.StartsAt.Std().In(zone)))
 	}
 	return strings.Join(parts, " · ")
 }

@@ -46,7 +46,7 @@ func (q QR) dark(x, y int) bool {
 
 // SVG draws the code at most width CSS pixels wide. Scanners need modules of equal,
 // whole-pixel size on an opaque background.
-func (q QR) SVG(width int) template.HTML {
+func (q QR) SVG(label string, width int) template.HTML {
 	n := q.size()
 	var path strings.Builder
 	for y := range n {
@@ -61,8 +61,9 @@ func (q QR) SVG(width int) template.HTML {
 		}
 	}
 	return template.HTML(fmt.Sprintf(
-		`<svg class="qr" role="img" aria-label="QR code" viewBox="0 0 %[1]d %[1]d" width="%[2]d" height="%[2]d" shape-rendering="crispEdges">`+
+		`<svg class="qr" role="img" aria-label="%[4]s" viewBox="0 0 %[1]d %[1]d" width="%[2]d" height="%[2]d" shape-rendering="crispEdges">`+
 			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`, n, max(width/n, 1)*n, path.String(),
+		template.HTMLEscapeString(label),
 	))
 }
 

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"cairn/httpapi/rest"
+	"cairn/httpapi/web"
 )
 
 // Set is everything to print for one hunt. Empty lists are omitted from the page.
@@ -31,6 +32,7 @@ type Set struct {
 	Logo, Cover template.URL // see LoadPictures
 
 	seriesURL string // of the first run, if this is a later one
+	languages []*web.Messages
 }
 
 // PostedURL returns the URL on station sheets and on the poster. It is the same in all runs of a hunt.
@@ -41,6 +43,7 @@ type Station struct {
 	ID          string   // of the station, or else of the clue
 	Clues       []string // that name the station
 	Title       string
+	OtherTitles []string // in the hunt's other languages
 	Code        string
 	Part, Parts int    // this is code Part, from 1, of the clue's Parts; 0 for a station
 	Position    string // for the checklist; may be empty
@@ -70,6 +73,14 @@ func StationLink(app, code string) string { return app + "/c#" + url.PathEscape(
 
 // LinkWarning says why phones will have trouble with a link, or returns "".
 func LinkWarning(link string) string {
+	return map[string]string{
+		"unreachable": "which phones cannot reach",
+		"insecure":    "where phones allow no scanner, location or offline play, because it is not HTTPS",
+	}[linkProblem(link)]
+}
+
+// linkProblem returns the name of the message that warns of a link, or "".
+func linkProblem(link string) string {
 	u, err := url.Parse(link)
 	if err != nil {
 		return ""
@@ -77,15 +88,21 @@ func LinkWarning(link string) string {
 	ip, _ := netip.ParseAddr(u.Hostname())
 	switch {
 	case u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified():
-		return "which phones cannot reach"
+		return "unreachable"
 	case u.Scheme == "http":
-		return "where phones allow no scanner, location or offline play, because it is not HTTPS"
+		return "insecure"
 	}
 	return ""
 }
 
-// cardsPerPage matches the grid of the style sheet.
-const cardsPerPage = 6
+// CardPages groups the cards as the style sheet's grid does. Instructions in several languages need larger cards.
+func (s *Set) CardPages() [][]Card {
+	perPage := 6
+	if len(s.languages) > 1 {
+		perPage = 4
+	}
+	return slices.Collect(slices.Chunk(s.Cards, perPage))
+}
 
 //go:embed sheets.html
 var source string
@@ -93,20 +110,19 @@ var source string
 var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
 	"join":     JoinLink,
 	"station":  StationLink,
-	"warning":  LinkWarning,
-	"pages":    func(cards []Card) [][]Card { return slices.Collect(slices.Chunk(cards, cardsPerPage)) },
+	"warning":  linkProblem,
 	"short":    func(link string) string { return strings.TrimPrefix(link, "https://") },
 	"qr":       svg(NewQR),
 	"postedQR": svg(newPostedQR),
 }).Parse(source))
 
-func svg(encode func(string) (QR, error)) func(int, string) (template.HTML, error) {
-	return func(width int, text string) (template.HTML, error) {
+func svg(encode func(string) (QR, error)) func(string, int, string) (template.HTML, error) {
+	return func(label string, width int, text string) (template.HTML, error) {
 		q, err := encode(text)
 		if err != nil {
 			return "", err
 		}
-		return q.SVG(width), nil
+		return q.SVG(label, width), nil
 	}
 }
 

@@ -41,7 +41,7 @@ func sample(t *testing.T) *sheets.Set {
 			JoinCode: fmt.Sprintf("ABCD-EFGH-000%d", i),
 		})
 	}
-	set, err := sheets.New(h, teams, app, time.UTC)
+	set, err := sheets.New(h, teams, app, time.UTC, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,8 +72,35 @@ func TestPage(t *testing.T) {
 			t.Errorf("the page contains %q", secret)
 		}
 	}
-	if _, err := sheets.New(&rest.Hunt{}, nil, app, time.UTC); err == nil {
+	if _, err := sheets.New(&rest.Hunt{}, nil, app, time.UTC, ""); err == nil {
 		t.Error("a hunt without its document was accepted")
+	}
+}
+
+func TestLanguages(t *testing.T) {
+	h := &rest.Hunt{Document: []byte(`{"id":"yard","languages":["de","it","ar"],"title":{"de":"Hof","ar":"ساحة"},
+		"clues":[{"id":"oak","title":{"de":"Eiche","it":"Quercia"},"answers":[{"kind":"code","value":"7K2M"}]}]}`)}
+	start := fsm.TimeOf(time.Date(2026, 12, 1, 10, 30, 0, 0, time.UTC))
+	teams := []rest.Team{{ID: "owls", JoinCode: "ABCD", StartsAt: &start}}
+	for language, wanted := range map[string][]string{
+		"":   {`<html lang="de" dir="ltr">`, "Hof", "Quercia", "1. Dez., 10:30", "Bitte hängen lassen", "امسحه"},
+		"ar": {`<html lang="ar" dir="rtl">`, "ساحة", "1 ديسمبر", "Bitte hängen lassen"},
+		"it": {`<html lang="de"`, "<h2><bdi>Quercia"},
+		"ja": {`<html lang="ja"`, "Hof", "12月1日"},
+	} {
+		set, err := sheets.New(h, teams, app, time.UTC, language)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page := render(t, set)
+		for _, want := range wanted {
+			if !strings.Contains(page, want) {
+				t.Errorf("the page in %q lacks %q", language, want)
+			}
+		}
+	}
+	if _, err := sheets.New(h, teams, app, time.UTC, "german"); fsm.KindOf(err) != fsm.Invalid {
+		t.Errorf("an unknown language: %v", err)
 	}
 }
 

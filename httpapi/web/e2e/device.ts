@@ -56,6 +56,7 @@ export class Device {
         '--use-fake-device-for-media-stream',
         `--use-file-for-fake-video-capture=${this.video}`,
         `--user-agent=${this.name}`,
+        `--accept-lang=${options.locale ?? 'en-US'}`, // the emulated locale does not apply to the service worker
         `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`,
         '--disable-gpu',
         `--disable-features=${DISABLED_FEATURES}`,

@@ -9,7 +9,13 @@ export function messagesIn<Name extends Catalog = 'player'>(language: string, ca
 }
 
 /** Returns the words of a text in lower case, with a space around each. */
-const words = (text: string) => ` ${text.toLowerCase().match(/\p{L}+/gu)?.join(' ') ?? ''} `;
+const words = (text: string) =>
+  ` ${
+    text
+      .toLowerCase()
+      .match(/\p{L}+/gu)
+      ?.join(' ') ?? ''
+  } `;
 
 /** Returns the runs of words between the arguments of a catalog's messages. */
 function phrases(catalog: Catalog, language: string): string[] {

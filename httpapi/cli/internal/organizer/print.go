@@ -26,6 +26,7 @@ import (
 type printFlags struct {
 	file, url    string
 	only         string
+	language     string
 	clues, teams []string
 }
 
@@ -51,7 +52,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return command.Usagef("the output is HTML; write %s.html and save it as a PDF from a browser",
 					strings.TrimSuffix(flags.file, ext))
 			}
-			set, err := readSheets(ctx, c, fsm.HuntID(args[0]), flags.url)
+			set, err := readSheets(ctx, c, fsm.HuntID(args[0]), flags.url, flags.language)
 			if err != nil {
 				return err
 			}
@@ -74,6 +75,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 	f.StringVarP(&flags.file, "file", "f", "",
 		"write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
 	f.StringVar(&flags.url, "url", "", "base `URL` at which players reach the cluster")
+	f.StringVar(&flags.language, "lang", "", "main `LANGUAGE` of the page, such as de (default: the hunt's first)")
 	f.StringVar(&flags.only, "only", "", "print only this `KIND`: stations or cards")
 	f.StringSliceVar(&flags.clues, "clue", nil, "print only the sheets of these clues or stations: `ID[,ID...]`")
 	f.StringSliceVar(&flags.teams, "team", nil, "print only the cards of `TEAM[,TEAM...]`")
@@ -81,7 +83,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 }
 
 // readSheets reads a hunt and its teams. base overrides the cluster's public URL.
-func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base string) (*sheets.Set, error) {
+func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base, language string) (*sheets.Set, error) {
 	// The teams come first, because that request rejects a token that is not an organizer's.
 	teams, err := command.List(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: id}, 0)
 	if err != nil {
@@ -102,7 +104,7 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base strin
 		path := "/h/" + string(id)
 		link = strings.TrimSuffix(strings.TrimRight(base, "/"), path) + path
 	}
-	return sheets.New(h, teams.Teams, link, time.Local)
+	return sheets.New(h, teams.Teams, link, time.Local, language)
 }
 
 // defaultFile keeps a reprint of one card from replacing the complete set.

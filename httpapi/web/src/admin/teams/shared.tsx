@@ -1,6 +1,7 @@
 import type { TeamEvent } from '../../data/model';
 import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
+import { language } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
@@ -18,7 +19,8 @@ export function openSheets(
   filter: { team?: string; search?: string } = {},
 ): void {
   const zone = kind === 'cards' ? (hunt.time_zone ?? browserZone()) : undefined;
-  open(downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone }), '_blank', 'noopener');
+  const lang = hunt.languages?.length ? undefined : language;
+  open(downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone, lang }), '_blank', 'noopener');
 }
 
 export function clueTitle(hunt: Hunt, id = ''): string {

@@ -36,9 +36,12 @@ export function ClueScreen({ id }: { id: string }) {
   return (
     <div className="clue-layout">
       <article key={id} className="page clue">
-        <div className="row clue-tools"><Button variant="quiet" className="back" onClick={goBack}>
-          <ArrowLeft className="directional" /> {t.common.back}
-        </Button>{clue && <ReadAloud />}</div>
+        <div className="row clue-tools">
+          <Button variant="quiet" onClick={goBack}>
+            <ArrowLeft className="directional" /> {t.common.back}
+          </Button>
+          {clue && <ReadAloud />}
+        </div>
         <VisitorIntro clue={id} />
         {clue ? (
           <ClueBody clue={clue} />
