@@ -270,7 +270,7 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   await cluster.api('POST', '/hunts', { id: 'relay', clues });
   await cluster.addTeam('relay', { id: 'red', name: 'Red Foxes' });
   await cluster.api('POST', '/hunts/relay/teams/red/submissions', { clue: 'gate', answer: 'friend' });
-  const { page } = await organizer('/h/relay/build?clue=steps', { locale: 'de-DE' });
+  const { page } = await organizer('/h/relay/build?clue=steps&lang=en', { locale: 'de-DE' });
   await field(page, 'Number').fill('3,5');
   await field(page, 'Points').fill('1.000');
   await section(page, 'Attempts');

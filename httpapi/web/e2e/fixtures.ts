@@ -1,6 +1,7 @@
 import { test as base, expect, type BrowserContextOptions } from '@playwright/test';
 import { Cluster } from './cluster';
 import { Device } from './device';
+import { messagesIn } from './language';
 
 export { expect };
 
@@ -53,7 +54,8 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
       const desktop = await device(name, { viewport: { width: 1280, height: 800 }, hasTouch: false, ...options });
       await desktop.serveTiles('https://tile.openstreetmap.org');
       await desktop.open(`/admin${path}#token=${token}`);
-      await expect(desktop.page.getByRole('navigation', { name: 'Console' })).toBeVisible();
+      const { frame } = messagesIn((await desktop.page.locator('html').getAttribute('lang'))!, 'console');
+      await expect(desktop.page.getByRole('navigation', { name: frame.navigation })).toBeVisible();
       return desktop;
     });
   },
