@@ -27,7 +27,8 @@ export class Cluster {
   adminToken = '';
   private readonly nodes: Node[] = [];
 
-  async start(): Promise<void> {
+  /** With `single`, there is only one node. */
+  async start(single = false): Promise<void> {
     this.url = `http://127.0.0.1:${await this.proxy.listen()}/games`;
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([
@@ -39,9 +40,9 @@ export class Cluster {
     ]);
     this.adminToken = readFileSync(admin, 'utf8').trim();
     const joining = ['join', first.cluster, `--token=${readFileSync(invite, 'utf8').trim()}`];
-    await Promise.all([this.launch(joining), this.launch(joining)]);
+    if (!single) await Promise.all([this.launch(joining), this.launch(joining)]);
     this.proxy.upstreams = this.nodes.map((node) => node.http);
-    await expect.poll(() => this.toleratesFailure(), { timeout: 120_000 }).toBe(true);
+    if (!single) await expect.poll(() => this.toleratesFailure(), { timeout: 120_000 }).toBe(true);
   }
 
   async stop(): Promise<void> {

@@ -16,20 +16,21 @@ type NewOrganizer = (
   options?: BrowserContextOptions & { name?: string; token?: string },
 ) => Promise<Device>;
 
+const PER_WORKER = { scope: 'worker', timeout: 300_000 } as const;
+
+async function withCluster(single: boolean, use: (cluster: Cluster) => Promise<void>): Promise<void> {
+  const cluster = new Cluster();
+  try {
+    await cluster.start(single);
+    await use(cluster);
+  } finally {
+    await cluster.stop();
+  }
+}
+
 /** Tests share one cluster, and each uses hunts of its own. A test fails if one of its devices had a problem. */
 export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, { cluster: Cluster }>({
-  cluster: [
-    async ({}, use) => {
-      const cluster = new Cluster();
-      try {
-        await cluster.start();
-        await use(cluster);
-      } finally {
-        await cluster.stop();
-      }
-    },
-    { scope: 'worker', timeout: 300_000 },
-  ],
+  cluster: [({}, use) => withCluster(false, use), PER_WORKER],
 
   device: async ({ cluster }, use, info) => {
     await cluster.heal();
@@ -60,3 +61,6 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
     });
   },
 });
+
+/** Returns a `test` that has a new single node to itself. */
+export const onEmptyServer = () => test.extend({ cluster: [({}, use) => withCluster(true, use), PER_WORKER] });
