@@ -16,25 +16,25 @@ intro:
   en: |
     The school bell vanished last night. Without it there will never be a break again! Write down the nine suspects:
 
-    🐈 cat, 🦊 fox, 🐸 frog, 🦔 hedgehog, 🐭 mouse, 🦉 owl, 🐰 rabbit, 🐌 snail, 🐿️ squirrel
+    **cat, fox, frog, hedgehog, mouse, owl, rabbit, snail, squirrel**
 
     Find each station, scan its sheet and solve the puzzle. Then you can cross out one animal. The mole drew your map, so things may be somewhere else!
   de: |
     Letzte Nacht ist die Schulglocke verschwunden. Ohne sie gibt es nie wieder Pause! Schreibt die neun Verdächtigen auf:
 
-    🐈 Katze, 🦊 Fuchs, 🐸 Frosch, 🦔 Igel, 🐭 Maus, 🦉 Eule, 🐰 Hase, 🐌 Schnecke, 🐿️ Eichhörnchen
+    **Katze, Fuchs, Frosch, Igel, Maus, Eule, Hase, Schnecke, Eichhörnchen**
 
     Findet jede Station, scannt ihr Blatt und löst das Rätsel. Dann könnt ihr ein Tier streichen. Eure Karte hat der Maulwurf gemalt, also steht manches woanders!
   es: |
     Anoche desapareció la campana del colegio. ¡Sin ella no habrá más recreos! Apuntad a los nueve sospechosos:
 
-    🐈 gato, 🦊 zorro, 🐸 rana, 🦔 erizo, 🐭 ratón, 🦉 búho, 🐰 conejo, 🐌 caracol, 🐿️ ardilla
+    **gato, zorro, rana, erizo, ratón, búho, conejo, caracol, ardilla**
 
     Buscad cada estación, escanead su hoja y resolved el enigma. Así podréis tachar un animal. El mapa lo dibujó el topo: ¡puede que las cosas estén en otro sitio!
   fr: |
     La cloche de l’école a disparu cette nuit. Sans elle, plus jamais de récré ! Notez les neuf suspects :
 
-    🐈 chat, 🦊 renard, 🐸 grenouille, 🦔 hérisson, 🐭 souris, 🦉 hibou, 🐰 lapin, 🐌 escargot, 🐿️ écureuil
+    **chat, renard, grenouille, hérisson, souris, hibou, lapin, escargot, écureuil**
 
     Trouvez chaque station, scannez sa feuille et résolvez l’énigme. Vous pourrez alors barrer un animal. C’est la taupe qui a dessiné le plan : tout n’est peut-être pas à sa place !
 ending:
@@ -133,10 +133,10 @@ clues:
           fr: Son nom a cinq lettres et commence par CH.
     skip: {after: 3m}
     after:
-      en: 🐿️ **The squirrel** is innocent. It spent all night counting its nuts.
-      de: 🐿️ **Das Eichhörnchen** ist unschuldig. Es hat die ganze Nacht Nüsse gezählt.
-      es: 🐿️ **La ardilla** es inocente. Pasó toda la noche contando nueces.
-      fr: 🐿️ **L’écureuil** est innocent. Il a compté ses noisettes toute la nuit.
+      en: "**The squirrel** is innocent. It spent all night counting its nuts."
+      de: "**Das Eichhörnchen** ist unschuldig. Es hat die ganze Nacht Nüsse gezählt."
+      es: "**La ardilla** es inocente. Pasó toda la noche contando nueces."
+      fr: "**L’écureuil** est innocent. Il a compté ses noisettes toute la nuit."
     solution: {en: The oak., de: Die Eiche., es: El roble., fr: Le chêne.}
 
   - id: bench
@@ -181,10 +181,10 @@ clues:
           fr: Quand il fait beau, elle est à vos pieds.
     skip: {after: 3m}
     after:
-      en: 🐈 **The cat** is innocent. It was asleep in the lost property box.
-      de: 🐈 **Die Katze** ist unschuldig. Sie hat in der Fundkiste geschlafen.
-      es: 🐈 **El gato** es inocente. Dormía en la caja de objetos perdidos.
-      fr: 🐈 **Le chat** est innocent. Il dormait dans la caisse des objets trouvés.
+      en: "**The cat** is innocent. It was asleep in the lost property box."
+      de: "**Die Katze** ist unschuldig. Sie hat in der Fundkiste geschlafen."
+      es: "**El gato** es inocente. Dormía en la caja de objetos perdidos."
+      fr: "**Le chat** est innocent. Il dormait dans la caisse des objets trouvés."
     solution: {en: Your shadow., de: Dein Schatten., es: Tu sombra., fr: Ton ombre.}
 
   - id: gate
@@ -229,10 +229,10 @@ clues:
           fr: Beaucoup d’arbres y poussent.
     skip: {after: 3m}
     after:
-      en: 🦊 **The fox** is innocent. It was visiting its grandmother in the forest.
-      de: 🦊 **Der Fuchs** ist unschuldig. Er war bei seiner Oma im Wald.
-      es: 🦊 **El zorro** es inocente. Estaba con su abuela en el bosque.
-      fr: 🦊 **Le renard** est innocent. Il était chez sa grand-mère dans la forêt.
+      en: "**The fox** is innocent. It was visiting its grandmother in the forest."
+      de: "**Der Fuchs** ist unschuldig. Er war bei seiner Oma im Wald."
+      es: "**El zorro** es inocente. Estaba con su abuela en el bosque."
+      fr: "**Le renard** est innocent. Il était chez sa grand-mère dans la forêt."
     solution: {en: In the forest., de: Im Wald., es: En el bosque., fr: Dans la forêt.}
 
   - id: fence
@@ -271,10 +271,10 @@ clues:
           fr: Mimez-le avec vos mains. Où est-il après 7 nuits ?
     skip: {after: 3m}
     after:
-      en: 🐌 **The snail** is innocent. It is still climbing.
-      de: 🐌 **Die Schnecke** ist unschuldig. Sie klettert immer noch.
-      es: 🐌 **El caracol** es inocente. Todavía está subiendo.
-      fr: 🐌 **L’escargot** est innocent. Il grimpe encore.
+      en: "**The snail** is innocent. It is still climbing."
+      de: "**Die Schnecke** ist unschuldig. Sie klettert immer noch."
+      es: "**El caracol** es inocente. Todavía está subiendo."
+      fr: "**L’escargot** est innocent. Il grimpe encore."
     solution:
       en: After 7 nights it is 7 hands up, so it arrives on day **8**.
       de: Nach 7 Nächten ist sie 7 Hände hoch, also kommt sie an Tag **8** an.
@@ -321,10 +321,10 @@ clues:
           fr: Chaque saut fait une case de plus que le précédent.
     skip: {after: 3m}
     after:
-      en: 🐸 **The frog** is innocent. It was singing in the pond choir.
-      de: 🐸 **Der Frosch** ist unschuldig. Er hat im Teichchor gesungen.
-      es: 🐸 **La rana** es inocente. Cantaba en el coro de la charca.
-      fr: 🐸 **La grenouille** est innocente. Elle chantait à la chorale de la mare.
+      en: "**The frog** is innocent. It was singing in the pond choir."
+      de: "**Der Frosch** ist unschuldig. Er hat im Teichchor gesungen."
+      es: "**La rana** es inocente. Cantaba en el coro de la charca."
+      fr: "**La grenouille** est innocente. Elle chantait à la chorale de la mare."
     solution:
       en: The next jump is 6 long, to **22**.
       de: Der nächste Sprung ist 6 lang, bis zur **22**.
@@ -346,35 +346,19 @@ clues:
       en: |
         The mouse trades leftovers. How many crumbs does the cheese cost?
 
-        🍎 + 🍎 + 🍎 = 12
-
-        🍎 + 🍌 + 🍌 = 18
-
-        🧀 − 🍌 = 🍎
+        ![Three apples cost 12. An apple and two bananas cost 18. The cheese costs an apple and a banana.](prices.svg)
       de: |
         Die Maus handelt mit Resten. Wie viele Krümel kostet der Käse?
 
-        🍎 + 🍎 + 🍎 = 12
-
-        🍎 + 🍌 + 🍌 = 18
-
-        🧀 − 🍌 = 🍎
+        ![Drei Äpfel kosten 12. Ein Apfel und zwei Bananen kosten 18. Der Käse kostet einen Apfel und eine Banane.](prices.svg)
       es: |
         El ratón vende sobras. ¿Cuántas migas cuesta el queso?
 
-        🍎 + 🍎 + 🍎 = 12
-
-        🍎 + 🍌 + 🍌 = 18
-
-        🧀 − 🍌 = 🍎
+        ![Tres manzanas cuestan 12. Una manzana y dos plátanos, 18. El queso cuesta una manzana y un plátano.](prices.svg)
       fr: |
         La souris vend des restes. Combien de miettes coûte le fromage ?
 
-        🍎 + 🍎 + 🍎 = 12
-
-        🍎 + 🍌 + 🍌 = 18
-
-        🧀 − 🍌 = 🍎
+        ![Trois pommes coûtent 12. Une pomme et deux bananes, 18. Le fromage vaut une pomme et une banane.](prices.svg)
     answers: [{kind: number, value: 11}]
     attempts: {limit: 5}
     hints:
@@ -387,10 +371,10 @@ clues:
           fr: Une pomme coûte 4. Calculez ensuite la banane.
     skip: {after: 3m}
     after:
-      en: 🐭 **The mouse** is innocent. It was stuck in a lunch box.
-      de: 🐭 **Die Maus** ist unschuldig. Sie steckte in einer Brotdose fest.
-      es: 🐭 **El ratón** es inocente. Estaba atrapado en una fiambrera.
-      fr: 🐭 **La souris** est innocente. Elle était coincée dans une boîte à goûter.
+      en: "**The mouse** is innocent. It was stuck in a lunch box."
+      de: "**Die Maus** ist unschuldig. Sie steckte in einer Brotdose fest."
+      es: "**El ratón** es inocente. Estaba atrapado en una fiambrera."
+      fr: "**La souris** est innocente. Elle était coincée dans une boîte à goûter."
     solution:
       en: Apple 4, banana 7, cheese **11**.
       de: Apfel 4, Banane 7, Käse **11**.
@@ -439,10 +423,10 @@ clues:
           fr: Il sert à dessiner.
     skip: {after: 3m}
     after:
-      en: 🐰 **The rabbit** is innocent. It was at the dentist.
-      de: 🐰 **Der Hase** ist unschuldig. Er war beim Zahnarzt.
-      es: 🐰 **El conejo** es inocente. Estaba en el dentista.
-      fr: 🐰 **Le lapin** est innocent. Il était chez le dentiste.
+      en: "**The rabbit** is innocent. It was at the dentist."
+      de: "**Der Hase** ist unschuldig. Er war beim Zahnarzt."
+      es: "**El conejo** es inocente. Estaba en el dentista."
+      fr: "**Le lapin** est innocent. Il était chez le dentiste."
     solution: {en: A pencil., de: Ein Lineal., es: Una regla., fr: Un crayon.}
 
   - id: window
@@ -493,10 +477,10 @@ clues:
           fr: Quatre carreaux forment aussi un carré.
     skip: {after: 3m}
     after:
-      en: 🦉 **The owl** is innocent. It was teaching at night school.
-      de: 🦉 **Die Eule** ist unschuldig. Sie hat in der Abendschule unterrichtet.
-      es: 🦉 **El búho** es inocente. Daba clase en la escuela nocturna.
-      fr: 🦉 **Le hibou** est innocent. Il donnait un cours du soir.
+      en: "**The owl** is innocent. It was teaching at night school."
+      de: "**Die Eule** ist unschuldig. Sie hat in der Abendschule unterrichtet."
+      es: "**El búho** es inocente. Daba clase en la escuela nocturna."
+      fr: "**Le hibou** est innocent. Il donnait un cours du soir."
     solution:
       en: Nine small, four medium and one large make **14**.
       de: Neun kleine, vier mittlere und ein großes sind **14**.
@@ -511,19 +495,19 @@ clues:
       en: |
         Only one animal has no alibi. Which one? You can read your solved stations again.
 
-        🐈 cat, 🦊 fox, 🐸 frog, 🦔 hedgehog, 🐭 mouse, 🦉 owl, 🐰 rabbit, 🐌 snail, 🐿️ squirrel
+        **cat, fox, frog, hedgehog, mouse, owl, rabbit, snail, squirrel**
       de: |
         Nur ein Tier hat kein Alibi. Welches? Ihr könnt bei den gelösten Stationen nachlesen.
 
-        🐈 Katze, 🦊 Fuchs, 🐸 Frosch, 🦔 Igel, 🐭 Maus, 🦉 Eule, 🐰 Hase, 🐌 Schnecke, 🐿️ Eichhörnchen
+        **Katze, Fuchs, Frosch, Igel, Maus, Eule, Hase, Schnecke, Eichhörnchen**
       es: |
         Solo un animal no tiene coartada. ¿Cuál? Podéis releer las estaciones resueltas.
 
-        🐈 gato, 🦊 zorro, 🐸 rana, 🦔 erizo, 🐭 ratón, 🦉 búho, 🐰 conejo, 🐌 caracol, 🐿️ ardilla
+        **gato, zorro, rana, erizo, ratón, búho, conejo, caracol, ardilla**
       fr: |
         Un seul animal n’a pas d’alibi. Lequel ? Vous pouvez relire les stations résolues.
 
-        🐈 chat, 🦊 renard, 🐸 grenouille, 🦔 hérisson, 🐭 souris, 🦉 hibou, 🐰 lapin, 🐌 escargot, 🐿️ écureuil
+        **chat, renard, grenouille, hérisson, souris, hibou, lapin, escargot, écureuil**
     answers:
       - value: {en: hedgehog, de: Igel, es: erizo, fr: hérisson}
         typos: 1

@@ -125,8 +125,8 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   const buffer = Buffer.from(drawing.replace('><', '><metadata>47.2, 8.5</metadata><'));
   await (await pictureChooser).setFiles({ name: 'pier.svg', mimeType: 'image/svg+xml', buffer });
   expect(await (await uploaded).json()).toMatchObject({ size: drawing.length });
-  await expect(field(page, 'Task')).toHaveValue(/bollard\.\s+\[📎1\]\s*$/);
-  await field(page, 'Description of [📎1]').fill('The pier');
+  await expect(field(page, 'Task')).toHaveValue(/bollard\.\s+\[▣1\]\s*$/);
+  await field(page, 'Description of [▣1]').fill('The pier');
 
   await view(page, 'File');
   const yaml = field(page, 'Hunt file');

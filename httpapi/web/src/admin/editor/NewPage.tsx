@@ -3,6 +3,7 @@ import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
 import { language } from '../../i18n';
+import { ownName } from '../../i18n/choice';
 import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -346,7 +347,7 @@ function LanguageChoice({ offered, value, onChange }: LanguageChoiceProps) {
         {offered.map((tag) => (
           <Checkbox
             key={tag}
-            label={nativeName(tag)}
+            label={ownName(tag)}
             value={value.includes(tag)}
             onChange={(checked) => toggle(tag, checked)}
           />
@@ -355,8 +356,4 @@ function LanguageChoice({ offered, value, onChange }: LanguageChoiceProps) {
       <p className="muted small">{words.languagesHelp}</p>
     </fieldset>
   );
-}
-
-function nativeName(tag: string): string {
-  return sentence(new Intl.DisplayNames(tag, { type: 'language' }).of(tag) ?? tag);
 }

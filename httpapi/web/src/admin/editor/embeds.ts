@@ -7,9 +7,9 @@ export interface Embed {
 }
 
 const EMBED = /!?\[((?:\\.|[^\\[\]])*)\]\(<?media:[0-9a-f]{64}[^)\n]*\)/g;
-const MARKER = /\[📎(\d+)\]/g;
+const MARKER = /\[▣(\d+)\]/g;
 
-export const marker = (index: number) => `[📎${index + 1}]`;
+export const marker = (index: number) => `[▣${index + 1}]`;
 
 /** Returns the distinct embeds of a text, in order. */
 export function embedsOf(text: string): Embed[] {
