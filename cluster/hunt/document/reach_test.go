@@ -135,14 +135,14 @@ func TestLateWarnings(t *testing.T) {
 			trail("ends_at: 2026-05-01T11:00:00Z", "a, unlock: {at: "+noon+"}"),
 			"the earliest time is " + noon + ", and the hunt's end is",
 		},
-		"after past the end": {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "ends_at is " + noon},
+		"after past the end": {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "end is " + noon},
 		"closes before it": {
 			trail(morning, "a, unlock: {after: 3h}", "b, unlock: a, closes_at: "+noon),
 			"clues[1]: no team can unlock it in time",
 		},
 		"behind on the route": {
 			trail(morning+fixed, "a, round: r, unlock: {after: 3h}", "b, round: r, closes_at: "+noon),
-			"closes_at is " + noon,
+			"closing time is " + noon,
 		},
 		"late score": {
 			trail(team, "a, points: 1, unlock: {after: 50m}", "b, unlock: {score: 1}, skip: {after: 10m}"),

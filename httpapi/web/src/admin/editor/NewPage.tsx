@@ -22,7 +22,7 @@ import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
 import { languagesOf } from './languages';
-import { coverOf, inLanguages } from './templates';
+import { coverOf, inEach, inLanguages } from './templates';
 import { isExport, postFile, uploadMedia } from './upload';
 
 const words = catalog.create;
@@ -240,7 +240,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
         privacy,
         clock,
         id,
-        title: typedTitle ?? document.title,
+        title: typedTitle ? inEach(languages, typedTitle) : document.title,
         state: 'draft',
       };
       const { response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
@@ -343,7 +343,7 @@ function LanguageChoice({ offered, value, onChange }: LanguageChoiceProps) {
   return (
     <fieldset className="editor-checks">
       <legend>{words.languages}</legend>
-      <div className="editor-columns">
+      <div className="row wrap editor-language-choice">
         {offered.map((tag) => (
           <Checkbox
             key={tag}

@@ -21,6 +21,11 @@ export function inLanguages(document: JsonObject, languages: string[]): JsonObje
   return { ...asObject(reduce(document)), languages };
 }
 
+/** Returns a text that is the same in all languages, so that no translation is reported as missing. */
+export function inEach(languages: string[], text: string): Json {
+  return languages.length > 1 ? Object.fromEntries(languages.map((language) => [language, text])) : text;
+}
+
 /** Returns the URL of a template's cover, if that is a drawing. */
 export function coverOf({ document, files }: Schemas['Template']): string | undefined {
   const { cover } = asObject((document as JsonObject).brand);
