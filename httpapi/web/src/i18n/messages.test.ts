@@ -1,0 +1,96 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { messageUses } from '../../build/message-uses.ts';
+import * as messages from '../../build/messages.ts';
+import { bind } from './message';
+
+const { argumentsOf, CATALOGS, compile, flatten, parseMessage, placeholders, read } = messages;
+
+const files = CATALOGS.flatMap((catalog) => messages.languagesOf(catalog).map((language) => ({ catalog, language })));
+const isForServer = (path: string) => /^(shell|sheets)\./.test(path);
+
+describe.each(files)('$catalog/$language.json', ({ catalog, language }) => {
+  const english = flatten(read(catalog, 'en'));
+  const own = flatten(read(catalog, language));
+  const where = (wrong: (message: string, path: string) => boolean) =>
+    [...own].filter(([path, message]) => english.has(path) && wrong(message, path));
+
+  test('has exactly the English messages', () => {
+    const missing = [...english.keys()].filter((path) => !own.has(path));
+    const obsolete = [...own.keys()].filter((path) => !english.has(path));
+    expect({ missing, obsolete }).toEqual({ missing: [], obsolete: [] });
+  });
+
+  test('has the same arguments', () => {
+    expect(where((message, path) => argumentsOf(message).join() !== argumentsOf(english.get(path)!).join())).toEqual(
+      [],
+    );
+  });
+
+  // The form for millions in French and Spanish is optional.
+  test.each(['cardinal', 'ordinal'] as const)('has the %s forms of the numbers below 200', (type) => {
+    const rules = new Intl.PluralRules(language, { type });
+    const forms = Array.from({ length: 200 }, (_, n) => rules.select(n));
+    const lacksForm = (message: string) =>
+      placeholders(parseMessage(message)).some(
+        ([, kind, cases]) => kind === type && forms.some((form, n) => !cases![form] && !cases![`=${n}`]),
+      );
+    expect(where(lacksForm)).toEqual([]);
+  });
+
+  test.runIf(catalog === 'player')('gives the server only what it can format', () => {
+    expect(where((message, path) => isForServer(path) && /\{(?!\w+\})|'/.test(message))).toEqual([]);
+    expect(own.get('sheets.months')!.split(/\s/)).toHaveLength(12);
+  });
+});
+
+function sources(relative: string, pattern: RegExp, recursive = false) {
+  const directory = join(messages.directory, relative);
+  return readdirSync(directory, { recursive, encoding: 'utf8' })
+    .filter((name) => pattern.test(name) && !/[._]test\.|\.d\.ts$/.test(name))
+    .map((name) => ({ name, text: readFileSync(join(directory, name), 'utf8') }));
+}
+
+test('every message is used', () => {
+  const uses = sources('..', /\.tsx?$/, true).flatMap(({ name, text }) => messageUses(name, text));
+  const prefixes = [...new Set(uses)].map((use) => `${use}.`);
+  const server = [...sources('../..', /\.go$/), ...sources('../../../internal/sheets', /\.(go|html)$/)];
+  function isUsed(catalog: string, path: string): boolean {
+    if (isForServer(path)) return server.some(({ text }) => text.includes(`"${path.split('.')[1]}"`));
+    const full = `${catalog}.${path}.`;
+    return prefixes.some((prefix) => full.startsWith(prefix) || prefix.startsWith(full));
+  }
+  for (const catalog of CATALOGS) {
+    const unused = [...flatten(read(catalog, 'en')).keys()].filter((path) => !isUsed(catalog, path));
+    expect.soft(unused, catalog).toEqual([]);
+  }
+});
+
+test('uses are found through aliases, and an index uses a whole group', () => {
+  const text = `import { t } from '../i18n';
+    const { join: words, unused } = t;
+    show(words.title, t.errors[code as keyof typeof t.tabs], other.words);`;
+  expect(messageUses('a.ts', text)).toEqual(['player.join.title', 'player.errors']);
+});
+
+const FORMS = '{n, plural, =0 {none} one {one} two {two} few {few} many {many} other {# other}}';
+
+test.each([
+  ['en', FORMS, { n: 0 }, 'none'],
+  ['de', FORMS, { n: 1200 }, '1.200 other'],
+  ['ar', FORMS, { n: 103 }, 'few'],
+  ['ar-EG', FORMS, { n: 100 }, '١٠٠ other'],
+  ['fr', '{n, plural, one {one} other {other}}', { n: 1e6 }, 'other'],
+  ['en', '{n} and {n, number}', { n: 2030 }, '2030 and 2,030'],
+  ['en', '{on, select, true {<{name}>} other {}}', { on: true, name: '{n}' }, '<{n}>'],
+  ['ar', '{name}!', { name: 'Owls' }, '\u2068Owls\u2069!'],
+])('in %s, %s with %j is %s', (locale, message, values, expected) => {
+  const catalog = bind(compile({ message }), locale, locale === 'ar') as { message: (values: object) => string };
+  expect(catalog.message(values)).toBe(expected);
+});
+
+test('English replaces a message that is missing or has other arguments', () => {
+  const compiled = compile({ a: 'Yes', b: 'No', c: '{team}' }, { a: 'Ja', c: '{name}' });
+  expect(compiled).toEqual({ a: 'Ja', b: 'No', c: [['team']] });
+});
