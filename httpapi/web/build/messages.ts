@@ -3,7 +3,7 @@
 import { parse, TYPE, type MessageFormatElement } from '@formatjs/icu-messageformat-parser';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Plugin } from 'vite';
+import { minifySync, type Plugin } from 'vite';
 import type { Compiled, Part } from '../src/i18n/message.ts';
 
 export const CATALOGS = ['player', 'console'] as const;
@@ -98,7 +98,7 @@ export function messages(): Plugin {
             type: 'asset',
             name: `messages-${catalog}-${language}.js`,
             originalFileName: `src/i18n/${catalog}/${language}.json`,
-            source: `(self.cairnMessages??={}).${catalog}=${compiled}`,
+            source: minifySync('messages.js', `(self.cairnMessages ??= {}).${catalog} = ${compiled}`).code,
           });
         }
       }

@@ -10,7 +10,7 @@ const { argumentsOf, CATALOGS, compile, flatten, parseMessage, placeholders, rea
 const files = CATALOGS.flatMap((catalog) => messages.languagesOf(catalog).map((language) => ({ catalog, language })));
 const isForServer = (path: string) => /^(shell|sheets)\./.test(path);
 
-describe.each(files)('$catalog/$language.json', ({ catalog, language }) => {
+describe.each(files)('the $catalog catalog in $language', ({ catalog, language }) => {
   const english = flatten(read(catalog, 'en'));
   const own = flatten(read(catalog, language));
   const where = (wrong: (message: string, path: string) => boolean) =>
