@@ -18,6 +18,7 @@ import { TeamScreen } from './screens/TeamScreen';
 import { useCell } from './storage';
 import { usePlay } from './usePlay';
 
+const Keepsake = lazy(() => import('./keepsake/Keepsake'));
 const Leaderboard = lazy(() => import('./screens/Leaderboard'));
 const MapScreen = lazy(() => import('./map/MapScreen'));
 
@@ -52,6 +53,7 @@ function Screen({ path }: { path: string }) {
   const [section, id] = path.split('/');
   if (section === 'clues' && id) return <ClueScreen id={id} />;
   if (section === 'results' && finished) return <Results />;
+  if (section === 'keepsake' && (finished || phase === 'ended')) return <Keepsake />;
   switch (section) {
     case 'c':
       return <Station />;

@@ -1,3 +1,4 @@
+import { Medal } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { mediaUrl, useStandings, type Row } from '../../data';
 import { format, t } from '../../i18n';
@@ -5,6 +6,7 @@ import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
 import { Mark } from '../../ui/Mark';
 import { Thumbnail } from '../../ui/Picture';
+import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
 import { Title } from '../frame/Title';
@@ -33,6 +35,9 @@ export function Results() {
       <Summary rank={rank} row={row} held={held} />
       <AsOf time={ranks.asOf} />
       <Story />
+      <Link to="keepsake" className="button primary">
+        <Medal /> {t.keepsake.open}
+      </Link>
       <RejectedGuesses />
       <DelayedGuesses />
       <Photos />
