@@ -117,7 +117,6 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	printAccess(a, cl)
 	if err := settle(ctx, cl); err != nil {
 		return err
 	}
@@ -134,10 +133,16 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 		return err
 	}
 	stations.Poster = nil
+	// Only a screen with a token shows photos.
+	display, err := client.Call(ctx, c, rest.CreateDisplay, rest.HuntPath{Hunt: h.ID}, rest.NewHuntToken{Name: "Demo"})
+	if err != nil {
+		return fmt.Errorf("create the big screen's token: %w", err)
+	}
 	defer site.serve(cl, stations)()
-	if err := site.invite(a, h.ID, joinCode, cl.AdminToken()); err != nil {
+	if err := site.invite(a, h.ID, joinCode, cl.AdminToken(), display.Secret); err != nil {
 		return err
 	}
+	printAccess(a, cl)
 	return playDemo(ctx, a, cl, c, doc, teams, flags)
 }
 
@@ -155,11 +160,13 @@ func playDemo(
 	if flags.kill {
 		background.Go(func() { g.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
 	}
-	play.Run(playCtx, play.Config{
+	cfg := play.Config{
 		Hunt: doc, Teams: teams, Addrs: cl.URLs(), HTTP: c.HTTP, Seed: flags.seed,
 		For:       time.Duration(solveWithin * float64(flags.duration)),
 		Submitted: g.submitted, Wrong: g.wrong,
-	})
+	}
+	background.Go(func() { play.Judge(playCtx, c, cfg) })
+	play.Run(playCtx, cfg)
 	<-playCtx.Done() // people may still be playing
 	background.Wait()
 	return finishDemo(context.WithoutCancel(ctx), a, g, teams)
@@ -173,8 +180,7 @@ func settle(ctx context.Context, cl *local.Cluster) error {
 
 // printAccess prints how to operate the demo cluster.
 func printAccess(a *command.App, cl *local.Cluster) {
-	fmt.Fprintf(a.Stderr, `
-To operate the cluster from another terminal, with its admin token:
+	fmt.Fprintf(a.Stderr, `To operate the cluster from another terminal, with its admin token:
   export CAIRN_ADDR=%s CAIRN_TOKEN=%s
   ./cairn status --watch
 
@@ -197,7 +203,7 @@ func createDemoHunt(
 	if err != nil {
 		return nil, nil, err
 	}
-	doc.Public = true                            // so that the big screen needs no token
+	doc.Public = true                            // so that the home page lists it
 	doc.Registration = document.RegistrationOpen // so that the QR code on the big screen works without a card
 	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
 	pictures, err := huntfiles.Resolve(doc, files)

@@ -85,8 +85,8 @@ func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) 
 	return func() { server.Close() }
 }
 
-// invite prints the links that join the team with the given code, and the console's link.
-func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken string) error {
+// invite prints the link that joins the team with the given code and the console's link, and then the others.
+func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken, displayToken string) error {
 	out := term.NewScreen(a.Stderr, a.Getenv)
 	path := "/h/" + string(hunt)
 	link := sheets.JoinLink(s.public+path, code)
@@ -94,13 +94,12 @@ func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken stri
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stderr, "%s\n  %s  %s\n",
-		qr.Text(out.Color), out.Bold("Play here     "), sheets.JoinLink(s.local+path, code))
+	fmt.Fprintf(a.Stderr, "\n  %s  %s\n", out.Bold("Play here     "), sheets.JoinLink(s.local+path, code))
+	fmt.Fprintf(a.Stderr, "  %s  %s\n\n", out.Bold("Console       "), command.SignInLink(s.local, adminToken))
 	if s.public != s.local {
-		fmt.Fprintf(a.Stderr, "  %s  %s (the QR code)\n", out.Bold("On a phone    "), link)
+		fmt.Fprintf(a.Stderr, "%s\n  %s  %s (the QR code)\n", qr.Text(out.Color), out.Bold("On a phone    "), link)
 	}
-	fmt.Fprintf(a.Stderr, "  %s  %s\n", out.Bold("Console       "), command.SignInLink(s.local, adminToken))
-	fmt.Fprintf(a.Stderr, "  %s  %s/board\n", out.Bold("Big screen    "), s.local+path)
+	fmt.Fprintf(a.Stderr, "  %s  %s/board#token=%s\n", out.Bold("Big screen    "), s.local+path, displayToken)
 	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.Bold("Station sheets"), s.local+sheetsPath)
 	if s.public != s.local && strings.HasPrefix(s.public, "http://") {
 		fmt.Fprint(a.Stderr,

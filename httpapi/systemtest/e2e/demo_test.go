@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -21,6 +22,8 @@ const (
 	// demoWithin bounds a demo's start and end on a busy machine.
 	demoWithin = 2 * time.Minute
 )
+
+var linksFirst = regexp.MustCompile(`^Starting .*\s+Play here .*/join#.*\s+Console .*/admin#token=cairn_a_`)
 
 // TestDemo checks that two concurrent demos do not interfere and leave nothing behind.
 func TestDemo(t *testing.T) {
@@ -35,8 +38,8 @@ func TestDemo(t *testing.T) {
 				!strings.Contains(d.stdout.String(), "counted once") {
 				t.Errorf("the demo ended with %v and\n%s%s", err, d.stdout.String(), d.stderr.String())
 			}
-			if !strings.Contains(d.stderr.String(), "/admin#token=cairn_a_") {
-				t.Errorf("the demo printed no link to the console:\n%s", d.stderr.String())
+			if !linksFirst.MatchString(d.stderr.String()) {
+				t.Errorf("the demo did not begin with the links to the game and the console:\n%s", d.stderr.String())
 			}
 			d.wantNothingLeft()
 		})
@@ -44,7 +47,7 @@ func TestDemo(t *testing.T) {
 	both.Wait()
 }
 
-// TestDemoInterrupted sends SIGINT immediately, while nodes start, and while teams play.
+// TestDemoInterrupted sends SIGINT while nodes start, once they are ready, and while teams play.
 func TestDemoInterrupted(t *testing.T) {
 	skipShort(t)
 	parallel(t)

@@ -1,14 +1,16 @@
 // Package play simulates teams that play a hunt: they pause to think, guess wrong, submit near
-// misses, and retry. A retry uses the original idempotency key and must return the original
-// result.
+// misses, take hints, ask questions, send photos, and retry. A retry uses the original idempotency
+// key and must return the original result.
 //
 // A team's choices are determined by the seed and its index; their timing depends on the cluster.
 package play
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -51,6 +53,9 @@ const (
 	chanceNudge  = 0.10
 	chanceRepeat = 0.05 // repeat a wrong answer
 	chanceRetry  = 0.08 // retry with the same key
+	chanceHint   = 0.15
+	chanceAsk    = 0.02
+	chanceFinish = 0.25 // go to the finish although other clues are open
 	// guesses is the mean number of submissions per clue, used for pacing.
 	guesses = 1.8
 	// quickest and slowest bound a team's speed relative to the average.
@@ -125,8 +130,47 @@ func (p *player) play(ctx context.Context) {
 		case len(open) == 0:
 			return
 		}
-		p.guess(ctx, open[p.rng.IntN(len(open))])
+		clue := pick(p.rng, open)
+		p.seekHelp(ctx, clue)
+		p.guess(ctx, clue)
 	}
+}
+
+var questions = []string{
+	"We are stuck. Could you point us in the right direction?",
+	"Does the spelling matter here?",
+	"A gull has taken our sandwich. Is that part of the story?",
+	"May we split up for this one?",
+	"One of our phones is nearly empty. Can we go on with another?",
+}
+
+// seekHelp sometimes takes a hint or asks a question. The team plays on if that fails.
+func (p *player) seekHelp(ctx context.Context, clue rest.Clue) {
+	team := rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}
+	switch roll := p.rng.Float64(); {
+	case roll < chanceAsk:
+		client.Call(ctx, p.client, rest.AskQuestion, team, rest.NewRequest{Clue: clue.ID, Text: pick(p.rng, questions)})
+	case roll < chanceAsk+chanceHint && len(clue.Hints) > 0:
+		client.Call(ctx, p.client, rest.TakeHint, team, rest.NewHint{Clue: clue.ID, Hint: clue.Hints[0].ID})
+	}
+}
+
+// compose returns a guess. For a photo clue, it uploads one.
+func (p *player) compose(ctx context.Context, clue rest.Clue) (rest.NewSubmission, error) {
+	if !takesPhoto(clue) {
+		return rest.NewSubmission{Clue: clue.ID, Answer: p.answer(clue)}, nil
+	}
+	file := bytes.NewReader(photo(p.rng))
+	media, err := client.Call(ctx, p.client, rest.UploadMedia,
+		rest.UploadMediaParams{Hunt: p.cfg.Hunt.ID}, io.NewSectionReader(file, 0, file.Size()))
+	if err != nil {
+		return rest.NewSubmission{}, err
+	}
+	return rest.NewSubmission{Clue: clue.ID, Media: media.ID}, nil
+}
+
+func takesPhoto(clue rest.Clue) bool {
+	return clue.State == "open" && slices.Contains(clue.Kinds, "photo")
 }
 
 // start starts the team's clock, if it has its own.
@@ -143,7 +187,7 @@ func (p *player) start(ctx context.Context) {
 	}
 }
 
-// open lists the unlocked clues that the team can still solve. The finish comes last.
+// open lists the unlocked clues that the team can still solve. The finish usually comes last.
 func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
 	list, err := client.Call(ctx, p.client, rest.ListClues,
 		rest.CluesParams{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, nil)
@@ -153,14 +197,16 @@ func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
 	var open, finish []rest.Clue
 	for _, c := range list.Clues {
 		switch {
-		case c.SolvedAt != nil || p.stuck[c.ID] || len(p.answers(c.ID)) == 0:
+		case c.Finish && c.SolvedAt != nil:
+			return nil, nil
+		case c.SolvedAt != nil || p.stuck[c.ID] || len(p.answers(c.ID)) == 0 && !takesPhoto(c):
 		case c.Finish:
 			finish = append(finish, c)
 		default:
 			open = append(open, c)
 		}
 	}
-	if len(open) == 0 {
+	if len(open) == 0 || len(finish) > 0 && p.rng.Float64() < chanceFinish {
 		return finish, nil
 	}
 	return open, nil
@@ -168,14 +214,20 @@ func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
 
 // guess makes one submission, and sometimes the same one again.
 func (p *player) guess(ctx context.Context, clue rest.Clue) {
-	text := p.answer(clue)
+	guess, err := p.compose(ctx, clue)
+	if err != nil {
+		if ctx.Err() == nil && fsm.KindOf(err) != fsm.HuntOver {
+			p.fail(err)
+		}
+		return
+	}
 	p.number++
 	key := fmt.Sprintf("%s-%d", p.team.ID, p.number)
-	first := p.submit(ctx, clue.ID, text, key)
+	first := p.submit(ctx, guess, key)
 	if first == nil || p.rng.Float64() >= chanceRetry {
 		return
 	}
-	second := p.submit(ctx, clue.ID, text, key)
+	second := p.submit(ctx, guess, key)
 	if second != nil && (!second.Replayed || second.Submission != first.Submission || second.Verdict != first.Verdict) {
 		p.fail(fmt.Errorf("key %s counted as submission %s (%s), and again as %s (%s)",
 			key, first.Submission, first.Verdict, second.Submission, second.Verdict))
@@ -184,12 +236,11 @@ func (p *player) guess(ctx context.Context, clue rest.Clue) {
 
 // submit tries until there is a definite result, with the same key, as long as
 // ctx allows. It returns nil if there is none.
-func (p *player) submit(ctx context.Context, clue fsm.ClueID, text, key string) *rest.Submission {
+func (p *player) submit(ctx context.Context, guess rest.NewSubmission, key string) *rest.Submission {
 	start := time.Now()
 	for {
 		s, err := client.Call(ctx, p.client, rest.SubmitGuess,
-			rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID},
-			rest.NewSubmission{Clue: clue, Answer: text}, client.WithKey(key))
+			rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, guess, client.WithKey(key))
 		if err == nil {
 			p.cfg.Submitted(time.Since(start), s)
 			return s
@@ -204,7 +255,7 @@ func (p *player) submit(ctx context.Context, clue fsm.ClueID, text, key string) 
 		case fsm.KindOf(err) == fsm.Cooldown: // try again in a later turn
 			return nil
 		case fsm.KindOf(err) == fsm.AttemptsExhausted, fsm.KindOf(err) == fsm.HuntOver:
-			p.stuck[clue] = true
+			p.stuck[guess.Clue] = true
 			return nil
 		default:
 			p.fail(err)

@@ -56,6 +56,10 @@ func (j *judge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		json.NewEncoder(w).Encode(list)
 		return
 	}
+	if strings.HasSuffix(r.URL.Path, "/requests") {
+		fmt.Fprint(w, "{}")
+		return
+	}
 	j.busy++
 	if j.busy%7 == 0 {
 		w.WriteHeader(http.StatusServiceUnavailable)
