@@ -85,8 +85,9 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 		geolocation = "(self)"
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
+	compass := geolocation // the three sensors of an absolute orientation
 	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+camera+
-		", payment=(), usb=()")
+		", accelerometer="+compass+", gyroscope="+compass+", magnetometer="+compass+", payment=(), usb=()")
 	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
 	h.Set("Referrer-Policy", "strict-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")

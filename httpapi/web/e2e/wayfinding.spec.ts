@@ -7,7 +7,7 @@ test('a drawing becomes a plan, and then a turned map', async ({ cluster, organi
     map: {},
     clues: [{ id: 'oak', title: 'The oak', answers: ['acorn'] }],
   });
-  const desk = await organizer('/h/yard/edit', { serviceWorkers: 'block' });
+  const desk = await organizer('/h/yard/build', { serviceWorkers: 'block' });
   const { page } = desk;
   async function save() {
     await Promise.all([
