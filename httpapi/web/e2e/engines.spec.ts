@@ -184,6 +184,10 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.click('Ranks');
     await phone.see(/Otters You 2 solved scored in [\d:]+ 30.*The top ten/);
     await phone.fits('large-ranks');
+
+    await phone.open(`/h/${id}/team?lang=ar`);
+    await phone.see('إضافة هاتف');
+    await phone.fits('arabic-team');
   });
 
   test(`${engine.name}: an organizer builds and starts a hunt, and the big screen follows`, async ({

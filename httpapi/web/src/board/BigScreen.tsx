@@ -119,7 +119,9 @@ function Invitation({ hunt }: { hunt: Hunt }) {
       <div className="stack tight">
         <h2>{t.bigScreen.scan}</h2>
         <p className="muted">{t.bigScreen.howToJoin[hunt.registration]}</p>
-        <a href={url}>{url.replace(/^https?:\/\//, '')}</a>
+        <a href={url}>
+          <bdi>{url.replace(/^https?:\/\//, '')}</bdi>
+        </a>
       </div>
     </section>
   );

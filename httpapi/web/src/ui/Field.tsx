@@ -25,7 +25,7 @@ export function Field({ label, type, hint, verbatim, onChange, children, classNa
           id={id}
           type={type as 'text'} // Preact's types take only one type at a time
           className={`input grow ${className}`}
-          dir="auto"
+          dir={rest.value ? 'auto' : undefined} // an empty field would be left to right
           aria-describedby={hint && `${id}-hint`}
           onChange={(event) => onChange(event.currentTarget.value)}
           {...(verbatim && noCorrection)}

@@ -137,8 +137,8 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
                   ? t.clues.solvedBy({ player: solver })
                   : t.clues.states.solved}
           </strong>
-          <p className="muted" dir="auto">
-            {elsewhere ? clue.title : answers?.join(', ')}
+          <p className="muted">
+            <bdi>{elsewhere ? clue.title : answers?.join(', ')}</bdi>
           </p>
         </div>
         {points > 0 && <strong className="solved-points">{format.signed(points)}</strong>}

@@ -70,7 +70,6 @@ export function Join() {
           <Button onClick={() => setStep('register')}>{t.register.open}</Button>
         </div>
       )}
-      <LanguageMenu hunt={hunt} />
       {hunt?.description && <Markdown text={hunt.description} />}
     </Cover>
   );
@@ -96,9 +95,11 @@ export function Connecting() {
 }
 
 function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNode }) {
-  const title = useGameState().hunt?.title ?? huntTitle;
+  const { hunt } = useGameState();
+  const title = hunt?.title ?? huntTitle;
   return (
     <main className="cover">
+      <LanguageMenu hunt={hunt} />
       <BrandCover />
       <div className="cover-head brand">
         <Mark size={76} className="stacking" />

@@ -4,7 +4,6 @@ import { phaseOf } from '../../data/phase';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Markdown } from '../../ui/Markdown';
 import { navigate } from '../../ui/router';
 import { isOpen } from '../clues/summary';
@@ -40,7 +39,6 @@ export function StartVisit({ hunt }: { hunt: Hunt }) {
         <Alert>{action.error}</Alert>
         <p className="muted small center">{t.visit.help}</p>
       </div>
-      <LanguageMenu hunt={hunt} />
       {hunt.description && <Markdown text={hunt.description} />}
       <PrivacyNotice privacy={hunt.privacy} />
     </>

@@ -87,7 +87,9 @@ export function AddPhone({ primary = false }) {
               <QrCode text={url} label={t.team.qr} />
             </Boundary>
           </div>
-          <p className="printed-code">{team.join_code}</p>
+          <p className="printed-code" dir="ltr">
+            {team.join_code}
+          </p>
           <p className="muted small center">{t.team.addPhoneHelp}</p>
           <ShareButton url={url} />
         </Dialog>
