@@ -49,6 +49,7 @@ func TestVisitsOutliveVisitors(t *testing.T) {
 	key := []string{rest.KeyHeader, "0123456789-0123456789-0123"}
 	first := visit(1, key...)
 	s.cluster.Clock = newServerFrom(t, nextDay).cluster.Clock
+	s.cluster.Tick()
 	for i := range 900 {
 		visit(i % 3)
 	}
@@ -121,10 +122,33 @@ func TestHuntWithoutALeaderboard(t *testing.T) {
 			check("the socket", asJSON(f.take()), "blue")
 			f.disconnect()
 			stream.close()
-			check("the stream", fmt.Sprint(stream.events), "blue")
+			check("the stream", fmt.Sprint(stream.boards), "blue")
 		}
 		if a := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard", apitest.Organizer, ""); !strings.Contains(a.body, "blue") {
 			t.Errorf("organizers get %s", a.body)
+		}
+	})
+}
+
+func TestEvictionEndsAVisitorsSocket(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		s.useBubbleTime()
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, visitorTrail)
+		s.must(t, nil, "PUT", trailPath+"/budget", apitest.Admin, `{"bytes":1048576}`)
+		var first *phone
+		for range 900 {
+			v, err := s.visit(unchecked{t}, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if first == nil {
+				first = s.phone("trail", v.Team.ID, v.Token).connect()
+				s.elapse(time.Second)
+			}
+		}
+		s.elapse(time.Second)
+		if messages := asJSON(first.take()); !strings.Contains(messages, "unauthenticated") {
+			t.Errorf("the phone got %s", messages)
 		}
 	})
 }

@@ -23,7 +23,7 @@ const (
 
 // The groups of visitors.
 const (
-	groupNew = iota // no right answer yet
+	groupNew = iota // no right answer or arrival yet
 	groupPlaying
 	groupLarge
 	groups
@@ -53,7 +53,7 @@ func (v *visitors) groupOf(t *state.Team) *visitorGroup {
 	switch solves := int64(t.Verdicts[view.VerdictCorrect]); {
 	case t.Memory > largeVisitor+largePerSolve*solves:
 		return &v[groupLarge]
-	case solves > 0:
+	case solves > 0 || t.Verdicts[view.VerdictArrived] > 0:
 		return &v[groupPlaying]
 	}
 	return &v[groupNew]
