@@ -50,3 +50,9 @@ export async function picture(page: Page, type: string, width: number, height: n
   );
   return Buffer.from(url.split(',')[1]!, 'base64');
 }
+
+/** One second of silence: a WAV header for 8-bit mono at 8 kHz, and the samples. */
+export const recording = Buffer.concat([
+  Buffer.from('52494646641f000057415645666d74201000000001000100401f0000401f00000100080064617461401f0000', 'hex'),
+  Buffer.alloc(8000, 128),
+]);

@@ -1,11 +1,5 @@
 import { expect, test } from './fixtures';
-import { button, chooseFile, createHunt, join, verdicts } from './player';
-
-/** One second of silence: a WAV header for 8-bit mono at 8 kHz, and the samples. */
-const recording = Buffer.concat([
-  Buffer.from('52494646641f000057415645666d74201000000001000100401f0000401f00000100080064617461401f0000', 'hex'),
-  Buffer.alloc(8000, 128),
-]);
+import { button, chooseFile, createHunt, join, recording, verdicts } from './player';
 
 test('a teacher hides a task behind a sheet, and a team follows the story to its end', async ({
   cluster,
