@@ -159,7 +159,7 @@ func BenchmarkTrailHeap(b *testing.B) {
 	const step, total = 10_000, 300_000
 	s := newRealServer(b)
 	s.must(b, nil, "POST", "/v1/hunts", apitest.Organizer, visitorTrail)
-	s.must(b, nil, "PUT", trailPath+"/budget", apitest.Admin, fmt.Sprintf(`{"bytes":%d}`, 19<<20))
+	s.must(b, nil, "PUT", trailPath+"/budget", apitest.Admin, fmt.Sprintf(`{"bytes":%d}`, 19_800_000))
 	var heaps []float64
 	var board rest.Leaderboard
 	kept := 0

@@ -40,7 +40,7 @@ func (d *Document) Guessable(c *Clue) *answer.Clue {
 	out := &answer.Clue{
 		ID: string(c.ID), Hunt: string(d.ID), Series: string(d.Series),
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges,
-		Limited: d.attemptLimit(c) > 0,
+		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 	}
 	for _, choice := range c.Choices {
 		out.Choices = append(out.Choices, choice.ID)

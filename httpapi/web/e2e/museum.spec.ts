@@ -1,8 +1,9 @@
 import type { Page } from '@playwright/test';
-import { expect, test } from './fixtures';
+import { expect, onEmptyServer } from './fixtures';
 import { print } from './paper';
 import { button, chooseFile, recording } from './player';
-test.use({ actionTimeout: 20000 }); // TMP
+
+const test = onEmptyServer();
 
 async function answer(page: Page, text: string) {
   await page.getByRole('textbox', { name: /^Your (answer|number)/ }).fill(text);
@@ -20,7 +21,6 @@ async function choose(page: Page, name: string) {
 test('a museum opens a trail, and visitors play it after one press', async ({ cluster, device, organizer }) => {
   const curator = await organizer('/new', { token: cluster.adminToken, timezoneId: 'Europe/Paris' });
   const desk = curator.page;
-  desk.setDefaultTimeout(20000); // TMP
   await desk.getByRole('button', { name: /^Museum trail/ }).click();
   await desk.getByRole('checkbox', { name: 'Français' }).check();
   await button(desk, 'Create hunt').click();
@@ -32,14 +32,12 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
   await desk.getByRole('link', { name: 'Visits' }).click();
   const sheet = await print(button(desk, 'Print poster and sheets'), cluster.dir);
   const poster = sheet();
-  await desk.screenshot({ path: '/tmp/runs/s/d-draft.png' }); // TMP
   await button(desk, 'Open the trail').click();
   await expect(button(desk, 'Open the trail')).toBeHidden();
 
   async function visitor(name: string, locale = 'en-US') {
     const phone = await device(name, { locale });
     let presses = 0;
-    phone.page.setDefaultTimeout(20000); // TMP
     await phone.page.exposeFunction('countPress', () => presses++);
     await phone.page.addInitScript(`addEventListener('pointerdown', () => countPress(), true)`);
     return { phone, page: phone.page, main: phone.page.getByRole('main'), presses: () => presses };
@@ -55,7 +53,6 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
     await expect(main).toContainText('Ida Morel left us a locked box');
     expect(presses(), 'presses from the poster to the first task').toBe(1);
     await expect(page.getByRole('link', { name: 'Ranks' })).toBeHidden();
-    await page.screenshot({ path: '/tmp/runs/s/p-first.png' }); // TMP
 
     const guide = main.locator('audio');
     await guide.press('Space');
@@ -69,7 +66,6 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
       await page.goto(sheet(`The ${color} jar`));
       await answer(page, text);
     }
-    await page.screenshot({ path: '/tmp/runs/s/p-yellow.png' }); // TMP
     await page.getByRole('link', { name: 'Clues', exact: true }).click();
     await main.getByRole('link', { name: /^The paint box/ }).click();
     await page.getByRole('textbox', { name: /^Your (answer|number)/ }).fill('9274');
@@ -77,7 +73,6 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
     await page.getByRole('link', { name: 'Results', exact: true }).click();
     await expect(main).toContainText('only a small mirror');
     await expect(main).not.toContainText('1st place');
-    await page.screenshot({ path: '/tmp/runs/s/p-end.png' }); // TMP
   });
 
   await test.step('another begins at a station, in French, and leaves', async () => {
@@ -86,8 +81,6 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
     await main.locator('button.primary').click();
     await expect(main).toContainText('Combien de mains gauches');
     expect(presses(), 'presses from a station to its task').toBe(1);
-    await page.waitForTimeout(800); // TMP
-    await page.screenshot({ path: '/tmp/runs/s/p-red.png' }); // TMP
     await main.getByRole('textbox').fill('5');
     await page.keyboard.press('Enter');
     await expect(main).toContainText('Ce rouge est de l’ocre');
@@ -102,10 +95,4 @@ test('a museum opens a trail, and visitors play it after one press', async ({ cl
     '0',
   ]);
   await curator.audit('visits');
-  await desk.setViewportSize({ width: 390, height: 844 }); // TMP
-  await desk.screenshot({ path: '/tmp/runs/s/p-visits.png' }); // TMP
-  await desk.setViewportSize({ width: 1280, height: 800 }); // TMP
-  await desk.goto(poster + '/board'); // TMP
-  await desk.waitForTimeout(2000); // TMP
-  await desk.screenshot({ path: '/tmp/runs/s/d-board.png' }); // TMP
 });

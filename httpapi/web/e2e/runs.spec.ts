@@ -10,19 +10,15 @@ test('the sheets of a deleted first run serve the next one', async ({ cluster, d
   await cluster.cli('hunt', 'print', 'relay', '-f', sheets);
   const tablet = await device('tablet');
   const { page } = tablet;
-  page.setDefaultTimeout(20000); // TMP
   await join(tablet, 'relay', firstCard);
 
   const desk = (await organizer('/h/relay/results')).page;
-  desk.setDefaultTimeout(20000); // TMP
   await button(desk, 'Run again').click();
-  await desk.screenshot({ path: '/tmp/runs/s/d-again.png' }); // TMP
   await button(desk, 'Create run').click();
   await expect(desk).toHaveURL(/relay-2\/teams/);
   await cluster.api('POST', '/hunts/relay-2/state', { state: 'open' });
   await desk.getByRole('link', { name: 'Hunts', exact: true }).click();
   await expect(desk.getByRole('list', { name: 'Other runs of Relay' })).toContainText('Run 1');
-  await desk.screenshot({ path: '/tmp/runs/s/d-list.png' }); // TMP
   const team = await cluster.addTeam('relay-2', { id: 'otters', name: 'Otters' });
 
   // The tablet still shows the first run when the next class types its code.

@@ -152,7 +152,7 @@ type Clue struct {
 	Answers []Answer
 	Nudges  []Answer
 	Choices []string // ids
-	Limited bool     // attempts are limited
+	Limited bool     // attempts are limited, or a limit would be of no use
 
 	Series string // the id of the hunt's first run, or empty
 }
