@@ -204,7 +204,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
 		Registration: v.Registration, URL: a.site.HuntURL(v.ID), Preview: v.Preview, Privacy: rest.Privacy(v.Privacy),
-		Map: restMap(v.Map), AutoCheckIn: v.AutoCheckIn,
+		Map:        restMap(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
 		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
 		TimeZone: v.TimeZone, TimePrecision: optionalDuration(v.TimePrecision),

@@ -141,6 +141,7 @@ func describeGuesses(out *rest.Clue, c *play.ClueView) {
 	out.Multiple = c.Form.Multiple
 	out.MaxAccuracyM = c.Form.MaxAccuracyM
 	out.Location = restLocation(c.Form.Location)
+	out.AutoCheckIn = c.AutoCheckIn
 	out.Parts = restParts(c.Found, c.Needed)
 	out.Tags = c.Tags
 	out.Meta = json.RawMessage(c.Meta)

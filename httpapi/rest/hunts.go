@@ -119,9 +119,6 @@ type Hunt struct {
 	Run         int        `json:"run,omitempty"`                     // of a later run: its number, from 2
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"` // present if only organizers get ranks; others get empty leaderboards
 
-	// AutoCheckIn lets a phone check in by itself when it reaches a pin. It is shown to those who see Map.
-	AutoCheckIn bool `json:"auto_check_in,omitempty"`
-
 	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
 	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact
 	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end

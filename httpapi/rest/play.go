@@ -90,6 +90,7 @@ type Clue struct {
 	Choices      []Choice          `json:"choices,omitempty"`        // the options of a multiple-choice clue
 	Multiple     bool              `json:"multiple,omitempty"`       // several choices may be selected
 	Location     *Location         `json:"location,omitempty"`       // absent if the clue has no place
+	AutoCheckIn  bool              `json:"auto_check_in,omitempty"`  // an app may check in by itself within the location's radius
 	MaxAccuracyM float64           `json:"max_accuracy_m,omitempty"` // a position that is less accurate, in meters, gets poor_fix
 	Parts        *Parts            `json:"parts,omitempty"`          // present if the clue needs several answers
 	Files        []File            `json:"files,omitempty"`          // downloads

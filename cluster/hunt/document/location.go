@@ -191,3 +191,18 @@ func (c *Clue) Form() Form {
 func (c *Clue) maxAccuracyM() float64 {
 	return cmp.Or((&answer.Clue{Answers: c.Answers}).MaxAccuracyM(), c.Location.maxAccuracyM())
 }
+
+// AllowsAutoCheckIn reports whether a phone may check in to a clue without a tap. away means that its team has yet
+// to arrive, which costs nothing. A check-in within the pin's radius is correct, unless the pin was moved while it
+// waited for a connection, so a wrong one must be free too.
+func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
+	if !d.AutoCheckIn || c.ID == d.FinishClue || c.Location == nil || c.Location.Show != ShowExact {
+		return false
+	}
+	if away {
+		return c.Arrive != nil && c.Arrive.WithinM > 0
+	}
+	price := d.WrongAnswer(c)
+	free := d.attemptLimit(c) == 0 && price.Cost == 0 && price.Penalty == 0
+	return free && c.Require == 0 && c.Form().Location.RadiusM > 0
+}

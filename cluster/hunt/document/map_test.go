@@ -68,3 +68,34 @@ func TestPlanNeedsLevel2(t *testing.T) {
 		t.Error("a cluster at level 1 accepts a plan")
 	}
 }
+
+func TestAllowsAutoCheckIn(t *testing.T) {
+	const on = "auto_check_in: true"
+	const checkIn = "answers: [{kind: geo, lat: 1, lon: 1}], "
+	const pin = "location: {lat: 1, lon: 1}"
+	for _, tt := range []struct {
+		hunt, clue string
+		want       bool
+	}{
+		{on, checkIn + pin, true},
+		{on + ", attempts: {limit: 1}", "arrive: {within_m: 30}, answers: [oak], " + pin, true},
+		{"title: Off", checkIn + pin, false},
+		{on + ", finish_clue: a", checkIn + pin, false},
+		{on + ", attempts: {limit: 3}", checkIn + pin, false},
+		{on + ", attempts: {cost: 1}", checkIn + pin, false},
+		{on + ", attempts: {penalty: 1m}", checkIn + pin, false},
+		{on, checkIn + "location: {show: area}", false},
+		{on, checkIn + "location: {show: none}", false},
+		{on, checkIn + "location: {lat: 1.01, lon: 1}", false},
+		{on, "answers: [oak], " + pin, false},
+	} {
+		d, err := ParseYAML(fmt.Appendf(nil, "{id: h, %s, clues: [{id: a, %s}]}", tt.hunt, tt.clue))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &d.Clues[0]
+		if got := d.AllowsAutoCheckIn(c, c.Arrive != nil); got != tt.want {
+			t.Errorf("%s, %s: got %t", tt.hunt, tt.clue, got)
+		}
+	}
+}

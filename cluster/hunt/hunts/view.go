@@ -30,8 +30,7 @@ type View struct {
 	// Preview is true if the view has only what a registration form needs; see access.Preview.
 	Preview bool
 
-	Map         *document.Map // for the hunt's teams and organizers; not set in lists
-	AutoCheckIn bool          // likewise
+	Map *document.Map // for the hunt's teams and organizers; not set in lists
 
 	// The remaining fields are set for organizers only.
 	Reason     string // of the last state change
@@ -142,7 +141,6 @@ func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
 	if session.Who().Can(access.Member, h.ID, "") {
 		v.Map = h.Document.Map
-		v.AutoCheckIn = h.Document.AutoCheckIn
 	}
 	if session.Who().Can(access.Organize, h.ID, "") {
 		v.Document = h.JSON

@@ -30,6 +30,7 @@ type ClueView struct {
 	Bonus       int64   // of this team
 	FirstSolves []int64 // the bonuses of all first solves
 	Finish      bool    // solving it ends the team's play
+	AutoCheckIn bool    // a phone may check in without a tap
 	Solution    string  // see showsSolution
 	Wrong       rules.WrongAnswer
 	Hints       []HintView
@@ -44,6 +45,7 @@ func clueView(doc *document.Document, c *document.Clue, progress view.Clue) Clue
 	v.Value = c.Points
 	v.FirstSolves = c.FirstSolves
 	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
+	v.AutoCheckIn = doc.AllowsAutoCheckIn(c, progress.Away)
 	if progress.Away {
 		v.Form = c.ArrivalForm()
 		return v

@@ -2,7 +2,7 @@
 # positions, and replace the map with a picture of your own or with map tiles.
 id: gull-island
 languages: [en, de]
-brand: {logo: logo.svg, cover: lighthouse.svg, color: "#17506b"}
+brand: {logo: logo.svg, cover: cover.svg, color: "#17506b"}
 title: {en: The Keeper of Gull Island, de: Die Wärterin der Möweninsel}
 description:
   en: |

@@ -31,6 +31,12 @@ export function onGround([origin, right, bottom]: Point[], { x, y }: PlanPoint):
   return { lat: along('lat'), lon: along('lon') };
 }
 
+/** Whether three corners, in the order of onGround, flip a picture over. */
+export function isMirrored(corners: Point[]): boolean {
+  const [origin, right, bottom] = corners as [Point, Point, Point];
+  return (bottom.lon - origin.lon) * (right.lat - origin.lat) <= (bottom.lat - origin.lat) * (right.lon - origin.lon);
+}
+
 /** The shape of a picture that cannot be loaded, or has no size. */
 const DEFAULT_ASPECT = 4 / 3;
 

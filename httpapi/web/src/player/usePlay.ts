@@ -18,7 +18,9 @@ const phases = {
 export function usePlay() {
   const state = useGameState();
   const clock: Clock = state.team?.clock ?? { state: 'running' };
-  const finished = clock.state === 'finished' || !!state.team?.finished_at || !!state.ending;
+  // A permanent trail never ends, so its visitors need no finish to get their results.
+  const visited = !!state.team?.visitor && state.team.solves > 0 && !state.clues.some(isOpen);
+  const finished = clock.state === 'finished' || !!state.team?.finished_at || !!state.ending || visited;
   // In a hunt without a clock, a team that has finished may go on with its open clues.
   const done = finished && clock.state === 'running' && !state.clues.some(isOpen);
   const phase = done ? 'ended' : phases[clock.state];

@@ -1,6 +1,7 @@
 import { useStandings } from '../../data';
 import { format, locale, t } from '../../i18n';
 import { knownZone } from '../../i18n/zone';
+import { BrandCover } from '../../ui/Brand';
 import { Mark } from '../../ui/Mark';
 import { divisionOf, finalStatus, timesOf } from '../standing';
 import { hasScored, usePlay } from '../usePlay';
@@ -20,7 +21,7 @@ export function Certificate({ names }: { names: string }) {
   return (
     <section className="certificate" aria-label={t.keepsake.certificate}>
       <div className="certificate-frame">
-        {hunt.brand?.cover_url && <img className="certificate-cover" src={hunt.brand.cover_url} alt="" />}
+        <BrandCover />
         <Mark size={96} />
         <h2>{t.keepsake.certificate}</h2>
         <div>

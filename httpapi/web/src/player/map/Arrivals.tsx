@@ -10,16 +10,16 @@ import { locator, usePosition } from '../device/position';
 import { useEntries } from '../guess/entries';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
-import { checksInAutomatically, isAt } from './pins';
+import { isAt } from './pins';
 import { keepAwake, signalArrival } from './settings';
 
 const TOAST_MS = 6000;
 
 /** Keeps the screen on, signals arrivals and checks in, on any screen. It is loaded once a clue has a place. */
 export default function Arrivals() {
-  const { hunt, clues } = usePlay();
+  const { clues } = usePlay();
   const places = clues.filter((clue) => isOpen(clue) && placeOf(clue));
-  const automatic = hunt.auto_check_in ? places.filter(checksInAutomatically) : [];
+  const automatic = places.filter((clue) => clue.auto_check_in);
   const { fix } = usePosition(automatic.length > 0);
   const [awake] = useCell(keepAwake);
   // A hidden page loses its lock and its fix, so the next fix requests the lock again.
@@ -73,7 +73,7 @@ function useCheckIn(clues: Clue[], fix?: Position) {
     // The displayed fix may be old, and the clue may change while a new one is measured.
     const position = await locator.acquire(max_accuracy_m).catch(() => undefined);
     const clue = game.state.get().clues.find((clue) => clue.id === id);
-    if (position && clue && checksInAutomatically(clue) && isAt(clue, position))
+    if (position && clue?.auto_check_in && isOpen(clue) && isAt(clue, position))
       await game.submit({ clue: id, position });
     else sent.delete(id);
   }

@@ -48,11 +48,12 @@ export default function MapScreen({ focus }: { focus?: string }) {
 }
 
 function Settings() {
+  const automatic = usePlay().clues.some((clue) => clue.auto_check_in);
   const [signal, setSignal] = useCell(signalArrival);
   const [awake, setAwake] = useCell(keepAwake);
   return (
     <div className="map-settings">
-      {usePlay().hunt.auto_check_in && <p className="muted small">{t.map.autoCheckIn}</p>}
+      {automatic && <p className="muted small">{t.map.autoCheckIn}</p>}
       <label className="row">
         <input type="checkbox" checked={signal} onChange={() => setSignal(!signal)} /> {t.map.signal}
       </label>

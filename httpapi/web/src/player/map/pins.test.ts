@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Clue } from '../../data';
-import { checksInAutomatically, isAt, pinsOf } from './pins';
+import { isAt, pinsOf } from './pins';
 
 const location = { show: 'exact', lat: 47, lon: 8, radius_m: 25 };
 const clue = (fields = {}) => ({ id: 'a', state: 'open', kinds: ['geo'], location, ...fields }) as Clue;
@@ -8,19 +8,6 @@ const clue = (fields = {}) => ({ id: 'a', state: 'open', kinds: ['geo'], locatio
 test('a clue that unlocks later gets the next number', () => {
   const clues = [clue({ id: 'late', unlocked_at: '2030-01-02T00:00:00Z' }), clue({ location: undefined }), clue()];
   expect(pinsOf(clues, false).map(({ clue, number }) => `${number} ${clue.id}`)).toEqual(['1 a', '2 late']);
-});
-
-test.each([
-  [{}, true],
-  [{ arrive: { by: 'position' }, attempts_left: 1 }, true],
-  [{ finish: true }, false],
-  [{ attempts_left: 3 }, false],
-  [{ wrong_answer: { cost: 1 } }, false],
-  [{ location: { ...location, show: 'area' } }, false],
-  [{ location: { ...location, radius_m: undefined } }, false],
-  [{ kinds: ['code'] }, false],
-])('automatic check-in with %j is %s', (fields, want) => {
-  expect(checksInAutomatically(clue(fields))).toBe(want);
 });
 
 test('a place is reached by an accurate fix within all of its radii', () => {

@@ -1,6 +1,6 @@
 import type { Clue, Position } from '../../data';
 import { onPlan } from '../../map/picture';
-import { isOpen, placeOf, type Place } from '../clues/summary';
+import { placeOf, type Place } from '../clues/summary';
 import { DEFAULT_MAX_ACCURACY_M } from '../device/locator';
 import { distance } from '../geometry';
 
@@ -33,15 +33,4 @@ export function isAt(clue: Clue, fix: Position): boolean {
   if (!place || fix.accuracy_m > (clue.max_accuracy_m ?? DEFAULT_MAX_ACCURACY_M)) return false;
   const required = (!place.area && clue.location?.required_within_m) || Infinity;
   return distance(fix, place) + MARGIN_M <= Math.min(place.radius || NEAR_M, required);
-}
-
-/**
- * Whether the phone may check in without a tap. A check-in within the radius is correct, unless the pin was moved while
- * it waited for a connection, so a wrong one must also be free. An arrival always is.
- */
-export function checksInAutomatically(clue: Clue): boolean {
-  const { location } = clue;
-  const atPin = clue.kinds.includes('geo') && location?.show === 'exact' && !!location.radius_m;
-  const free = !!clue.arrive || (clue.attempts_left === undefined && !clue.wrong_answer && !clue.parts);
-  return isOpen(clue) && !clue.finish && atPin && free;
 }

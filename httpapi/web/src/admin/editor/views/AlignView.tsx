@@ -6,7 +6,7 @@ import { editor as catalog } from '../../../i18n/console';
 import { boundsOf, type Background } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer, Marker, TurnedPicture } from '../../../map/layers';
-import { aspectOf, onGround, planOf } from '../../../map/picture';
+import { aspectOf, isMirrored, onGround, planOf } from '../../../map/picture';
 import { Button } from '../../../ui/Button';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { defaultMap } from '../../data';
@@ -82,7 +82,7 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
         </Button>
         <span className="grow" />
         <Button onClick={onClose}>{t.common.cancel}</Button>
-        <Button variant="primary" disabled={!corners} onClick={() => apply(corners!)}>
+        <Button variant="primary" disabled={!corners || isMirrored(corners)} onClick={() => apply(corners!)}>
           {catalog.map.aligned}
         </Button>
       </div>
