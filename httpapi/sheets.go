@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"time"
 	_ "time/tzdata" // a container may have no time zone database
@@ -84,11 +83,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 
 func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {
 	h := a.restHunt(c.game.Hunts.Get(c.session))
-	scheme := "http://"
-	if a.site.Secure(c.R) {
-		scheme = "https://"
-	}
-	return sheets.New(&h, teams, cmp.Or(h.URL, scheme+c.R.Host+"/h/"+string(h.ID)), zone, language)
+	return sheets.New(&h, teams, a.site.BaseURL(c.R)+"/h/"+string(h.ID), zone, language)
 }
 
 func writeSheets(c *call, set *sheets.Set) error {

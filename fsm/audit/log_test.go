@@ -100,10 +100,14 @@ func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 	const last = 3 * MaxPool
 	for at := 10; at <= last; at++ {
 		l.Add(act(at, "organizer", "flood", 1), 0)
+		invited := act(at, "organizer", fmt.Sprint("invited", at), 1)
+		invited.ID += "i"
+		invited.Actor.Name = "Ada"
+		l.Add(invited, 0)
 		l.Add(act(last+at, "judge", fmt.Sprint("judge", at), 1), 0) // an organizer can create judges
 	}
 	l = restore(t, &l)
-	if l.Len() != len(others)+2*MaxStream || slices.ContainsFunc(others, func(a Act) bool { return !l.Has(a) }) {
+	if l.Len() != len(others)+3*MaxStream || slices.ContainsFunc(others, func(a Act) bool { return !l.Has(a) }) {
 		t.Errorf("%d records remain, or another stream lost one", l.Len())
 	}
 	const dropped = 2*last - MaxStream

@@ -123,6 +123,7 @@ test('an organizer erases positions and manages webhooks', async ({ cluster, org
   await expect(page.getByRole('row', { name: 'Otters' })).toContainText('10');
 
   const url = 'https://hooks.example/cairn';
+  await page.getByText('Other systems and storage').click();
   await button(page, 'Add webhook').click();
   await page.getByLabel('URL').fill(url);
   await page.getByLabel('Inbox items').uncheck();
