@@ -416,7 +416,8 @@ func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c 
 				"print its sheet again if that shows another code", quote(answer.QualifyCode(string(c.ID), a.Value)))
 		}
 		if a.Part != "" && c.Require == 0 {
-			w.add(0, under(where, "part"), "has no effect, because any answer solves the clue; require all of the answers")
+			w.add(0, under(where, "part"),
+				"has no effect, because any answer solves the clue; require all of the answers")
 		}
 		other := a.OtherSpelling()
 		if other != "" && accepts == nil {

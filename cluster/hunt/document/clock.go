@@ -73,7 +73,8 @@ func (d *Document) warnClock(w *Problems) {
 			w.add(0, "clock.limit", "is longer than the %s from the hunt's start to its end, when all play ends",
 				formatDuration(window))
 		case c.Limit == window && c.Late.Per != 0:
-			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; let the hunt end later")
+			w.add(0, "clock.late_penalty",
+				"never applies, because all play ends with the limit; let the hunt end later")
 		}
 	}
 }

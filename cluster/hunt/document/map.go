@@ -61,7 +61,8 @@ func checkMap(v *validator, path string, m *Map) {
 	switch b := m.Bounds; {
 	case b == nil:
 	case len(b) != 4 || !(-180 <= b[0] && b[0] < b[2] && b[2] <= 180 && -90 <= b[1] && b[1] < b[3] && b[3] <= 90):
-		v.problem(bounds, "must be the west, south, east and north edges in degrees, with west < east and south < north")
+		v.problem(bounds,
+			"must be the west, south, east and north edges in degrees, with west < east and south < north")
 	}
 	corners := under(path, "corners")
 	switch {

@@ -179,7 +179,8 @@ func warnLocation(w *Problems, path string, c *Clue) {
 		}
 		switch gap := geo.Distance(*a.Center, *l.Point) - a.Radius(); {
 		case a.Kind == answer.Geo && l.RequiredWithinM != 0 && gap > l.RequiredWithinM:
-			w.add(0, where, "is beyond the distance within which the clue accepts guesses, so no check-in can be correct")
+			w.add(0, where,
+				"is beyond the distance within which the clue accepts guesses, so no check-in can be correct")
 		case a.Kind == answer.Geo && gap > outlierM:
 			w.add(0, where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
 		case a.Kind == answer.Coordinates && l.Show == ShowExact && gap <= 0:

@@ -136,7 +136,7 @@ func tokenRevoke(a *command.App) *cobra.Command {
 		}),
 	}
 	scope.addFlags(cmd)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that its colleagues, displays and webhooks end, if it has any")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that its colleagues, displays and webhooks end too")
 	return cmd
 }
 
