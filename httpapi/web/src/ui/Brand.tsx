@@ -9,12 +9,14 @@ const current = new Cell<Hunt['brand']>(undefined);
 export function useBrand(brand: Hunt['brand']): void {
   useLayoutEffect(() => {
     if (!brand) return undefined;
-    const { style } = document.documentElement;
+    const { style, classList } = document.documentElement;
     const tokens = Object.entries(palette(brand.color));
     for (const [name, value] of tokens) style.setProperty(name, value);
+    classList.toggle('branded', tokens.length > 0);
     current.set(brand);
     return () => {
       for (const [name] of tokens) style.removeProperty(name);
+      classList.remove('branded');
       current.set(undefined);
     };
   }, [JSON.stringify(brand)]);

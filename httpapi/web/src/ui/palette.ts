@@ -30,6 +30,7 @@ export function palette(color = ''): Record<string, string> {
   const bright = luminance(color) >= 0.3;
   const surface = atMost(bright ? 0.012 : 0.12);
   return {
+    '--brand-color': color,
     '--brand': surface,
     '--on-brand': '#ffffff',
     '--on-brand-muted': atLeast(0.8),
