@@ -40,6 +40,7 @@ test('the brand of a private hunt is shown to a card, and in print', async ({ cl
   const { page } = desktop;
   await page.locator('summary', { hasText: 'Logo and color' }).click();
   await page.getByRole('textbox', { name: 'Color', exact: true }).fill('0057b8');
+  await expect(page.getByLabel('Choose a color')).toHaveCSS('width', '56px');
   for (const name of ['Logo', 'Cover picture']) {
     const buffer = await picture(page, 'image/png', 300, 100);
     const group = page.getByRole('group', { name, exact: true });
