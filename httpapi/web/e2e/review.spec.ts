@@ -64,3 +64,29 @@ test('the lobby warns of an early end, and a team without a solve has no place',
   await expect(page.getByText('Scan to play')).toBeHidden();
   await phone.audit('board-over');
 });
+
+test('a video is recorded offline for 30 s at most, and plays for a judge', async ({ cluster, device, organizer }) => {
+  const clues = [{ id: 'cheer', title: 'The cheer', points: 5, answers: [{ kind: 'video' }] }];
+  const code = await createHunt(cluster, { id: 'clip', photos: { slideshow: true }, clues });
+  const phone = await device('clip', { permissions: ['camera', 'microphone'] });
+  const { page } = phone;
+  await page.clock.install();
+  await join(phone, 'clip', code);
+  await page.getByRole('link', { name: 'The cheer' }).click();
+  await button(page, 'Record a video').click();
+  await phone.setOnline(false);
+  await button(page, 'Start recording').click();
+  await phone.audit('video-recording');
+  await expect(page.getByRole('dialog').getByRole('timer')).not.toHaveText(/30|29/);
+  await page.clock.fastForward(30_000);
+  await button(page, 'Send video').click();
+  await phone.setOnline(true);
+
+  const desk = await organizer('/h/clip/inbox');
+  const video = desk.page.locator('video');
+  await expect(video).toHaveJSProperty('videoWidth', 640);
+  await button(desk.page, 'Accept').click();
+  await expect(page.getByRole('list', { name: 'Your team’s guesses' })).toContainText(/Video.*Accepted/);
+  await desk.open('/h/clip/board');
+  await expect(video).not.toHaveJSProperty('currentTime', 0);
+});
