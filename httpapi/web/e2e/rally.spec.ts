@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import type { Locator, Page } from '@playwright/test';
 import type { Device } from './device';
 import { expect, test } from './fixtures';
@@ -147,8 +147,9 @@ test('a company runs a rally from the template, without a terminal', async ({ cl
       desk.waitForEvent('download'),
       desk.getByRole('link', { name: /^Photos/ }).click(),
     ]);
-    const names = execFileSync('unzip', ['-Z1', await zip.path()], { encoding: 'utf8' });
-    expect(names.trim().split('\n').sort()).toEqual([
+    // In a zip's directory, a name follows a header of 46 bytes.
+    const names = readFileSync(await zip.path(), 'latin1').match(/(?<=PK\x01\x02.{42})[^.]+\.\w{3}/gs);
+    expect(names?.sort()).toEqual([
       'R D - Enormous growth.jpg',
       'R D - The cover.jpg',
       'Sales - The cover.jpg',
