@@ -233,5 +233,9 @@ func TestScreenRevealsNothing(t *testing.T) {
 		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/green", apitest.Organizer,
 			fmt.Sprintf(`{"starts_at":%q,"reason":"x"}`, h.cluster.Now().Std().Add(time.Hour).Format(time.RFC3339)))
 		want(h.tokens["display"], "Lunch blue:: red:: red::")
+		h.post(nil, "/state", apitest.Organizer, `{"state":"closed"}`)
+		want(h.tokens["display"], "Lunch blue:poem:poem red:: red:pose:Pose: high/low?")
+		h.edit(`"leaderboard":"none",` + rallyClues)
+		want(h.tokens["display"], "Lunch")
 	})
 }

@@ -168,7 +168,8 @@ func (t *trial) try(r row, column string, via carrier) response {
 		clear(t.sessions)
 	}
 	t.checkSecrets(r, column, a)
-	audited := strings.HasSuffix(r.path, "/export?results=true") // the only read that adds an audit record
+	// Only these reads add an audit record.
+	audited := strings.HasSuffix(r.path, "/export?results=true") || strings.HasSuffix(r.path, "/photos.zip")
 	if t.state() != before {
 		if r.reads() && !audited || a.status >= 300 {
 			t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)

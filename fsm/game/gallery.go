@@ -88,7 +88,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 		if !t.HasRow() {
 			continue
 		}
-		out.Waiting = out.Waiting || h.Start(t) > until
+		out.Waiting = out.Waiting || h.Start(t) > until && !h.EndedBy(r.now())
 		for _, row := range t.Clues.Rows {
 			if row.Ranked && row.SolvedAt < cutoff {
 				solves.offer(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)

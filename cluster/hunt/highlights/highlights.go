@@ -69,14 +69,17 @@ func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen,
 	if err != nil {
 		return nil, err
 	}
-	out := &Screen{Notices: general, Solves: slices.Clone(latest.Solves)}
+	doc := session.Hunt().Document
+	out := &Screen{Notices: general}
+	if !doc.NoLeaderboard { // ranks could be derived from the solves
+		out.Solves = slices.Clone(latest.Solves)
+	}
 	if seesSlideshow(session) {
 		if out.Photos, err = s.selectPhotos(ctx, session, func(*view.Highlight) bool { return true }); err != nil {
 			return nil, err
 		}
 		out.Photos = out.Photos[:min(len(out.Photos), maxSlides)]
 	}
-	doc := session.Hunt().Document
 	for _, list := range [][]view.Highlight{out.Solves, out.Photos} {
 		for i := range list {
 			clue := doc.Clue(list[i].Clue)

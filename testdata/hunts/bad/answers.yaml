@@ -19,3 +19,5 @@ clues:
   - {id: q, answers: [x], location: {lat: 1, lon: 1, radius_m: 30}}
   - {id: r, answers: [x], location: {lat: 1, lon: 1, show: area, center: {lat: 1, lon: 1}}}
   - {id: s, answers: [x], location: {lat: 1, lon: 1, show: roughly}, tags: [""], meta: {a: 0x10}}
+  - {id: judged, answers: [{kind: open}, word]}
+  - {id: twice, answers: [{kind: photo}, {kind: video}]}
