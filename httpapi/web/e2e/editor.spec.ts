@@ -139,6 +139,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
     text
       .replace('- id: flags\n', '- id: flags\n    unlock: ghost\n')
       .replace('- id: pier\n', '- id: pier\n    unlock: regatta\n')
+      .replace('- id: portrait\n', '- id: portrait\n    unlock: pier\n')
       .replace('- id: regatta\n', '- id: regatta\n    unlock: pier\n'),
   );
   const line = text.split('\n').findIndex((line) => line.endsWith('- id: flags')) + 2;
