@@ -30,6 +30,7 @@ test('a drawing becomes a plan, and then a turned map', async ({ cluster, organi
   await phone.getByRole('link', { name: 'Map', exact: true }).click();
   await expect(button(phone, 'Station 2').locator('.pin-head')).toHaveText('1');
 
+  await page.bringToFront(); // a tab in the background draws one frame a second
   const json = { enabled: true, addresses: [{ name: 'School, Oslo', lat: 60, lon: 10 }] };
   await page.route(/\/v1\/addresses.*q=school/, (route) => route.fulfill({ json }));
   await button(page, 'More map actions').click();
