@@ -239,7 +239,8 @@ func (t *trial) checkLooksMissing(r row, column string, via carrier, a response)
 func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
-		switch cookieOnly := r.path == "/v1/whoami" || strings.Contains(r.path, "/media/"); {
+		file := strings.Contains(r.path, "/media/") || strings.Contains(r.path, "/photos/")
+		switch cookieOnly := r.path == "/v1/whoami" || file; {
 		case strings.Contains(r.path, "/brand/"): // it needs no token
 			want = r.want["none"]
 		case strings.HasSuffix(r.path, "/socket"): // the browser would let the other site read it
