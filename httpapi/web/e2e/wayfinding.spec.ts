@@ -1,7 +1,7 @@
 import { expect, test } from './fixtures';
 import { button, chooseFile, createHunt, join, picture, verdicts } from './player';
 
-test('a drawing becomes a plan, and then a turned map', async ({ cluster, organizer }) => {
+test('a drawing becomes a plan, and then a turned map', async ({ cluster, organizer, device }) => {
   const code = await createHunt(cluster, {
     id: 'yard',
     map: {},
@@ -24,13 +24,12 @@ test('a drawing becomes a plan, and then a turned map', async ({ cluster, organi
   await button(page, 'Pin of Station 2').waitFor();
   expect(await save()).toMatchObject({ x: expect.closeTo(0.5), y: expect.closeTo(0.5) });
 
-  const phone = await desk.context.newPage();
-  await phone.goto(`${cluster.url}/h/yard/join#${code}`);
-  await button(phone, 'Join team').click();
+  const player = await device('yard');
+  const phone = player.page;
+  await join(player, 'yard', code);
   await phone.getByRole('link', { name: 'Map', exact: true }).click();
   await expect(button(phone, 'Station 2').locator('.pin-head')).toHaveText('1');
 
-  await page.bringToFront(); // a tab in the background draws one frame a second
   const json = { enabled: true, addresses: [{ name: 'School, Oslo', lat: 60, lon: 10 }] };
   await page.route(/\/v1\/addresses.*q=school/, (route) => route.fulfill({ json }));
   await button(page, 'More map actions').click();
