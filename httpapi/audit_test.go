@@ -25,6 +25,7 @@ var unaudited = map[string]string{
 	"signIn":           "it grants nothing beyond its token",
 	"signOut":          "it only ends a session",
 	"acceptInvitation": "its actor is the colleague; TestInvitedOrganizer checks its record",
+	"findRun":          "it only reads",
 	"joinTeam":         "a player does it, and it stores nothing",
 	"claimInboxItem":   "a claim is a lease of two minutes, which the console renews",
 	"repairHuntTime":   "it changes nothing under a right clock; TestRepairTime checks its record",

@@ -12,7 +12,7 @@ import (
 
 var runRoutes = []route{
 	bind(rest.CreateRun, createRun),
-	bind(rest.FindRun, findRun),
+	bind(rest.FindRun, findRun).after(checkJoinOrigin),
 	bind(rest.GetVisits, getVisits),
 }
 

@@ -99,7 +99,8 @@ func TestSeriesCannotBeCaptured(t *testing.T) {
 	run := s.runAgain(t, "yard", "")
 	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
 	var copied rest.Hunt
-	s.must(t, &copied, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(string(run.Document), "yard-2", "copy", 1))
+	s.must(t, &copied, "POST", "/v1/hunts", apitest.Organizer,
+		strings.Replace(string(run.Document), "yard-2", "copy", 1))
 	for path, body := range map[string]string{
 		"": schoolYard, "/secret/runs": `{"id":"yard"}`, "/yard-2/runs": `{"id":"copy"}`,
 	} {

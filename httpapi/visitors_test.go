@@ -114,6 +114,7 @@ func TestHuntWithoutALeaderboard(t *testing.T) {
 					check(path, s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard"+path, token, "").body, "blue")
 				}
 			}
+			check("the solves", s.must(t, nil, "GET", "/v1/hunts/maze/screen", display.Token, "").body, "blue")
 			check("the team", s.must(t, nil, "GET", teamsPath+"/red?rank=true", red, "").body, `"rank"`)
 			stream := s.subscribe(display.Token, "")
 			f := s.phone("maze", "red", red).connect()
@@ -124,7 +125,8 @@ func TestHuntWithoutALeaderboard(t *testing.T) {
 			stream.close()
 			check("the stream", fmt.Sprint(stream.boards), "blue")
 		}
-		if a := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard", apitest.Organizer, ""); !strings.Contains(a.body, "blue") {
+		a := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard", apitest.Organizer, "")
+		if !strings.Contains(a.body, "blue") {
 			t.Errorf("organizers get %s", a.body)
 		}
 	})

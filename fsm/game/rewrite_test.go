@@ -45,8 +45,8 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 // nextOfAnyKind adds the command whose effect belongs to no team.
 func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	now, op := g.nextOrRewrite()
-	if e := op.Header(); encode(op).ForTeam() && g.one(100) {
-		return now, &ImportVisits{Envelope: *e, Visits: someVisits}
+	if encode(op).ForTeam() && g.one(100) {
+		return now, &ImportVisits{Envelope: *op.Header(), Visits: someVisits}
 	}
 	return now, op
 }

@@ -19,6 +19,7 @@ var (
 		Doc: "That is the run of the join code or, without one, the newest open one. A private run with closed " +
 			"registration needs one of its codes. If there is none, the result is the id in the path, whether " +
 			"or not that hunt exists.",
+		Errors:     []fsm.Kind{fsm.Forbidden},
 		Idempotent: true, OptionalBody: true,
 	})
 	GetVisits = declare[HuntRead, None, Visits](Operation{

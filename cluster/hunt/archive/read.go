@@ -139,7 +139,8 @@ func (a *Archive) readManifest() error {
 	case m.Results == nil:
 		return nil
 	}
-	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt, PastVisits: m.Results.PastVisits.decode()}
+	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
+	a.Schedule.PastVisits = m.Results.PastVisits.decode()
 	a.removed = m.Results.RemovedClues
 	for _, p := range m.Results.Pauses {
 		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})

@@ -41,7 +41,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPrivacy(&w)
 	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
-	if d.Registration == RegistrationOpen && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool {
+	anyone := d.Registration == RegistrationOpen && d.RegistrationCode == ""
+	if anyone && slices.ContainsFunc(d.Clues, func(c Clue) bool {
 		return d.attemptLimit(&c) > 0
 	}) {
 		w.add(0,

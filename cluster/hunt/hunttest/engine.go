@@ -203,6 +203,7 @@ func (e *Engine) Broadcast(ctx context.Context, cmd *partition.Command) error {
 
 // lead does what a partition's leader does with a command.
 func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	moved := false
 	for {
 		ready, err := e.hooks.Prepare(ctx, replica{e}, cmd, engine.Preparation{
 			Lookup: ctx, Barrier: func() error { return nil },
@@ -210,7 +211,12 @@ func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Re
 		if err != nil {
 			return partition.Result{}, err
 		}
-		if res := e.apply(ready); res.Err == nil || res.Err.Kind != fsm.Stale {
+		res := e.apply(ready)
+		if res.Err == partition.ErrMoved && !moved { // the hunt has just spread, and a router would retry
+			moved = true
+			continue
+		}
+		if res.Err == nil || res.Err.Kind != fsm.Stale {
 			return res, errorOf(&res)
 		}
 		if err := e.Metadata().ReadIndex(ctx); err != nil {
