@@ -1,9 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"math"
+	"slices"
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
@@ -64,8 +65,8 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 			return fsm.Errorf(fsm.Conflict, "node %s is not a voter of partition %d", to, p)
 		}
 		changes := []controller.TargetChange{change}
-		if swap, ok := chooseSwap(s.meta.State(), row, to); ok && s.CheckCanLead(ctx, row.Preferred) == nil {
-			changes = append(changes, swap)
+		if s.CheckCanLead(ctx, row.Preferred) == nil {
+			changes = append(changes, compensatingTransfers(s.meta.State().Partitions(), row, to)...)
 		}
 		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
 		// Conflict means that the row has changed.
@@ -85,26 +86,37 @@ func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.T
 	return change, voter
 }
 
-// chooseSwap returns a leadership to move in the opposite direction if the receiving node would
-// exceed its share, since rebalancing would then undo the transfer. It picks the lowest epoch,
-// which spares the partitions that the operator has just transferred.
-func chooseSwap(
-	st *controller.State, moved controller.Partition, to fsm.NodeID,
-) (swap controller.TargetChange, found bool) {
-	leads := map[fsm.NodeID]int{}
-	epoch := uint64(math.MaxUint64)
-	for _, row := range st.Partitions() {
-		leads[row.Preferred]++
-		if row.Preferred != to || row.Epoch >= epoch {
-			continue
-		}
-		if change, voter := withPreferred(row, moved.Preferred); voter {
-			swap = change
-			found = true
-			epoch = row.Epoch
+// compensatingTransfers returns the shortest chain of transfers from the receiving node back to the
+// previous leader, which leaves every node with as many leaderships as before. Without it, rebalancing
+// would undo the transfer. It returns nil if the receiving node stays within its share, or if there is
+// no chain. It prefers low epochs, which spares the partitions that the operator has just transferred.
+func compensatingTransfers(
+	rows []controller.Partition, moved controller.Partition, to fsm.NodeID,
+) []controller.TargetChange {
+	byEpoch := func(a, b controller.Partition) int { return cmp.Compare(a.Epoch, b.Epoch) }
+	led := map[fsm.NodeID][]controller.Partition{}
+	for _, row := range slices.SortedStableFunc(slices.Values(rows), byEpoch) {
+		led[row.Preferred] = append(led[row.Preferred], row)
+	}
+	if len(led[to]) < len(led[moved.Preferred]) {
+		return nil
+	}
+	chains := map[fsm.NodeID][]controller.TargetChange{to: nil}
+	for queue := []fsm.NodeID{to}; len(queue) > 0; queue = queue[1:] {
+		from := queue[0]
+		for _, row := range led[from] {
+			for _, t := range row.Target {
+				next := t.Replica.Node
+				if _, reached := chains[next]; reached || !t.Voter {
+					continue
+				}
+				change, _ := withPreferred(row, next)
+				chains[next] = append(slices.Clone(chains[from]), change)
+				queue = append(queue, next)
+			}
 		}
 	}
-	return swap, found && leads[to] >= leads[moved.Preferred]
+	return chains[moved.Preferred]
 }
 
 // awaitLeader waits until a node leads a partition, or is no longer its preferred leader.

@@ -34,6 +34,28 @@ func TestTransferHolds(t *testing.T) {
 	})
 }
 
+// TestTransferHoldsWithoutSwap uses so few partitions that the previous leader is often no voter of
+// the partition that the receiving node leads.
+func TestTransferHoldsWithoutSwap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 4, 4)
+		defer s.close()
+		time.Sleep(time.Minute)
+		for _, row := range s.live(0).Meta.State().Partitions() {
+			for _, target := range row.Target {
+				to := target.Replica.Node
+				s.do("transfer", func(ctx context.Context) error {
+					return s.live(0).Admin().Transfer(ctx, noAct, row.ID, to)
+				})
+				time.Sleep(10 * time.Second)
+				if leader := s.view().Partitions[row.ID].Leader; leader != to {
+					t.Errorf("partition %d was transferred to %s, but %s leads it", row.ID, to, leader)
+				}
+			}
+		}
+	})
+}
+
 // TestTransferWhileBalancing checks that a transfer succeeds while leaderships are moving back to
 // an undrained node.
 func TestTransferWhileBalancing(t *testing.T) {
