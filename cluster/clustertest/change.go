@@ -114,7 +114,7 @@ func (c *client) request(adjustments int) *Request {
 		return &Request{Type: Skip, Clue: clueIDs[limited]}
 	}
 	if c.rng.IntN(3) == 0 {
-		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.rng.IntN(clues)]}
+		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.randomClue()]}
 	}
 	solvable := clueIDs[c.rng.IntN(paired)]
 	choices := []Request{
@@ -122,10 +122,12 @@ func (c *client) request(adjustments int) *Request {
 		{Detail: "points", Value: -int64(1 + c.rng.IntN(9))},
 		{Detail: "attempts", Clue: clueIDs[limited], Value: 1},
 		{Detail: "unlock", Clue: clueIDs[later]},
-		{Detail: "arrive", Clue: clueIDs[distant]},
 		{Detail: "solve", Clue: solvable},
 		{Detail: "solve", Clue: solvable, At: longAgo(c.rng.IntN(3))},
 		{Detail: "unsolve", Clue: solvable},
+	}
+	if !c.Baseline {
+		choices = append(choices, Request{Detail: "arrive", Clue: clueIDs[distant]})
 	}
 	r := choices[c.rng.IntN(len(choices))]
 	r.Type = Adjust

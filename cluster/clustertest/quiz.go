@@ -83,8 +83,8 @@ func sentClue(op *Op) fsm.ClueID {
 }
 
 // Document returns the quiz with the given number in its title and in the answers of the dated
-// clues. A version's number therefore determines its verdicts.
-func Document(number int) []byte {
+// clues. A version's number therefore determines its verdicts. With baseline, it uses only feature level 1.
+func Document(number int, baseline bool) []byte {
 	type clue map[string]any
 	var list []clue
 	for i, id := range clueIDs {
@@ -104,7 +104,7 @@ func Document(number int) []byte {
 			}
 		case atStation(i):
 			c["answers"] = []clue{{"kind": "code", "station": "bridge"}}
-		case i == distant:
+		case i == distant && !baseline:
 			c["arrive"] = clue{"station": "mill"}
 		case i >= dated:
 			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}

@@ -66,6 +66,8 @@ type Workload struct {
 
 	Layout      Layout
 	SpreadRound int // for Spreading, at least 1; the rounds before it must have under 48 teams
+
+	Baseline bool // use only feature level 1, as a cluster with nodes of the first release requires
 }
 
 // maxBoardAge is the guaranteed age of a default board. It is independent of the product's constant.
@@ -133,6 +135,15 @@ type client struct {
 	joined  map[int]bool // the late teams that it has registered
 }
 
+// randomClue returns the index of a clue that the workload may play.
+func (c *client) randomClue() int {
+	i := c.rng.IntN(clues)
+	if i == distant && c.Baseline {
+		return free
+	}
+	return i
+}
+
 func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
 	return &client{
 		Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))),
@@ -183,7 +194,7 @@ func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
 // submit sends one submission up to five times through random nodes: after an unknown outcome,
 // after an acknowledgement, and concurrently.
 func (c *client) submit(team fsm.TeamID, n int) {
-	clue := c.rng.IntN(clues)
+	clue := c.randomClue()
 	op := Op{
 		Kind: Submit, Team: team, Clue: clueIDs[clue], Key: fmt.Sprintf("c%d-%d", c.id, n),
 		Answer: guess(c.rng, clue, c.number()),

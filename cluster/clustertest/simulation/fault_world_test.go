@@ -99,7 +99,7 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 	w.settle()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	info, _, err := w.live(0).CreateHunt(ctx, clustertest.Document(0))
+	info, _, err := w.live(0).CreateHunt(ctx, clustertest.Document(0, false))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -461,7 +461,7 @@ func (w *faultWorld) Hunt(ctx context.Context, i int) (version uint64, number in
 
 func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (version uint64, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		info, err := n.PutHunt(ctx, w.hunt.ID, onto, clustertest.Document(number))
+		info, err := n.PutHunt(ctx, w.hunt.ID, onto, clustertest.Document(number, false))
 		if err == nil {
 			version = info.Version
 		}

@@ -143,6 +143,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	dir := results.dir(t, p)
 	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s, files in %s", p.name, p.seed, p.duration, p.layout, dir)
 	w := workloadOf(p.seed, p.duration, p.layout)
+	w.Baseline = p.needs&older != 0
 	begun, begin := time.Now(), monotonic()
 	file, err := os.Create(filepath.Join(dir, "history-rig.ndjson"))
 	if err != nil {
@@ -207,8 +208,9 @@ func (r *rig) checkPlacement(teams int, small bool) error {
 // open creates the hunt and its initial teams.
 func (r *rig) open(w clustertest.Workload) {
 	r.t.Helper()
+	r.clusterInfo.Baseline = w.Baseline
 	cl, ctx := r.admin(50, r.wanted()...), r.ctx
-	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, clustertest.Document(0)); err != nil {
+	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, clustertest.Document(0, w.Baseline)); err != nil {
 		r.t.Fatal(err)
 	}
 	var etag string
