@@ -32,13 +32,13 @@ function startsPlayer(id: string, context: Rolldown.ChunkingContext): boolean {
 }
 
 /**
- * The libraries and components that the player app starts with are one bundle, which all pages share. By default, each
+ * What the player app starts with, except its screens, is one bundle, which all pages share. By default, each
  * combination of pages that share a module gets a file, and the headers of a request outweigh an icon.
  */
 export const groups: Rolldown.CodeSplittingGroup[] = [
   { name: 'reload', test: /\/src\/ui\/reload\.ts$/ },
   {
     name: (id, context) => (startsPlayer(id, context) ? 'common' : null),
-    test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|ui)\//,
+    test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|ui)\/|\/src\/player\/.*\.ts$/,
   },
 ];
