@@ -10,6 +10,11 @@ const { argumentsOf, CATALOGS, compile, flatten, parseMessage, placeholders, rea
 const files = CATALOGS.flatMap((catalog) => messages.languagesOf(catalog).map((language) => ({ catalog, language })));
 const isForServer = (path: string) => /^(shell|sheets)\./.test(path);
 
+test('the documented languages exist', () => {
+  expect(messages.languagesOf('player')).toEqual(expect.arrayContaining(['en', 'de', 'es', 'fr', 'ja', 'ar']));
+  expect(messages.languagesOf('console')).toEqual(expect.arrayContaining(['en', 'de', 'es', 'fr']));
+});
+
 describe.each(files)('the $catalog catalog in $language', ({ catalog, language }) => {
   const english = flatten(read(catalog, 'en'));
   const own = flatten(read(catalog, language));
