@@ -157,4 +157,4 @@ func TestAdmissionWait(t *testing.T) {
 	}
 }
 
-const verdictLabels = "correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there"
+const verdictLabels = "correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there,arrived"

@@ -260,11 +260,11 @@ func headerRefs(names ...string) map[string]*huma.Header {
 
 // tags are the sections of the reference, in order. No path matches two of them.
 var tags = []struct{ name, paths, description string }{
-	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/texts|/budget)?|templates.*)`, "Create and edit hunts."},
+	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/texts|/budget|/runs)?|templates.*|addresses)`, "Create and edit hunts."},
 	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
-	{"Sessions", `.*/(join|session|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
+	{"Sessions", `.*/(join|runs:find|session|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
 	{"Play", "", "What a player's app calls."},
-	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
+	{"Leaderboards", `.*/(leaderboard.*|stats|visits|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
 	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},

@@ -15,6 +15,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
+// namedBody has one required field.
+type namedBody struct {
+	ID   fsm.TeamID `json:"id,omitempty"`
+	Name string     `json:"name"`
+	Kind string     `json:"kind,omitempty"`
+}
+
 func TestDecodeStrict(t *testing.T) {
 	for _, tt := range []struct{ name, body, want string }{
 		{"all is well", `{"name":"x","kind":"test"}`, ""},
@@ -36,7 +43,7 @@ func TestDecodeStrict(t *testing.T) {
 		{"no colon", `{"name" "x"}`, "not valid JSON at byte 8: expected colon after object key"},
 		{"not UTF-8", "{\"name\":\"\xff\"}", "the body is not valid UTF-8"},
 	} {
-		var in rest.NewTeam
+		var in namedBody
 		err := decodeStrict([]byte(tt.body), &in)
 		got := ""
 		if err != nil {
@@ -62,7 +69,7 @@ func TestDecodeStrict(t *testing.T) {
 // TestAllFieldErrorsAreReported checks that the errors of a body are reported together, with
 // paths.
 func TestAllFieldErrorsAreReported(t *testing.T) {
-	err := decodeStrict([]byte(`{"id":1,"colour":2}`), new(rest.NewTeam))
+	err := decodeStrict([]byte(`{"id":1,"colour":2}`), new(namedBody))
 	e, ok := errors.AsType[*problem.InvalidError](err)
 	if !ok {
 		t.Fatal(err)

@@ -19,11 +19,12 @@ import (
 // Negative lookups are an exception on every endpoint: a node consults the controller before it reports that a
 // hunt, token, clue or file does not exist.
 var exceptions = map[*rest.Operation]string{
-	rest.JoinTeam.Operation:    "it reads the controller, for the hunt's current version",
-	rest.CreateTeam.Operation:  "it reads the controller, for the current state of the registration",
-	rest.GetHunt.Operation:     "with a token it reads the controller, to show every acknowledged edit",
-	rest.ListNotices.Operation: "with a token it reads the controller, which stores the notices",
-	rest.ListHunts.Operation:   "it reads the controller, which stores the hunts",
+	rest.AcceptInvitation.Operation: "only staff use it, once each",
+	rest.JoinTeam.Operation:         "it reads the controller, for the hunt's current version",
+	rest.CreateTeam.Operation:       "it reads the controller, for the current state of the registration",
+	rest.GetHunt.Operation:          "with a token it reads the controller, to show every acknowledged edit",
+	rest.ListNotices.Operation:      "with a token it reads the controller, which stores the notices",
+	rest.ListHunts.Operation:        "it reads the controller, which stores the hunts",
 }
 
 // operation is a request that a phone or the big screen sends.
