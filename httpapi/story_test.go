@@ -123,8 +123,9 @@ func TestArrivalSurvivesErasureAndArchives(t *testing.T) {
 func TestSkipAndCloseRevealNoTask(t *testing.T) {
 	w := tellTale(t)
 	w.must(t, nil, "POST", w.path+"/skips", w.token, `{"clue":"tree"}`)
-	w.must(t, nil, "POST", "/v1/hunts/out/state", apitest.Organizer, `{"state":"closed"}`)
 	w.knows("intro way")
+	w.must(t, nil, "POST", "/v1/hunts/out/state", apitest.Organizer, `{"state":"closed"}`)
+	w.knows("intro way ending")
 }
 
 func TestShortArrivalCodeCannotBeSearched(t *testing.T) {

@@ -135,7 +135,7 @@ type Clues struct {
 	Rounds []Round `json:"rounds"` // those that the clues belong to
 
 	Intro  string `json:"intro,omitempty"`  // Markdown; present once the team has a clue, or may start its clock
-	Ending string `json:"ending,omitempty"` // Markdown; present once the team has finished, or has no clue left
+	Ending string `json:"ending,omitempty"` // Markdown; present after the finish, the last clue or the closing
 
 	// NextChangeAt is the earliest time at which the list changes without an event, such as a timed unlock.
 	NextChangeAt *fsm.Time `json:"next_change_at,omitempty"`

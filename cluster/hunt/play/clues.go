@@ -134,7 +134,8 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *ClueLis
 		clues = append(clues, v)
 	}
 	return &ClueList{
-		Story: story(h.Document, t), Clues: clues, Rounds: roundProgress(h.Document, clues), NextChange: t.NextChange,
+		Story: story(h.Document, t, closed), Clues: clues, Rounds: roundProgress(h.Document, clues),
+		NextChange: t.NextChange,
 	}
 }
 

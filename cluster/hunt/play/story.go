@@ -11,11 +11,12 @@ type Story struct {
 }
 
 // story shows the intro with the first clue, or once the team may start its clock, so that reading takes no time.
-func story(d *document.Document, t *view.Team) (s Story) {
+// The ending may reveal an answer, so a team that has not finished gets it with the solutions, at the closing.
+func story(d *document.Document, t *view.Team, closed bool) (s Story) {
 	if len(t.Clues) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
 		s.Intro = d.Intro
 	}
-	if t.Complete {
+	if t.Complete || closed && len(t.Clues) > 0 {
 		s.Ending = d.Ending
 	}
 	return s

@@ -18,11 +18,14 @@ const phases = {
 export function usePlay() {
   const state = useGameState();
   const clock: Clock = state.team?.clock ?? { state: 'running' };
+  const idle = !state.clues.some(isOpen);
   // A permanent trail never ends, so its visitors need no finish to get their results.
-  const visited = !!state.team?.visitor && state.team.solves > 0 && !state.clues.some(isOpen);
-  const finished = clock.state === 'finished' || !!state.team?.finished_at || !!state.ending || visited;
+  const visited = !!state.team?.visitor && state.team.solves > 0 && idle;
+  // Once the hunt is closed, teams that have not finished have the ending too.
+  const earned = !!state.ending && (state.hunt?.state !== 'closed' || !state.clues.some((c) => c.state === 'open'));
+  const finished = clock.state === 'finished' || !!state.team?.finished_at || earned || visited;
   // In a hunt without a clock, a team that has finished may go on with its open clues.
-  const done = finished && clock.state === 'running' && !state.clues.some(isOpen);
+  const done = finished && clock.state === 'running' && idle;
   const phase = done ? 'ended' : phases[clock.state];
   return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, phase };
 }
