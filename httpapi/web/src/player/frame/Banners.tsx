@@ -57,12 +57,12 @@ export function Banners() {
         </Callout>
       )}
       {phase === 'playing' && finished && (path === '' || onClue) && (
-        <Callout tone="good" icon={Flag} title={t.banner.finished}>
+        <Callout tone="good" icon={Flag} title={t.results.finished}>
           {t.banner.playOn} <Link to="results">{t.banner.results}</Link>
         </Callout>
       )}
       {phase === 'ended' && onClue && (
-        <Callout tone="info" icon={Flag} title={finished ? t.banner.finished : t.banner.over}>
+        <Callout tone="info" icon={Flag} title={finished ? t.results.finished : t.banner.over}>
           <Link to="">{t.banner.results}</Link>
         </Callout>
       )}
