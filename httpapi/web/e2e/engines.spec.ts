@@ -1,15 +1,9 @@
 /** The main paths of all pages, in each of the three engines. */
 
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { engines, type Cleanup, type Driver, type Engine, type Size } from './engines';
-import { test as base, expect } from './fixtures';
-import { Link } from './link';
+import { engines } from './engines';
+import { expect } from './fixtures';
 import { createHunt, verdicts } from './player';
-
-const PHONE = { width: 390, height: 844 };
-const DESKTOP = { width: 1280, height: 720 };
-const POLL = { timeout: 60_000, intervals: [100] };
+import { DESKTOP, PHONE, test } from './user';
 
 const place = { lat: 47.2, lon: 8.5, show: 'exact' };
 const clues = [
@@ -17,22 +11,6 @@ const clues = [
   { id: 'pier', title: 'The pier', points: 20, location: place, answers: ['kelp'] },
   { id: 'well', title: 'The well', points: 40, answers: [{ kind: 'code', value: 'WELL-CODE-1234' }] },
 ];
-
-/** Runs in the page. Returns the elements that extend beyond their card, or beyond the sides of the window. */
-function overflowing(): string[] {
-  const page = new DOMRect(0, -1e6, document.documentElement.clientWidth, 2e6);
-  const outside = (inner: DOMRect, outer: DOMRect) =>
-    Math.max(outer.left - inner.left, inner.right - outer.right, outer.top - inner.top, inner.bottom - outer.bottom) >
-    1;
-  return [...document.querySelectorAll('#root *')]
-    .filter((element) => !element.closest('.visually-hidden, .skip-link, .map-canvas, svg *'))
-    .filter((element) => {
-      const box = element.getBoundingClientRect();
-      const card = element.parentElement!.closest('.card, .clue-card, .bar > :not(.tabs), .tabs');
-      return box.width > 0 && (outside(box, page) || (card && outside(box, card.getBoundingClientRect())));
-    })
-    .map((element) => element.outerHTML.slice(0, 120));
-}
 
 /** Runs in the page. Keeps the app's next transaction on the outbox open, as a slow disk would, and exclusive. */
 function prolongTransaction(): void {
@@ -47,92 +25,6 @@ function prolongTransaction(): void {
     return tx;
   };
 }
-
-/** What a user does in a browser. Every step waits until it is possible. */
-class User {
-  constructor(
-    readonly driver: Driver,
-    readonly link: Link,
-    private readonly engine: string,
-  ) {}
-
-  /** Opens a path below the public URL. */
-  open(path: string): Promise<void> {
-    return this.leavePage(() => this.driver.open(this.link.url + path));
-  }
-
-  /** Does something that loads a page, and waits until the current one is gone. */
-  async leavePage(action: () => Promise<unknown>): Promise<void> {
-    await this.driver.evaluate('(document.documentElement.dataset.old = "true")');
-    await action();
-    await this.expect('"old" in document.documentElement.dataset', false);
-  }
-
-  async expect(expression: string, value: unknown): Promise<void> {
-    await expect(async () =>
-      expect(await this.driver.evaluate(expression), expression.slice(0, 100)).toEqual(value),
-    ).toPass(POLL);
-  }
-
-  see(text: string | RegExp): Promise<void> {
-    return this.expect(`document.body.innerText.replace(/\\s+/g, ' ')`, expect.stringMatching(text));
-  }
-
-  /** Clicks the link or button that has, or has an element with, exactly this text. */
-  async click(text: string, within = ''): Promise<void> {
-    const named = `descendant-or-self::*[normalize-space()="${text}"]`;
-    const xpath = `${within}//*[self::a or self::button][not(@disabled)][${named}]`;
-    await this.act(xpath, () => this.driver.click(xpath));
-  }
-
-  async type(label: string, text: string): Promise<void> {
-    const xpath = `//*[@id=//label[normalize-space()="${label}"]/@for]`;
-    await this.act(xpath, () => this.driver.type(xpath, text));
-  }
-
-  /** Checks the layout. With SCREENSHOTS set to a directory, it saves a picture there. */
-  async fits(screen: string): Promise<void> {
-    await this.driver.evaluate(`new Promise((painted) => {
-      for (const each of document.getAnimations()) if (each.effect.getTiming().iterations === 1) each.finish();
-      requestAnimationFrame(() => requestAnimationFrame(painted));
-    })`);
-    await this.expect(`(${overflowing})()`, []);
-    const directory = process.env.SCREENSHOTS;
-    if (directory) writeFileSync(join(directory, `${this.engine}-${screen}.png`), await this.driver.screenshot());
-  }
-
-  /** Acts on an element once it has stopped moving, in the middle of the window, where no bar covers it. */
-  private async act(xpath: string, action: () => Promise<unknown>): Promise<void> {
-    const position = `((element) => {
-      element.scrollIntoView({ block: 'center' });
-      return new Promise((resolve) => setTimeout(() => resolve(JSON.stringify(element.getBoundingClientRect())), 50));
-    })(document.evaluate(${JSON.stringify(xpath)}, document, null, 9, null).singleNodeValue)`;
-    await expect(async () => {
-      expect(await this.driver.evaluate(position)).toBe(await this.driver.evaluate(position));
-      await action();
-    }, xpath).toPass(POLL);
-  }
-}
-
-const test = base.extend<{ user: (engine: Engine, size: Size) => Promise<User> }>({
-  user: async ({ cluster }, use, info) => {
-    await cluster.heal();
-    const cleanups: Cleanup[] = [];
-    await use(async (engine, size) => {
-      const absent = !engine.installed();
-      if (absent) console.warn(`SKIPPED: THE PAGES ARE NOT TESTED IN ${engine.name}. It needs: ${engine.packages}`);
-      info.skip(absent);
-      const link = new Link(cluster.url);
-      await link.listen();
-      cleanups.push(() => link.close());
-      const driver = await engine.launch(mkdtempSync(join(cluster.dir, 'profile-')), size, cleanups);
-      const save = async () => writeFileSync(info.outputPath('failure.png'), await driver.screenshot());
-      cleanups.push(() => info.errors.length > 0 && save().catch(() => {}));
-      return new User(driver, link, engine.name);
-    });
-    for (const cleanup of cleanups.reverse()) await cleanup();
-  },
-});
 
 for (const [id, engine] of Object.entries(engines)) {
   test(`${engine.name}: a team joins despite a failed script, and plays on offline`, async ({ cluster, user }) => {

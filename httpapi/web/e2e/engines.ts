@@ -22,6 +22,8 @@ export interface Driver {
   click(xpath: string): Promise<unknown>;
   type(xpath: string, text: string): Promise<unknown>;
   screenshot(): Promise<Buffer>;
+  /** Closes the browser as a user would, so that it writes its profile. */
+  quit(): Promise<unknown>;
 }
 
 export interface Engine {
@@ -29,7 +31,7 @@ export interface Engine {
   /** The Debian packages that it needs. */
   packages: string;
   installed(): boolean;
-  /** Starts a browser with an empty directory for its profile. It adds what ends the browser to `cleanups`. */
+  /** Starts a browser with a new or a used profile directory. It adds what ends the browser to `cleanups`. */
   launch(profile: string, size: Size, cleanups: Cleanup[]): Promise<Driver>;
 }
 
@@ -51,7 +53,7 @@ const paths = {
 
 type Command = <T>(name: keyof typeof paths, parameters: Record<string, unknown>) => Promise<T>;
 
-function webDriver(command: Command): Driver {
+function webDriver(command: Command, quit: Driver['quit']): Driver {
   const find = async (value: string) =>
     Object.values(await command<object>('FindElement', { using: 'xpath', value }))[0];
   return {
@@ -60,6 +62,7 @@ function webDriver(command: Command): Driver {
     click: async (xpath) => command('ElementClick', { id: await find(xpath) }),
     type: async (xpath, text) => command('ElementSendKeys', { id: await find(xpath), text }),
     screenshot: async () => Buffer.from(await command<string>('TakeScreenshot', { full: false }), 'base64'),
+    quit,
   };
 }
 
@@ -119,12 +122,12 @@ const webkit: Engine = {
     const browser = { binary: join(import.meta.dirname, 'webkit.py'), args: [profile, `${width}`, `${height}`] };
     const alwaysMatch = { pageLoadStrategy: 'none', 'webkitgtk:browserOptions': browser };
     const { sessionId } = await request('session', { capabilities: { alwaysMatch } }, START.timeout);
-    return webDriver((name, { id, ...parameters }) =>
+    const command: Command = (name, { id, ...parameters }) =>
       request(
         `session/${sessionId}/${paths[name].replace('{id}', String(id))}`,
         name === 'TakeScreenshot' ? undefined : parameters,
-      ),
-    );
+      );
+    return webDriver(command, () => fetch(`http://127.0.0.1:${port}/session/${sessionId}`, { method: 'DELETE' }));
   },
 };
 
@@ -149,7 +152,7 @@ async function marionette(port: number) {
   await once(socket, 'greeting');
   let commands = 0;
   return async (name: string, parameters: object, timeout = COMMAND_TIMEOUT) => {
-    const message = JSON.stringify([0, ++commands, `WebDriver:${name}`, parameters]);
+    const message = JSON.stringify([0, ++commands, name.includes(':') ? name : `WebDriver:${name}`, parameters]);
     socket.write(`${Buffer.byteLength(message)}:${message}`);
     const [[, , error, result]] = await once(socket, `response ${commands}`, { signal: AbortSignal.timeout(timeout) });
     if (error) throw new Error(`${name}: ${error.message}`);
@@ -171,17 +174,18 @@ const firefox: Engine = {
     const lines = Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${value});\n`);
     writeFileSync(join(profile, 'user.js'), lines.join(''));
     // Without toolbars, the window can be as narrow as a phone, and the page fills it.
-    mkdirSync(join(profile, 'chrome'));
+    mkdirSync(join(profile, 'chrome'), { recursive: true });
     const style = ':root { min-width: 0 !important } #navigator-toolbox { display: none !important }';
     writeFileSync(join(profile, 'chrome/userChrome.css'), style);
     const env = { ...process.env, HOME: profile, MOZ_HEADLESS_WIDTH: '1920', MOZ_HEADLESS_HEIGHT: '1080' };
-    start(cleanups, 'firefox-esr', ['--headless', '--marionette', '--no-remote', '--profile', profile], { env });
+    const args = ['--headless', '--marionette', '--no-remote', '--profile', profile];
+    const browser = start(cleanups, 'firefox-esr', args, { env });
     const port = () => Number(readFileSync(join(profile, 'MarionetteActivePort'), 'utf8'));
     await expect(() => expect(port()).toBeGreaterThan(0)).toPass(START);
     const command = await marionette(port());
     await command('NewSession', { pageLoadStrategy: 'none' }, START.timeout);
     await command('SetWindowRect', size);
-    return webDriver(command);
+    return webDriver(command, () => Promise.all([once(browser, 'exit'), command('Marionette:Quit', {})]));
   },
 };
 
@@ -202,6 +206,7 @@ const blink: Engine = {
       click: (xpath) => page.locator(`xpath=${xpath}`).first().click(),
       type: (xpath, text) => page.locator(`xpath=${xpath}`).first().pressSequentially(text),
       screenshot: () => page.screenshot(),
+      quit: () => context.close(),
     };
   },
 };

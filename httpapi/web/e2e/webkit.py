@@ -14,6 +14,7 @@ from gi.repository import Gtk, WebKit2
 profile, width, height = sys.argv[1:]
 data = WebKit2.WebsiteDataManager(base_data_directory=profile + '/data', base_cache_directory=profile + '/cache')
 data.set_network_proxy_settings(WebKit2.NetworkProxyMode.NO_PROXY, None)
+data.get_cookie_manager().set_persistent_storage(profile + '/cookies', WebKit2.CookiePersistentStorage.SQLITE)
 context = WebKit2.WebContext(website_data_manager=data)
 context.set_automation_allowed(True)
 view = WebKit2.WebView(web_context=context, is_controlled_by_automation=True)
