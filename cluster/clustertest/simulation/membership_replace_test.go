@@ -218,3 +218,26 @@ func TestCopiesMeetLater(t *testing.T) {
 		})
 	}
 }
+
+// TestLateAnnouncementOfCopy commits the address of a copy that has stopped, and so cannot be found by a probe.
+func TestLateAnnouncementOfCopy(t *testing.T) {
+	for name, offset := range map[string]int{"leader": 0, "follower": 1} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSimOf(t, 3, 1)
+				defer s.close()
+				s.until("the cluster is healthy", newChurn(s, nil).isHealthy)
+				sn := s.nodes[(s.controllerLeader()+offset)%3]
+				late := &controller.AddMember{Now: sn.node.Clock.Time(), Member: sn.node.Membership.Self()}
+				late.Member.Address = "elsewhere"
+				if _, _, err := sn.node.Meta.Commit(t.Context(), late); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(10 * time.Second)
+				if m, _ := s.live(s.controllerLeader()).Meta.State().Member(sn.id); m.Address != sn.name {
+					t.Errorf("the member's address is %q, want %q", m.Address, sn.name)
+				}
+			})
+		})
+	}
+}

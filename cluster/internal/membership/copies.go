@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // Two processes that run on copies of one data directory would vote twice under one name. A node
@@ -82,11 +83,25 @@ func (s *Service) AwaitCopy(ctx context.Context) error {
 			addrs = *reported
 		}
 		s.probeCopies(ctx, s.process, addrs...)
-		if s.reannounce.Swap(false) && s.announceToLeader(ctx) != nil { // the copy may have announced its address last
-			s.reannounce.Store(true)
+		if s.copyError() == nil {
+			s.restoreAddress(ctx)
 		}
 	}
 	return s.copyError()
+}
+
+// restoreAddress announces this node again if the controller has another address for it. Announcing once after
+// finding a copy is not enough: the copy's announcement may commit later, or the copy may stop before it is found.
+func (s *Service) restoreAddress(ctx context.Context) {
+	if !s.meta.Synced() {
+		return
+	}
+	m, ok := s.meta.State().Member(s.id.Node)
+	if !ok || m.State == controller.Left || m.Address == s.conf.Advertise {
+		return
+	}
+	s.conf.Log.Warn("a copy of this node has announced another address; restoring this one", "address", m.Address)
+	_ = s.announceToLeader(ctx) // the next round retries
 }
 
 // probeCopies calls this node at addrs and at its address in the member list, except for its own.
@@ -120,7 +135,6 @@ func (s *Service) compareProcesses(own, other process) {
 	default:
 		s.conf.Log.Error("a copy of this node's data directory has been running; that process stops",
 			"address", other.Address)
-		s.reannounce.Store(true)
 	}
 }
 

@@ -130,7 +130,6 @@ type Service struct {
 	process     process
 	reportedAt  atomic.Pointer[[]string] // this node's addresses in the members' lists, at the last refresh
 	outrankedBy atomic.Pointer[process]  // a copy of this node that started earlier
-	reannounce  atomic.Bool              // a copy that started later was running
 }
 
 // New returns a Service and registers its RPC handlers.
