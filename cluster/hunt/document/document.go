@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/wire"
@@ -22,10 +24,10 @@ const (
 	MaxNesting     = 64        // depth of nested lists and objects
 	MaxTeams       = 1_000_000 // largest max_teams
 	MaxRounds      = rules.MaxRounds
-	MaxText        = 64 << 10  // bytes of a description, prompt, solution or hint
-	MaxNameChars   = 200       // characters of a name or title
-	MaxAnswerChars = 1_000     // characters of an answer
-	MaxRules       = 240 << 10 // bytes of encoded rules, which must fit in one log entry
+	MaxText        = 64 << 10            // bytes of a description, prompt, solution or hint
+	MaxNameChars   = textcheck.MaxName   // characters of a name or title
+	MaxAnswerChars = textcheck.MaxAnswer // characters of an answer
+	MaxRules       = 240 << 10           // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
@@ -128,7 +130,7 @@ type Document struct {
 	stationsOnce sync.Once
 	stations     map[string]int
 	sizesOnce    sync.Once
-	sizes        map[string]RoundSize
+	sizes        map[string]content.RoundSize
 }
 
 func (d *Document) compile(state rules.State) *rules.Hunt {
