@@ -159,6 +159,10 @@ type Team struct {
 
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
+	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,
+	// and whether the hunt has been edited since.
+	Pack string `json:"pack,omitempty" enum:"missing,outdated,current"`
+
 	// PlaceStatus says why the team has no place, by all of its own play. The leaderboard shows it after a freeze.
 	PlaceStatus string `json:"place_status,omitempty" enum:"over_time,not_finished,guest"`
 

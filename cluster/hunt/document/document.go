@@ -33,6 +33,12 @@ const (
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
 const DefaultMaxTeams = 500
 
+// The values of Document.Offline, which is empty if play needs a connection.
+const (
+	OfflineSealed = "sealed"
+	OfflineAll    = "all"
+)
+
 // Document is a hunt as its author writes it, in YAML or JSON. Only `id`, and a clue's `id` and
 // `answers`, are required.
 //
@@ -101,6 +107,9 @@ type Document struct {
 	Map *Map `field:"map" use:"service"`
 	// Whether a phone checks in by itself when it reaches a pin, while the app is open.
 	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
+	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
+	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
+	Offline string `field:"offline" enum:"sealed all" use:"service" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
