@@ -102,11 +102,8 @@ func direction(code string) string {
 // written by build/messages.ts.
 func (s *Site) catalogs(entry Entry, code string) []string {
 	names := []string{"player"}
-	switch entry {
-	case Admin:
+	if entry == Admin {
 		names = append(names, "console")
-	case Docs:
-		return nil
 	}
 	var files []string
 	for _, name := range names {
@@ -128,6 +125,9 @@ func (s *Site) languages(entry Entry) []string {
 // messages chooses the language of a page. For players, that of the hunt's texts comes first, so that buttons and
 // clues agree.
 func (s *Site) messages(entry Entry, hunt Hunt, preference []string) *Messages {
+	if entry == Docs { // the API reference is not translated
+		return MessagesIn(DefaultLanguage)
+	}
 	if entry != Admin {
 		preference = slices.Concat([]string{hunt.Language}, preference, hunt.Languages)
 	}
