@@ -15,7 +15,11 @@ function listedAssets(html: string): string[] {
 }
 
 export class Shell {
+  /** The number of updates in progress. */
   private updates = 0;
+  /** Updates are numbered as they start, so that a slow one cannot replace the page of a later one. */
+  private lastStarted = 0;
+  private readonly lastStored = new Map<string, number>();
 
   /** The root is the absolute URL of the worker's scope. */
   constructor(private readonly root: string) {}
@@ -39,8 +43,13 @@ export class Shell {
    * policy. The stored one is used if that page or its files do not arrive in time.
    */
   async navigate(app: string, background: (work: Promise<unknown>) => void): Promise<Response> {
+    const updating = this.updates > 0;
     const stored = await this.match('pages', app);
-    if (!stored) return fetch(app);
+    if (!stored) {
+      // The page that is about to be stored may be in the language that the player has just left.
+      if (updating) background(this.update(app).catch(() => {}));
+      return fetch(app);
+    }
     const fresh = this.update(app).catch(() => stored);
     background(fresh);
     return Promise.race([fresh, new Promise<Response>((resolve) => setTimeout(resolve, NAVIGATION_TIMEOUT, stored))]);
@@ -54,12 +63,17 @@ export class Shell {
   /** Fetches and stores the server's page with its files, and returns it. */
   async update(app: string): Promise<Response> {
     this.updates++;
+    const number = ++this.lastStarted;
     try {
       const response = await fetch(app, { redirect: 'error' });
       const assets = listedAssets(await response.clone().text());
       if (!response.ok || assets.length === 0) throw new Error(`${app} is not the player app`);
       await this.store(assets);
-      await (await this.open('pages')).put(app, response.clone());
+      const pages = await this.open('pages');
+      if (number > (this.lastStored.get(app) ?? 0)) {
+        this.lastStored.set(app, number);
+        await pages.put(app, response.clone());
+      }
       return response;
     } finally {
       this.updates--;

@@ -64,6 +64,24 @@ describe('the shell', () => {
     expect(await (await shell.asset(`${root}assets/map-old.js`)).text()).toBe('assets/map-old.js');
   });
 
+  test('keeps the page of a reload that overtakes the first download', async () => {
+    stored.clear();
+    let resume: ((response: Response) => void) | undefined;
+    network = (path) => (path.includes('map') ? new Promise((resolve) => (resume = resolve)) : node('old')(path));
+    const first = shell.keep(app, []);
+    await vi.waitUntil(() => resume);
+
+    network = node('new');
+    const work: Promise<unknown>[] = [];
+    await shell.navigate(app, (promise) => work.push(promise));
+    await Promise.all(work);
+    resume!(new Response());
+    await first;
+
+    network = offline;
+    expect(await navigate()).toBe(page('new'));
+  });
+
   test('does not wait long for a weak signal', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     network = () => new Promise(() => {});
