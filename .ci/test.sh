@@ -9,6 +9,8 @@ go="${GO:-go}"
 # The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this reaches the builds
 # that tests start, but not the programs under test. It does not change the keys of the build cache.
 GOFLAGS="$("$go" env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'"
+# The linker discards the debug information of every program that the tests build.
+GOFLAGS="$GOFLAGS -gcflags=all=-dwarf=false"
 export GOFLAGS
 
 processes=(./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest)

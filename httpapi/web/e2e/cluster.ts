@@ -71,6 +71,15 @@ export class Cluster {
     }
   }
 
+  /** Deletes what earlier tests have left, because which tests share a cluster differs from run to run. */
+  async deleteHunts(): Promise<void> {
+    const { hunts } = await this.api<Schemas['Hunts']>('GET', '/hunts');
+    for (const { id } of hunts) {
+      // A repeated request may find that the first one has been applied.
+      await this.api('DELETE', `/hunts/${id}`).catch((error) => expect(error.message).toContain('"status":404'));
+    }
+  }
+
   /** Calls the API as the admin, and repeats the call through a failover. A path is relative to /v1. */
   async api<T>(method: string, path: string, body?: unknown): Promise<T> {
     const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID() };

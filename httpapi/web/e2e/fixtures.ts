@@ -28,12 +28,13 @@ async function withCluster(single: boolean, use: (cluster: Cluster) => Promise<v
   }
 }
 
-/** Tests share one cluster, and each uses hunts of its own. A test fails if one of its devices had a problem. */
+/** The tests of a worker share one cluster. A test fails if one of its devices had a problem. */
 export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, { cluster: Cluster }>({
   cluster: [({}, use) => withCluster(false, use), PER_WORKER],
 
   device: async ({ cluster }, use, info) => {
     await cluster.heal();
+    await cluster.deleteHunts();
     const devices: Device[] = [];
     await use(async (name, options) => {
       const device = new Device(cluster, name);

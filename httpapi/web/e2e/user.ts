@@ -115,6 +115,7 @@ export class User {
 export const test = base.extend<{ user: (engine: Engine, size: Size) => Promise<User> }>({
   user: async ({ cluster }, use, info) => {
     await cluster.heal();
+    await cluster.deleteHunts();
     const users: User[] = [];
     await use(async (engine, size) => {
       const absent = !engine.installed();
