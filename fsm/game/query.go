@@ -53,6 +53,7 @@ func init() {
 	registerQuery(Reader.SurveyTimes)
 	registerQuery(Reader.ListAudit)
 	registerQuery(Reader.ExportTeam)
+	registerQuery(Reader.GetCheckpoint)
 	registerQuery(Reader.PreviewRejudges)
 }
 

@@ -58,6 +58,15 @@ type Team struct {
 	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
 }
 
+// ClearCooldowns removes the cooldowns that have ended.
+func (t *Team) ClearCooldowns(now fsm.Time) {
+	for i := range t.Clues {
+		if t.Clues[i].NextAttemptAt <= now {
+			t.Clues[i].NextAttemptAt = 0
+		}
+	}
+}
+
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.
 type TeamKind uint8
 
