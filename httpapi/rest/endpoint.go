@@ -3,6 +3,7 @@ package rest
 import (
 	"io"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -131,6 +132,9 @@ func Operations() []*Operation { return slices.Clone(operations) }
 
 // declare completes an operation and adds it to Operations. It panics if Params does not fit the path.
 func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
+	if runtime.GOOS == "js" { // the offline engine uses only some bodies, so the linker can omit the rest
+		return Endpoint[Params, In, Out]{}
+	}
 	op.Params = paramsOf(reflect.TypeFor[Params]())
 	op.In = bodyType[In]()
 	op.Out = bodyType[Out]()
