@@ -39,7 +39,8 @@ var (
 type PackFilePath struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	Team fsm.TeamID `path:"team"`
-	File string     `path:"file"`
+	// The name of a file in the pack.
+	File string `path:"file"`
 }
 
 // Pack is a hunt's content in one language, encrypted for one team.
