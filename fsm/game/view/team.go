@@ -52,6 +52,8 @@ type Team struct {
 	// clue left to unlock or to answer.
 	Complete bool `cbor:"35,keyasint,omitempty"`
 
+	PackVersion uint64 `cbor:"55,keyasint,omitempty"` // see game.ConfirmPack; zero if no phone has a pack
+
 	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.
 	Placing Placing `cbor:"28,keyasint,omitempty"`
 

@@ -54,6 +54,8 @@ type Team struct {
 	VisitDay  view.Day // see CreateTeam.VisitDay
 	StartedAt fsm.Time // startsAt if the team took it, else 0
 
+	PackVersion uint64 // see game.ConfirmPack
+
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
 	Hints           map[HintKey]struct{}
@@ -177,8 +179,8 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 	score := h.Score(t)
 	return &view.Team{
 		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
-		SealedCode: t.JoinCode,
-		Created:    t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
+		SealedCode: t.JoinCode, PackVersion: t.PackVersion,
+		Created: t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
 		FinishedAt: h.finishedAt(t),
 		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
 		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
