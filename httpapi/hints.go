@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -21,7 +22,8 @@ var hintRoutes = []route{
 }
 
 func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error) {
-	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player)
+	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player,
+		play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone})
 	if err != nil {
 		return nil, err
 	}

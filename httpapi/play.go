@@ -23,7 +23,7 @@ func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submiss
 	begin := time.Now() // excludes the upload of the body
 	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, play.Guess{
 		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position), Media: in.Media, Player: in.Player,
-		ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
+		Queued: play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone}, NoFinish: in.NoFinish,
 	})
 	if _, malformed := errors.AsType[*input.FieldError](err); !malformed {
 		c.api.metrics.submitted(c, s, err, time.Since(begin))
@@ -73,7 +73,8 @@ func startClock(c *call, _ rest.TeamPath, in rest.NewStart) (*rest.Team, error) 
 }
 
 func skipClue(c *call, _ rest.TeamPath, in rest.NewSkip) (*rest.Skip, error) {
-	s, err := c.game.Play.Skip(c.Ctx, c.session, c.key, in.Clue, in.Player)
+	s, err := c.game.Play.Skip(c.Ctx, c.session, c.key, in.Clue, in.Player,
+		play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone})
 	if err != nil {
 		return nil, err
 	}

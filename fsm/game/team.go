@@ -85,6 +85,9 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
 		expect(h.Scoring.GraceEnds)
 	}
+	graceEnd := h.FinishGraceEnd(u.T)
+	shown.InFinishGrace = logTime < graceEnd
+	expect(graceEnd)
 	if next != fsm.Never {
 		shown.NextChange = next
 	}

@@ -175,6 +175,8 @@ type Team struct {
 	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
 	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a duration
 	Clock     *TeamClock `json:"clock,omitempty"`      // absent in lists
+
+	ClaimedSolves uint32 `json:"claimed_solves,omitempty"` // how many of its solves count at a time that a phone claimed
 }
 
 // TeamClue is a team's state of one unlocked clue.

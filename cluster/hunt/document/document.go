@@ -109,7 +109,7 @@ type Document struct {
 	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
 	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
 	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
-	Offline string `field:"offline" enum:"sealed all" use:"service" level:"2"`
+	Offline string `field:"offline" enum:"sealed all" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
@@ -150,6 +150,7 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 		Unranked:     d.UnrankedAfterEnd,
 		Registration: d.OpenRegistration(),
 		Visitors:     d.HasVisitors(),
+		OfflineAll:   d.Offline == OfflineAll,
 		Finish:       d.FinishClue,
 		Retain:       d.Privacy.Retain.Period,
 		Clock:        d.Clock.Rule(),

@@ -22,34 +22,30 @@ import (
 // alone, which is a check-in. Beside an answer or a photo, the position only shows
 // that the player is at the clue's location.
 type Guess struct {
-	Clue      fsm.ClueID // may be empty if Answer is a code
-	Answer    string
-	Position  *input.Position
-	Media     string
-	Player    string    // optional
-	ClaimedAt *fsm.Time // when a guess that was queued offline was made
-	NoFinish  bool      // without Clue: fail with WouldFinish rather than end the team's play
+	Clue     fsm.ClueID // may be empty if Answer is a code
+	Answer   string
+	Position *input.Position
+	Media    string
+	Player   string // optional
+	Queued   Queued
+	NoFinish bool // without Clue: fail with WouldFinish rather than end the team's play
 
 	form view.Form // of Media, once an import has checked it
 }
 
 // check validates everything that does not depend on the hunt.
 func (g *Guess) check() error {
-	if g.ClaimedAt != nil && *g.ClaimedAt <= 0 {
-		return input.Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
+	if err := g.Queued.check(); err != nil {
+		return err
 	}
 	return input.CheckGuess(g.Clue, g.Answer, g.Media, g.Position, g.NoFinish)
 }
 
 func (g *Guess) command(e partition.Envelope) game.Submit {
-	cmd := game.Submit{
+	return game.Submit{
 		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.Stored(), Media: g.Media,
-		Player: g.Player, NoFinish: g.NoFinish, Form: g.form,
+		Player: g.Player, NoFinish: g.NoFinish, Form: g.form, ClaimedAt: g.Queued.claimedAt(),
 	}
-	if g.ClaimedAt != nil {
-		cmd.ClaimedAt = *g.ClaimedAt
-	}
-	return cmd
 }
 
 // Submit judges and records the team's guess, once per idempotency key; see Propose. It needs access.Play.
@@ -63,11 +59,16 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
+	contact, err := s.verifyContact(ctx, session, &g.Queued)
+	if err != nil {
+		return nil, err
+	}
 	var detail string
 	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
 		detail = audit.Labeled("clue", g.Clue)
 	}
 	cmd := g.command(session.Envelope(key, "team.submit", detail))
+	cmd.Contact = contact
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err == nil {
 		s.translateReply(ctx, session, result)

@@ -58,6 +58,10 @@ type Team struct {
 	Placing Placing `cbor:"28,keyasint,omitempty"`
 
 	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
+
+	ClaimedSolves uint32 `cbor:"61,keyasint,omitempty"` // solves that count at a time that a phone claimed
+	// InFinishGrace means that the team has finished, but guesses that were queued still count. Only GetTeam sets it.
+	InFinishGrace bool `cbor:"62,keyasint,omitempty"`
 }
 
 // ClearCooldowns removes the cooldowns that have ended.

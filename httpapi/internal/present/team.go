@@ -21,7 +21,7 @@ func Team(t *view.Team) rest.Team {
 		ID: t.ID, Name: t.Name, Kind: TeamKinds[t.Kind], Status: TeamStatuses[t.Status], Division: t.Division,
 		JoinCode: t.JoinCode.String(), PlaceStatus: t.Placing.String(), Visitor: t.Visitor,
 		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: Duration(t.Penalty),
-		FinishedAt: Time(t.FinishedAt), LastSolve: Time(t.LastSolve),
+		FinishedAt: Time(t.FinishedAt), LastSolve: Time(t.LastSolve), ClaimedSolves: t.ClaimedSolves,
 		StartsAt: Time(t.StartsAt), TimeLimit: Duration(t.TimeLimit), Clock: TeamClock(t),
 	}
 	if t.Meta != "" {
@@ -75,7 +75,7 @@ func Event(e *view.Entry) rest.Event {
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: Duration(e.Penalty), Score: e.Score,
 		LatePoints: e.LatePoints, ClaimedAt: Time(e.ClaimedAt), Item: e.Item,
-		InGrace: e.InGrace, PlayedAt: Time(e.PlayedAt), Form: Form(e.Form),
+		InGrace: e.InGrace, PlayedAt: Time(e.PlayedAt), Form: Form(e.Form), AfterFinish: e.AfterFinish,
 	}
 	switch e.Type {
 	case "submission":

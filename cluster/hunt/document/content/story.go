@@ -22,9 +22,9 @@ func (h *Hunt) story(t *view.Team) (s Story) {
 }
 
 // showsSolution reports whether a team sees a solution before the hunt is closed. It never sees that of a clue
-// which it can still answer, as it may after the finish of a hunt without a clock.
+// which it can still answer, as it may after the finish of a hunt without a clock, or in the grace period.
 func (h *Hunt) showsSolution(t *view.Team, c *view.Clue) bool {
-	finished := t.Complete && (c.Done() || h.Timed && t.Clock.Finished)
+	finished := t.Complete && (c.Done() || h.Timed && t.Clock.Finished && !t.InFinishGrace)
 	switch h.Solutions {
 	case "on_solve":
 		return finished || c.SolvedAt != 0
