@@ -10,9 +10,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
@@ -95,7 +93,7 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position)})
+	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position)})
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +109,7 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(present.Clue(view)), nil
+	return new(restClue(view)), nil
 }
 
 // loadTemplates reads each directory of dir, which may be nil, as a template.

@@ -8,7 +8,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -48,7 +47,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	}
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
-		Team: present.Team(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
+		Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
 		Languages: view.Languages, Language: view.Language, Brand: c.api.restBrand(view),
 	}
 	if !in.DryRun {
@@ -65,7 +64,7 @@ func replaceJoinCode(c *call, _ rest.TeamPath, _ rest.None) (*rest.Team, error) 
 	if err != nil {
 		return nil, err
 	}
-	return new(present.Team(t)), nil
+	return new(restTeam(t)), nil
 }
 
 func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {

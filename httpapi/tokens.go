@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/internal/problem"
@@ -27,7 +27,7 @@ var tokenRoutes = []route{
 }
 
 func cleanTokenName(typed string) (string, error) {
-	name, err := textcheck.CleanName(typed)
+	name, err := document.CleanName(typed)
 	if err != nil {
 		return "", problem.Invalid("name", err.Error())
 	}

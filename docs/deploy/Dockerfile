@@ -2,23 +2,20 @@
 #
 #     docker build -f docs/deploy/Dockerfile --build-arg VERSION=1.0.0 -t cairn .
 #
-# The build stages run on the builder's architecture, so other platforms need no emulation.
-
-FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS sources
-WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
-COPY . .
-RUN make wasm
+# Both build stages run on the builder's architecture, so other platforms need no emulation.
 
 FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS pages
 WORKDIR /src/httpapi/web
 COPY httpapi/web/package.json httpapi/web/package-lock.json httpapi/web/.npmrc ./
 RUN npm ci
-COPY --from=sources /src /src
-RUN npm run types && CAIRN_RELEASE=1 npm run build
+COPY . /src
+RUN npm run types && npm run build
 
-FROM sources AS build
+FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS build
+WORKDIR /src
+COPY go.mod go.sum ./
+RUN go mod download
+COPY . .
 COPY --from=pages /src/httpapi/web/dist httpapi/web/dist
 ARG TARGETARCH
 ARG VERSION

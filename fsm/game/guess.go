@@ -139,15 +139,10 @@ func (cmd *Submit) rejection() *fsm.Error {
 
 // decideUnknownCode completes e for a code that belongs to no unlocked clue. It
 // uses nothing that the leader derived from the Target, so the code of a locked
-// clue cannot be told from one that does not exist, except by checkTimedUnlock.
-func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now fsm.Time) *fsm.Error {
+// clue cannot be told from one that does not exist.
+func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted) *fsm.Error {
 	if cmd.Target == "" && cmd.Match == Malformed {
 		return cmd.rejection()
-	}
-	for n := range 1 + len(cmd.Others) {
-		if err := cmd.claim().checkTimedUnlock(h, t, cmd.target(n).Clue, now); err != nil {
-			return err
-		}
 	}
 	cooldown := &h.Rules.CodeCooldown
 	e.clue = state.NoClue
@@ -155,7 +150,7 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 	e.position = view.Position{} // the leader has kept it only if the Target uses it
 	if repeated, _ := cmd.repeats(h, t, state.NoClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
-		e.startCooldown(h, t, &rules.Clue{Cooldown: *cooldown}, t.Progress(state.NoClue))
+		e.wait = cooldown.Wait(t.CodeStrikes + 1)
 	}
 	return nil
 }
@@ -230,7 +225,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 	n, exists := h.Number[c.Clue]
 	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
 	if !exists || retry || c.Version != h.Version ||
-		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
+		h.CheckAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	repeats := t.Progress(n).Solved

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"encoding/json"
+	"net/http"
 
 	"cairn/fsm"
 )
@@ -14,7 +15,7 @@ var (
 		Doc: "The server sends a ServerMessage as soon as it has read the state, after each change, and at least " +
 			"every 15 s. The client may send ClientMessages of up to 20 KiB, which are handled in order and count " +
 			"as requests. A browser's cookie is accepted only from the server's own origin.",
-		Statuses: []int{101}, Media: "application/json",
+		Statuses: []int{http.StatusSwitchingProtocols}, Media: "application/json",
 		Variants:  []any{ServerMessage{}, ClientMessage{}},
 		Localized: true,
 	})

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/field"
@@ -194,7 +193,7 @@ func checkLabel(s string) (string, error) {
 	if s == "" {
 		return s, nil
 	}
-	return s, textcheck.Name(s)
+	return s, document.CheckName(s)
 }
 
 func checkMediaID(s string) (string, error) {

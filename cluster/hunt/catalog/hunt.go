@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -26,7 +25,7 @@ type Hunt struct {
 
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
-	Matcher *match.Matcher
+	Matcher *document.Matcher
 	Rules   []byte // encoded rules.Rules
 	memory  int    // see compiledMemory
 
@@ -52,7 +51,7 @@ func (h *Hunt) Match(s *game.Submit) {
 		return
 	}
 	h.Matcher.Match(s)
-	if !h.Matcher.IgnoresPosition(s) {
+	if !h.ignoresPosition(s) {
 		s.Version = h.Version
 	}
 }
@@ -61,9 +60,20 @@ func (h *Hunt) Match(s *game.Submit) {
 func (h *Hunt) MatchOnLeader(s *game.Submit) {
 	h.Matcher.Match(s)
 	s.Version = h.Version
-	if h.Matcher.IgnoresPosition(s) {
+	if h.ignoresPosition(s) {
 		s.Position = view.Position{}
 	}
+}
+
+// ignoresPosition reports whether a matched submission has a position that its clue does not use.
+func (h *Hunt) ignoresPosition(s *game.Submit) bool {
+	if !s.Position.Valid {
+		return false
+	}
+	return !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {
+		clue := h.Document.Clue(t.Clue)
+		return clue != nil && clue.UsesPosition()
+	})
 }
 
 func (h *Hunt) installCommand() *partition.Command {

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -23,7 +22,7 @@ const riddles = `{"id":"h","clues":[
 	{"id":"probe", "answers":[{"value":"voyager","normalize":"letters"}, "probe 2"]},
 	{"id":"number", "answers":["1984"], "nudges":[{"value":"year","normalize":"letters"}]}]}`
 
-func matchText(m *match.Matcher, clue fsm.ClueID, text string) game.Submit {
+func matchText(m *Matcher, clue fsm.ClueID, text string) game.Submit {
 	s := game.Submit{Clue: clue, Answer: text}
 	m.Match(&s)
 	return s

@@ -182,7 +182,7 @@ func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	}
 	finished := fsm.Never
 	if p := solves.Get(h.finishClue); p.Ranked {
-		finished = h.finishTime(solves)
+		finished = p.SolvedAt
 	}
 	start := h.Start(t)
 	end := limit

@@ -1,7 +1,6 @@
 import {
   Check,
   Circle,
-  Download,
   Eraser,
   Flag,
   Image,
@@ -44,7 +43,6 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   erased: [Eraser, 'neutral'],
   expired: [Eraser, 'neutral'],
   join_code_replaced: [KeyRound, 'neutral'],
-  pack_stored: [Download, 'neutral'],
   hint: [Lightbulb, 'warn'],
   skip: [SkipForward, 'warn'],
   adjustment: [SlidersHorizontal, 'accent'],

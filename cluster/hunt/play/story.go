@@ -1,6 +1,7 @@
-package content
+package play
 
 import (
+	"cairn/cluster/hunt/document"
 	"cairn/fsm/game/view"
 )
 
@@ -11,21 +12,21 @@ type Story struct {
 
 // story shows the intro with the first clue, or once the team may start its clock, so that reading takes no time.
 // The ending may reveal an answer, so a team that has not finished gets it with the solutions, at the closing.
-func (h *Hunt) story(t *view.Team) (s Story) {
+func story(d *document.Document, t *view.Team, closed bool) (s Story) {
 	if len(t.Clues) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
-		s.Intro = h.Intro
+		s.Intro = d.Intro
 	}
-	if t.Complete || h.Closed && len(t.Clues) > 0 {
-		s.Ending = h.Ending
+	if t.Complete || closed && len(t.Clues) > 0 {
+		s.Ending = d.Ending
 	}
 	return s
 }
 
 // showsSolution reports whether a team sees a solution before the hunt is closed. It never sees that of a clue
-// which it can still answer, as it may after the finish of a hunt without a clock, or in the grace period.
-func (h *Hunt) showsSolution(t *view.Team, c *view.Clue) bool {
-	finished := t.Complete && (c.Done() || h.Timed && t.Clock.Finished && !t.InFinishGrace)
-	switch h.Solutions {
+// which it can still answer, as it may after the finish of a hunt without a clock.
+func showsSolution(d *document.Document, t *view.Team, c *view.Clue) bool {
+	finished := t.Complete && (c.Done() || d.Clock.Enabled && t.Clock.Finished)
+	switch d.Solutions {
 	case "on_solve":
 		return finished || c.SolvedAt != 0
 	case "on_finish":
