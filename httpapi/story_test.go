@@ -128,6 +128,22 @@ func TestSkipAndCloseRevealNoTask(t *testing.T) {
 	w.knows("intro way ending")
 }
 
+func TestPendingAnswerRevealsNoEnding(t *testing.T) {
+	h := newTestHunt(t, `"ending":"Under the oak","clues":[{"id":"motto","answers":[{"kind":"open"}]}]`, "red")
+	wantEnding := func(want bool) {
+		t.Helper()
+		for _, path := range []string{"/teams/red/clues", "/teams/red/changes"} {
+			if got := strings.Contains(h.get(nil, path, h.tokens["red"]).body, "Under the oak"); got != want {
+				t.Errorf("%s has the ending: %t, want %t", path, got, want)
+			}
+		}
+	}
+	h.guess("red", "motto", "junk")
+	wantEnding(false)
+	h.decide("red.2", "accept")
+	wantEnding(true)
+}
+
 func TestShortArrivalCodeCannotBeSearched(t *testing.T) {
 	w := tellTale(t, "GREAT-OAK-77", "77")
 	w.send(`{"clue":"tree","answer":"77"}`, "not_arrived")

@@ -64,6 +64,6 @@ func (h *modelHunt) complete(t *modelTeam, shown *view.Team) bool {
 			return false
 		}
 	}
-	left := slices.DeleteFunc(slices.Clone(shown.Clues), func(c view.Clue) bool { return c.Done() || c.Pending })
+	left := slices.DeleteFunc(slices.Clone(shown.Clues), func(c view.Clue) bool { return c.Done() })
 	return len(left) < len(shown.Clues) && !slices.ContainsFunc(left, func(c view.Clue) bool { return !c.Closed })
 }

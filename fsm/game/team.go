@@ -72,9 +72,8 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 		clue := viewClue(h, u.T, i, at, now)
 		shown.Clues = append(shown.Clues, clue)
-		answered := clue.Done() || clue.Pending
-		played = played || answered
-		remaining = remaining || !answered && !clue.Closed
+		played = played || clue.Done()
+		remaining = remaining || !clue.Done() && !clue.Closed
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))

@@ -49,7 +49,7 @@ type Team struct {
 	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
 	// Complete means that the team has solved the finish clue. In a hunt without one, it has played, and has no
-	// clue left to unlock or to answer.
+	// clue left to unlock or to answer. A guess that awaits a judge does not count: it may be anything.
 	Complete bool `cbor:"35,keyasint,omitempty"`
 
 	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.

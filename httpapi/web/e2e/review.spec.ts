@@ -5,7 +5,7 @@ import { button, chooseFile, createHunt, join, picture } from './player';
 
 test('an organizer finds a photo and reviews it, and the team sees the outcome', async ({ cluster, device }) => {
   const clues = [{ id: 'pose', title: 'The pose', points: 5, answers: [{ kind: 'photo' }] }];
-  const code = await createHunt(cluster, { id: 'review', clues });
+  const code = await createHunt(cluster, { id: 'review', ending: 'Dig under the oak.', clues });
   const phone = await device('review');
   const { page } = phone;
   const guesses = page.getByRole('list', { name: 'Your team’s guesses' }).getByRole('listitem');
@@ -23,6 +23,10 @@ test('an organizer finds a photo and reviews it, and the team sees the outcome',
   await page.getByRole('link', { name: 'The pose' }).click();
   await send(100);
   await page.goBack();
+  await expect(page.getByRole('link', { name: 'The pose' })).toContainText('Being judged');
+  await expect(page.getByText('There is nothing else to answer for now.')).toBeVisible();
+  await expect(page.getByText('Dig under the oak.')).toBeHidden();
+  await phone.audit('last-photo-waits');
   await adjust('unsolve', 'Somebody is missing');
   expect(await photos('--pending')).toEqual([]);
   await page.getByRole('link', { name: 'Your photo for “The pose” was not accepted' }).click();
@@ -43,6 +47,8 @@ test('an organizer finds a photo and reviews it, and the team sees the outcome',
   await adjust('solve', 'Well done');
   await expect(guesses).toContainText(['Accepted', 'Not accepted']);
   expect(await photos('--pending')).toEqual([]);
+  await page.goBack();
+  await expect(page.getByText('Dig under the oak.')).toBeVisible();
 });
 
 test('the lobby warns of an early end, and a team without a solve has no place', async ({ cluster, device }) => {

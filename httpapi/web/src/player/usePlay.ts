@@ -27,7 +27,8 @@ export function usePlay() {
   // In a hunt without a clock, a team that has finished may go on with its open clues.
   const done = finished && clock.state === 'running' && idle;
   const phase = done ? 'ended' : phases[clock.state];
-  return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, phase };
+  const awaitsJudge = idle && !state.ending && state.clues.some((clue) => clue.state === 'pending');
+  return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, awaitsJudge, phase };
 }
 
 /** Returns a function that gives a clue's title, or its id if the team no longer has the clue. */

@@ -1,5 +1,7 @@
+import { Hourglass } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { t } from '../../i18n';
+import { Callout } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { useEntries } from '../guess/entries';
 import { usePlay } from '../usePlay';
@@ -33,7 +35,7 @@ export function VisitorIntro({ clue }: { clue: string }) {
 
 /** The parts of the story that are new to this phone. The earlier ones can be read again. */
 export function Story() {
-  const { intro, ending, clues } = usePlay();
+  const { intro, ending, clues, awaitsJudge } = usePlay();
   const [seen] = useSeenClues();
   const entries = useEntries();
   const [open, setOpen] = useState(false);
@@ -56,10 +58,15 @@ export function Story() {
   const earlier = chapters.filter(({ isNew }) => !isNew);
   const render = (list: typeof chapters) =>
     list.map(({ id, title, text }) => <Chapter key={id} title={title} text={text} />);
-  if (chapters.length === 0) return null;
+  if (chapters.length === 0 && !awaitsJudge) return null;
   return (
     <div className="stack">
       {render(chapters.filter(({ isNew }) => isNew))}
+      {awaitsJudge && (
+        <Callout tone="info" icon={Hourglass} title={t.verdict.pending}>
+          {t.verdict.pendingLast}
+        </Callout>
+      )}
       {earlier.length > 0 && (
         <details className="disclosure" onToggle={(event) => setOpen(event.currentTarget.open)}>
           <summary>{t.story.again}</summary>

@@ -172,9 +172,14 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
 }
 
 function Unplayable({ clue }: { clue: Clue }) {
+  const { awaitsJudge } = usePlay();
   if (clue.state === 'solved' || isOpen(clue)) return null;
   const { icon, title, text } = {
-    pending: { icon: Hourglass, title: t.verdict.pending, text: t.verdict.pendingHelp },
+    pending: {
+      icon: Hourglass,
+      title: t.verdict.pending,
+      text: awaitsJudge ? t.verdict.pendingLast : t.verdict.pendingHelp,
+    },
     skipped: { icon: SkipForward, title: t.clues.states.skipped, text: t.clue.skipped },
     closed: { icon: Lock, title: t.clues.states.closed, text: t.clue.closed },
     open: { icon: Lock, title: t.clues.states.exhausted, text: t.clue.exhausted },
