@@ -26,6 +26,16 @@ func TestArrivalAndLenientAnswersAreChecked(t *testing.T) {
 	}
 }
 
+func TestTranslationsCountAsLenientAnswers(t *testing.T) {
+	text := "id: h\nlanguages: [en, de]\nclues:\n- id: a\n  answers:\n"
+	for n := 1; n <= 17; n++ {
+		text += fmt.Sprintf("  - {value: {en: maple %d, de: Ahorn %[1]d}, typos: 1}\n", n)
+		if _, err := ParseYAML([]byte(text)); (err != nil) != (n > 16) {
+			t.Errorf("%d answers in two languages: %v", n, err)
+		}
+	}
+}
+
 func TestRecordingsAreMarked(t *testing.T) {
 	d := &Document{Intro: "![Guide](a.MP3) [Film](b.mp4) ![](c.png)"}
 	err := d.ResolveMedia(func(_ string, use Use) (string, error) { return fmt.Sprint(use == UseImage), nil })

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// maxLenient limits a clue's answers and nudges with typos or ignore. Each normalizes a wrong guess again.
+	// maxLenient limits a clue's answers and nudges with typos or ignore, and their translations.
+	// Each normalizes a wrong guess again.
 	maxLenient = 32
 	// minTypoLetters is the length of the shortest word in which a typo is forgiven.
 	minTypoLetters = 5
@@ -38,12 +39,13 @@ func checkLenient(a *Answer, c *Clue, report Report) {
 	}
 	n := 0
 	for rank := range len(c.Answers) + len(c.Nudges) {
-		if c.entry(rank).isLenient() {
-			n++
+		if entry := c.entry(rank); entry.isLenient() {
+			n += 1 + len(entry.Translations)
 		}
 	}
 	if n > maxLenient {
-		report("", "at most %d answers of a clue can forgive typos or ignore words", maxLenient)
+		report("", "at most %d answers of a clue can forgive typos or ignore words; each translation counts as one",
+			maxLenient)
 	}
 }
 
