@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -45,6 +46,10 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 func findRun(c *call, p rest.HuntPath, in rest.RunSearch) (*rest.FoundRun, error) {
 	if in.JoinCode != "" {
 		id, err := c.game.Teams.FindTeamRun(c.Ctx, p.Hunt, in.JoinCode)
+		err = c.ChargeJoin(err)
+		if fsm.KindOf(err) == fsm.NotFound {
+			return &rest.FoundRun{Hunt: p.Hunt}, nil
+		}
 		return &rest.FoundRun{Hunt: id}, err
 	}
 	id, err := c.game.Teams.FindRun(c.Ctx, p.Hunt, in.StationCode)

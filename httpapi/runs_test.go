@@ -4,8 +4,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"cairn/fsm/controller"
+	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -90,6 +92,22 @@ func TestSheetsLeadToTheNewestOpenRun(t *testing.T) {
 	if !strings.Contains(scan.body, `"verdict":"correct"`) {
 		t.Errorf("a scan of the first run's sheet: %s", scan.body)
 	}
+}
+
+func TestFindRunChargesWrongJoinCodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(c *httpapi.Config) { c.Limits.Join = 1 })
+		s.withMaze(t)
+		find := func(hunt, code string) response {
+			return s.do(t, "POST", "/v1/hunts/"+hunt+"/runs:find", "", `{"join_code":"`+code+`"}`)
+		}
+		const wrong = "7KQ2-M9XD-40TB"
+		find("maze", wrong).is(t, 200, "the first wrong code")
+		find("none", wrong).is(t, 200, "the second, for a missing hunt")
+		find("maze", wrong).is(t, 429, "the third")
+		s.join(t, "maze", wrong).is(t, 429, "joining with it")
+		find("maze", s.joinCode(t, "maze", "red")).is(t, 200, "a correct code")
+	})
 }
 
 func TestSeriesCannotBeCaptured(t *testing.T) {

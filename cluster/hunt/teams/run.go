@@ -67,8 +67,9 @@ func (s *Service) newestOpen(
 
 func isClosed(run controller.Hunt) bool { return run.State == "closed" }
 
-// FindTeamRun returns the run of a hunt in which a team has the join code, or else id. The reads are concurrent,
-// and a missing hunt causes one too, so that the latency is about the same.
+// FindTeamRun returns the run of a hunt in which a team has the join code. As for Join, the adapter must limit the
+// rate of calls that fail with NotFound. The reads are concurrent, and a missing hunt causes one too, so that the
+// latency is about the same.
 func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode string) (fsm.HuntID, error) {
 	code, err := ParseJoinCode(joinCode)
 	if err != nil || !fsm.ValidID(string(id)) {
@@ -91,5 +92,8 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 	if i := slices.Index(found, true); i >= 0 {
 		return runs[i].ID, nil
 	}
-	return id, err
+	if err != nil {
+		return "", err
+	}
+	return "", fsm.Errorf(fsm.NotFound, "no run has a team with this join code")
 }
