@@ -36,6 +36,9 @@ func TestInvitedOrganizer(t *testing.T) {
 	s.do(t, "POST", "/v1/hunts", ada.Secret, lake).is(t, 403, "creating another hunt")
 	s.do(t, "POST", colleagues, ada.Secret, `{"name":"Bo","role":"organizer"}`).is(t, 403, "passing the role on")
 	s.do(t, "DELETE", colleagues+"/"+owner.ID, ada.Secret, "").is(t, 404, "revoking the inviter")
+	s.must(t, &invitation, "POST", colleagues, owner.Secret, `{"name":"Cy","role":"organizer"}`)
+	s.do(t, "DELETE", colleagues+"/"+invitation.ID, ada.Secret, "").is(t, 403, "revoking another invited organizer")
+	s.must(t, nil, "DELETE", colleagues+"/"+invitation.ID, owner.Secret, "")
 	screen := s.newToken(t, "/v1/hunts/maze/displays", ada.Secret, `{"name":"Hall"}`)
 	s.must(t, &invitation, "POST", colleagues, ada.Secret, `{"name":"Bo","role":"judge"}`)
 	var actions []string
@@ -47,6 +50,9 @@ func TestInvitedOrganizer(t *testing.T) {
 	if got := strings.Join(actions, " "); got != "token.invite token.create token.accept" {
 		t.Errorf("Ada's records: %s", got)
 	}
+
+	judge := s.newToken(t, "/v1/hunts/maze/judges", owner.Secret, `{"name":"Di"}`)
+	s.must(t, nil, "DELETE", colleagues+"/"+judge.ID, ada.Secret, "")
 
 	s.must(t, nil, "DELETE", "/v1/tokens/"+owner.ID, apitest.Admin, "")
 	s.do(t, "GET", "/v1/whoami", ada.Secret, "").is(t, 401, "the colleague of a revoked token")

@@ -85,8 +85,14 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(tokens, func(t controller.Token) bool { return t.ID == id }) {
+	i := slices.IndexFunc(tokens, func(t controller.Token) bool { return t.ID == id })
+	if i < 0 {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", strings.Join(roles, " or "), id)
+	}
+	who := c.session.Who()
+	invited := who.Name != "" // other organizers have no name
+	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
+		return fsm.Errorf(fsm.Forbidden, "an invited organizer cannot revoke another; ask the person who invited you")
 	}
 	return c.cluster.RevokeToken(c.Ctx, c.session.Act(), id)
 }

@@ -17,7 +17,7 @@ function statusOf({ accept_by, accepted_at, created_at }: Schemas['Token']): str
 
 export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
   const path = { hunt: useHunt().id };
-  // An organizer who has a name was invited, and cannot pass that role on.
+  // An organizer who has a name was invited, and can neither pass that role on nor revoke it.
   const roles: Role[] = useStaff().name ? ['judge'] : ['organizer', 'judge'];
   const [role, setRole] = useState(roles[0]!);
   return (
@@ -34,6 +34,7 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
       revoke={(colleague) =>
         api.DELETE('/v1/hunts/{hunt}/colleagues/{colleague}', { params: { path: { ...path, colleague } } })
       }
+      canRevoke={(token) => roles.includes(token.role as Role)}
       onClose={onClose}
     >
       <Segmented

@@ -19,13 +19,23 @@ interface Props {
   /** Returns what is shown below a name in the list. */
   describe: (token: Schemas['Token']) => ReactNode;
   revoke: (id: string) => Promise<unknown>;
+  canRevoke?: (token: Schemas['Token']) => boolean;
   onClose: () => void;
   /** What precedes the field for the name. */
   children: ReactNode;
 }
 
 /** Lists, creates and revokes the sign-in links of a hunt's colleagues or screens. */
-export function AccessDialog({ text, list, create, describe, revoke, onClose, children }: Props) {
+export function AccessDialog({
+  text,
+  list,
+  create,
+  describe,
+  revoke,
+  canRevoke = () => true,
+  onClose,
+  children,
+}: Props) {
   const tokens = useQuery(text.title, list);
   const [name, setName] = useState('');
   const [invited, setInvited] = useState<Created>();
@@ -63,9 +73,11 @@ export function AccessDialog({ text, list, create, describe, revoke, onClose, ch
                     <bdi>{name}</bdi>
                     <span className="facts">{describe(token)}</span>
                   </span>
-                  <Button aria-label={frame.access.revokeLabel({ name })} onClick={() => run(() => remove(token.id))}>
-                    {frame.access.revoke}
-                  </Button>
+                  {canRevoke(token) && (
+                    <Button aria-label={frame.access.revokeLabel({ name })} onClick={() => run(() => remove(token.id))}>
+                      {frame.access.revoke}
+                    </Button>
+                  )}
                 </li>
               ))}
             </ul>
