@@ -81,7 +81,7 @@ var strippers = map[string]func(*copier){
 func CanStrip(mediaType string) bool { return strippers[mediaType] != nil }
 
 // Strip copies a picture or video without its metadata. The orientation of a JPEG, PNG or MP4 is kept. It returns
-// ErrMalformed, ErrTooManyPixels, or an error of r or w. It may stop before the end of r.
+// ErrMalformed, ErrTooManyPixels, ErrTooLong, or an error of r or w. It may stop before the end of r.
 func Strip(w io.Writer, r io.Reader, mediaType string) error {
 	if !CanStrip(mediaType) {
 		return ErrMalformed

@@ -117,6 +117,9 @@ func TestType(t *testing.T) {
 
 // FuzzStrip checks that stripping is idempotent, and never makes a picture much larger.
 func FuzzStrip(f *testing.F) {
+	for _, video := range videosOf(maxSeconds) {
+		f.Add(video)
+	}
 	for _, pair := range videoSamples() {
 		f.Add(pair[0])
 	}

@@ -1,0 +1,111 @@
+package picture
+
+import "fmt"
+
+// A video's duration is taken from its frames, because recorders may leave it out of the header.
+
+const (
+	// maxSeconds is the time for which the app records.
+	maxSeconds = 30
+	// toleranceSeconds allows for a busy phone that stops late.
+	toleranceSeconds = 5
+	// maxTracks limits the tracks of an MP4 file. More are ErrMalformed.
+	maxTracks = 8
+)
+
+// ErrTooLong means that a video is longer than the app would record.
+var ErrTooLong = fmt.Errorf("the video is longer than %d seconds", maxSeconds)
+
+func (c *copier) checkDuration(seconds float64) {
+	if seconds > maxSeconds+toleranceSeconds {
+		c.fail(ErrTooLong)
+	}
+}
+
+// mp4Times sums the durations of each track's samples. It ignores edit lists and gaps between fragments.
+type mp4Times struct {
+	tracks          map[uint64]*mp4Track // by id
+	current         *mp4Track
+	fragmentDefault uint64 // the duration of a sample in the current fragment
+}
+
+type mp4Track struct {
+	timescale       uint64 // ticks per second
+	defaultDuration uint64 // of a sample, in ticks
+	seconds         float64
+}
+
+func newMP4Times() *mp4Times {
+	return &mp4Times{tracks: map[uint64]*mp4Track{}, current: new(mp4Track)}
+}
+
+// read copies as much of a box as concerns durations. The layouts are in ISO/IEC 14496-12, sections 8.3 to 8.8.
+func (m *mp4Times) read(name string, b *box) {
+	version := b.field(1)
+	flags := b.field(3)
+	optional := func(flag uint64, size int64, absent uint64) uint64 {
+		if flags&flag == 0 {
+			return absent
+		}
+		return b.field(size)
+	}
+	passDates := func() {
+		b.field(8)
+		if version == 1 {
+			b.field(8)
+		}
+	}
+	switch name {
+	case "tkhd":
+		passDates()
+		m.selectTrack(b)
+	case "mdhd":
+		passDates()
+		m.current.timescale = b.field(4)
+	case "stts":
+		for n := b.field(4); n > 0 && b.c.err == nil; n-- {
+			samples := b.field(4)
+			m.current.add(b.c, samples*b.field(4))
+		}
+	case "trex":
+		m.selectTrack(b)
+		b.field(4) // sample description
+		m.current.defaultDuration = b.field(4)
+	case "tfhd":
+		m.selectTrack(b)
+		optional(0x1, 8, 0) // data offset
+		optional(0x2, 4, 0) // sample description
+		m.fragmentDefault = optional(0x8, 4, m.current.defaultDuration)
+	case "trun":
+		const hasDurations = 0x100
+		samples := b.field(4)
+		if flags&hasDurations == 0 {
+			m.current.add(b.c, samples*m.fragmentDefault)
+			return
+		}
+		optional(0x1, 4, 0) // data offset
+		optional(0x4, 4, 0) // flags of the first sample
+		for ; samples > 0 && b.c.err == nil; samples-- {
+			m.current.add(b.c, b.field(4))
+			optional(0x200, 4, 0) // size
+			optional(0x400, 4, 0) // flags
+			optional(0x800, 4, 0) // composition offset
+		}
+	}
+}
+
+// selectTrack copies the id of a track, and makes that the current one.
+func (m *mp4Times) selectTrack(b *box) {
+	id := b.field(4)
+	if m.tracks[id] == nil {
+		m.tracks[id] = new(mp4Track)
+	}
+	m.current = m.tracks[id]
+	b.c.require(len(m.tracks) <= maxTracks)
+}
+
+func (t *mp4Track) add(c *copier, ticks uint64) {
+	c.require(t.timescale > 0)
+	t.seconds += float64(ticks) / float64(t.timescale)
+	c.checkDuration(t.seconds)
+}
