@@ -20,8 +20,9 @@ var (
 	RevokeColleague = declare[ColleaguePath, None, None](Operation{
 		ID: "revokeColleague", Method: "DELETE", Path: huntPath + "/colleagues/{colleague}", Access: AccessOrganize,
 		Summary: "Withdraw an invitation, or end a colleague's access",
-		Doc:     "The judge tokens, display tokens and webhooks that the colleague created end too.",
-		Errors:  []fsm.Kind{fsm.NotFound},
+		Doc: "The judge tokens, display tokens and webhooks that the colleague created end too. An invited " +
+			"organizer cannot revoke another.",
+		Errors: []fsm.Kind{fsm.NotFound},
 	})
 	AcceptInvitation = declare[None, Acceptance, AcceptedInvitation](Operation{
 		ID: "acceptInvitation", Method: "POST", Path: "/v1/invitations:accept", Access: AccessOpen,

@@ -16,7 +16,7 @@ var (
 			"names it within 15 minutes.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
-			fsm.BudgetExceeded,
+			fsm.BudgetExceeded, fsm.Conflict,
 		},
 		Statuses: created, Idempotent: true,
 	})

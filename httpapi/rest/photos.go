@@ -7,11 +7,13 @@ var (
 	ListGallery = declare[GalleryParams, None, Gallery](Operation{
 		ID: "listGallery", Method: "GET", Path: huntPath + "/gallery", Access: AccessJudge,
 		Summary: "List all photos, videos and open answers, by team and oldest first",
+		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	ExportPhotos = declare[PhotoExportParams, None, Raw](Operation{
 		ID: "exportPhotos", Method: "GET", Path: huntPath + "/photos.zip", Access: AccessOrganize,
 		Summary: "Download the photos, videos and open answers as a zip",
 		Doc:     "Files are named like `Team - Clue.jpg`, with a number if that name is taken.",
+		Errors:  []fsm.Kind{fsm.Conflict},
 		Media:   "application/zip", Localized: true,
 	})
 	GetScreen = declare[HuntPath, None, Screen](Operation{

@@ -18,7 +18,7 @@ var (
 		Summary: "Find the run that a sheet, a poster or a join code leads to",
 		Doc: "That is the run of the join code or, without one, the newest open one. A private run with closed " +
 			"registration needs one of its codes. If there is none, the result is the id in the path, whether " +
-			"or not that hunt exists.",
+			"or not that hunt exists. A wrong join code counts toward the same rate limit as in joining.",
 		Errors:     []fsm.Kind{fsm.Forbidden},
 		Idempotent: true, OptionalBody: true,
 	})

@@ -203,6 +203,9 @@ func (s *Service) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Ti
 	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
 	parts, _, err := query.All(ctx, s.engine, scope, engine.Default, q)
 	all := new(view.LatestSolves)
+	if fsm.KindOf(err) == fsm.Conflict { // until an upgrade is finalized, the screen has only notices
+		return all, nil
+	}
 	for _, part := range parts {
 		all.Solves = append(all.Solves, part.Solves...)
 		all.Waiting = all.Waiting || part.Waiting

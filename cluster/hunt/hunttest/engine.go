@@ -49,6 +49,8 @@ type Engine struct {
 	OnRead func(c engine.Consistency, resp []byte) []byte
 	// Secret is the key of the keyring.
 	Secret string
+	// Level is the feature level for Metadata.CheckLevel. The default is the latest.
+	Level feature.Level
 
 	hooks      engine.Hooks
 	controller *controller.Machine
@@ -351,11 +353,14 @@ func (r replica) Propose(_ context.Context, cmd *partition.Command) (partition.R
 
 type metadata struct{ e *Engine }
 
-func (metadata) AwaitStartup(context.Context)          {}
-func (metadata) Leads() bool                           { return true }
-func (metadata) CheckLevel(context.Context, any) error { return nil }
-func (metadata) Version() string                       { return "test" }
-func (m metadata) Now() fsm.Time                       { return m.e.Now() }
+func (metadata) AwaitStartup(context.Context) {}
+func (metadata) Leads() bool                  { return true }
+func (metadata) Version() string              { return "test" }
+func (m metadata) Now() fsm.Time              { return m.e.Now() }
+
+func (m metadata) CheckLevel(_ context.Context, v any) error {
+	return feature.Check(v, cmp.Or(m.e.Level, feature.Latest))
+}
 
 func (m metadata) State() *controller.State {
 	m.e.mu.Lock()

@@ -50,6 +50,10 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	case !picture.CanStrip(mediaType):
 		return b, fsm.Errorf(fsm.Invalid,
 			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4 or WebM video")
+	case picture.IsVideo(mediaType): // an older node would take it for a photo
+		if err := s.engine.Metadata().CheckLevel(ctx, view.FormVideo); err != nil {
+			return b, err
+		}
 	}
 	b, err = s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
 		Hunt: session.Ref(), Owner: session.Team(), Type: mediaType, Quota: quota, Act: uploadAct(session, u),
@@ -69,6 +73,8 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it in the app")
 	case errors.Is(err, picture.ErrMalformed):
 		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
+	case errors.Is(err, picture.ErrTooLong):
+		err = fsm.Errorf(fsm.TooLarge, "%v; record a shorter one", err)
 	case errors.Is(err, picture.ErrTooManyPixels):
 		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
 	case err == nil:

@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -30,10 +31,16 @@ func Team[R any](
 	return result, age, err
 }
 
-// All runs a query on each of the hunt's partitions; see engine.Gather.
+// All runs a query on each of the hunt's partitions; see engine.Gather. A feature.Leveled query is Conflict
+// until the cluster has reached its level, because an older node would fail it.
 func All[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, c engine.Consistency, q view.Query[R],
 ) ([]R, engine.Staleness, error) {
+	if _, ok := q.(feature.Leveled); ok {
+		if err := e.Metadata().CheckLevel(ctx, q); err != nil {
+			return nil, 0, err
+		}
+	}
 	encoded := game.EncodeQuery(scope, q)
 	return engine.Gather(ctx, e, scope.Hunt, c, func(partition engine.ReadFunc) (R, error) {
 		result, _, err := send[R](partition, encoded)

@@ -2,6 +2,7 @@ package view
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
 
@@ -19,6 +20,15 @@ const (
 // String returns the form's name in the API.
 func (f Form) String() string { return nameOf(f, "photo", "video", "text") }
 
+// FeatureLevel returns the level that introduced the form.
+func (f Form) FeatureLevel() feature.Level {
+	switch f {
+	case FormVideo, FormText:
+		return 2
+	}
+	return 1
+}
+
 // ListGallery returns the items of KindPhoto by team, oldest first. Decisions do not change that order.
 type ListGallery struct {
 	Clue      fsm.ClueID `cbor:"1,keyasint,omitempty"` // empty for all
@@ -28,8 +38,9 @@ type ListGallery struct {
 	Limit     int        `cbor:"5,keyasint,omitempty"`
 }
 
-func (ListGallery) Number() Number[[]Item] { return 60 }
-func (q ListGallery) InRange() bool        { return validLimit(q.Limit) }
+func (ListGallery) Number() Number[[]Item]      { return 60 }
+func (ListGallery) FeatureLevel() feature.Level { return 2 }
+func (q ListGallery) InRange() bool             { return validLimit(q.Limit) }
 
 // Highlight is a solve or an accepted photo of a team that is on the leaderboard.
 type Highlight struct {
@@ -48,6 +59,7 @@ type ListAcceptedPhotos struct {
 }
 
 func (ListAcceptedPhotos) Number() Number[[]Highlight] { return 61 }
+func (ListAcceptedPhotos) FeatureLevel() feature.Level { return 2 }
 func (q ListAcceptedPhotos) InRange() bool             { return validLimit(q.PerClue) }
 
 // ListLatestSolves returns the latest ranked solves. It visits every team.
@@ -57,6 +69,7 @@ type ListLatestSolves struct {
 }
 
 func (ListLatestSolves) Number() Number[LatestSolves] { return 62 }
+func (ListLatestSolves) FeatureLevel() feature.Level  { return 2 }
 func (q ListLatestSolves) InRange() bool              { return validLimit(q.Limit) }
 
 // LatestSolves is the response to ListLatestSolves.
