@@ -5,7 +5,7 @@ dist: bin/release
 
 before:
   hooks:
-    - make web # the binaries embed the pages
+    - make -B web CAIRN_RELEASE=1 # the binaries embed the pages
     - .ci/licenses.sh bin/THIRD-PARTY-LICENSES
 
 builds:

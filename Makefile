@@ -7,7 +7,7 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: fixtures docs screenshots
+.PHONY: fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 .PHONY: release test-deploy toolchain vulncheck
 
@@ -34,7 +34,18 @@ $(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/nod
   $(wildcard $(WEB)/src/i18n/*/en.json)
 	$(NPM) run types
 
-$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES)
+# The rules for offline play, and the script that runs them, must come from one toolchain. The go command
+# decides whether they are up to date; they are copied only if they differ, so that the pages are not rebuilt.
+WASM = $(WEB)/src/offline/generated
+
+wasm: $(WASM)/engine.wasm
+
+$(WASM)/engine.wasm: FORCE
+	@GOOS=js GOARCH=wasm $(GO) build -trimpath -buildvcs=false -ldflags '-s -w' -o bin/engine.wasm ./$(WEB)/engine
+	@mkdir -p $(WASM)
+	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
+
+$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES) $(if $(wildcard $(WEB)/engine),$(WASM)/engine.wasm)
 	$(NPM) run build
 
 # The go command downloads the toolchain that go.mod names, unless GOTOOLCHAIN=local forbids it.
@@ -129,5 +140,5 @@ fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)
 
 clean: ## remove build outputs
-	rm -rf cairn bin data *.svg $(addprefix $(WEB)/,node_modules dist/site src/data/schema.d.ts test-results)
+	rm -rf cairn bin data $(WASM) *.svg $(addprefix $(WEB)/,node_modules dist/site src/data/schema.d.ts test-results)
 	$(GO) clean -testcache

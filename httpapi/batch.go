@@ -7,10 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -38,7 +40,7 @@ const maxEchoedKey = 256
 
 func (submissionLines) Prepare(_ int, in *rest.BatchLine, err error) (*play.ImportedSubmission, fsm.TeamID) {
 	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: play.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position), Media: in.Media,
+		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position), Media: in.Media,
 	}}
 	if err == nil {
 		err = pipeline.CheckKey("key", in.Key)
@@ -69,7 +71,7 @@ func (h submissionLines) Append(b []byte, l *play.ImportedSubmission) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.Problem(l.Err)})
 	}
-	out := restSubmission(l.Result)
+	out := present.Submission(l.Result)
 	return rest.AppendSubmission(b, &out)
 }
 
@@ -126,5 +128,5 @@ func (h teamLines) Append(b []byte, l *teams.ImportedTeam) []byte {
 	if l.Result.New {
 		status = "created"
 	}
-	return appendJSON(b, rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status})
+	return appendJSON(b, rest.TeamLine{Team: new(present.Team(l.Result.Team)), Token: l.Result.Token, Status: status})
 }

@@ -10,7 +10,9 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
@@ -93,7 +95,7 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position)})
+	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position)})
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +111,7 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(restClue(view)), nil
+	return new(present.Clue(view)), nil
 }
 
 // loadTemplates reads each directory of dir, which may be nil, as a template.

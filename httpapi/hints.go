@@ -5,9 +5,11 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -20,14 +22,12 @@ var hintRoutes = []route{
 }
 
 func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error) {
-	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player)
+	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player,
+		play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone})
 	if err != nil {
 		return nil, err
 	}
-	return &rest.TakenHint{
-		Clue: h.Clue, Hint: h.Hint, Text: h.Text, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), Score: h.Score,
-		Replayed: h.Replayed,
-	}, nil
+	return present.TakenHint(h.HintResult, h.Text), nil
 }
 
 func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustment, error) {
@@ -75,21 +75,10 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 	return 0, problem.Invalid("value", `must be a duration like "10m" or "-90s"`)
 }
 
-// restValue is the inverse of parseValue.
-func restValue(kind string, value int64) json.RawMessage {
-	switch {
-	case value == 0:
-		return nil
-	case kind == view.AdjustTime.String():
-		return rest.DurationValue(time.Duration(value))
-	}
-	return rest.IntValue(value)
-}
-
 func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
-		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value),
+		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: present.Value(kind, a.Value),
 		Reason: a.Reason, PlayedAt: optionalTime(a.PlayedAt),
 		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
 	}
@@ -118,44 +107,9 @@ func getTimeline(c *call, p rest.TeamPage, _ rest.None) (*rest.Timeline, error) 
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.PageSize)], restEvent)}
+	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.PageSize)], present.Event)}
 	if len(entries) > p.PageSize {
 		out.NextPageToken = l.numberToken(entries[p.PageSize-1].Seq)
 	}
 	return &out, nil
-}
-
-func restEvent(e *view.Entry) rest.Event {
-	out := rest.Event{
-		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
-		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
-		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt), Item: e.Item,
-		InGrace: e.InGrace, PlayedAt: optionalTime(e.PlayedAt), Form: restForm(e.Form),
-	}
-	switch e.Type {
-	case "submission":
-		out.Verdict = e.Detail
-		out.Answer = e.Text
-		out.Media = e.Media
-	case "question", "question_answered", "photo_accepted", "photo_reopened":
-		out.Text = e.Text
-		out.Media = e.Media
-		out.Bonus = e.Value
-	case "question_dismissed", "photo_rejected":
-		out.Reason = e.Text
-		out.Media = e.Media
-	case "rejudged":
-		out.Before = e.Before
-		out.After = e.Detail
-		out.Answer = e.Text
-		out.GuessedAt = optionalTime(e.GuessedAt)
-	case "hint":
-		out.Hint = e.Detail
-	case "adjustment", "undo":
-		out.Adjustment = strconv.FormatUint(uint64(e.Adjustment), 10)
-		out.Kind = e.Detail
-		out.Value = restValue(e.Detail, e.Value)
-		out.Reason = e.Text
-	}
-	return out
 }

@@ -211,6 +211,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		Divisions: convert(v.Divisions, restDivision), Pauses: convert(v.Pauses, restPause),
 		Languages: v.Languages, Language: v.Language, Brand: a.restBrand(v),
 	}
+	out.Offline = v.Offline
 	out.Series = v.Run.Series
 	out.Run = v.Run.Number
 	if v.NoLeaderboard {

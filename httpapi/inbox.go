@@ -7,6 +7,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -93,7 +94,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 func restItem(v *inbox.Item) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
-		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: restForm(v.Form),
+		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: present.Form(v.Form),
 	}
 	if v.Definition != nil {
 		out.ClueTitle = v.Definition.Title
@@ -119,7 +120,7 @@ func getInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxDetail, err
 	if err != nil {
 		return nil, err
 	}
-	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: convert(v.Guesses, restEvent)}
+	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: convert(v.Guesses, present.Event)}
 	if clue := v.Definition; clue != nil {
 		out.Reference = &rest.InboxReference{
 			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),

@@ -90,11 +90,3 @@ func (c *call) restSharedPhoto(v *view.Highlight) rest.SharedPhoto {
 		Highlight: c.restHighlight(v), Media: hex.EncodeToString(v.File.Hash[:]), Form: play.FormOf(v.File).String(),
 	}
 }
-
-// restForm omits the form of a photo, and of a guess that needs no judge.
-func restForm(f view.Form) string {
-	if f == view.FormPhoto {
-		return ""
-	}
-	return f.String()
-}

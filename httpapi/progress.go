@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -43,9 +44,9 @@ func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 }
 
 func restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
-	t := restTeam(&p.Team)
+	t := present.Team(&p.Team)
 	return rest.TeamProgress{
-		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *restTeamClock(&p.Team),
+		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *present.TeamClock(&p.Team),
 		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn),
 		Clues: convert(p.Clues, restClueProgress),
 	}
@@ -71,7 +72,7 @@ func restCheckIn(c *standings.CheckIn) *rest.CheckIn {
 		return nil
 	}
 	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue}
-	if p := restPosition(c.Position); p != nil {
+	if p := present.Position(c.Position); p != nil {
 		out.Source = "position"
 		out.Lat = &p.Lat
 		out.Lon = &p.Lon

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -47,7 +48,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	}
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
-		Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
+		Team: present.Team(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
 		Languages: view.Languages, Language: view.Language, Brand: c.api.restBrand(view),
 	}
 	if !in.DryRun {
@@ -64,7 +65,7 @@ func replaceJoinCode(c *call, _ rest.TeamPath, _ rest.None) (*rest.Team, error) 
 	if err != nil {
 		return nil, err
 	}
-	return new(restTeam(t)), nil
+	return new(present.Team(t)), nil
 }
 
 func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {

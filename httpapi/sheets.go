@@ -7,6 +7,7 @@ import (
 	_ "time/tzdata" // a container may have no time zone database
 
 	"cairn/fsm"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
@@ -66,7 +67,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 		if err != nil {
 			return nil, "", err
 		}
-		return []rest.Team{restTeam(team)}, "", nil
+		return []rest.Team{present.Team(team)}, "", nil
 	}
 	l := c.listing("")
 	from, err := l.idPosition(p.PageToken)
@@ -78,7 +79,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 		page = page[:maxCards]
 		next = l.idToken(string(page[maxCards-1].ID))
 	}
-	return convert(page, restTeam), next, err
+	return convert(page, present.Team), next, err
 }
 
 func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {

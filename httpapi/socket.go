@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
-	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
@@ -131,7 +131,7 @@ func (s *socket) sendPart(c *rest.Changes) error {
 }
 
 // firstPart returns how many clues reach partSize, or else their number.
-func firstPart(clues []*play.ClueView) (n int) {
+func firstPart(clues []*content.ClueView) (n int) {
 	for size := 0; n < len(clues) && size < partSize; n++ {
 		c := clues[n]
 		size += otherFields + len(c.Directions) + len(c.Prompt) + len(c.After) + len(c.Solution) + len(c.Meta)

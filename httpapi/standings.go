@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -162,10 +163,10 @@ func restStats(s *standings.Stats) rest.Stats {
 
 func restRow(r *view.Row, rank int) rest.Row {
 	return rest.Row{
-		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
+		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves, ClaimedSolves: r.ClaimedSolves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
-		Division: r.Division, Elapsed: restElapsed(r.Elapsed, r.FinishedAt != 0),
-		Status: r.Key.Placing().String(), SolveTime: restElapsed(r.SolveTime, r.RanksSolveTime),
+		Division: r.Division, Elapsed: present.Elapsed(r.Elapsed, r.FinishedAt != 0),
+		Status: r.Key.Placing().String(), SolveTime: present.Elapsed(r.SolveTime, r.RanksSolveTime),
 		TimeToLastScore: optionalDuration(max(r.ToLastScore, 0)),
 		TimeToLastSolve: optionalDuration(max(r.ToLastSolve, 0)),
 	}

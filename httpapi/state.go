@@ -6,10 +6,11 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/live"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -99,23 +100,23 @@ func (*lastChanges) Board(*live.BoardChanges) error { return nil }
 func (*lastChanges) Outdated(fsm.Time) error        { return nil }
 
 // restChanges converts c, with only the given ones of its clues and notices.
-func (a *api) restChanges(c *live.Changes, clues []*play.ClueView, notices []rest.Notice) *rest.Changes {
+func (a *api) restChanges(c *live.Changes, clues []*content.ClueView, notices []rest.Notice) *rest.Changes {
 	out := &rest.Changes{
 		Version: c.Version, More: c.More, ClueIDs: c.ClueIDs, Clues: restClues(clues),
-		Notices: notices, Timeline: convert(c.Timeline, restEvent),
+		Notices: notices, Timeline: convert(c.Timeline, present.Event),
 	}
 	if c.Hunt != nil {
 		out.Hunt = new(a.restHunt(c.Hunt))
 	}
 	if c.Team != nil {
-		out.Team = new(restTeam(c.Team))
+		out.Team = new(present.Team(c.Team))
 	}
 	if c.Story != nil {
 		out.Intro = &c.Story.Intro
 		out.Ending = &c.Story.Ending
 	}
 	if c.Rounds != nil {
-		out.Rounds = convert(c.Rounds, restRoundProgress)
+		out.Rounds = convert(c.Rounds, present.RoundProgress)
 	}
 	for _, clue := range c.Values {
 		out.Values = append(out.Values, rest.ClueValue{ID: clue.ID, Value: clue.Value, Solved: clue.Solved})
@@ -126,8 +127,8 @@ func (a *api) restChanges(c *live.Changes, clues []*play.ClueView, notices []res
 	return out
 }
 
-func restClues(clues []*play.ClueView) []rest.Clue {
-	return convert(clues, func(c **play.ClueView) rest.Clue { return restClue(*c) })
+func restClues(clues []*content.ClueView) []rest.Clue {
+	return convert(clues, func(c **content.ClueView) rest.Clue { return present.Clue(*c) })
 }
 
 func restBoardChanges(c *live.BoardChanges) *rest.LeaderboardChanges {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -50,7 +50,7 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 		c.W.Header().Set("Location",
 			c.api.site.Prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
 	}
-	return &rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token}, nil
+	return &rest.TeamCreated{Team: present.Team(out.Team), Token: out.Token}, nil
 }
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
@@ -77,7 +77,7 @@ func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.PageSize)], restTeam)}
+	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.PageSize)], present.Team)}
 	if len(teams) > p.PageSize {
 		out.NextPageToken = l.idToken(string(teams[p.PageSize-1].ID))
 	}
@@ -106,8 +106,8 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := restTeam(t)
-	out.Clues = convert(t.Clues, restTeamClue)
+	out := present.Team(t)
+	out.Clues = convert(t.Clues, present.TeamClue)
 	out.Route = t.Route
 	if p.Rank {
 		ranks, err := c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
@@ -133,7 +133,7 @@ func updateTeam(c *call, p rest.TeamPath, in rest.TeamPatch) (*rest.Team, error)
 	if in.Reason != "" {
 		c.Log().Info("team changed", "hunt", c.session.Ref().ID, "team", p.Team, "reason", in.Reason)
 	}
-	return new(restTeam(t)), nil
+	return new(present.Team(t)), nil
 }
 
 func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
@@ -164,7 +164,7 @@ func rotateTeamToken(c *call, _ rest.TeamPath, _ rest.None) (*rest.TeamCreated, 
 	if err != nil {
 		return nil, err
 	}
-	return &rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token}, nil
+	return &rest.TeamCreated{Team: present.Team(out.Team), Token: out.Token}, nil
 }
 
 func deleteTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.None, error) {
@@ -181,16 +181,11 @@ func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
 		return nil, err
 	}
 	c.Log().Info("team reset", "hunt", c.session.Ref().ID, "team", p.Team)
-	return new(restTeam(t)), nil
+	return new(present.Team(t)), nil
 }
 
-var (
-	kindWords   = [...]string{view.Normal: "normal", view.Test: "test", view.Guest: "guest"}
-	statusWords = [...]string{view.Active: "active", view.Hidden: "hidden", view.Disqualified: "disqualified"}
-)
-
 func teamKind(word string) (view.TeamKind, error) {
-	for k, w := range kindWords {
+	for k, w := range present.TeamKinds {
 		if w == word {
 			return view.TeamKind(k), nil
 		}
@@ -199,44 +194,12 @@ func teamKind(word string) (view.TeamKind, error) {
 }
 
 func teamStatus(word string) (view.TeamStatus, error) {
-	for s, w := range statusWords {
+	for s, w := range present.TeamStatuses {
 		if w == word {
 			return view.TeamStatus(s), nil
 		}
 	}
 	return 0, problem.Invalid("status", "must be active, hidden or disqualified")
-}
-
-// restTeam does not set Rank and Clues.
-func restTeam(t *view.Team) rest.Team {
-	out := rest.Team{
-		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
-		JoinCode: t.JoinCode.String(), PlaceStatus: t.Placing.String(), Visitor: t.Visitor,
-		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
-		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
-		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),
-	}
-	if t.Meta != "" {
-		out.Meta = json.RawMessage(t.Meta)
-	}
-	return out
-}
-
-func restTeamClue(c *view.Clue) rest.TeamClue {
-	out := rest.TeamClue{
-		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts, Away: c.Away,
-		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
-		SolvedAt:     optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
-	}
-	if c.Pending {
-		out.State = clueState(c, "pending")
-	}
-	for _, h := range c.Hints {
-		if h.Taken {
-			out.HintsTaken = append(out.HintsTaken, h.ID)
-		}
-	}
-	return out
 }
 
 var errStartsAt = problem.Invalid("starts_at", "must be a time after 1970 in RFC 3339, as in 2026-05-01T18:00:00Z")
@@ -272,16 +235,4 @@ func patchClock(patch *game.PatchTeam, in *rest.TeamPatch) error {
 		patch.TimeLimit = &limit
 	}
 	return nil
-}
-
-// restTeamClock returns nil for a team in a list.
-func restTeamClock(t *view.Team) *rest.TeamClock {
-	k := t.Clock
-	if k == nil {
-		return nil
-	}
-	return &rest.TeamClock{
-		State: k.State.String(), StartsAt: optionalTime(k.Start), Deadline: optionalTime(k.Deadline),
-		Remaining: optionalDuration(k.Remaining), Elapsed: restElapsed(t.Elapsed, k.Finished), LatePoints: t.LatePoints,
-	}
 }

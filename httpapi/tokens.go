@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/internal/problem"
@@ -27,7 +27,7 @@ var tokenRoutes = []route{
 }
 
 func cleanTokenName(typed string) (string, error) {
-	name, err := document.CleanName(typed)
+	name, err := textcheck.CleanName(typed)
 	if err != nil {
 		return "", problem.Invalid("name", err.Error())
 	}

@@ -30,7 +30,7 @@ mkdir -p "$dir"/base/{etc/ssl/certs,tmp,usr/bin} "$dir"/caddy/{data,config}
 for link in bin lib lib64; do ln -s "usr/$link" "$dir/base/$link"; done
 cp /etc/ssl/certs/ca-certificates.crt "$dir/base/etc/ssl/certs"
 node=$(dirname "$(dirname "$(realpath "$(command -v node)")")")
-for image in $(awk '/^FROM .* AS / { print $3 }' docs/deploy/Dockerfile); do
+for image in $(awk '/^FROM --platform.* AS / { print $3 }' docs/deploy/Dockerfile); do
 	tar -C "$dir/base" -c . | podman import -q -c ENV=PATH=/go/bin:/node/bin:/usr/bin -c ENV=HOME=/tmp -c ENV=GOPROXY=off \
 		-c ENV=GOCACHE=/cache/build -c ENV=GOMODCACHE=/cache/mod -c ENV=npm_config_cache=/cache/npm -c ENV=npm_config_offline=true \
 		-c "ENV=npm_config_registry=$(npm config get registry)" - "docker.io/library/$image"

@@ -2,20 +2,23 @@
 #
 #     docker build -f docs/deploy/Dockerfile --build-arg VERSION=1.0.0 -t cairn .
 #
-# Both build stages run on the builder's architecture, so other platforms need no emulation.
+# The build stages run on the builder's architecture, so other platforms need no emulation.
+
+FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS sources
+WORKDIR /src
+COPY go.mod go.sum ./
+RUN go mod download
+COPY . .
+RUN make wasm
 
 FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS pages
 WORKDIR /src/httpapi/web
 COPY httpapi/web/package.json httpapi/web/package-lock.json httpapi/web/.npmrc ./
 RUN npm ci
-COPY . /src
-RUN npm run types && npm run build
+COPY --from=sources /src /src
+RUN npm run types && CAIRN_RELEASE=1 npm run build
 
-FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS build
-WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
-COPY . .
+FROM sources AS build
 COPY --from=pages /src/httpapi/web/dist httpapi/web/dist
 ARG TARGETARCH
 ARG VERSION

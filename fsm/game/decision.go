@@ -151,7 +151,7 @@ func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemStat
 		solver = state.CompletingGuess(h.partsOf(it.Clue), after)
 	} else if outcome == view.ItemAccepted { // the decision solves the whole clue
 		solver = it.Seq
-	} else if before.SolvedAt != it.At { // a rejudge has found an earlier guess that solves it
+	} else if before.SolvedAt != t.CountedTime(it.Seq) { // a rejudge has found an earlier guess that solves it
 		return nil
 	}
 	switch {
@@ -268,7 +268,7 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 func (e *decided) charge(t *state.Team) state.Charge {
 	rec := recordAt(t, e.item)
 	photo := find[*submitted](rec)
-	at := cmp.Or(photo.graceClaim, rec.at)
+	at := cmp.Or(photo.graceClaim, photo.queued.CountedTime(rec.at))
 	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: photo.clue, Paid: state.Price{Cost: -e.bonus}}
 }
 

@@ -54,6 +54,7 @@ func describeSubmission(s *view.Submission) string {
 	option(b, !s.Ranked, " unranked")
 	option(b, s.ClaimedAt != 0, " claimed=%s", since(s.ClaimedAt))
 	option(b, s.InGrace, " in_grace")
+	option(b, s.PlayedAt != 0, " played=%s", since(s.PlayedAt))
 	option(b, s.Replayed, " replayed")
 	option(b, s.Version != 1, " v%d", s.Version)
 	return b.String()
@@ -146,6 +147,7 @@ func (s *script) timeline(inc fsm.Incarnation, team fsm.TeamID, limit int) strin
 		option(b, e.GuessedAt != 0, " guessed=%s", since(e.GuessedAt))
 		option(b, e.ClaimedAt != 0, " claimed=%s", since(e.ClaimedAt))
 		option(b, e.InGrace, " in_grace")
+		option(b, e.AfterFinish, " after_finish")
 		option(b, e.PlayedAt != 0, " played=%s", since(e.PlayedAt))
 		b.WriteByte('\n')
 	}

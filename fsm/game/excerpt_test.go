@@ -17,6 +17,7 @@ var localFields = map[string][]string{
 	"registered":         {"joinCode", "predecessor", "imported"},
 	"token_rotated":      {"generation", "expired", "joinCode"},
 	"join_code_replaced": {"joinCode"},
+	"pack_stored":        {"version"},
 	"reset":              {"Lineage"},
 	"decided":            {"Token"},
 }

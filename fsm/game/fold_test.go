@@ -160,6 +160,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(*ImportVisits) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
+	arbitrary(func(*ConfirmPack) {}),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
 	arbitrary(func(c *TakeHint) {

@@ -92,6 +92,10 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, g.create(hunt, inc)
 	case n < 950:
 		return now, g.patch(hunt, inc)
+	case n < 957:
+		return now, &ConfirmPack{
+			Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}, PackVersion: uint64(g.pick(4)),
+		}
 	case n < 979:
 		return now, g.rotation(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n == 979:

@@ -202,6 +202,7 @@ func goldenCommands(rules []byte) []timedOperation {
 			Envelope: other("pink", "k1"), Kind: view.AdjustSolve, Clue: "start", Reason: "r", At: later - 1,
 		}},
 		{later, &Adjust{Envelope: other("pink", "k2"), Kind: view.AdjustSolve, Clue: "gate", Reason: "r"}},
+		{later, &ConfirmPack{Envelope: other("pink", ""), PackVersion: 2}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.ConsistencyCheck()},

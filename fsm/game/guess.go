@@ -139,10 +139,15 @@ func (cmd *Submit) rejection() *fsm.Error {
 
 // decideUnknownCode completes e for a code that belongs to no unlocked clue. It
 // uses nothing that the leader derived from the Target, so the code of a locked
-// clue cannot be told from one that does not exist.
-func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted) *fsm.Error {
+// clue cannot be told from one that does not exist, except by checkTimedUnlock.
+func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now fsm.Time) *fsm.Error {
 	if cmd.Target == "" && cmd.Match == Malformed {
 		return cmd.rejection()
+	}
+	for n := range 1 + len(cmd.Others) {
+		if err := cmd.claim().checkTimedUnlock(h, t, cmd.target(n).Clue, now); err != nil {
+			return err
+		}
 	}
 	cooldown := &h.Rules.CodeCooldown
 	e.clue = state.NoClue
@@ -150,7 +155,7 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted) *fsm.
 	e.position = view.Position{} // the leader has kept it only if the Target uses it
 	if repeated, _ := cmd.repeats(h, t, state.NoClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
-		e.wait = cooldown.Wait(t.CodeStrikes + 1)
+		e.startCooldown(h, t, &rules.Clue{Cooldown: *cooldown}, t.Progress(state.NoClue))
 	}
 	return nil
 }
@@ -225,7 +230,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 	n, exists := h.Number[c.Clue]
 	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
 	if !exists || retry || c.Version != h.Version ||
-		h.CheckAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
+		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	repeats := t.Progress(n).Solved

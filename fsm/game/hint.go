@@ -32,18 +32,39 @@ type TakeHint struct {
 	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Hint               string     `cbor:"2,keyasint,omitempty"`
 	Player             string     `cbor:"3,keyasint,omitempty"`
+
+	ClaimedAt fsm.Time `cbor:"4,keyasint,omitempty" level:"2"` // as in Submit, but ignored without Contact
+	Contact   Contact  `cbor:"5,keyasint,omitempty" level:"2"`
 }
 
 func (cmd *TakeHint) validate() *fsm.Error {
 	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
 
+// offer returns the terms of the hint of clue i of the rules at its time of play, or zero if there is no such hint.
+func (cmd *TakeHint) offer(h *hunt, t *state.Team, i int, tm state.Timing) view.Hint {
+	clue := &h.Rules.Clues[i]
+	rule := rules.FindHint(clue.Hints, cmd.Hint)
+	if rule == nil {
+		return view.Hint{}
+	}
+	p := h.AsPlayed(t.Progress(h.Numbers[i]), tm.Queued)
+	return h.OfferHint(t, clue, p, rule, h.UnlockedAt(t, i), tm.Played())
+}
+
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	over := h.CheckPlay(t, now, now)
+	claim := timeClaim{cmd.ClaimedAt, cmd.Contact}
+	if err := claim.checkReset(t); err != nil {
+		return record{}, err
+	}
+	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, tm state.Timing) fsm.Time {
+		return cmd.offer(h, t, i, tm).AvailableAt
+	})
+	over := h.CheckTiming(t, tm, now)
 	if over != nil && (over.Kind != fsm.HuntOver || h.Start(t) == fsm.Never || now < t.StartsAt) {
 		return record{}, over
 	}
-	i, err := h.Playable(t, cmd.Clue, cmd.Generation, now)
+	i, err := claim.playable(h, t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
@@ -52,12 +73,15 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
 		return record{}, err
 	}
+	p = h.AsPlayed(p, tm.Queued)
+	free := p.Solved || p.Skipped || t.Kind == view.Test
+	taken := t.HasHint(p.Clue, cmd.Hint)
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
-	case t.HasHint(p.Clue, rule.ID):
+	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, tm)):
 		return newRecord(now), nil
-	case over != nil && !p.Solved && !h.Rules.Over(now): // other teams are still playing
+	case over != nil && !p.Solved && !h.Rules.Over(tm.Played()): // other teams are still playing
 		return record{}, over
 	case len(t.Hints) >= rules.MaxHintsTaken:
 		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", rules.MaxHintsTaken)
@@ -65,7 +89,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
-	offer := h.OfferHint(t, &h.Rules.Clues[i], p, rule, h.UnlockedAt(t, i), now)
+	offer := cmd.offer(h, t, i, tm)
 	if now < offer.AvailableAt {
 		return record{}, state.WaitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
@@ -74,10 +98,10 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 			"the hint is not available until hint %s is taken", offer.Requires)
 	}
 	e := &hintTaken{
-		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: p.Solved || p.Skipped || t.Kind == view.Test,
-		whileClosed: h.Rules.State == rules.Closed,
+		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: free, earlier: taken,
+		whileClosed: h.Rules.State == rules.Closed, queued: queued{tm.Queued},
 	}
-	if h.Ranked(t, now) {
+	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
 		e.cost = offer.Cost
 		e.penalty = offer.Penalty
 	}
@@ -91,7 +115,7 @@ func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
 
 func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
-	if e := find[*hintTaken](rec); e != nil {
+	if e := find[*hintTaken](rec); e != nil && !e.earlier {
 		r.Cost = e.cost
 		r.Penalty = e.penalty
 	}
@@ -107,17 +131,26 @@ type hintTaken struct {
 
 	free        bool // under any rules
 	whileClosed bool // see state.Charge.IfSolved
+
+	queued queued `level:"2"`
+	// earlier means that the team has the hint, but this phone took it first. The event replaces the other charge,
+	// which a solve in between would make free.
+	earlier bool `level:"2"`
 }
 
-func (e *hintTaken) charge(at fsm.Time) (state.Charge, bool) {
+func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
 	return state.Charge{
-		Kind: state.ChargeHint, At: at, Clue: e.clue, Hint: e.hint, Paid: state.PriceOf(e.cost, e.penalty),
-		IfSolved: e.whileClosed,
+		Kind: state.ChargeHint, At: e.queued.CountedTime(at), Clue: e.clue, Seq: seq, Hint: e.hint,
+		Paid: state.PriceOf(e.cost, e.penalty), IfSolved: e.whileClosed,
 	}, !e.free
 }
 
 func (e *hintTaken) rescore(l *ledger, at fsm.Time) {
-	if c, due := e.charge(at); due {
+	if c, due := e.charge(l.seq, at); due {
+		l.expect(e.queued)
+		if e.earlier {
+			l.dropHint(&c)
+		}
 		l.charge(c)
 	}
 }
@@ -130,6 +163,12 @@ func (e *hintTaken) code(c *wire.Codec) {
 	wire.String(c, &e.player)
 	wire.Bool(c, &e.free)
 	wire.Bool(c, &e.whileClosed)
+	wire.Added(c, 1, &e.queued, codeQueued)
+	wire.Added(c, 2, &e.earlier, wire.Bool)
+}
+
+func (e *hintTaken) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.queued.PlayedAt, move)
 }
 
 func (e *hintTaken) points() int64 { return -e.cost }
@@ -139,11 +178,14 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
+	if err := e.queued.fold(t, 0, at); err != nil {
+		return err
+	}
 	if err := t.Advance(at); err != nil {
 		return err
 	}
-	if t.HasHint(e.clue, e.hint) {
-		return errors.New("the hint is already taken")
+	if t.HasHint(e.clue, e.hint) != e.earlier {
+		return errors.New("the hint is already taken, or there is none to replace")
 	}
 	if t.Hints == nil {
 		t.Hints = map[state.HintKey]struct{}{}
@@ -151,7 +193,11 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	e.hint = strings.Clone(e.hint)
 	t.Hints[state.HintKey{Clue: e.clue, ID: e.hint}] = struct{}{}
 	t.Retained += int32(len(e.hint))
-	if c, due := e.charge(at); due {
+	if c, due := e.charge(uint32(t.Journal.Len()), at); due {
+		if e.earlier {
+			t.AddWork(int(t.Progress(e.clue).Attempts) + len(t.Charges)) // see ledger.reprice
+			t.Charges = c.Replace(t.Charges)
+		}
 		t.Charges = append(t.Charges, c)
 		t.HintWhileClosed = t.HintWhileClosed || c.IfSolved
 	}
@@ -163,6 +209,7 @@ func (e *hintTaken) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Detail = e.hint
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
+	e.queued.describe(entry)
 }
 
 func (e *hintTaken) fields(f *field.Walker) {
@@ -173,6 +220,8 @@ func (e *hintTaken) fields(f *field.Walker) {
 	f.Label("player", &e.player, rules.MaxName)
 	f.Visit("free", &e.free)
 	f.Visit("while_closed", &e.whileClosed)
+	e.queued.fields(f)
+	f.Visit("earlier", &e.earlier)
 }
 
 func (e *hintTaken) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }

@@ -65,6 +65,13 @@ func (l *ledger) adjust(c state.Change, sign int64) {
 	l.penalty += added
 }
 
+// expect supplies the times of the record that is being applied, if it has not been folded yet.
+func (l *ledger) expect(q queued) {
+	if q.Phone != 0 && int(l.seq) > l.t.Journal.Len() {
+		l.t.SetQueued(append(slices.Clip(l.t.Queued()), state.QueuedRecord{Queued: q.Queued, Seq: l.seq}))
+	}
+}
+
 func (l *ledger) charge(c state.Charge) {
 	if l.hides(c.At) {
 		return
@@ -81,6 +88,14 @@ func (l *ledger) charge(c state.Charge) {
 	due := clue.due
 	due.Add(l.due(&c))
 	l.setDue(clue, due)
+}
+
+// dropHint removes the charge that c replaces; see state.Charge.Replace.
+func (l *ledger) dropHint(c *state.Charge) {
+	if clue := l.charges[c.Clue]; clue != nil {
+		clue.list = c.Replace(clue.list)
+		l.reprice(c.Clue)
+	}
 }
 
 func (l *ledger) due(c *state.Charge) state.Price {
@@ -231,7 +246,7 @@ func scoreSteps(t *state.Team, changes []uint32) []step {
 	latest := map[uint32]fsm.Time{}
 	for n, seq := range changes {
 		rec := recordAt(t, seq)
-		steps[n] = step{rec, seq, rec.at}
+		steps[n] = step{rec, seq, t.CountedTime(seq)}
 		if e := find[*solved](rec); e != nil {
 			if find[*undone](rec) == nil {
 				steps[n].effective = max(rec.at-e.age, latest[e.clue])
@@ -258,7 +273,7 @@ func (h *hunt) settle(t *state.Team, rec *record) {
 // repricedBy reports whether rec, a submission of t, can change what earlier charges cost.
 func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 	e := find[*solved](rec)
-	return e != nil && (t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0)
+	return e != nil && (e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0)
 }
 
 // project returns a ledger after all records of t and then rec.

@@ -22,6 +22,8 @@ type modelSolve struct {
 	untimed  bool // granted without a time of play
 	public   bool // a freeze does not hide it
 
+	afterFinish bool
+
 	// Set by modelTeam.valued.
 	Ranked bool
 	Points int64
@@ -266,7 +268,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	case c.At != 0 && h.start(t) == fsm.Never:
 		return rejected(fsm.Conflict)
 	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.Ends, 0, c.At)),
-		h.finished(t) && c.At > t.solve(h.rules.Finish).At:
+		h.finished(t) && c.At > h.finishTime(t.now().solved):
 		return rejected(fsm.Invalid)
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)

@@ -141,6 +141,32 @@ func (h *modelHunt) finished(t *modelTeam) bool {
 	return h.rules.Clock.Enabled && h.finish(t.solved) != nil
 }
 
+// finishTime returns the time of a valued finish, or of the last solve that arrived after it.
+func (h *modelHunt) finishTime(solved map[fsm.ClueID]*modelSolve) fsm.Time {
+	finish := h.finish(solved)
+	at := finish.At
+	for _, s := range solved {
+		if s.afterFinish && s.Ranked == finish.Ranked {
+			at = max(at, s.At)
+		}
+	}
+	return at
+}
+
+// afterFinish reports whether a submission counts although the team has finished.
+func (h *modelHunt) afterFinish(t *modelTeam, c *Submit, at fsm.Time) bool {
+	if !h.finished(t) || c.ClaimedAt <= 0 {
+		return false
+	}
+	finish := h.finish(t.solved).At
+	if i := h.clueOf(t, c); i >= 0 && h.open(t, i) {
+		if h.rules.Clues[i].ID == h.rules.Finish || h.unlockedAt(t, i) >= finish {
+			return false
+		}
+	}
+	return at >= finish && h.meets(finish, c.ClaimedAt, at)
+}
+
 // meets reports whether an answer meets a deadline, by its arrival or by its claim.
 func (h *modelHunt) meets(deadline, claimed, at fsm.Time) bool {
 	return deadline == 0 || at < deadline ||
@@ -163,6 +189,10 @@ func (h *modelHunt) claim(t *modelTeam, c *Submit, at fsm.Time) fsm.Time {
 
 // clockRejection returns why a team may not play in an open hunt, or Internal.
 func (h *modelHunt) clockRejection(t *modelTeam, claimed, at fsm.Time) fsm.Kind {
+	return h.clockRejectionIf(t, h.finished(t), claimed, at)
+}
+
+func (h *modelHunt) clockRejectionIf(t *modelTeam, finished bool, claimed, at fsm.Time) fsm.Kind {
 	switch r := h.rules; {
 	case at < h.scheduled(t):
 		return fsm.HuntNotOpen
@@ -170,7 +200,7 @@ func (h *modelHunt) clockRejection(t *modelTeam, claimed, at fsm.Time) fsm.Kind 
 		return fsm.HuntOver
 	case h.start(t) == fsm.Never:
 		return fsm.HuntNotOpen
-	case h.finished(t), r.Clock.LatePer == 0 && !h.meets(h.limitAt(t, r.Pauses), claimed, at):
+	case finished, r.Clock.LatePer == 0 && !h.meets(h.limitAt(t, r.Pauses), claimed, at):
 		return fsm.HuntOver
 	}
 	return fsm.Internal
@@ -180,7 +210,7 @@ func (h *modelHunt) answerRejection(t *modelTeam, c *Submit, at fsm.Time) fsm.Ki
 	if i := h.clueOf(t, c); at >= h.scheduled(t) && h.finished(t) && i >= 0 && h.rules.Clues[i].ID == h.rules.Finish {
 		return fsm.Internal
 	}
-	return h.clockRejection(t, h.claim(t, c, at), at)
+	return h.clockRejectionIf(t, h.finished(t) && !h.afterFinish(t, c, at), h.claim(t, c, at), at)
 }
 
 // lateness returns how far a valued account is past its limit.
@@ -192,7 +222,7 @@ func (h *modelHunt) lateness(t *modelTeam, a modelAccount) (late fsm.Time) {
 		return 0
 	}
 	for _, s := range a.solved {
-		inPlay := s.At > h.start(t) && (finish == nil || !finish.Ranked || s.At <= finish.At)
+		inPlay := s.At > h.start(t) && (finish == nil || !finish.Ranked || s.At <= h.finishTime(a.solved))
 		if s.Ranked && (!s.untimed || s == finish) && inPlay && !h.meets(limit, s.claimed, s.At) {
 			late = max(late, unpaused(r.Pauses, s.At)-unpaused(r.Pauses, limit))
 		}
@@ -258,7 +288,7 @@ func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 	if start == fsm.Never {
 		start = t.Created
 	}
-	played := max(unpaused(h.rules.Pauses, finish.At)-unpaused(h.rules.Pauses, start), 0)
+	played := max(unpaused(h.rules.Pauses, h.finishTime(t.now().solved))-unpaused(h.rules.Pauses, start), 0)
 	elapsed := time.Duration(h.truncated(played))*time.Microsecond + t.penalty()
 	if !finish.Ranked {
 		return elapsed, int64(fsm.Never)

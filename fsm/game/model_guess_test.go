@@ -151,6 +151,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 	s := h.newSubmission(t, c, at)
 	s.Position = view.Position{}
 	t.claims = append(t.claims, h.claim(t, c, at))
+	t.afterFinish = append(t.afterFinish, h.afterFinish(t, c, at))
 	isNew := true
 	for i, earlier := range t.subs {
 		isNew = isNew && (earlier.Clue != "" || t.sent[i].Digest != c.Digest)
@@ -161,7 +162,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 	}
 	t.record(view.Entry{
 		At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media,
-		ClaimedAt: s.ClaimedAt, InGrace: s.InGrace,
+		ClaimedAt: s.ClaimedAt, InGrace: s.InGrace, AfterFinish: t.afterFinish[s.Number-1],
 	})
 	s.Score, s.Solves = h.score(t), t.solves()
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)

@@ -29,7 +29,9 @@ func (t *modelTeam) addPhoto(s *view.Submission) {
 	seq := uint32(len(t.timeline))
 	if n := len(t.guesses); n > 0 && t.guesses[n-1].seq == seq {
 		g := t.guesses[n-1]
-		g.solve = modelSolve{At: s.At, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1]}
+		g.solve = modelSolve{
+			At: s.At, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1], afterFinish: t.afterFinish[s.Number-1],
+		}
 		if g.pending && t.firstPhoto[s.Clue] == 0 {
 			t.firstPhoto[s.Clue] = s.At
 		}

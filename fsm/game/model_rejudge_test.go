@@ -90,7 +90,9 @@ func (t *modelTeam) playAgain(rule *rules.Clue, parts map[uint32]uint32) (guesse
 		}
 		missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == part })
 		s := t.subs[i]
-		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: t.claims[i]}
+		solve = &modelSolve{
+			At: s.At, practice: t.practiced[seq], claimed: t.claims[i], afterFinish: t.afterFinish[i],
+		}
 		guesses = append(guesses, &modelGuess{
 			Guess: view.Guess{Answer: s.Answer, Position: s.Position, Media: s.Media, Player: s.Player}, clue: rule.ID,
 			part: part, seq: seq, solve: *solve,

@@ -52,6 +52,7 @@ type modelTeam struct {
 	guesses     []*modelGuess
 	items       []*modelItem
 	claims      []fsm.Time // of subs, where they decided a deadline
+	afterFinish []bool     // of each submission
 	charges     []modelCharge
 	firstPhoto  map[fsm.ClueID]fsm.Time // that awaited a judge
 	arrivals    map[fsm.ClueID]uint32   // positions in the timeline
@@ -93,6 +94,8 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.create(w.now, c) })
 	case *PatchTeam:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.patch(w.now, c) })
+	case *ConfirmPack:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.confirmPack(w.now, c) })
 	case *ReplaceJoinCode:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.replaceJoinCode(w.now, c) })
 	case *RotateToken:
@@ -396,6 +399,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	s := h.newSubmission(t, c, at)
 	s.Clue, s.Limit = rule.ID, t.limit(rule)
 	t.claims = append(t.claims, h.claim(t, c, at))
+	t.afterFinish = append(t.afterFinish, h.afterFinish(t, c, at))
 	switch {
 	case t.solve(s.Clue) != nil:
 		s.Verdict = view.VerdictAlreadySolved
@@ -418,7 +422,9 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != view.VerdictCorrect {
 			break
 		}
-		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1]}
+		t.solved[s.Clue] = &modelSolve{
+			At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1], afterFinish: t.afterFinish[s.Number-1],
+		}
 		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false
@@ -443,7 +449,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	}
 	t.record(view.Entry{
 		At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player,
-		Media: c.Media, ClaimedAt: s.ClaimedAt, InGrace: s.InGrace,
+		Media: c.Media, ClaimedAt: s.ClaimedAt, InGrace: s.InGrace, AfterFinish: t.afterFinish[s.Number-1],
 	})
 	t.addPhoto(&s)
 	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
@@ -507,7 +513,7 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 			}
 			present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == clue })
 			if present && clue == h.rules.Finish {
-				v.FinishedAt = s.At
+				v.FinishedAt = h.finishTime(t.now().solved)
 			}
 		}
 	}

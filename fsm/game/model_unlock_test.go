@@ -282,6 +282,11 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	if r := h.rules; r.FinishRequired && r.Ends != 0 && shown.FinishedAt == 0 {
 		changes = append(changes, timer(r.Pauses, r.Ends, r.Clock.Grace))
 	}
+	if r := h.rules; h.finished(t) && r.Clock.Grace != 0 {
+		end := timer(r.Pauses, h.finish(t.solved).At, r.Clock.Grace)
+		shown.InFinishGrace = *h.now < end
+		changes = append(changes, end)
+	}
 	shown.Complete = h.complete(t, shown)
 	next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now }))
 	if next != fsm.Never {

@@ -2,6 +2,7 @@ package game
 
 import (
 	"fmt"
+	"runtime"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -13,6 +14,9 @@ import (
 var evaluators = map[uint16]func(Reader, *Query) ([]byte, error){}
 
 func init() {
+	if runtime.GOOS == "js" { // a Fork evaluates no queries, and phones need not download them
+		return
+	}
 	registerQuery(Reader.GetTeam)
 	registerQuery(Reader.CheckToken)
 	registerQuery(Reader.ListTeams)
@@ -53,6 +57,7 @@ func init() {
 	registerQuery(Reader.SurveyTimes)
 	registerQuery(Reader.ListAudit)
 	registerQuery(Reader.ExportTeam)
+	registerQuery(Reader.GetCheckpoint)
 	registerQuery(Reader.PreviewRejudges)
 }
 

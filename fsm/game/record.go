@@ -130,7 +130,7 @@ func (rec *record) changesScore() bool {
 	})
 }
 
-// changedClue returns the clue whose solve or accepted guesses rec changes, or NoClue.
+// changedClue returns the clue whose solve, accepted guesses or earlier charges rec changes, or NoClue.
 func (rec *record) changedClue() uint32 {
 	for _, e := range rec.events {
 		switch e := e.(type) {
@@ -138,6 +138,10 @@ func (rec *record) changedClue() uint32 {
 			return e.clue
 		case *unsolved:
 			return e.clue
+		case *hintTaken:
+			if e.earlier {
+				return e.clue
+			}
 		case *rejudged:
 			return e.clue
 		}

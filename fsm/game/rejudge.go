@@ -175,8 +175,8 @@ func (r *review) candidates() (list []state.Acceptance) {
 	away := r.t.Away(r.rule, &r.was)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || taken[g.Seq] || r.h.Missed(r.rule.Closes, e.graceClaim, at) ||
-			e.clue != r.was.Clue && (unlockedAt > at || away || g.Seq < r.was.Arrival)
+		barred := g.Seq < unsolvedAt || taken[g.Seq] || r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at)) ||
+			e.clue != r.was.Clue && (unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
@@ -188,7 +188,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 		_, wrong := slices.BinarySearch(r.Wrong, a.Seq)
 		wrong = wrong && !r.isErased(a)
 		// A part of an earlier version does not solve a clue that now has no parts.
-		solving := r.was.Solved && r.was.SolvedBy == 0 && (r.t.RecordTime(a.Seq) == r.was.SolvedAt || r.isWholePhoto(a))
+		solving := r.was.Solved && r.was.SolvedBy == 0 && (r.solveTime(a.Seq) == r.was.SolvedAt || r.isWholePhoto(a))
 		if !right && !wrong && (solving || r.rule.Parts.Needed > 0) {
 			list = append(list, a)
 		}
@@ -200,7 +200,11 @@ func (r *review) candidates() (list []state.Acceptance) {
 // accepted returns the first candidate of each part, up to the one that completes the clue.
 func (r *review) accepted() (list []state.Acceptance, complete bool) {
 	parts := &r.rule.Parts
-	for _, a := range r.candidates() {
+	candidates := r.candidates()
+	slices.SortStableFunc(candidates, func(a, b state.Acceptance) int {
+		return cmp.Compare(r.t.CountedTime(a.Seq), r.t.CountedTime(b.Seq))
+	})
+	for _, a := range candidates {
 		if r.isWholePhoto(a) && r.was.Solved {
 			return append(list, a), true
 		}
@@ -216,6 +220,15 @@ func (r *review) accepted() (list []state.Acceptance, complete bool) {
 		}
 	}
 	return list, false
+}
+
+// solveTime returns the time of a solve by the guess at a journal position. The present solve keeps its time,
+// which another phone's guess may have moved; see earlierSolve.
+func (r *review) solveTime(seq uint32) fsm.Time {
+	if r.was.Offline && r.rule.Parts.Needed == 0 && seq == r.was.Accepted.Last() {
+		return r.was.SolvedAt
+	}
+	return r.t.CountedTime(seq)
 }
 
 func (r *review) isPhoto(a state.Acceptance) bool {
@@ -255,7 +268,7 @@ func (r *review) events(now fsm.Time) []event {
 	var solvedBy uint32
 	if complete {
 		e.guess = accepted[len(accepted)-1].Seq
-		solvedAt = r.t.RecordTime(e.guess)
+		solvedAt = r.solveTime(e.guess)
 	}
 	// An earlier rejudge may have replaced it.
 	if _, grant := r.staffDecisions(); grant != 0 && r.t.Adjustment(grant).At < solvedAt {
@@ -344,7 +357,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
 	c := state.Correction{At: at, PlayAt: at}
 	if e.guess != 0 {
-		c.PlayAt = t.RecordTime(e.guess)
+		c.PlayAt = t.CountedTime(e.guess)
 	}
 	t.Corrections = append(t.Corrections, c)
 	return nil
@@ -407,7 +420,7 @@ func (e *rejudged) decisiveGuess(t *state.Team) (string, fsm.Time) {
 		return "", 0
 	}
 	guess, at := new(guessDecoder).decode(t, e.guess)
-	return abbreviate(guess.answer), at
+	return abbreviate(guess.answer), guess.queued.CountedTime(at)
 }
 
 func clueChange(h *hunt, t *state.Team, rec *record) *view.ClueChange {

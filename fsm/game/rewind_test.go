@@ -41,7 +41,9 @@ func withoutSchedule(op operation) operation {
 	switch c := op.(type) {
 	case *Submit:
 		c.At = 0
-		c.ClaimedAt = 0
+		if c.Contact.Phone == 0 {
+			c.ClaimedAt = 0
+		}
 	case *Adjust:
 		c.At = 0
 	case *CreateTeam:
@@ -78,6 +80,7 @@ func TestModelRewind(t *testing.T) {
 	year := state.Micros(365 * 24 * time.Hour)
 	for seed := range uint64(20) {
 		right := newHistory(seed)
+		right.offline = false
 		wrong := newMachine()
 		naive := &model{}
 		ahead := year

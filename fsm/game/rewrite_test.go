@@ -56,10 +56,12 @@ type history struct {
 	*machine
 	gen *generator
 	ref fsm.HuntRef
+
+	offline bool // see queue; the model does not know such play
 }
 
 func newHistory(seed uint64) *history {
-	return &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, 4, 400, 1_000)}
+	return &history{machine: newMachine(), gen: newGenerator(seeded(seed), 1, 4, 400, 1_000), offline: seed%2 == 1}
 }
 
 // next returns the next command. A deleted team is created again under a new key.
@@ -74,6 +76,9 @@ func (h *history) next() (fsm.Time, operation) {
 		if t, ok := state.Teams.Get(op.Header().Team); ok {
 			op = h.staffCommand(t, state.Version)
 		}
+	}
+	if h.offline {
+		h.gen.queue(op, now)
 	}
 	return now, op
 }

@@ -18,17 +18,22 @@ func (s *script) instant(v string) fsm.Time {
 	return epoch + s.span(v)
 }
 
-// clockRule reads "clock=hunt|team [limit=D] [grace=D] [late=POINTS/PER] [max=D]".
+// clockRule reads "clock=hunt|team [limit=D] [grace=D] [late=POINTS/PER] [max=D] [times=claimed]".
 func (s *script) clockRule(w words) rules.Clock {
 	r := rules.Clock{
 		Enabled: w.opt["clock"] != "", TeamStart: w.opt["clock"] == "team",
 		Limit: s.duration(cmp.Or(w.opt["limit"], "0")), Grace: s.duration(cmp.Or(w.opt["grace"], "0")),
-		LateMax: s.duration(cmp.Or(w.opt["max"], "0")),
+		LateMax: s.duration(cmp.Or(w.opt["max"], "0")), ClaimedTimes: w.opt["times"] == "claimed",
 	}
 	if points, per, ok := strings.Cut(w.opt["late"], "/"); ok {
 		r.LatePoints, r.LatePer = int64(s.number(points)), s.duration(per)
 	}
 	return r
+}
+
+// contact reads "[phone=N] [contact=TIME]".
+func (s *script) contact(w words) Contact {
+	return Contact{At: s.instant(w.opt["contact"]), Phone: uint32(s.number("0" + w.opt["phone"]))}
 }
 
 // pauses reads "pauses=FROM-UNTIL,…". The last one may lack its end.
@@ -86,6 +91,7 @@ func (s *script) results(w words, inc fsm.Incarnation) string {
 		option(b, row.ToLastScore != 0, " last_score=%v", row.ToLastScore)
 		option(b, row.ToLastSolve != 0, " last_solve=%v", row.ToLastSolve)
 		option(b, row.RanksSolveTime, " solve_time=%v", row.SolveTime)
+		option(b, row.ClaimedSolves != 0, " claimed=%d", row.ClaimedSolves)
 		b.WriteByte('\n')
 	}
 	return cmp.Or(b.String(), "no rows\n")

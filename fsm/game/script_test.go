@@ -171,6 +171,8 @@ func (s *script) run(w words, below []string) string {
 			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(3)},
 			By:       s.duration(w.get(2)),
 		})
+	case "reset":
+		return s.apply(&ResetTeam{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)}})
 	case "rotate":
 		return s.apply(&RotateToken{
 			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]},
@@ -225,6 +227,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 		c.Answer, c.Media = "", answer
 	}
 	c.Import, c.ClaimedAt = w.opt["import"] != "", s.instant(w.opt["claimed"])
+	c.Contact = s.contact(w)
 	c.NoFinish = w.opt["nofinish"] != ""
 	if g, ok := w.opt["gen"]; ok {
 		c.Generation = uint32(s.number(g))
@@ -248,9 +251,14 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	}
 	switch w.at[0] {
 	case "hint":
-		return &TakeHint{Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3)}
+		return &TakeHint{
+			Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3), ClaimedAt: s.instant(w.opt["claimed"]),
+			Contact: s.contact(w),
+		}
 	case "skip":
-		return &SkipClue{Envelope: e, Clue: fsm.ClueID(w.get(2))}
+		return &SkipClue{
+			Envelope: e, Clue: fsm.ClueID(w.get(2)), ClaimedAt: s.instant(w.opt["claimed"]), Contact: s.contact(w),
+		}
 	case "undo":
 		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
 	}
@@ -337,6 +345,7 @@ func (s *script) duration(v string) time.Duration {
 func (s *script) rules(w words, below []string) *rules.Hunt {
 	r := &rules.Hunt{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
+	r.OfflineAll = w.opt["offline"] == "all"
 	r.Registration = w.opt["registration"] == "open"
 	r.State = map[string]rules.State{
 		"": rules.Open, "draft": rules.Draft, "paused": rules.Paused, "closed": rules.Closed,

@@ -29,6 +29,9 @@ type SkipClue struct {
 	partition.Envelope `cbor:"-"`
 	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Player             string     `cbor:"2,keyasint,omitempty"`
+
+	ClaimedAt fsm.Time `cbor:"3,keyasint,omitempty" level:"2"` // as in Submit, but ignored without Contact
+	Contact   Contact  `cbor:"4,keyasint,omitempty" level:"2"`
 }
 
 func (cmd *SkipClue) validate() *fsm.Error {
@@ -36,10 +39,17 @@ func (cmd *SkipClue) validate() *fsm.Error {
 }
 
 func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if err := h.CheckPlay(t, now, now); err != nil {
+	claim := timeClaim{cmd.ClaimedAt, cmd.Contact}
+	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
-	i, err := h.Playable(t, cmd.Clue, cmd.Generation, now)
+	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
+		return h.Estimate(h.UnlockedAt(t, i), deref(h.Rules.Clues[i].Skip).After, now)
+	})
+	if err := h.CheckTiming(t, tm, now); err != nil {
+		return record{}, err
+	}
+	i, err := claim.playable(h, t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
@@ -48,7 +58,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if p.Solved || p.Skipped {
 		return newRecord(now), nil
 	}
-	if err := h.CheckClueOpen(rule, p, 0, now); err != nil {
+	if err := h.CheckClueOpen(rule, p, tm); err != nil {
 		return record{}, err
 	}
 	if err := t.CheckQuota(cmd.Generation); err != nil {
@@ -61,9 +71,10 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, state.WaitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
 	p.Skipped = true
-	p.SkippedAt = now
+	p.SkippedAt = tm.Played()
 	e := &skipped{clue: p.Clue, unlocked: h.UnlockedBy(t, p, now), player: cmd.Player, free: t.Kind == view.Test}
-	if h.Ranked(t, now) {
+	e.queued = queued{tm.Queued}
+	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
 		e.cost = rule.Skip.Cost
 		e.penalty = rule.Skip.Penalty
 	}
@@ -93,15 +104,21 @@ type skipped struct {
 	unlocked []uint32      // clues that the skip unlocked under the rules of that time
 	player   string
 	free     bool // under any rules
+
+	queued queued `level:"2"`
 }
 
-func (e *skipped) charge(at fsm.Time) state.Charge {
-	return state.Charge{Kind: state.ChargeSkip, At: at, Clue: e.clue, Paid: state.PriceOf(e.cost, e.penalty)}
+func (e *skipped) charge(seq uint32, at fsm.Time) state.Charge {
+	return state.Charge{
+		Kind: state.ChargeSkip, At: e.queued.CountedTime(at), Clue: e.clue, Seq: seq,
+		Paid: state.PriceOf(e.cost, e.penalty),
+	}
 }
 
 func (e *skipped) rescore(l *ledger, at fsm.Time) {
 	if !e.free {
-		l.charge(e.charge(at))
+		l.expect(e.queued)
+		l.charge(e.charge(l.seq, at))
 	}
 }
 
@@ -112,6 +129,11 @@ func (e *skipped) code(c *wire.Codec) {
 	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
 	wire.String(c, &e.player)
 	wire.Bool(c, &e.free)
+	wire.Added(c, 1, &e.queued, codeQueued)
+}
+
+func (e *skipped) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.queued.PlayedAt, move)
 }
 
 func (e *skipped) points() int64 { return -e.cost }
@@ -124,6 +146,9 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.unlocked...); err != nil {
 		return err
 	}
+	if err := e.queued.fold(t, 0, at); err != nil {
+		return err
+	}
 	if err := t.Advance(at); err != nil {
 		return err
 	}
@@ -132,10 +157,10 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the clue is already solved or skipped")
 	}
 	p.Skipped = true
-	p.SkippedAt = at
+	p.SkippedAt = e.queued.PlayTime(at)
 	h.SetProgress(t, p)
 	if !e.free {
-		t.Charges = append(t.Charges, e.charge(at))
+		t.Charges = append(t.Charges, e.charge(uint32(t.Journal.Len()), at))
 	}
 	return nil
 }
@@ -144,6 +169,7 @@ func (e *skipped) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "skip"
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
+	e.queued.describe(entry)
 }
 
 func (e *skipped) fields(f *field.Walker) {
@@ -153,6 +179,7 @@ func (e *skipped) fields(f *field.Walker) {
 	f.Clues("unlocked", &e.unlocked)
 	f.Label("player", &e.player, rules.MaxName)
 	f.Visit("free", &e.free)
+	e.queued.fields(f)
 }
 
 func (e *skipped) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }

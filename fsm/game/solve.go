@@ -25,6 +25,9 @@ type solved struct {
 	age        fsm.Time // microseconds from the solve to this event
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 
+	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the arrival; see state.Queued
+	afterFinish bool `level:"2"` // the guess arrived after the team's finish, which therefore moves
+
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool
 	award    int64
@@ -47,9 +50,32 @@ func (h *hunt) solve(t *state.Team, e solved, at, now fsm.Time) *solved {
 // clue is solved already, the events move that solve.
 func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) []event {
 	rec := mustDecode(t.Journal.At(int(seq - 1)))
-	guess := find[*submitted](rec)
-	e := solved{clue: clue, practice: guess.practice, age: now - rec.at, claimedAt: guess.graceClaim}
+	e := find[*submitted](rec).solve(clue, rec.at, now)
 	return append(revocation(t.Progress(clue)), h.solve(t, e, now, now))
+}
+
+// solve returns the solve of a clue by a guess that arrived at the given time, for a record of time now.
+func (e *submitted) solve(clue uint32, arrival, now fsm.Time) solved {
+	solve := solved{
+		clue: clue, practice: e.practice, age: now - e.queued.CountedTime(arrival), claimedAt: e.graceClaim,
+		afterFinish: e.afterFinish,
+	}
+	if played := e.queued.PlayTime(arrival); played < arrival {
+		solve.offline = true
+		solve.claimedAt = played
+	}
+	return solve
+}
+
+// followParts moves a solve, in a record of time at, behind the parts that other phones have found.
+func (e *solved) followParts(t *state.Team, p state.Progress, at fsm.Time) {
+	if !e.offline {
+		return
+	}
+	for _, a := range p.Accepted.List() {
+		e.claimedAt = max(e.claimedAt, t.PlayTime(a.Seq))
+	}
+	e.age = min(e.age, at-e.claimedAt)
 }
 
 // revocation returns the event that removes a solve, if p is one.
@@ -64,7 +90,7 @@ func revocation(p state.Progress) []event {
 func (h *hunt) restore(t *state.Team, was state.Progress, now fsm.Time) *solved {
 	return h.solve(t, solved{
 		clue: was.Clue, practice: was.Practice, adjustment: was.SolvedBy, grant: was.Grant, age: now - was.SolvedAt,
-		claimedAt: was.ClaimedAt,
+		claimedAt: was.ClaimedAt, offline: was.Offline, afterFinish: was.AfterFinish,
 	}, now, now)
 }
 
@@ -76,6 +102,8 @@ func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm
 	p.SolvedBy = e.adjustment
 	p.Grant = e.grant
 	p.ClaimedAt = e.claimedAt
+	p.Offline = e.offline
+	p.AfterFinish = e.afterFinish
 	p.Ranked, p.Award = s.Value(t, &p)
 	return p
 }
@@ -93,6 +121,8 @@ func (e *solved) code(c *wire.Codec) {
 	b.End()
 	c.Require(e.grant < state.Grants, "unknown grant")
 	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
+	wire.Added(c, 1, &e.offline, wire.Bool)
+	wire.Added(c, 2, &e.afterFinish, wire.Bool)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -110,6 +140,8 @@ func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the clue is already solved")
 	case e.award != 0 && !e.ranked:
 		return errors.New("an unranked solve has points")
+	case e.offline && (e.claimedAt <= 0 || e.claimedAt > at-e.age):
+		return errors.New("a solve that was made offline needs a time of play that does not follow it")
 	}
 	h.SetProgress(t, e.apply(&h.Scoring, t, p, at))
 	return nil
@@ -126,10 +158,17 @@ func (e *solved) fields(f *field.Walker) {
 	grantNames.Field(f, "counts_as", &e.grant)
 	f.Micros("age_us", &e.age)
 	f.Time("claimed_at", &e.claimedAt)
+	f.Visit("offline", &e.offline)
+	f.Visit("after_finish", &e.afterFinish)
 	f.Clues("unlocked", &e.unlocked)
 }
 
-func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) { e.age = move(at) - move(at-e.age) }
+func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
+	e.age = move(at) - move(at-e.age)
+	if e.offline {
+		e.claimedAt = move(e.claimedAt)
+	}
+}
 
 func (e *solved) rescore(l *ledger, at fsm.Time) {
 	p := e.apply(&l.h.Scoring, &l.t, state.Progress{Clue: e.clue}, at)
@@ -166,6 +205,8 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 	p.Solved = false
 	p.Practice = false
+	p.Offline = false
+	p.AfterFinish = false
 	p.Ranked = false
 	p.SolvedAt = 0
 	p.Award = 0

@@ -95,6 +95,8 @@ type Submit struct {
 	Others []Target
 	// Form is FormVideo if the upload is a video. Matching sets FormText.
 	Form view.Form `level:"2"`
+	// Contact is ignored without ClaimedAt, and with At.
+	Contact Contact `level:"2"`
 }
 
 // Target is a clue that a station's code solves, with the fields of Submit that depend on it.
@@ -128,6 +130,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 		wire.Unsigned(c, &t.Part)
 	})
 	wire.Added(c, 1, &cmd.Form, codeForm)
+	wire.Added(c, 2, &cmd.Contact, codeContact)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -151,32 +154,39 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
+func (cmd *Submit) claim() timeClaim {
+	if cmd.At != 0 {
+		return timeClaim{at: cmd.ClaimedAt}
+	}
+	return timeClaim{cmd.ClaimedAt, cmd.Contact}
+}
+
 func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
 	clue := cmd.resolve(h, t, now)
-	claimed := h.AcceptClaim(t, clue, cmd.ClaimedAt, at, now)
-	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
+	tm := cmd.claim().timing(h, t, clue, at, now)
+	if err := cmd.admit(h, t, clue, tm, now); err != nil {
 		return record{}, err
 	}
 	e := &h.scratch.decided
 	*e = submitted{
-		number: uint32(t.Submissions() + 1), ranked: h.RankedByClaim(t, claimed, at), version: h.Version,
-		digest:   cmd.Digest,
+		number: uint32(t.Submissions() + 1), ranked: h.RankedByClaim(t, tm.GraceClaim, tm.Counted()),
+		version: h.Version, digest: cmd.Digest,
 		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player,
 		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
-		details:   details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: claimed},
-		form:      cmd.Form,
+		details:   details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: tm.GraceClaim},
+		form:      cmd.Form, queued: queued{tm.Queued}, afterFinish: tm.AfterFinish && clue != h.Rules.Finish,
 	}
 	if clue == "" {
-		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
+		return newRecord(at, e), cmd.decideUnknownCode(h, t, e, now)
 	}
-	i, err := h.Playable(t, clue, cmd.Generation, now)
+	i, err := cmd.claim().playable(h, t, clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
-	if err := h.CheckClueOpen(rule, p, claimed, at); err != nil {
+	if err := h.CheckClueOpen(rule, p, tm); err != nil {
 		return record{}, err
 	}
 	if err := cmd.admitAtClue(h, t, rule, &p, now); err != nil {
@@ -191,10 +201,15 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 			return record{}, fsm.Errorf(fsm.WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
 		}
-		solve := h.solve(t, solved{clue: p.Clue, practice: e.practice, claimedAt: claimed}, at, now)
-		return cmd.withArrivals(h, t, newRecord(at, e, solve), now), nil
+		solve := e.solve(p.Clue, at, at)
+		solve.followParts(t, p, at)
+		return cmd.withArrivals(h, t, newRecord(at, e, h.solve(t, solve, at, now)), tm, now), nil
 	}
-	return cmd.withArrivals(h, t, newRecord(at, e), now), nil
+	rec := newRecord(at, e)
+	if p.Solved {
+		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, tm)...)
+	}
+	return cmd.withArrivals(h, t, rec, tm, now), nil
 }
 
 // admitAtClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
@@ -251,17 +266,28 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 		e.distance = cmd.Distance
 	}
 	if e.strike {
-		e.wait = rule.Cooldown.Wait(p.Strikes + 1)
+		e.startCooldown(h, t, rule, p)
+	}
+}
+
+// startCooldown completes a strike.
+func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress) {
+	e.wait = rule.Cooldown.Wait(p.Strikes + 1)
+	if e.queued.Phone != 0 {
+		e.struckAt = h.StrikeTime(rule, t, p, e.queued.PlayedAt)
 	}
 }
 
 // admit checks that the team may submit at all. No check depends on Match, so a
 // rejection reveals nothing about the answer.
-func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
+func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timing, now fsm.Time) *fsm.Error {
 	if cmd.Version == 0 {
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
-	if err := h.CheckAnswerTime(t, clue, claimed, at, now); err != nil {
+	if err := cmd.claim().checkReset(t); err != nil {
+		return err
+	}
+	if err := h.CheckAnswerTime(t, clue, tm, now); err != nil {
 		return err
 	}
 	if t.Submissions() >= rules.MaxSubmissions {
@@ -307,6 +333,10 @@ type submitted struct {
 	claimedAt fsm.Time // see Submit
 	details
 	form view.Form `level:"2"`
+
+	queued      queued   `level:"2"`
+	struckAt    fsm.Time `level:"2"` // of a queued strike; see StrikeTime
+	afterFinish bool     `level:"2"` // see InFinishGrace
 }
 
 // isWrong reports whether the submission is a wrong answer that some rules have a price for.
@@ -321,7 +351,13 @@ func (e *submitted) missedPlace() bool {
 func (e *submitted) isPriced(s *state.Scoring) bool { return e.isWrong() && s.PricesWrong(e.clue) }
 
 func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
+	at = e.queued.CountedTime(at)
 	return state.Charge{Kind: state.ChargeWrong, At: at, Clue: e.clue, Seq: seq, InGrace: e.graceClaim != 0}
+}
+
+func (e *submitted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.queued.PlayedAt, move)
+	retimeOptional(&e.struckAt, move)
 }
 
 func (e *submitted) rescore(l *ledger, at fsm.Time) {
@@ -351,6 +387,9 @@ func (e *submitted) code(c *wire.Codec) {
 	b.End()
 	e.details.code(c)
 	wire.Added(c, 1, &e.form, codeForm)
+	wire.Added(c, 2, &e.queued, codeQueued)
+	wire.Added(c, 3, &e.struckAt, wire.Signed)
+	wire.Added(c, 4, &e.afterFinish, wire.Bool)
 }
 
 func (e *submitted) points() int64 { return -e.cost }
@@ -365,6 +404,9 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := t.Advance(at); err != nil {
 		return err
 	}
+	if err := e.queued.fold(t, e.struckAt, at); err != nil {
+		return err
+	}
 	p := t.Progress(e.clue)
 	seq := uint32(t.Journal.Len())
 	changed := true
@@ -375,7 +417,7 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		p.Accepted = p.Accepted.With(state.Acceptance{Seq: seq, Part: e.part})
 	case e.verdict == view.VerdictPending:
 		p.Pending = seq
-		p.PendingAt = cmp.Or(p.PendingAt, at)
+		p.PendingAt = min(cmp.Or(p.PendingAt, at), e.queued.PlayTime(at))
 	default:
 		changed = e.strike
 	}
@@ -422,6 +464,8 @@ func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Media = e.media
 	entry.Form = e.form
 	entry.ClaimedAt = e.claimedAt
+	entry.PlayedAt = e.queued.CountedTime(0)
+	entry.AfterFinish = e.afterFinish
 	entry.InGrace = e.graceClaim != 0
 }
 
@@ -438,6 +482,9 @@ func (e *submitted) fields(f *field.Walker) {
 	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.Time("claimed_at", &e.claimedAt)
 	f.Time("grace_claim", &e.graceClaim)
+	e.queued.fields(f)
+	f.Time("cooldown_from", &e.struckAt)
+	f.Visit("after_finish", &e.afterFinish)
 	f.Points("cost", &e.cost)
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
@@ -468,10 +515,11 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
 	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved):
 		return impossible("the verdict contradicts the earlier solves")
-	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0):
+	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0 && e.queued.Phone == 0):
 		return impossible("the solve of a correct answer has no adjustment or age")
 	}
-	return c.require(e.clue, false, e.verdict == view.VerdictCorrect)
+	moves := e.verdict == view.VerdictAlreadySolved && e.queued.Phone != 0 && c.solve != nil // see earlierSolve
+	return c.require(e.clue, moves, moves || e.verdict == view.VerdictCorrect)
 }
 
 func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
@@ -534,6 +582,7 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Unsigned(c, &s.Found)
 	wire.Unsigned(c, &s.Needed)
 	wire.Bool(c, &s.InGrace)
+	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
 }
 
 func (h *hunt) submission(key string, rec *record) view.Submission {
@@ -542,14 +591,14 @@ func (h *hunt) submission(key string, rec *record) view.Submission {
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.ClueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
-		ClaimedAt: e.claimedAt, InGrace: e.graceClaim != 0,
+		ClaimedAt: e.claimedAt, InGrace: e.graceClaim != 0, PlayedAt: e.queued.CountedTime(0),
 		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
 	}
 	if e.wait > 0 {
-		s.NextAttemptAt = rec.at + e.wait
+		s.NextAttemptAt = cmp.Or(e.struckAt, rec.at) + e.wait
 	}
 	if solve := find[*solved](rec); solve != nil {
-		if solve.ranked {
+		if solve.ranked && e.verdict == view.VerdictCorrect {
 			s.Solves++
 		}
 		for _, n := range solve.unlocked {

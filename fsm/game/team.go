@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -83,6 +84,9 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
 		expect(h.Scoring.GraceEnds)
 	}
+	graceEnd := h.FinishGraceEnd(u.T)
+	shown.InFinishGrace = logTime < graceEnd
+	expect(graceEnd)
 	if next != fsm.Never {
 		shown.NextChange = next
 	}
@@ -120,10 +124,14 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := h.ViewAt(t, r.now())
-	r.valuer().Revise(shown, t)
-	listClues((&state.Unlocks{H: &h.Ruleset, T: t}), shown, r.logTime(), r.now())
-	return shown, nil
+	return viewTeam(h, t, r.valuer(), r.logTime(), r.now()), nil
+}
+
+func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *view.Team {
+	shown := h.ViewAt(t, now)
+	v.Revise(shown, t)
+	listClues(&state.Unlocks{H: &h.Ruleset, T: t}, shown, logTime, now)
+	return shown
 }
 
 func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
@@ -17,14 +18,18 @@ func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
 }
 
 // entries returns up to limit of t's entries that follow position after.
-func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entry) {
-	l := newLedger(r.hunt, t, r.valuer())
+func (r Reader) entries(t *state.Team, after uint32, limit int) []view.Entry {
+	return listEntries(r.hunt, t, r.valuer(), after, limit)
+}
+
+func listEntries(h *hunt, t *state.Team, v *index.Valuer, after uint32, limit int) (out []view.Entry) {
+	l := newLedger(h, t, v)
 	l.seek(t, after)
 	for i := after; i < uint32(t.Journal.Len()) && len(out) < limit; i++ {
 		rec := mustDecode(t.Journal.At(int(i)))
 		entry := view.Entry{Seq: i + 1, At: rec.at}
 		for _, e := range rec.events {
-			e.describe(r.hunt, t, &entry)
+			e.describe(h, t, &entry)
 		}
 		l.post(rec, &entry)
 		out = append(out, entry)

@@ -33,18 +33,25 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 	return none, rejection
 }
 
+// checkSolvable assumes the claim that favors the team most, because an upload has none.
 func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	const earliest = 1
 	rule := &h.Rules.Clues[i]
-	claimed := h.AcceptClaim(t, rule.ID, earliest, now, now)
-	if err := h.CheckAnswerTime(t, rule.ID, claimed, now, now); err != nil {
+	tm := state.Timing{
+		Arrival: now, GraceClaim: h.AcceptClaim(t, rule.ID, earliest, now, now),
+		AfterFinish: h.InFinishGrace(t, rule.ID, earliest, now, now),
+	}
+	if h.Rules.Clock.ClaimedTimes {
+		tm.Queued = h.BoundClaim(t, rule.ID, 0, earliest, now)
+	}
+	if err := h.CheckAnswerTime(t, rule.ID, tm, now); err != nil {
 		return err
 	}
 	p := t.Progress(h.Numbers[i])
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}
-	if err := h.CheckClueOpen(rule, p, claimed, now); err != nil {
+	if err := h.CheckClueOpen(rule, p, tm); err != nil {
 		return err
 	}
 	return state.CheckAttempt(rule, t, p, h.Rules.Pauses, true, now)

@@ -66,6 +66,9 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 		b = appendValue(b, `,"position":`, *s.Position)
 	}
 	b = appendOptional(b, `,"media":`, s.Media)
+	if s.PlayedAt != nil {
+		b = appendTime(append(b, `,"played_at":`...), *s.PlayedAt)
+	}
 	return append(b, '}')
 }
 

@@ -56,6 +56,7 @@ func TestAppendSubmission(t *testing.T) {
 			Ranked: rapid.Bool().Draw(t, "ranked"), Replayed: rapid.Bool().Draw(t, "replayed"),
 			Answer: nasty.Draw(t, "answer"), Player: nasty.Draw(t, "player"),
 			ClaimedAt: optional(t, times, "claimed"), InGrace: rapid.Bool().Draw(t, "in grace"),
+			PlayedAt:  optional(t, times, "played"),
 			DistanceM: rapid.Float64Range(0, 2e7).Draw(t, "distance"), Parts: optional(t, rapid.Make[Parts](), "parts"),
 			Position: optional(t, positions, "position"), Media: nasty.Draw(t, "media"),
 		}

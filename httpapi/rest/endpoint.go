@@ -2,8 +2,8 @@ package rest
 
 import (
 	"io"
-	"net/http"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -118,11 +118,11 @@ const (
 
 // Values of Operation.Statuses.
 var (
-	created     = []int{http.StatusCreated}
-	createdOnce = []int{http.StatusCreated, http.StatusOK} // 200 if an earlier request has created it
-	cacheable   = []int{http.StatusOK, http.StatusNotModified}
-	ranged      = []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}
-	checked     = []int{http.StatusOK, http.StatusServiceUnavailable}
+	created     = []int{201}
+	createdOnce = []int{201, 200} // 200 if an earlier request has created it
+	cacheable   = []int{200, 304}
+	ranged      = []int{200, 206, 304}
+	checked     = []int{200, 503}
 )
 
 var operations []*Operation
@@ -132,19 +132,22 @@ func Operations() []*Operation { return slices.Clone(operations) }
 
 // declare completes an operation and adds it to Operations. It panics if Params does not fit the path.
 func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
+	if runtime.GOOS == "js" { // the offline engine uses only some bodies, so the linker can omit the rest
+		return Endpoint[Params, In, Out]{}
+	}
 	op.Params = paramsOf(reflect.TypeFor[Params]())
 	op.In = bodyType[In]()
 	op.Out = bodyType[Out]()
-	if op.Keyed || op.Method == http.MethodGet {
+	if op.Keyed || op.Method == "GET" {
 		op.Idempotent = true
 	}
 	if op.MaxBody == 0 {
 		op.MaxBody = MaxShortBody
 	}
 	if op.Statuses == nil {
-		op.Statuses = []int{http.StatusOK}
+		op.Statuses = []int{200}
 		if op.Out == nil && op.Media == "" {
-			op.Statuses = []int{http.StatusNoContent}
+			op.Statuses = []int{204}
 		}
 	}
 	e := Endpoint[Params, In, Out]{&op}

@@ -15,7 +15,7 @@ var (
 		Summary: "Take a hint; the team is charged once",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable,
-			fsm.NotArrived,
+			fsm.NotArrived, fsm.Conflict,
 			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
 		},
 		Keyed:     true,
@@ -55,6 +55,10 @@ type NewHint struct {
 	Clue   fsm.ClueID `json:"clue"`             // the clue's id
 	Hint   string     `json:"hint"`             // the hint's id
 	Player string     `json:"player,omitempty"` // who asked; the default is the name given when joining
+
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when it was taken offline; ignored without a valid contact
+	Contact   string    `json:"contact,omitempty"`    // as in a submission
+	Phone     string    `json:"phone,omitempty"`      // as in a submission
 }
 
 // TakenHint is the response to NewHint. Cost and Penalty are what this request was
@@ -112,7 +116,7 @@ type Adjustment struct {
 type Event struct {
 	Seq        uint32          `json:"seq"`                                                                                                                                                                                                                                                     // its position in the timeline, from 1
 	At         fsm.Time        `json:"at"`                                                                                                                                                                                                                                                      // when it happened
-	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,submission,hint,skip,adjustment,undo,rejudged,reset,erased,expired,question,question_answered,question_dismissed,question_reopened,photo_accepted,photo_rejected,photo_reopened"` // what happened
+	Type       string          `json:"type" enum:"registered,updated,started,token_rotated,join_code_replaced,pack_stored,submission,hint,skip,adjustment,undo,rejudged,reset,erased,expired,question,question_answered,question_dismissed,question_reopened,photo_accepted,photo_rejected,photo_reopened"` // what happened
 	Clue       fsm.ClueID      `json:"clue,omitempty"`                                                                                                                                                                                                                                          // the id of the clue that it concerns
 	Verdict    string          `json:"verdict,omitempty"`                                                                                                                                                                                                                                       // the verdict of a submission
 	Answer     string          `json:"answer,omitempty"`                                                                                                                                                                                                                                        // the first 64 bytes of a submitted answer
@@ -129,9 +133,9 @@ type Event struct {
 
 	// LatePoints is the change of the late penalty, which Points includes. It is negative if the penalty shrank.
 	LatePoints int64     `json:"late_points,omitempty"`
-	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // when the client said that the guess was made
+	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // when the client said that the guess, hint or skip was made
 	InGrace    bool      `json:"in_grace,omitempty"`   // the guess was on time only by that claim
-	PlayedAt   *fsm.Time `json:"played_at,omitempty"`  // the past time that an adjustment names
+	PlayedAt   *fsm.Time `json:"played_at,omitempty"`  // the past time that an adjustment names, or the claimed time at which a guess, hint or skip counts
 
 	Item  string `json:"item,omitempty"`  // the id of the inbox item that a question or a submitted photo created, or that a decision concerns
 	Text  string `json:"text,omitempty"`  // a question, its answer, or a comment on an accepted photo; plain text
@@ -145,6 +149,8 @@ type Event struct {
 	After string `json:"after,omitempty" enum:"unsolved,partial,solved"`
 	// GuessedAt is the time of the guess that a rejudge counts as the solve, or as the latest part.
 	GuessedAt *fsm.Time `json:"guessed_at,omitempty"`
+
+	AfterFinish bool `json:"after_finish,omitempty"` // the guess arrived within the grace period after the team's finish
 }
 
 // Timeline is a page of a team's events, oldest first.

@@ -115,9 +115,10 @@ type Hunt struct {
 	Clock        *Clock     `json:"clock,omitempty"`                               // absent if teams have no clocks
 	Map          *Map       `json:"map,omitempty"`                                 // for teams and organizers
 
-	Series      fsm.HuntID `json:"series,omitempty"`                  // of a later run: the id of the first, to which all sheets link
-	Run         int        `json:"run,omitempty"`                     // of a later run: its number, from 2
-	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"` // present if only organizers get ranks; others get empty leaderboards
+	Series      fsm.HuntID `json:"series,omitempty"`                    // of a later run: the id of the first, to which all sheets link
+	Run         int        `json:"run,omitempty"`                       // of a later run: its number, from 2
+	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
+	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
 
 	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
 	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact

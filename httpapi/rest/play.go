@@ -30,6 +30,7 @@ var (
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.NotArrived, fsm.WouldFinish, fsm.KeyReused, fsm.BudgetExceeded,
+			fsm.Conflict,
 		},
 		Keyed: true, MaxBody: MaxBody,
 		Localized: true,
@@ -52,7 +53,7 @@ var (
 		Summary: "Give up a clue and unlock what its solve would; the team is charged once",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable,
-			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
+			fsm.AttemptsExhausted, fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded,
 		},
 		Keyed: true,
 	})
@@ -155,6 +156,11 @@ type NewSubmission struct {
 	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
 	// with would_finish and not recorded, so that the client can ask the player first.
 	NoFinish bool `json:"no_finish,omitempty"`
+
+	// Contact is the stamp of the latest checkpoint that the phone had when the guess was made. With it, timers and
+	// unlocks run from claimed_at, but from no earlier than the stamp. An invalid stamp is ignored.
+	Contact string `json:"contact,omitempty"`
+	Phone   string `json:"phone,omitempty"` // a random id of at most 64 bytes; the times of one phone never decrease
 }
 
 // Submission is the result of a submission. Answer, Player, Position and Media
@@ -185,6 +191,7 @@ type Submission struct {
 	Parts     *Parts    `json:"parts,omitempty"`      // present if the clue needs several answers
 	Position  *Position `json:"position,omitempty"`   // in lists: the position as sent
 	Media     string    `json:"media,omitempty"`      // in lists: the id of the photo
+	PlayedAt  *fsm.Time `json:"played_at,omitempty"`  // present if the guess counts at this claimed time instead of its arrival
 }
 
 // Submissions is a page of a team's history, newest first.
@@ -318,6 +325,10 @@ type Guess struct {
 type NewSkip struct {
 	Clue   fsm.ClueID `json:"clue"`             // the clue's id
 	Player string     `json:"player,omitempty"` // who asked; the default is the name given when joining
+
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when it was taken offline; ignored without a valid contact
+	Contact   string    `json:"contact,omitempty"`    // as in a submission
+	Phone     string    `json:"phone,omitempty"`      // as in a submission
 }
 
 // Skip is the response to NewSkip. Cost, Penalty and Unlocked are the effects of this

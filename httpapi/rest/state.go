@@ -2,7 +2,6 @@ package rest
 
 import (
 	"encoding/json"
-	"net/http"
 
 	"cairn/fsm"
 )
@@ -15,7 +14,7 @@ var (
 		Doc: "The server sends a ServerMessage as soon as it has read the state, after each change, and at least " +
 			"every 15 s. The client may send ClientMessages of up to 20 KiB, which are handled in order and count " +
 			"as requests. A browser's cookie is accepted only from the server's own origin.",
-		Statuses: []int{http.StatusSwitchingProtocols}, Media: "application/json",
+		Statuses: []int{101}, Media: "application/json",
 		Variants:  []any{ServerMessage{}, ClientMessage{}},
 		Localized: true,
 	})

@@ -159,6 +159,10 @@ type Team struct {
 
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
+	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,
+	// and whether the hunt has been edited since.
+	Pack string `json:"pack,omitempty" enum:"missing,outdated,current"`
+
 	// PlaceStatus says why the team has no place, by all of its own play. The leaderboard shows it after a freeze.
 	PlaceStatus string `json:"place_status,omitempty" enum:"over_time,not_finished,guest"`
 
@@ -171,6 +175,8 @@ type Team struct {
 	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
 	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a duration
 	Clock     *TeamClock `json:"clock,omitempty"`      // absent in lists
+
+	ClaimedSolves uint32 `json:"claimed_solves,omitempty"` // how many of its solves count at a time that a phone claimed
 }
 
 // TeamClue is a team's state of one unlocked clue.

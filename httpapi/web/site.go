@@ -81,12 +81,21 @@ var mediaTypes = map[string]string{
 	".css":   "text/css; charset=utf-8",
 	".png":   "image/png",
 	".svg":   "image/svg+xml",
+	".wasm":  "application/wasm",
 	".woff2": "font/woff2",
 }
+
+// workerPolicy applies to a script only if it is started as a Web Worker, which may then compile WebAssembly.
+// Pages may not.
+const workerPolicy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; " +
+	"frame-ancestors 'none'"
 
 // ServeAsset responds with a file whose name contains its hash, so that it can be cached for ever.
 // It returns false, and writes nothing, if there is no such file.
 func (s *Site) ServeAsset(w http.ResponseWriter, r *http.Request, name string) bool {
+	if path.Ext(name) == ".js" {
+		w.Header().Set("Content-Security-Policy", workerPolicy)
+	}
 	return s.serveFile(w, r, "assets/"+name, "public, max-age=31536000, immutable")
 }
 

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/live"
@@ -91,9 +92,9 @@ func (w *faultWorld) Notify(ctx context.Context, i int, clue fsm.ClueID, text, k
 type teamCopy struct {
 	Hunt     *hunts.View
 	Team     view.Team
-	Rounds   []play.RoundProgress `json:",omitempty"`
-	Clues    []play.ClueView      `json:",omitempty"`
-	Notices  []notices.Notice     `json:",omitempty"`
+	Rounds   []content.RoundProgress `json:",omitempty"`
+	Clues    []content.ClueView      `json:",omitempty"`
+	Notices  []notices.Notice        `json:",omitempty"`
 	Timeline []view.Entry
 	rows     []standings.RankedRow
 	version  string
@@ -110,9 +111,9 @@ func (c *teamCopy) apply(d *live.Changes) {
 	if d.Rounds != nil {
 		c.Rounds = d.Rounds
 	}
-	c.Clues = merge(c.Clues, d.Clues, d.ClueIDs, func(c play.ClueView) fsm.ClueID { return c.ID })
+	c.Clues = merge(c.Clues, d.Clues, d.ClueIDs, func(c content.ClueView) fsm.ClueID { return c.ID })
 	for _, v := range d.Values {
-		i := slices.IndexFunc(c.Clues, func(c play.ClueView) bool { return c.ID == v.ID })
+		i := slices.IndexFunc(c.Clues, func(c content.ClueView) bool { return c.ID == v.ID })
 		c.Clues[i].Value, c.Clues[i].Solved = v.Value, v.Solved
 	}
 	c.Notices = merge(c.Notices, slices.Collect(d.Notices), d.NoticeIDs, func(n notices.Notice) int { return n.ID })

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/field"
@@ -193,7 +194,7 @@ func checkLabel(s string) (string, error) {
 	if s == "" {
 		return s, nil
 	}
-	return s, document.CheckName(s)
+	return s, textcheck.Name(s)
 }
 
 func checkMediaID(s string) (string, error) {

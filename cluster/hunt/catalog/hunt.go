@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -25,7 +26,7 @@ type Hunt struct {
 
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
-	Matcher *document.Matcher
+	Matcher *match.Matcher
 	Rules   []byte // encoded rules.Rules
 	memory  int    // see compiledMemory
 
@@ -51,7 +52,7 @@ func (h *Hunt) Match(s *game.Submit) {
 		return
 	}
 	h.Matcher.Match(s)
-	if !h.ignoresPosition(s) {
+	if !h.Matcher.IgnoresPosition(s) {
 		s.Version = h.Version
 	}
 }
@@ -60,20 +61,9 @@ func (h *Hunt) Match(s *game.Submit) {
 func (h *Hunt) MatchOnLeader(s *game.Submit) {
 	h.Matcher.Match(s)
 	s.Version = h.Version
-	if h.ignoresPosition(s) {
+	if h.Matcher.IgnoresPosition(s) {
 		s.Position = view.Position{}
 	}
-}
-
-// ignoresPosition reports whether a matched submission has a position that its clue does not use.
-func (h *Hunt) ignoresPosition(s *game.Submit) bool {
-	if !s.Position.Valid {
-		return false
-	}
-	return !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {
-		clue := h.Document.Clue(t.Clue)
-		return clue != nil && clue.UsesPosition()
-	})
 }
 
 func (h *Hunt) installCommand() *partition.Command {

@@ -27,6 +27,7 @@ type Overview struct {
 	TimePrecision  time.Duration
 	FinishRequired bool
 	NoLeaderboard  bool
+	Offline        string     // see document.Document
 	Divisions      []Division // those that are declared
 
 	Languages []string // the first is the default
@@ -80,6 +81,7 @@ func summarize(d *document.Document) *Summary {
 	s.Language = d.Language()
 	s.brand = d.Brand
 	s.NoLeaderboard = d.NoLeaderboard
+	s.Offline = d.Offline
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {

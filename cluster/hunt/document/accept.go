@@ -57,14 +57,3 @@ func shadows(m *answer.Matcher, nudge *answer.Answer) bool {
 	r := m.Match(g)
 	return ok && !isRange && r.Match == game.Correct && !r.Lenient
 }
-
-// WrongAnswer reports whether a text is neither accepted nor nudged by a clue, wherever it was
-// sent from. The digest is equal for texts that are duplicates.
-func (m *Matcher) WrongAnswer(clue fsm.ClueID, text string) (digest uint64, wrong bool) {
-	c := m.clues[clue]
-	if c == nil {
-		return 0, false
-	}
-	r := c.answers.Match(answer.Guess{Text: text})
-	return r.Digest, r.Match == game.Wrong
-}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 )
@@ -259,7 +260,7 @@ func (v *validator) answers(path string, c *Clue) {
 
 func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 	value := under(path, "value")
-	if problem := lineProblem(a.Value, 0, MaxAnswerChars, pasted); problem != "" {
+	if problem := textcheck.LineProblem(a.Value, 0, MaxAnswerChars, textcheck.Pasted); problem != "" {
 		v.problem(value, "%s", problem)
 	} else if !v.accepted && a.Value != "" && answer.Blank(a.Value) {
 		v.problem(value, "is blank, and a blank guess is invalid")

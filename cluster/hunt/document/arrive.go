@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/match"
 	"cairn/fsm/game/rules"
 )
 
@@ -64,7 +65,7 @@ func warnArrival(w *Problems, path string, c *Clue) {
 }
 
 // ArrivalForm is Form for a team that has yet to arrive. It reveals nothing about the task.
-func (c *Clue) ArrivalForm() Form {
+func (c *Clue) ArrivalForm() content.Form {
 	f := (&Clue{Location: c.Location}).Form()
 	f.Kinds = []answer.Kind{answer.Code}
 	f.MaxAccuracyM = 0
@@ -77,53 +78,21 @@ func (c *Clue) ArrivalForm() Form {
 	f.Kinds = []answer.Kind{answer.Geo}
 	f.MaxAccuracyM = c.Arrive.maxAccuracyM()
 	f.ArriveWithinM = c.Arrive.WithinM
-	if f.Location != nil && f.Location.Show == ShowExact {
+	if f.Location != nil && c.Location.Show == ShowExact {
 		f.Location.RadiusM = c.Arrive.WithinM
 	}
 	return f
 }
 
-// arrivalMatcher recognizes the submissions with which a team arrives at a clue.
-type arrivalMatcher struct {
-	hunt, series string
-	clue         *Clue
-	code         string // the answer.CodeKey of the station, if there is one
-	// withClue means that the code also counts in a guess that names the clue. Before the arrival, such guesses are
-	// rejected without a cooldown, so a team could search for a short code.
-	withClue bool
-}
-
-// newArrivalMatcher returns nil for a clue without arrive.
-func newArrivalMatcher(d *Document, c *Clue) *arrivalMatcher {
+func (d *Document) matchableArrival(c *Clue) match.Arrival {
 	if c.Arrive == nil {
-		return nil
+		return match.Arrival{}
 	}
-	m := &arrivalMatcher{hunt: string(d.ID), series: string(d.Series), clue: c}
+	m := match.Arrival{WithinM: c.Arrive.WithinM, MaxAccuracyM: c.Arrive.maxAccuracyM()}
 	if s := d.Station(c.Arrive.Station); s != nil {
-		m.code = answer.CodeKey(s.Code)
-		isCode := func(a answer.Answer) bool { return answer.CodeKey(a.Value) == m.code }
-		m.withClue = !answer.IsShortCode(s.Code) && !slices.ContainsFunc(c.Answers, isCode)
+		m.Code = answer.CodeKey(s.Code)
+		isCode := func(a answer.Answer) bool { return answer.CodeKey(a.Value) == m.Code }
+		m.WithClue = !answer.IsShortCode(s.Code) && !slices.ContainsFunc(c.Answers, isCode)
 	}
 	return m
-}
-
-// match reports whether g is an arrival or a check-in that missed. If so, it sets the outcome of s.
-func (m *arrivalMatcher) match(s *game.Submit, g answer.Guess) bool {
-	if a := m.clue.Arrive; a.WithinM != 0 && g.IsCheckIn() {
-		s.Match, s.Reply = m.clue.Location.checkWithin(g, a.WithinM, a.maxAccuracyM())
-		if s.Match == game.Wrong {
-			s.Match = game.Arrived
-		}
-		return true
-	}
-	if m.code == "" || s.Clue != "" && !m.withClue {
-		return false
-	}
-	code, digest, err := answer.ReadCode(m.hunt, m.series, g.Text)
-	if err != nil || answer.CodeKey(code) != m.code {
-		return false
-	}
-	s.Match = game.Arrived
-	s.Digest = digest
-	return true
 }

@@ -12,10 +12,12 @@ type Clock struct {
 	TeamStart bool `field:"start" enum:"hunt team"`
 	// From the team's start. The default is none.
 	Limit time.Duration `field:"limit" min:"1s"`
-	// How long after a deadline a guess that was queued offline is accepted. At most 1h.
+	// How long after a deadline or the finish a guess that was queued offline is accepted. At most 1h.
 	Grace time.Duration `field:"grace" max:"MaxGrace" advice:"a team can use all of it as extra time"`
 	// Lets teams play on past the limit, at a cost.
 	Late LatePenalty `field:"late_penalty"`
+	// When play without a signal counts: at its arrival, which is the default, or at the time that the phone claims.
+	ClaimedTimes bool `field:"offline_times" enum:"arrival claimed" level:"2"`
 
 	Enabled bool // the document has a clock, even an empty one
 }
@@ -40,6 +42,8 @@ func (c *Clock) Rule() rules.Clock {
 		LatePoints: c.Late.Points,
 		LatePer:    c.Late.Per,
 		LateMax:    c.Late.Max,
+
+		ClaimedTimes: c.ClaimedTimes,
 	}
 }
 

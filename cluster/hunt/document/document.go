@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/wire"
@@ -22,14 +24,20 @@ const (
 	MaxNesting     = 64        // depth of nested lists and objects
 	MaxTeams       = 1_000_000 // largest max_teams
 	MaxRounds      = rules.MaxRounds
-	MaxText        = 64 << 10  // bytes of a description, prompt, solution or hint
-	MaxNameChars   = 200       // characters of a name or title
-	MaxAnswerChars = 1_000     // characters of an answer
-	MaxRules       = 240 << 10 // bytes of encoded rules, which must fit in one log entry
+	MaxText        = 64 << 10            // bytes of a description, prompt, solution or hint
+	MaxNameChars   = textcheck.MaxName   // characters of a name or title
+	MaxAnswerChars = textcheck.MaxAnswer // characters of an answer
+	MaxRules       = 240 << 10           // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
 const DefaultMaxTeams = 500
+
+// The values of Document.Offline, which is empty if play needs a connection.
+const (
+	OfflineSealed = "sealed"
+	OfflineAll    = "all"
+)
 
 // Document is a hunt as its author writes it, in YAML or JSON. Only `id`, and a clue's `id` and
 // `answers`, are required.
@@ -99,6 +107,9 @@ type Document struct {
 	Map *Map `field:"map" use:"service"`
 	// Whether a phone checks in by itself when it reaches a pin, while the app is open.
 	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
+	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
+	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
+	Offline string `field:"offline" enum:"sealed all" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
@@ -128,7 +139,7 @@ type Document struct {
 	stationsOnce sync.Once
 	stations     map[string]int
 	sizesOnce    sync.Once
-	sizes        map[string]RoundSize
+	sizes        map[string]content.RoundSize
 }
 
 func (d *Document) compile(state rules.State) *rules.Hunt {
@@ -139,6 +150,7 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 		Unranked:     d.UnrankedAfterEnd,
 		Registration: d.OpenRegistration(),
 		Visitors:     d.HasVisitors(),
+		OfflineAll:   d.Offline == OfflineAll,
 		Finish:       d.FinishClue,
 		Retain:       d.Privacy.Retain.Period,
 		Clock:        d.Clock.Rule(),

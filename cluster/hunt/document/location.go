@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/document/geo"
 )
 
@@ -139,41 +140,22 @@ func (l *Location) maxAccuracyM() float64 {
 	return max(l.RequiredWithinM, answer.DefaultMaxAccuracyM)
 }
 
-// VisibleLocation is what a team may know of a clue's place.
-type VisibleLocation struct {
-	Show            Show
-	Point           *geo.Point // the pin, or the center of the search area; nil for ShowNone
-	Plan            *PlanPoint // the pin on a plan, if any
-	RadiusM         float64    // of the search area, or of a check-in at the pin; else 0
-	RequiredWithinM float64
-}
-
-// Form is what a team needs to know to make a guess. It reveals nothing about the answers.
-type Form struct {
-	Kinds        []answer.Kind
-	Choices      []Choice
-	Multiple     bool             // several choices may be selected
-	MaxAccuracyM float64          // a less accurate position is rejected; 0 if the clue needs none
-	Location     *VisibleLocation // nil if the clue has none
-
-	ArriveWithinM float64 // set by ArrivalForm for a check-in
-}
-
 // Form returns the description of the clue's guesses for teams that have unlocked it.
-func (c *Clue) Form() Form {
+func (c *Clue) Form() content.Form {
 	guessable := answer.Clue{Answers: c.Answers}
 	l := c.Location
-	f := Form{
-		Kinds: guessable.Kinds(), Choices: c.Choices, Multiple: guessable.Multiple(), MaxAccuracyM: c.maxAccuracyM(),
+	f := content.Form{Kinds: guessable.Kinds(), Multiple: guessable.Multiple(), MaxAccuracyM: c.maxAccuracyM()}
+	for _, choice := range c.Choices {
+		f.Choices = append(f.Choices, content.Choice(choice))
 	}
 	if l == nil {
 		return f
 	}
-	f.Location = &VisibleLocation{Show: l.Show, RequiredWithinM: l.RequiredWithinM}
+	f.Location = &content.Location{Show: l.Show.String(), RequiredWithinM: l.RequiredWithinM}
 	switch l.Show {
 	case ShowExact:
 		f.Location.Point = l.Point
-		f.Location.Plan = l.Plan
+		f.Location.Plan = (*content.PlanPoint)(l.Plan)
 		for i := range c.Answers {
 			if a := &c.Answers[i]; a.Kind == answer.Geo && a.Center != nil && *a.Center == *l.Point {
 				f.Location.RadiusM = max(f.Location.RadiusM, a.Radius())

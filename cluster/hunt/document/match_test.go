@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -22,7 +23,7 @@ const riddles = `{"id":"h","clues":[
 	{"id":"probe", "answers":[{"value":"voyager","normalize":"letters"}, "probe 2"]},
 	{"id":"number", "answers":["1984"], "nudges":[{"value":"year","normalize":"letters"}]}]}`
 
-func matchText(m *Matcher, clue fsm.ClueID, text string) game.Submit {
+func matchText(m *match.Matcher, clue fsm.ClueID, text string) game.Submit {
 	s := game.Submit{Clue: clue, Answer: text}
 	m.Match(&s)
 	return s

@@ -5,6 +5,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"cairn/cluster/hunt/document/textcheck"
 )
 
 // File is a download of a clue.
@@ -28,13 +30,10 @@ func init() {
 	})
 }
 
-var (
-	mediaID   = regexp.MustCompile(`^[0-9a-f]{64}$`)
-	mediaLink = regexp.MustCompile(`media:([0-9a-f]{64})`)
-)
+var mediaLink = regexp.MustCompile(`media:([0-9a-f]{64})`)
 
 // IsMediaID reports whether s is the id of an upload: its SHA-256 in lowercase hex.
-func IsMediaID(s string) bool { return mediaID.MatchString(s) }
+func IsMediaID(s string) bool { return textcheck.IsMediaID(s) }
 
 // defaultName returns the last element of the file's path, or "" if it has none.
 func (f *File) defaultName() string {
@@ -62,7 +61,7 @@ func writeFile(w *writer, f *File) node {
 
 func checkFile(v *validator, path string, f *File) {
 	name := under(path, "name")
-	switch problem := lineProblem(f.Name, 0, MaxNameChars, ""); {
+	switch problem := textcheck.LineProblem(f.Name, 0, MaxNameChars, ""); {
 	case f.Media == "":
 	case f.Name == "":
 		v.problem(name, "is missing; give the name under which teams download the file")

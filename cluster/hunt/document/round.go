@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"cairn/cluster/hunt/document/content"
 	"cairn/fsm/game/rules"
 )
 
@@ -104,24 +105,8 @@ func (d *Document) InitialRounds() []Round {
 	return rounds
 }
 
-// RoundSize describes a round without naming its clues.
-type RoundSize struct {
-	Clues      int
-	thresholds []int // each k of a condition "at_least k of this round", sorted
-}
-
-// Needed returns the lowest number of the round's clues, above solved, that a condition asks
-// for. If there is none, it returns the highest that any asks for, or 0.
-func (s RoundSize) Needed(solved int) int {
-	if len(s.thresholds) == 0 {
-		return 0
-	}
-	i, _ := slices.BinarySearch(s.thresholds, solved+1)
-	return s.thresholds[min(i, len(s.thresholds)-1)]
-}
-
 // RoundSize returns the size of the round with the given ID.
-func (d *Document) RoundSize(id string) RoundSize {
+func (d *Document) RoundSize(id string) content.RoundSize {
 	d.sizesOnce.Do(func() {
 		clues := map[string]int{}
 		thresholds := map[string][]int{}
@@ -141,9 +126,11 @@ func (d *Document) RoundSize(id string) RoundSize {
 		for i := range d.Rounds {
 			collect(&d.Rounds[i].Unlock)
 		}
-		d.sizes = make(map[string]RoundSize, len(d.Rounds))
+		d.sizes = make(map[string]content.RoundSize, len(d.Rounds))
 		for _, r := range d.Rounds {
-			d.sizes[r.ID] = RoundSize{clues[r.ID], slices.Sorted(slices.Values(thresholds[r.ID]))}
+			d.sizes[r.ID] = content.RoundSize{
+				Clues: clues[r.ID], Thresholds: slices.Sorted(slices.Values(thresholds[r.ID])),
+			}
 		}
 	})
 	return d.sizes[id]

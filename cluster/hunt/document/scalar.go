@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -24,9 +25,9 @@ pattern: ^[a-z0-9][a-z0-9._-]{0,63}$`
 func init() {
 	define(format[string]{name: "id", check: checkID, schema: idSchema})
 	define(lineFormat("name", MaxNameChars, ""))
-	define(lineFormat("line", MaxAnswerChars, pasted))
+	define(lineFormat("line", MaxAnswerChars, textcheck.Pasted))
 	define(translatable(lineFormat("title", MaxNameChars, "")))
-	define(translatable(lineFormat("label", MaxAnswerChars, pasted)))
+	define(translatable(lineFormat("label", MaxAnswerChars, textcheck.Pasted)))
 	define(translatable(textFormat("markdown", MaxText)))
 	define(translatable(textFormat("reply", rules.MaxReply))) // Markdown that cannot show files
 	define(format[fsm.Time]{read: readTime, write: writeTime, schema: `
@@ -60,7 +61,7 @@ func stringFormat(name string, words []string) format[string] {
 // lineFormat accepts no control characters other than the allowed ones.
 func lineFormat(name string, maxChars int, allowed string) format[string] {
 	check := func(v *validator, path string, s *string) {
-		if problem := lineProblem(*s, 1, maxChars, allowed); problem != "" {
+		if problem := textcheck.LineProblem(*s, 1, maxChars, allowed); problem != "" {
 			v.problem(path, "%s", problem)
 		}
 	}

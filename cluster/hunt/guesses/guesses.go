@@ -11,7 +11,7 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -24,7 +24,7 @@ type source struct {
 	Engine  engine.Engine
 	Hunt    fsm.HuntRef
 	Version uint64
-	Matcher *document.Matcher
+	Matcher *match.Matcher
 	Act     *audit.Act // that the changes of a rejudge are recorded as
 }
 

@@ -7,6 +7,8 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/match"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -66,14 +68,14 @@ func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 }
 
 // accept returns the matcher of the hunt with the request's answer.
-func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge) (*document.Matcher, error) {
+func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge) (*match.Matcher, error) {
 	if r.Accept == "" {
 		return session.Hunt().Matcher, nil
 	}
 	if r.Clue == "" {
 		return nil, input.Invalid("clue", "is missing; accept adds an answer to one clue")
 	}
-	if err := document.CheckAnswer(r.Accept); err != nil {
+	if err := textcheck.Answer(r.Accept); err != nil {
 		return nil, input.Invalid("accept", err.Error())
 	}
 	doc, err := document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept)
@@ -143,6 +145,6 @@ func checkClue(h *catalog.Hunt, clue fsm.ClueID) error {
 	return nil
 }
 
-func (s *Service) source(session *access.Session, matcher *document.Matcher) source {
+func (s *Service) source(session *access.Session, matcher *match.Matcher) source {
 	return source{Engine: s.engine, Hunt: session.Ref(), Version: session.Version(), Matcher: matcher}
 }

@@ -4,7 +4,7 @@ package input
 import (
 	"fmt"
 
-	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 )
 
@@ -19,9 +19,9 @@ func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Err
 // Invalid returns a *FieldError.
 func Invalid(path, detail string) error { return &FieldError{path, detail} }
 
-// CleanName validates a name and replaces it with its stored form; see document.CleanName.
+// CleanName validates a name and replaces it with its stored form; see textcheck.CleanName.
 func CleanName(path string, name *string) (err error) {
-	if *name, err = document.CleanName(*name); err != nil {
+	if *name, err = textcheck.CleanName(*name); err != nil {
 		return Invalid(path, err.Error())
 	}
 	return nil
@@ -47,7 +47,7 @@ func CheckReason(reason string) error {
 	if reason == "" {
 		return nil
 	}
-	if err := document.CheckName(reason); err != nil {
+	if err := textcheck.Name(reason); err != nil {
 		return Invalid("reason", err.Error())
 	}
 	return nil

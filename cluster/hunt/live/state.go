@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/play"
@@ -29,12 +30,12 @@ type Changes struct {
 
 	Hunt   *hunts.View
 	Team   *view.Team
-	Rounds []play.RoundProgress
-	Story  *play.Story
+	Rounds []content.RoundProgress
+	Story  *content.Story
 	// ClueIDs are all clues that the team has, in its order. Clues are those that are new or have changed,
 	// except for Values, of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
 	ClueIDs       []fsm.ClueID
-	Clues, Values []*play.ClueView
+	Clues, Values []*content.ClueView
 	// NoticeIDs are all notices that the team may see, oldest first. Notices are the new ones, and never nil.
 	// They are decoded one by one, so that a client that does not read cannot make a node hold them all.
 	NoticeIDs []int
@@ -90,7 +91,7 @@ type state struct {
 
 // hash returns a hash of everything that clients are sent of s, whose clues are given. The build is included
 // because another may show the same state differently.
-func (s *state) hash(clues *play.ClueList, build string) uint64 {
+func (s *state) hash(clues *content.ClueList, build string) uint64 {
 	team := *s.team
 	team.Rank = view.RankKey{} // not shown, and read under any valuation
 	team.ChangedAt = 0
@@ -132,8 +133,8 @@ func (s *state) nextChange() fsm.Time {
 }
 
 // diff sets the changes from old, which may be nil, to s, whose clues are given. It leaves out Notices.
-func (s *state) diff(c *Changes, old *state, clues *play.ClueList) {
-	before := new(play.ClueList)
+func (s *state) diff(c *Changes, old *state, clues *content.ClueList) {
+	before := new(content.ClueList)
 	if old != nil {
 		before = play.ListClues(old.hunt, old.team, old.values)
 	}
@@ -142,7 +143,7 @@ func (s *state) diff(c *Changes, old *state, clues *play.ClueList) {
 		c.Hunt = s.view
 	}
 	if old == nil || !slices.Equal(before.Rounds, clues.Rounds) {
-		c.Rounds = append([]play.RoundProgress{}, clues.Rounds...)
+		c.Rounds = append([]content.RoundProgress{}, clues.Rounds...)
 	}
 	if old == nil || before.Story != clues.Story {
 		c.Story = &clues.Story
@@ -150,7 +151,7 @@ func (s *state) diff(c *Changes, old *state, clues *play.ClueList) {
 	if old == nil || !slices.Equal(old.notices, s.notices) {
 		c.NoticeIDs = append([]int{}, s.notices...)
 	}
-	known := make(map[fsm.ClueID]*play.ClueView, len(before.Clues))
+	known := make(map[fsm.ClueID]*content.ClueView, len(before.Clues))
 	for i := range before.Clues {
 		known[before.Clues[i].ID] = &before.Clues[i]
 	}

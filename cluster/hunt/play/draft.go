@@ -2,6 +2,7 @@ package play
 
 import (
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -45,7 +46,7 @@ func Try(doc *document.Document, g Guess) (Trial, error) {
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue now. With away, the
 // team has yet to arrive, if the clue requires that.
-func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*ClueView, error) {
+func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*content.ClueView, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err
@@ -67,7 +68,8 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*Clu
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
 		}
 	}
-	shown := clueView(doc, clue, progress)
+	texts := doc.ClueContent(clue)
+	shown := texts.View(progress)
 	shown.After = clue.After
 	return &shown, nil
 }

@@ -43,7 +43,7 @@ func (s *Service) Start(ctx context.Context, session *access.Session, key, playe
 // Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be
 // skipped the error is SkipNotAvailable. The player's name is optional. It needs access.Team.
 func (s *Service) Skip(
-	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, player string,
+	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, player string, q Queued,
 ) (*view.SkipResult, error) {
 	if err := session.RequireTeam(access.Team); err != nil {
 		return nil, err
@@ -54,8 +54,13 @@ func (s *Service) Skip(
 	if err := session.ResolvePlayer(&player); err != nil {
 		return nil, err
 	}
+	claimedAt, contact, err := s.verifyClaim(ctx, session, &q)
+	if err != nil {
+		return nil, err
+	}
 	result, _, err := command.Propose[view.SkipResult](ctx, s.engine, admission.Player, &game.SkipClue{
 		Envelope: session.Envelope(key, "team.skip", audit.Labeled("clue", clue)), Clue: clue, Player: player,
+		ClaimedAt: claimedAt, Contact: contact,
 	})
 	return result, err
 }
@@ -70,7 +75,7 @@ type TakenHint struct {
 // Before the hint is available the error is HintNotAvailable. The player's name is
 // optional. It needs access.Team.
 func (s *Service) TakeHint(
-	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, hint, player string,
+	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, hint, player string, q Queued,
 ) (*TakenHint, error) {
 	if err := session.RequireTeam(access.Team); err != nil {
 		return nil, err
@@ -87,9 +92,14 @@ func (s *Service) TakeHint(
 	if err := s.teams.RequireBegun(ctx, session); err != nil {
 		return nil, err
 	}
+	claimedAt, contact, err := s.verifyClaim(ctx, session, &q)
+	if err != nil {
+		return nil, err
+	}
 	detail := audit.Details(audit.Labeled("clue", clue), audit.Labeled("hint", hint))
 	res, _, err := command.Propose[view.HintResult](ctx, s.engine, admission.Player, &game.TakeHint{
 		Envelope: session.Envelope(key, "team.take_hint", detail), Clue: clue, Hint: hint, Player: player,
+		ClaimedAt: claimedAt, Contact: contact,
 	})
 	if err != nil {
 		return nil, err

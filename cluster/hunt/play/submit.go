@@ -1,16 +1,13 @@
 package play
 
 import (
-	"cmp"
 	"context"
-	"math"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/query"
@@ -25,97 +22,30 @@ import (
 // alone, which is a check-in. Beside an answer or a photo, the position only shows
 // that the player is at the clue's location.
 type Guess struct {
-	Clue      fsm.ClueID // may be empty if Answer is a code
-	Answer    string
-	Position  *Position
-	Media     string
-	Player    string    // optional
-	ClaimedAt *fsm.Time // when a guess that was queued offline was made
-	NoFinish  bool      // without Clue: fail with WouldFinish rather than end the team's play
+	Clue     fsm.ClueID // may be empty if Answer is a code
+	Answer   string
+	Position *input.Position
+	Media    string
+	Player   string // optional
+	Queued   Queued
+	NoFinish bool // without Clue: fail with WouldFinish rather than end the team's play
 
 	form view.Form // of Media, once an import has checked it
 }
 
-// Position is a device's location on WGS84, in degrees.
-type Position struct {
-	Lat, Lon  float64
-	AccuracyM float64
-}
-
-// maxAccuracyM is the largest valid accuracy: the circumference of the earth.
-const maxAccuracyM = 40_075_000
-
-// PositionOf converts a stored position. It returns nil if there is none.
-func PositionOf(p view.Position) *Position {
-	if !p.Valid {
-		return nil
-	}
-	return &Position{
-		Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree,
-		AccuracyM: float64(p.Accuracy) / 1000,
-	}
-}
-
-func (p *Position) stored() view.Position {
-	if p == nil {
-		return view.Position{}
-	}
-	return view.Position{
-		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
-		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
-	}.Rounded()
-}
-
-// check negates its comparisons so that NaN fails them.
-func (p *Position) check() error {
-	switch {
-	case p == nil:
-		return nil
-	case !(math.Abs(p.Lat) <= 90):
-		return input.Invalid("position.lat", "must be from -90 to 90 degrees")
-	case !(math.Abs(p.Lon) <= 180):
-		return input.Invalid("position.lon", "must be from -180 to 180 degrees")
-	case !(p.AccuracyM >= 0 && p.AccuracyM <= maxAccuracyM):
-		return input.Invalid("position.accuracy_m", "must be the radius of uncertainty in meters, at least 0")
-	}
-	return nil
-}
-
 // check validates everything that does not depend on the hunt.
 func (g *Guess) check() error {
-	if g.Clue != "" || g.Answer == "" {
-		if err := input.CheckClue(g.Clue); err != nil {
-			return err
-		}
+	if err := g.Queued.check(); err != nil {
+		return err
 	}
-	switch {
-	case g.ClaimedAt != nil && *g.ClaimedAt <= 0:
-		return input.Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
-	case g.NoFinish && g.Clue != "":
-		return input.Invalid("no_finish", "is only for a code without a clue")
-	case g.Media != "" && g.Answer != "":
-		return input.Invalid("media", "cannot be sent together with an answer; submit them separately")
-	case g.Media != "" && !document.IsMediaID(g.Media):
-		return input.Invalid("media", "must be the id of an upload")
-	case g.Answer == "" && g.Media == "" && g.Position == nil:
-		return input.Invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
-	case g.Answer != "":
-		if err := document.CheckAnswer(g.Answer); err != nil {
-			return input.Invalid("answer", err.Error())
-		}
-	}
-	return g.Position.check()
+	return input.CheckGuess(g.Clue, g.Answer, g.Media, g.Position, g.NoFinish)
 }
 
 func (g *Guess) command(e partition.Envelope) game.Submit {
-	cmd := game.Submit{
-		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media,
-		Player: g.Player, NoFinish: g.NoFinish, Form: g.form,
+	return game.Submit{
+		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.Stored(), Media: g.Media,
+		Player: g.Player, NoFinish: g.NoFinish, Form: g.form, ClaimedAt: g.Queued.claimedAt(),
 	}
-	if g.ClaimedAt != nil {
-		cmd.ClaimedAt = *g.ClaimedAt
-	}
-	return cmd
 }
 
 // Submit judges and records the team's guess, once per idempotency key; see Propose. It needs access.Play.
@@ -129,11 +59,16 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
+	contact, err := s.verifyContact(ctx, session, &g.Queued)
+	if err != nil {
+		return nil, err
+	}
 	var detail string
 	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
 		detail = audit.Labeled("clue", g.Clue)
 	}
 	cmd := g.command(session.Envelope(key, "team.submit", detail))
+	cmd.Contact = contact
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err == nil {
 		s.translateReply(ctx, session, result)
@@ -162,22 +97,10 @@ func Propose(
 	}
 	hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}).Match(cmd)
 	result, _, err := command.Propose[view.Submission](ctx, e, class, cmd)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case result.Verdict == view.VerdictPoorFix:
-		return result, fsm.Errorf(fsm.PoorFix, "%s", cmp.Or(result.Reply, "the position was not accurate enough"))
-	case result.Verdict == view.VerdictNotThere:
-		return result, errNotThere(result)
 	}
-	return result, nil
-}
-
-// errNotThere includes the end of the cooldown that the guess has started, if any.
-func errNotThere(s *view.Submission) error {
-	err := fsm.Errorf(fsm.NotThere, "%s", cmp.Or(s.Reply, "the position was not at the clue's place"))
-	err.At = s.NextAttemptAt
-	return err
+	return result, input.MissedPlace(result)
 }
 
 // FormOf returns the form of a team's upload.

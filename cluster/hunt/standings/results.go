@@ -118,7 +118,7 @@ func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ err
 			}
 			found = append(found, Result{Status: status, Row: &view.Row{
 				Place: view.Place{Team: t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
-				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed,
+				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed, ClaimedSolves: t.ClaimedSolves,
 			}})
 		}
 		if err != nil || len(teams) < step {

@@ -124,11 +124,7 @@ func redact(session *access.Session, t *view.Team, now fsm.Time) {
 			t.NextChange = 0
 		}
 	}
-	for i := range t.Clues {
-		if t.Clues[i].NextAttemptAt <= now {
-			t.Clues[i].NextAttemptAt = 0
-		}
-	}
+	t.ClearCooldowns(now)
 	if !session.Organizes() {
 		t.Meta = ""
 		t.Route = nil

@@ -15,6 +15,9 @@ type Clock struct {
 	LatePoints int64         `cbor:"5,keyasint,omitempty"`
 	LatePer    time.Duration `cbor:"6,keyasint,omitempty"`
 	LateMax    time.Duration `cbor:"7,keyasint,omitempty"` // a team that is later has no place; 0 means unlimited
+
+	// ClaimedTimes ranks an action that a phone queued at its time of play, instead of its arrival.
+	ClaimedTimes bool `cbor:"8,keyasint,omitempty" level:"2"`
 }
 
 func (r *Clock) valid() bool {

@@ -33,6 +33,8 @@ type Hunt struct {
 	Budget int64 `cbor:"15,keyasint,omitempty"`
 	// Visitors admits teams without a name, which are deleted when they are idle.
 	Visitors bool `cbor:"50,keyasint,omitempty" level:"2"`
+	// OfflineAll means that phones hold every clue, answer and hint.
+	OfflineAll bool `cbor:"61,keyasint,omitempty" level:"2"`
 
 	// Opened is when the hunt was created or last left draft. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`

@@ -76,6 +76,8 @@ type Row struct {
 	Elapsed    time.Duration `cbor:"8,keyasint,omitempty"` // valid if FinishedAt is set
 	Unlisted   bool          `cbor:"9,keyasint,omitempty"` // the team has neither a solve nor a score; set by ScanBoard
 	Times      `cbor:"10,keyasint,omitempty"`
+
+	ClaimedSolves uint32 `cbor:"11,keyasint,omitempty"` // see Team
 }
 
 // Times are the times of a team that the ranking compares, other than its finish. Each is 0 unless it ranks.

@@ -37,6 +37,7 @@ type Submission struct {
 	Found    uint32   `cbor:"23,keyasint,omitempty"` // parts of the clue afterwards; zero if it has none
 	Needed   uint32   `cbor:"24,keyasint,omitempty"` // likewise
 	InGrace  bool     `cbor:"25,keyasint,omitempty"` // it arrived after a deadline, and met it by ClaimedAt
+	PlayedAt fsm.Time `cbor:"26,keyasint,omitempty"` // the bounded claim, if the guess counts at that time
 }
 
 // Verdict classifies a recorded submission. Values are stored: append only.

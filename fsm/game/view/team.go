@@ -52,10 +52,25 @@ type Team struct {
 	// clue left to unlock or to answer. A guess that awaits a judge does not count: it may be anything.
 	Complete bool `cbor:"35,keyasint,omitempty"`
 
+	PackVersion uint64 `cbor:"55,keyasint,omitempty"` // see game.ConfirmPack; zero if no phone has a pack
+
 	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.
 	Placing Placing `cbor:"28,keyasint,omitempty"`
 
 	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
+
+	ClaimedSolves uint32 `cbor:"61,keyasint,omitempty"` // solves that count at a time that a phone claimed
+	// InFinishGrace means that the team has finished, but guesses that were queued still count. Only GetTeam sets it.
+	InFinishGrace bool `cbor:"62,keyasint,omitempty"`
+}
+
+// ClearCooldowns removes the cooldowns that have ended.
+func (t *Team) ClearCooldowns(now fsm.Time) {
+	for i := range t.Clues {
+		if t.Clues[i].NextAttemptAt <= now {
+			t.Clues[i].NextAttemptAt = 0
+		}
+	}
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.

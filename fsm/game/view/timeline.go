@@ -42,7 +42,9 @@ type Entry struct {
 	GuessedAt fsm.Time `cbor:"18,keyasint,omitempty"`
 
 	InGrace  bool     `cbor:"19,keyasint,omitempty"` // see Submission
-	PlayedAt fsm.Time `cbor:"20,keyasint,omitempty"` // see Adjustment
+	PlayedAt fsm.Time `cbor:"20,keyasint,omitempty"` // see Adjustment and Submission
+
+	AfterFinish bool `cbor:"21,keyasint,omitempty"` // a guess that arrived in the grace period of the finish
 }
 
 // Tail is a range of a team's timeline, with what a subscriber needs to continue.

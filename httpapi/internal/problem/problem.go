@@ -6,16 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
-	"time"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/input"
 	"cairn/fsm"
+	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
-
-// defaultRetry is the retry delay of a retryable error that has none.
-const defaultRetry = time.Second
 
 // InvalidError lists the invalid fields of a request.
 type InvalidError struct{ Fields []rest.FieldError }
@@ -42,56 +38,16 @@ func Invalid(path, detail string) error {
 	return &InvalidError{[]rest.FieldError{{Path: path, Detail: detail}}}
 }
 
-// Of returns the response body for err. It discloses only the message of an *fsm.Error,
-// because other errors are not written for users.
+// Of is present.Problem, with the invalid fields of an InvalidError or a document.
 func Of(err error) *rest.Problem {
-	kind := fsm.KindOf(err)
-	detail := ""
-	var after time.Duration
-	var at fsm.Time
-	switch e, ok := errors.AsType[*fsm.Error](err); {
-	case kind == fsm.Internal:
-		detail = "internal error; the node's log has details under this request's id"
-	case kind.Redirects():
-		kind = fsm.Unavailable
-		detail = "the partition is changing its leader or configuration; retry"
-	case ok:
-		detail = e.Msg
-		after = e.After
-		at = e.At
-	default: // a context error
-		detail = "the request timed out and may have been applied; retry with the same Idempotency-Key"
-	}
-	k := kind.Info()
-	if after <= 0 && (k.Status == http.StatusTooManyRequests || k.Status == http.StatusServiceUnavailable) {
-		after = defaultRetry
-	}
-	p := &rest.Problem{
-		Type:         "urn:cairn:problem:" + kind.String(),
-		Title:        k.Title,
-		Status:       k.Status,
-		Code:         kind.String(),
-		Detail:       detail,
-		Errors:       fieldErrors(err),
-		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond),
-	}
-	if at == 0 {
-		return p
-	}
-	if kind == fsm.Cooldown || kind == fsm.NotThere {
-		p.NextAttemptAt = &at
-	} else {
-		p.AvailableAt = &at
-	}
+	p := present.Problem(err)
+	p.Errors = append(p.Errors, fieldErrors(err)...)
 	return p
 }
 
 func fieldErrors(err error) []rest.FieldError {
 	if e, ok := errors.AsType[*InvalidError](err); ok {
 		return e.Fields
-	}
-	if e, ok := errors.AsType[*input.FieldError](err); ok {
-		return []rest.FieldError{{Path: e.Path, Detail: e.Detail}}
 	}
 	e, ok := errors.AsType[*document.Error](err)
 	if !ok {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -38,18 +39,29 @@ func (t table) close() error {
 // WriteTeams writes a line for each team. The columns have the names of the fields of a leaderboard's JSON.
 func WriteTeams(w io.Writer, doc *document.Document, teams []standings.Result) error {
 	t := newTable(w, doc)
-	err := t.Write([]string{
+	header := []string{
 		"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at",
 		"status", "division_rank", "time_to_last_score", "time_to_last_solve", "solve_time",
+	}
+	claims := doc.Clock.ClaimedTimes || slices.ContainsFunc(teams, func(r standings.Result) bool {
+		return r.ClaimedSolves > 0
 	})
+	if claims {
+		header = append(header, "claimed_solves")
+	}
+	err := t.Write(header)
 	for i := 0; i < len(teams) && err == nil; i++ {
 		r := &teams[i]
-		err = t.Write(append(teamCells(r),
+		cells := append(teamCells(r),
 			durationCell(r.Elapsed, r.FinishedAt != 0), t.timeCell(r.FinishedAt), t.timeCell(r.LastSolve),
 			r.Status, rankCell(r.DivisionRank),
 			durationCell(r.ToLastScore, r.ToLastScore > 0), durationCell(r.ToLastSolve, r.ToLastSolve > 0),
 			durationCell(r.SolveTime, r.RanksSolveTime),
-		))
+		)
+		if claims {
+			cells = append(cells, strconv.Itoa(int(r.ClaimedSolves)))
+		}
+		err = t.Write(cells)
 	}
 	return t.close()
 }

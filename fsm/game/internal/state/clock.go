@@ -110,11 +110,10 @@ func (h *Ruleset) finishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
 // its time penalties. It is 0 if the team has not finished.
 func (h *Ruleset) elapsed(t *Team) fsm.Time {
-	finish := h.finish(t)
-	if !finish.Solved {
+	if !h.finish(t).Solved {
 		return 0
 	}
-	return h.truncate(h.Rules.Pauses.Between(h.timedStart(t), finish.SolvedAt)) + t.penalty
+	return h.truncate(h.Rules.Pauses.Between(h.timedStart(t), h.finishTime(&t.Clues))) + t.penalty
 }
 
 // timedStart is Start for a team that has a solve.

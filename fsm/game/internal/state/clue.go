@@ -13,7 +13,7 @@ import (
 // uses the installed rules, so an edit also affects running cooldowns.
 func NextAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses) fsm.Time {
 	if wait := r.Cooldown.Wait(p.Strikes); wait > 0 && !p.Solved {
-		return pauses.Add(t.RecordTime(p.LastStrike), Duration(wait))
+		return pauses.Add(t.lastStrike(p), Duration(wait))
 	}
 	return 0
 }

@@ -45,7 +45,7 @@ type Charge struct {
 	Paid Price  // at that time; it applies if the installed rules have no price
 	Hint string // of a ChargeHint
 	Clue uint32
-	Seq  uint32 // journal position, from 1, of a ChargeWrong
+	Seq  uint32 // journal position, from 1; 0 for a ChargeBonus
 	Kind ChargeKind
 
 	InGrace bool // a wrong answer that met a deadline by its claim
@@ -53,6 +53,8 @@ type Charge struct {
 	// the team then solves the clue.
 	IfSolved bool
 }
+
+func (c *Charge) playTime(t *Team) fsm.Time { return t.queuedAt(c.Seq).PlayTime(c.At) }
 
 // WrongAnswer is the compact form of a ChargeWrong, of which a team may have thousands.
 type WrongAnswer struct {
@@ -126,7 +128,8 @@ func (s *Scoring) Charges(t *Team) iter.Seq[Charge] {
 			if w.Excused || !s.PricesWrong(clue) {
 				continue
 			}
-			if !yield(Charge{At: t.RecordTime(w.Seq), Clue: clue, Seq: w.Seq, Kind: ChargeWrong, InGrace: w.InGrace}) {
+			c := Charge{At: t.CountedTime(w.Seq), Clue: clue, Seq: w.Seq, Kind: ChargeWrong, InGrace: w.InGrace}
+			if !yield(c) {
 				return
 			}
 		}
@@ -141,8 +144,9 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 		solve = solves.Rows[i]
 	}
 	prices := s.prices(c.Clue)
-	afterSolve := solve.Solved && solve.SolvedAt < c.At && c.Kind != ChargeBonus
-	if prices.Revoked || afterSolve || !s.During(t, c.InGrace, c.At) {
+	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus
+	inGrace := c.InGrace || c.playTime(t) < s.Ends
+	if prices.Revoked || afterSolve || !s.During(t, inGrace, c.At) {
 		return Price{}
 	}
 	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {
@@ -168,11 +172,12 @@ func (s *Scoring) awaitsSolve(c *Charge) bool {
 }
 
 // dueAt returns when a charge that is due became so.
-func (s *Scoring) dueAt(c *Charge, solves *ProgressTable) fsm.Time {
+func (s *Scoring) dueAt(t *Team, c *Charge, solves *ProgressTable) fsm.Time {
 	if s.awaitsSolve(c) {
-		return solves.Get(c.Clue).SolvedAt
+		solve := solves.Get(c.Clue)
+		return solve.PlayedAt()
 	}
-	return c.At
+	return c.playTime(t)
 }
 
 func (p *cluePrices) ofHint(c *Charge) Price {

@@ -41,10 +41,12 @@ type rareProgress struct {
 	Admissions uint16 // the AdjustArrive adjustments in effect
 	Arrival    uint32 // journal position, from 1, of the team's own arrival
 
-	Practice  bool // see solved
-	Grant     Grant
-	SolvedBy  uint32   // the adjustment that granted the solve, or 0
-	ClaimedAt fsm.Time // see solved
+	Practice    bool // see solved
+	Offline     bool // likewise
+	AfterFinish bool // likewise
+	Grant       Grant
+	SolvedBy    uint32   // the adjustment that granted the solve, or 0
+	ClaimedAt   fsm.Time // see solved
 
 	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review
 	PendingAt fsm.Time // of the first such photo, whatever became of it; 0 if there was none
@@ -246,6 +248,14 @@ func (l Acceptances) Len() int {
 		return 1
 	}
 	return len(l.several)
+}
+
+// Last returns the journal position of the newest, or 0.
+func (l Acceptances) Last() uint32 {
+	if n := len(l.several); n > 0 {
+		return l.several[n-1].Seq
+	}
+	return l.single.Seq
 }
 
 // HasAccepted reports whether the submission at a journal position, from 1, counts for the clue.

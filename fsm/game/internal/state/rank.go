@@ -63,7 +63,7 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 	case by == rules.BySolves:
 		return -int64(t.Solves)
 	case by == rules.ByFinish && h.finish(t).Ranked:
-		return int64(h.truncate(h.finish(t).SolvedAt - h.Rules.Starts))
+		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.Starts))
 	case by == rules.ByElapsed && h.finish(t).Ranked:
 		return int64(h.elapsed(t))
 	case by == rules.ByLastSolve && t.Solves > 0:
@@ -115,8 +115,8 @@ func (h *Ruleset) truncate(us fsm.Time) fsm.Time {
 
 // finishedAt returns the time of the team's ranked solve of the finish clue, or 0.
 func (h *Ruleset) finishedAt(t *Team) fsm.Time {
-	if p := h.finish(t); p.Ranked {
-		return p.SolvedAt
+	if h.finish(t).Ranked {
+		return h.finishTime(&t.Clues)
 	}
 	return 0
 }
@@ -127,6 +127,7 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 		Place: place, Name: t.Name, Division: t.Division, Score: h.Score(t), Solves: t.Solves,
 		FinishedAt: h.finishedAt(t), LastSolve: t.lastSolve, Elapsed: Duration(h.elapsed(t)),
 	}
+	row.ClaimedSolves = t.claimedSolves()
 	row.RanksSolveTime = h.ranksSolveTime
 	for i, by := range h.Rules.Ranking {
 		switch us := fsm.Time(place.Key[1+i]); {

@@ -71,7 +71,7 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	c := view.ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.Attempts}
 	c.Away = u.T.Away(rule, &p)
 	if p.Arrival != 0 {
-		c.ArrivedAt = u.T.RecordTime(p.Arrival)
+		c.ArrivedAt = u.T.PlayTime(p.Arrival)
 	}
 	switch c.State {
 	case view.ClueSolved:

@@ -24,10 +24,29 @@ func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
 // CheckPlay returns the reason why t may not play at the given time, which is now
 // except for an import.
 func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, at, now); err != nil {
+	return h.CheckTiming(t, Timing{Arrival: at}, now)
+}
+
+// Timing holds the times of an action that is being decided.
+type Timing struct {
+	Arrival     fsm.Time // the time of its record
+	Queued      Queued
+	GraceClaim  fsm.Time // the result of AcceptClaim
+	AfterFinish bool     // the result of InFinishGrace
+}
+
+// Played returns the time of play; see Queued.
+func (tm Timing) Played() fsm.Time { return tm.Queued.PlayTime(tm.Arrival) }
+
+// Counted returns the time that ranks; see Queued.
+func (tm Timing) Counted() fsm.Time { return tm.Queued.CountedTime(tm.Arrival) }
+
+// CheckTiming is CheckPlay for an action that may have been queued.
+func (h *Ruleset) CheckTiming(t *Team, tm Timing, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, tm.Arrival, now); err != nil {
 		return err
 	}
-	return h.checkClock(t, 0, at)
+	return h.checkClock(t, tm)
 }
 
 // CheckOpen is the part of checkPlay that also applies to starting the team's clock.
@@ -64,22 +83,22 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
 	case h.Rules.Ended(at):
 		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.Ends)
-	case h.finishedPlay(t) && at > h.finish(t).SolvedAt:
-		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finish(t).SolvedAt)
+	case h.finishedPlay(t) && at > h.finishTime(&t.Clues):
+		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finishTime(&t.Clues))
 	}
 	return nil
 }
 
 // checkClock returns an error unless t's clock has started and its play has not ended.
-func (h *Ruleset) checkClock(t *Team, claimed, at fsm.Time) *fsm.Error {
+func (h *Ruleset) checkClock(t *Team, tm Timing) *fsm.Error {
 	switch r := h.Rules; {
-	case !r.Unranked && h.Missed(r.Ends, claimed, at):
+	case !r.Unranked && h.Missed(r.Ends, tm.GraceClaim, tm.Counted()):
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
-	case h.finishedPlay(t):
-		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finish(t).SolvedAt)
-	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), claimed, at):
+	case h.finishedPlay(t) && !tm.AfterFinish:
+		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
+	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), tm.GraceClaim, tm.Counted()):
 		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
 	}
 	return nil
@@ -96,6 +115,7 @@ func WaitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
 // A phone that is offline queues an answer and later sends it with the time at which
 // it claims to have been made. The claim cannot be verified, so it only decides whether
 // the answer met a deadline. The event, and every time that is ranked, is the arrival.
+// Queued describes what more a claim can do in a hunt that is played offline.
 
 // inGrace reports whether an answer that arrived after a deadline meets it by its claim.
 func (h *Ruleset) inGrace(deadline, claimed, at fsm.Time) bool {
@@ -127,13 +147,13 @@ func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Tim
 	return 0
 }
 
-// CheckAnswerTime is checkPlay for an answer, given the result of acceptClaim. A team
+// CheckAnswerTime is CheckTiming for an answer. A team
 // that has finished may repeat the finish clue, as each teammate does on arrival.
-func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, at, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
+func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, tm Timing, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, tm.Arrival, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
 		return err
 	}
-	return h.checkClock(t, claimed, at)
+	return h.checkClock(t, tm)
 }
 
 // LastAnswer returns the end of the grace period that follows a clue's closing, or never.
@@ -141,14 +161,13 @@ func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
 	return h.after(cmp.Or(r.Closes, fsm.Never), h.Rules.Clock.Grace)
 }
 
-// CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
-// the result of acceptClaim.
-func (h *Ruleset) CheckClueOpen(r *rules.Clue, p Progress, claimed, at fsm.Time) *fsm.Error {
+// CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed.
+func (h *Ruleset) CheckClueOpen(r *rules.Clue, p Progress, tm Timing) *fsm.Error {
 	switch {
 	case p.Solved:
-	case p.Skipped:
+	case h.AsPlayed(p, tm.Queued).Skipped:
 		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
-	case h.Missed(r.Closes, claimed, at):
+	case h.Missed(r.Closes, tm.GraceClaim, tm.Counted()):
 		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
 	}
 	return nil

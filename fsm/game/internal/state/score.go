@@ -182,7 +182,7 @@ func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	}
 	finished := fsm.Never
 	if p := solves.Get(h.finishClue); p.Ranked {
-		finished = p.SolvedAt
+		finished = h.finishTime(solves)
 	}
 	start := h.Start(t)
 	end := limit

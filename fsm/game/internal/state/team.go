@@ -20,15 +20,16 @@ type Team struct {
 	Journal *partition.Journal
 	Clues   ProgressTable
 
-	Totals        // under the installed rules
-	LastEvent     fsm.Time
-	LastMilestone fsm.Time
-	Retention     retention
-	Verdicts      [view.Verdicts]int32
-	Stored        int32 // bytes of the records that count against the quota
-	work          int32 // see maxWork
-	Retained      int32 // bytes that events have added outside the lists that estimateMemory counts
-	Memory        int64 // the result of estimateMemory
+	Totals          // under the installed rules
+	LastEvent       fsm.Time
+	LastMilestone   fsm.Time
+	Retention       retention
+	Verdicts        [view.Verdicts]int32
+	Stored          int32 // bytes of the records that count against the quota
+	work            int32 // see maxWork
+	Retained        int32 // bytes that events have added outside the lists that estimateMemory counts
+	HintWhileClosed bool  // a charge has IfSolved
+	Memory          int64 // the result of estimateMemory
 
 	Generation      uint32 // of the valid token, from 1
 	FirstGeneration uint32 // 1 unless a deleted team had the same id
@@ -54,13 +55,15 @@ type Team struct {
 	VisitDay  view.Day // see CreateTeam.VisitDay
 	StartedAt fsm.Time // startsAt if the team took it, else 0
 
+	PackVersion uint64 // see game.ConfirmPack
+
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
-	Hints           map[HintKey]struct{}
-	Charges         []Charge // except for wrong answers
-	Wrong           []WrongAnswer
-	HintWhileClosed bool // a charge has IfSolved
-	Adjustments     []Adjustment
+	Hints       map[HintKey]struct{}
+	Charges     []Charge // except for wrong answers
+	Wrong       []WrongAnswer
+	Adjustments []Adjustment
+	queued      *[]QueuedRecord // a pointer, because most teams have none
 
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds
@@ -177,13 +180,13 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 	score := h.Score(t)
 	return &view.Team{
 		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
-		SealedCode: t.JoinCode,
-		Created:    t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
+		SealedCode: t.JoinCode, PackVersion: t.PackVersion,
+		Created: t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
 		FinishedAt: h.finishedAt(t),
 		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
 		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
 		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, Elapsed: Duration(h.elapsed(t)), LatePoints: t.Score - score,
-		Placing: s.Place.Key.Placing(), Visitor: t.IsVisitor(),
+		Placing: s.Place.Key.Placing(), Visitor: t.IsVisitor(), ClaimedSolves: t.claimedSolves(),
 	}
 }
 

@@ -172,12 +172,12 @@ func (s *Scoring) changes(t *Team) []ScoreAt {
 		row := &solves.Rows[i]
 		row.Ranked = row.Solved
 		if points := s.points(uint32(row.Clue)); row.Solved && points > 0 {
-			changes = append(changes, ScoreAt{row.SolvedAt, points})
+			changes = append(changes, ScoreAt{solves.playedAt(row), points})
 		}
 	}
 	for c := range s.Charges(t) {
 		if cost := s.Due(t, &c, &solves).Cost; cost != 0 {
-			changes = append(changes, ScoreAt{s.dueAt(&c, &solves), -cost})
+			changes = append(changes, ScoreAt{s.dueAt(t, &c, &solves), -cost})
 		}
 	}
 	for _, a := range t.Adjustments {
@@ -210,7 +210,7 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 func (p Progress) doneAt() fsm.Time {
 	at := fsm.Never
 	if p.Solved {
-		at = p.SolvedAt
+		at = p.PlayedAt()
 	}
 	if p.Skipped {
 		at = min(at, p.SkippedAt)

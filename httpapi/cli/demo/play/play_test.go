@@ -17,6 +17,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -175,7 +176,7 @@ func TestNewTeams(t *testing.T) {
 	for _, n := range []int{1, 5, 40, 1000} {
 		teams, seen := NewTeams(n, 3), map[fsm.TeamID]bool{}
 		for _, team := range teams {
-			if seen[team.ID] || !fsm.ValidID(string(team.ID)) || document.CheckName(team.Name) != nil {
+			if seen[team.ID] || !fsm.ValidID(string(team.ID)) || textcheck.Name(team.Name) != nil {
 				t.Errorf("team %+v", team)
 			}
 			seen[team.ID] = true

@@ -116,11 +116,11 @@ func timelineTable(events []rest.Event) *term.Table {
 	for i := range events {
 		e := &events[i]
 		event := strings.ReplaceAll(e.Type, "_", " ")
-		detail := e.Hint
+		claim := claimText(e.ClaimedAt, e.PlayedAt, e.InGrace || e.AfterFinish)
+		detail := strings.TrimSpace(e.Hint + claim)
 		switch {
 		case e.Verdict != "":
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt, e.InGrace) + ": " +
-				guessText(e.Answer, e.Media, nil)
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claim + ": " + guessText(e.Answer, e.Media, nil)
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
 		case e.Item != "":

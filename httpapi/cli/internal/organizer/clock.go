@@ -110,8 +110,10 @@ func scheduleState(h *rest.Hunt) string {
 }
 
 // claimText shows when a client said that it made a guess, and whether that met a deadline.
-func claimText(claimed *fsm.Time, inGrace bool) string {
+func claimText(claimed, played *fsm.Time, inGrace bool) string {
 	switch {
+	case played != nil:
+		return " (counts as claimed, at " + term.Time(played) + ")"
 	case claimed == nil:
 		return ""
 	case inGrace:

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
@@ -352,7 +353,7 @@ after "--". A code without a value matches nothing, because the server generates
 				return err
 			}
 			trial, err := play.Try(doc, play.Guess{
-				Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position),
+				Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
 			})
 			if err != nil {
 				return err

@@ -127,7 +127,7 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 	if s.DistanceM > 0 {
 		p.Printf(": %s m away", term.Thousands(int(math.Round(s.DistanceM))))
 	}
-	p.Printf("%s\n", claimText(s.ClaimedAt, s.InGrace))
+	p.Printf("%s\n", claimText(s.ClaimedAt, s.PlayedAt, s.InGrace))
 	if s.Reply != "" {
 		p.Printf("%s\n", s.Reply)
 	}

@@ -1,6 +1,7 @@
 import {
   Check,
   Circle,
+  Download,
   Eraser,
   Flag,
   Image,
@@ -43,6 +44,7 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   erased: [Eraser, 'neutral'],
   expired: [Eraser, 'neutral'],
   join_code_replaced: [KeyRound, 'neutral'],
+  pack_stored: [Download, 'neutral'],
   hint: [Lightbulb, 'warn'],
   skip: [SkipForward, 'warn'],
   adjustment: [SlidersHorizontal, 'accent'],

@@ -26,7 +26,7 @@ export function Banners() {
           {t.banner.disqualifiedHelp}
         </Callout>
       )}
-      {timeline.at(-1)?.type === 'reset' && (
+      {timeline.filter(({ type }) => type !== 'pack_stored').at(-1)?.type === 'reset' && (
         <Callout tone="info" icon={RotateCcw} title={t.banner.reset}>
           {t.banner.resetHelp}
         </Callout>

@@ -1,7 +1,6 @@
-package play
+package content
 
 import (
-	"cairn/cluster/hunt/document"
 	"cairn/fsm/game/view"
 )
 
@@ -12,21 +11,21 @@ type Story struct {
 
 // story shows the intro with the first clue, or once the team may start its clock, so that reading takes no time.
 // The ending may reveal an answer, so a team that has not finished gets it with the solutions, at the closing.
-func story(d *document.Document, t *view.Team, closed bool) (s Story) {
+func (h *Hunt) story(t *view.Team) (s Story) {
 	if len(t.Clues) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
-		s.Intro = d.Intro
+		s.Intro = h.Intro
 	}
-	if t.Complete || closed && len(t.Clues) > 0 {
-		s.Ending = d.Ending
+	if t.Complete || h.Closed && len(t.Clues) > 0 {
+		s.Ending = h.Ending
 	}
 	return s
 }
 
 // showsSolution reports whether a team sees a solution before the hunt is closed. It never sees that of a clue
-// which it can still answer, as it may after the finish of a hunt without a clock.
-func showsSolution(d *document.Document, t *view.Team, c *view.Clue) bool {
-	finished := t.Complete && (c.Done() || d.Clock.Enabled && t.Clock.Finished)
-	switch d.Solutions {
+// which it can still answer, as it may after the finish of a hunt without a clock, or in the grace period.
+func (h *Hunt) showsSolution(t *view.Team, c *view.Clue) bool {
+	finished := t.Complete && (c.Done() || h.Timed && t.Clock.Finished && !t.InFinishGrace)
+	switch h.Solutions {
 	case "on_solve":
 		return finished || c.SolvedAt != 0
 	case "on_finish":

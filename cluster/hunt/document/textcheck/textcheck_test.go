@@ -1,4 +1,4 @@
-package document
+package textcheck
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ func TestCleanName(t *testing.T) {
 	for name, want := range map[string]string{
 		"\u202ereversed": "reversed",
 		"a\u061c\u200e\u200f\u202a\u202b\u202c\u202d\u2066\u2067\u2068\u2069b": "ab",
-		"\u202e" + strings.Repeat("a", MaxNameChars):                           strings.Repeat("a", MaxNameChars),
+		"\u202e" + strings.Repeat("a", MaxName):                                strings.Repeat("a", MaxName),
 	} {
 		if got, err := CleanName(name); got != want || err != nil {
 			t.Errorf("CleanName(%+q) = %+q, %v; want %+q", name, got, err, want)

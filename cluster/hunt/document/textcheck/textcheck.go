@@ -1,4 +1,5 @@
-package document
+// Package textcheck validates the short texts that both documents and requests contain.
+package textcheck
 
 import (
 	"fmt"
@@ -10,24 +11,30 @@ import (
 	"cairn/fsm"
 )
 
-// pasted lists the control characters allowed in an answer, because answers are often pasted from
-// documents and chats.
-const pasted = "\t\n\r"
+// Limits of texts, in characters.
+const (
+	MaxName   = 200
+	MaxAnswer = 1_000
+)
 
-// CheckAnswer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
+// Pasted lists the control characters allowed in an answer, because answers are often pasted from
+// documents and chats.
+const Pasted = "\t\n\r"
+
+// Answer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
 // more than white space and invisible characters. Tabs and line breaks are allowed. Other control
 // characters are not, because they are invisible in the history and terminals interpret them.
-func CheckAnswer(guess string) error {
+func Answer(guess string) error {
 	if guess != "" && answer.Blank(guess) {
 		return invalid("the answer", "is blank")
 	}
-	return invalid("the answer", lineProblem(guess, 1, MaxAnswerChars, pasted))
+	return invalid("the answer", LineProblem(guess, 1, MaxAnswer, Pasted))
 }
 
-// CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
+// Name returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
 // characters. Joiners, emoji sequences and direction marks do not count as control characters.
-func CheckName(name string) error {
-	return invalid("the name", lineProblem(name, 1, MaxNameChars, ""))
+func Name(name string) error {
+	return invalid("the name", LineProblem(name, 1, MaxName, ""))
 }
 
 func invalid(what, problem string) error {
@@ -37,9 +44,9 @@ func invalid(what, problem string) error {
 	return fsm.Errorf(fsm.Invalid, "%s %s", what, problem)
 }
 
-// lineProblem describes why s is invalid, or returns "". s must have between least and most
+// LineProblem describes why s is invalid, or returns "". s must have between least and most
 // characters, and no control characters other than those in allowed.
-func lineProblem(s string, least, most int, allowed string) string {
+func LineProblem(s string, least, most int, allowed string) string {
 	if !utf8.ValidString(s) {
 		return "is not valid UTF-8"
 	}
@@ -61,7 +68,7 @@ func lineProblem(s string, least, most int, allowed string) string {
 // CleanName returns the name of a team, division or player as it is stored: without
 // Unicode's bidirectional controls, which would reorder the text displayed after it.
 // Right-to-left scripts need none of them. The error is Invalid if the result fails
-// CheckName or has no visible character.
+// Name or has no visible character.
 func CleanName(name string) (string, error) {
 	clean := name
 	if utf8.ValidString(name) { // Map would replace the invalid bytes
@@ -78,7 +85,7 @@ func CleanName(name string) (string, error) {
 	if name != "" && !strings.ContainsFunc(clean, visible) {
 		return "", invalid("the name", "has no visible character")
 	}
-	return clean, CheckName(clean)
+	return clean, Name(clean)
 }
 
 // visible reports whether r is displayed as something by itself. Unassigned code points
@@ -88,3 +95,6 @@ func visible(r rune) bool {
 	return r != brailleBlank && r != nullNotehead &&
 		!unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Mn, unicode.Other_Default_Ignorable_Code_Point)
 }
+
+// IsMediaID reports whether s is a SHA-256 in lowercase hex.
+func IsMediaID(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }

@@ -1,0 +1,244 @@
+// Package match matches guesses against the clues of a hunt. It does not depend on package document, so that
+// phones can run it without the document reader.
+package match
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// Hunt is what matching needs to know about a hunt, apart from its clues.
+type Hunt struct {
+	ID       string
+	Series   string // the id of the first run, or empty
+	HasCodes bool
+}
+
+// Clue is what matching needs to know about a clue.
+type Clue struct {
+	answer.Clue
+	Parts   []uint32 // by answer; nil if any answer solves the clue
+	Open    bool     // it takes free text for a judge
+	Arrival Arrival
+
+	Codes        []string // the answer.CodeKey of each code that identifies the clue
+	HasShortCode bool
+
+	UsesPosition    bool
+	Place           *geo.Point // nil if it has none
+	Pinned          bool       // teams see Place
+	RequiredWithinM float64
+	MaxAccuracyM    float64
+}
+
+// Arrival describes the submissions with which a team arrives at a clue. It is zero if the clue needs none.
+type Arrival struct {
+	WithinM      float64
+	MaxAccuracyM float64
+	Code         string // the answer.CodeKey of the station, if there is one
+	// WithClue means that the code also counts in a guess that names the clue. Before the arrival, such guesses are
+	// rejected without a cooldown, so a team could search for a short code.
+	WithClue bool
+}
+
+// Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
+// for concurrent use.
+type Matcher struct {
+	hunt  Hunt
+	clues map[fsm.ClueID]*clueMatcher
+	codes map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
+}
+
+type clueMatcher struct {
+	*Clue
+	answers *answer.Matcher
+}
+
+// New prepares valid clues, which are in the hunt's order, for lookup. It retains them.
+func New(hunt Hunt, clues []*Clue) *Matcher {
+	m := &Matcher{hunt: hunt, clues: make(map[fsm.ClueID]*clueMatcher, len(clues)), codes: map[string][]fsm.ClueID{}}
+	for _, c := range clues {
+		id := fsm.ClueID(c.ID)
+		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Clue)}
+		for _, key := range c.Codes {
+			if !slices.Contains(m.codes[key], id) {
+				m.codes[key] = append(m.codes[key], id)
+			}
+		}
+	}
+	return m
+}
+
+// Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
+// be empty or have passed textcheck.Answer.
+//
+// Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore
+// not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
+// for a clue that does not exist is Wrong.
+func (m *Matcher) Match(s *game.Submit) {
+	s.Match = game.Wrong
+	s.Digest = 0
+	s.Reply = ""
+	s.Target = ""
+	s.Part = 0
+	s.Distance = 0
+	s.Others = nil
+	if s.Media == "" {
+		s.Form = 0
+	}
+	if s.Clue != "" {
+		m.clues[s.Clue].match(s)
+		return
+	}
+	code, digest, err := answer.ReadCode(m.hunt.ID, m.hunt.Series, s.Answer)
+	switch {
+	case !m.hunt.HasCodes:
+		s.Match = game.Malformed
+		s.Reply = "clue: is missing; only a code identifies its clue, and this hunt has none"
+	case err != nil:
+		s.Match = game.Malformed
+		s.Reply = err.Error()
+	default:
+		m.matchTargets(s, m.targets(code))
+		s.Digest = digest // the same for a locked clue as for none
+	}
+}
+
+func (m *Matcher) matchTargets(s *game.Submit, clues []fsm.ClueID) {
+	if len(clues) == 0 {
+		return
+	}
+	for _, clue := range clues[1:] {
+		other := game.Submit{Answer: s.Answer, Position: s.Position}
+		m.clues[clue].match(&other)
+		s.Others = append(s.Others, game.Target{Clue: clue, Match: other.Match, Reply: other.Reply, Part: other.Part})
+	}
+	s.Target = clues[0]
+	m.clues[s.Target].match(s)
+}
+
+// targets returns the clues of a code that was sent without one, in the hunt's order. A qualified code counts for
+// the clue that it names even if it is wrong, so it spends an attempt.
+func (m *Matcher) targets(code string) []fsm.ClueID {
+	if clues, ok := m.codes[answer.CodeKey(code)]; ok {
+		return clues
+	}
+	clue := fsm.ClueID(answer.CodeQualifier(code))
+	if c := m.clues[clue]; c != nil && c.HasShortCode {
+		return []fsm.ClueID{clue}
+	}
+	return nil
+}
+
+// WrongAnswer reports whether a text is neither accepted nor nudged by a clue, wherever it was
+// sent from. The digest is equal for texts that are duplicates.
+func (m *Matcher) WrongAnswer(clue fsm.ClueID, text string) (digest uint64, wrong bool) {
+	c := m.clues[clue]
+	if c == nil {
+		return 0, false
+	}
+	r := c.answers.Match(answer.Guess{Text: text})
+	return r.Digest, r.Match == game.Wrong
+}
+
+// IgnoresPosition reports whether a matched submission has a position that its clue does not use.
+func (m *Matcher) IgnoresPosition(s *game.Submit) bool {
+	return s.Position.Valid && !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {
+		c := m.clues[t.Clue]
+		return c != nil && c.UsesPosition
+	})
+}
+
+// match does nothing if c is nil.
+func (c *clueMatcher) match(s *game.Submit) {
+	if c == nil {
+		return
+	}
+	if c.Open && s.Answer != "" {
+		s.Form = view.FormText
+	}
+	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo}
+	if p := s.Position; p.Valid {
+		g.Located = true
+		g.AccuracyM = float64(p.Accuracy) / 1000
+		g.Position = geo.Point{Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree}
+	}
+	if c.matchArrival(s, g) {
+		return
+	}
+	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
+		return
+	}
+	r := c.answers.Match(g)
+	s.Match = r.Match
+	s.Digest = r.Digest
+	s.Reply = r.Reply
+	if r.Match == game.Correct && c.Parts != nil {
+		s.Part = c.Parts[r.Index]
+	}
+	// Three distances to a hidden point would locate it, so only a visible pin is measured.
+	missed := r.Match == game.Wrong || r.Match == game.NearMiss
+	if missed && g.IsCheckIn() && c.Place != nil && c.Pinned {
+		s.Distance = uint64(math.Round(1000 * geo.Distance(*c.Place, g.Position)))
+	}
+}
+
+// checkPresence enforces required_within_m. It returns Wrong if matching may proceed.
+func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
+	if c.RequiredWithinM == 0 {
+		return game.Wrong, ""
+	}
+	if !g.Located {
+		return game.NotThere, fmt.Sprintf(
+			"this clue takes guesses only within %g m of its place; send your position with the guess",
+			c.RequiredWithinM,
+		)
+	}
+	return c.checkWithin(g, c.RequiredWithinM, c.MaxAccuracyM)
+}
+
+// checkWithin returns Wrong if a position is accurate enough and within a distance, and else why it is not.
+func (c *clueMatcher) checkWithin(g answer.Guess, withinM, maxAccuracyM float64) (game.Match, string) {
+	if err := answer.CheckAccuracy(g.AccuracyM, maxAccuracyM); err != nil {
+		return game.PoorFix, err.Error()
+	}
+	switch d := geo.Distance(*c.Place, g.Position); {
+	case d <= withinM:
+		return game.Wrong, ""
+	case d <= withinM+g.AccuracyM:
+		return game.NearMiss, answer.NearMissReply(g.AccuracyM)
+	case c.Pinned:
+		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again",
+			math.Ceil(d), withinM)
+	}
+	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", withinM)
+}
+
+// matchArrival reports whether g is an arrival or a check-in that missed. If so, it sets the outcome of s.
+func (c *clueMatcher) matchArrival(s *game.Submit, g answer.Guess) bool {
+	a := &c.Arrival
+	if a.WithinM != 0 && g.IsCheckIn() {
+		s.Match, s.Reply = c.checkWithin(g, a.WithinM, a.MaxAccuracyM)
+		if s.Match == game.Wrong {
+			s.Match = game.Arrived
+		}
+		return true
+	}
+	if a.Code == "" || s.Clue != "" && !a.WithClue {
+		return false
+	}
+	code, digest, err := answer.ReadCode(c.Hunt, c.Series, g.Text)
+	if err != nil || answer.CodeKey(code) != a.Code {
+		return false
+	}
+	s.Match = game.Arrived
+	s.Digest = digest
+	return true
+}

@@ -1,0 +1,128 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// MaxCheckpointJournal is the size in bytes of the largest journal that has a checkpoint. It holds about 4,000
+// typical guesses, and bounds the time for which the query delays a partition.
+const MaxCheckpointJournal = 512 << 10
+
+// GetCheckpoint is the query for the state from which a phone can apply the rules to its team. It returns TooLarge
+// if the team's journal exceeds MaxCheckpointJournal.
+type GetCheckpoint struct {
+	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
+}
+
+func (GetCheckpoint) Number() view.Number[*Checkpoint] { return 75 }
+
+// Checkpoint is one state of a team in two forms.
+type Checkpoint struct {
+	// Team is the result of GetTeam.
+	Team *view.Team `cbor:"1,keyasint,omitempty"`
+	// State is the input of NewFork, and may be given to the team. Of locked clues it has the numbers of the rules,
+	// such as points, times and conditions, but no ids.
+	State []byte `cbor:"2,keyasint,omitempty"`
+}
+
+type checkpointState struct {
+	Team    fsm.TeamID            `cbor:"1,keyasint,omitempty"`
+	LogTime fsm.Time              `cbor:"2,keyasint,omitempty"`
+	Rules   *state.AnonymousRules `cbor:"3,keyasint,omitempty"`
+	Records []checkpointRecord    `cbor:"4,keyasint,omitempty"`
+	Values  []view.ClueValue      `cbor:"5,keyasint,omitempty"` // of unlocked clues, with the team's own bonuses
+}
+
+type checkpointRecord struct {
+	Kind partition.Kind `cbor:"1,keyasint,omitempty"`
+	Key  string         `cbor:"2,keyasint,omitempty"`
+	Data []byte         `cbor:"3,keyasint,omitempty"`
+}
+
+func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	if t.Journal.Size() > MaxCheckpointJournal {
+		return nil, fsm.Errorf(fsm.TooLarge, "the team's history is too long for offline play; play with a connection")
+	}
+	s := checkpointState{Team: t.ID, LogTime: r.logTime()}
+	inTimeline := map[fsm.ClueID]bool{}
+	for i := range t.Journal.Len() {
+		stored := t.Journal.At(i)
+		rec := mustDecode(stored)
+		entry := view.Entry{Seq: uint32(i + 1)}
+		for _, e := range rec.events {
+			e.describe(h, t, &entry)
+			redactEvent(h, e)
+		}
+		inTimeline[entry.Clue] = true
+		out := checkpointRecord{Kind: stored.Kind, Data: marshal(rec)}
+		if isMove(stored.Kind) { // the retry of another request may return a credential
+			out.Key = string(stored.Key)
+		}
+		s.Records = append(s.Records, out)
+	}
+	if s.Rules, err = h.Anonymize(t, inTimeline); err != nil {
+		return nil, err
+	}
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	for _, v := range deref(r.scope.Valuation).Clues {
+		if i, exists := h.Index[v.ID]; exists && unlocks.At(i) <= s.LogTime {
+			v.ID = s.Rules.Rules.Clues[i].ID
+			v.Bonuses = slices.DeleteFunc(slices.Clone(v.Bonuses), func(b view.Bonus) bool { return b.Team != t.ID })
+			s.Values = append(s.Values, v)
+		}
+	}
+	return &Checkpoint{Team: viewTeam(h, t, r.valuer(), s.LogTime, r.now()), State: wire.Marshal(&s)}, nil
+}
+
+// isMove reports whether a Fork applies commands of a kind.
+func isMove(kind partition.Kind) bool {
+	return kind == kindSubmit || kind == kindOf((*TakeHint)(nil)).number || kind == kindOf((*SkipClue)(nil)).number
+}
+
+// redactEvent removes what a team may not see. TestEveryTextIsRedactedOrShown fails if it misses a text.
+func redactEvent(h *hunt, e event) {
+	switch e := e.(type) {
+	case *registered:
+		e.joinCode = ""
+		e.position = 0
+		if e.predecessor != nil {
+			e.predecessor.Retired = nil
+		}
+	case *tokenRotated:
+		e.joinCode = ""
+	case *joinCodeReplaced:
+		e.joinCode = ""
+	case *patched:
+		e.meta = nil
+	case *decided:
+		e.judge = view.Judge{}
+	case *reset:
+		e.Retired = slices.DeleteFunc(e.Retired, func(r state.Request) bool { return !isMove(r.Kind()) })
+	case *submitted:
+		e.part = PartNumber(h.partsOf(e.clue).IDs, e.part)
+	case *rejudged:
+		for i := range e.accepted {
+			e.accepted[i].Part = PartNumber(h.partsOf(e.clue).IDs, e.accepted[i].Part)
+		}
+	}
+}
+
+// PartNumber returns the id that a part has in a Fork, given the ids of its clue's parts.
+func PartNumber(ids []uint32, id uint32) uint32 {
+	i := slices.Index(ids, id)
+	if i < 0 && id != 0 { // an edit has removed it
+		return rules.MaxParts + 1
+	}
+	return uint32(i + 1)
+}

@@ -1,0 +1,163 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"math"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// Fork continues one team from a Checkpoint, outside any partition. It decides and folds moves with the code that
+// partitions run. It is not safe for concurrent use.
+type Fork struct {
+	hunt   *hunt
+	team   *state.Team
+	values []view.ClueValue
+	now    fsm.Time
+}
+
+// ClueNames are the ids that a Checkpoint omits of one clue. Those that are not known stay empty, and a Fork then
+// uses placeholders, which are not valid ids.
+type ClueNames struct {
+	ID    fsm.ClueID
+	Hints []string
+}
+
+var errForkNames = errors.New("the checkpoint belongs to another version of the hunt")
+
+// NewFork restores Checkpoint.State, with names for each clue in the hunt's order. The state must be intact, and come
+// from the same build. The error wraps wire.ErrUnknownField if it has fields of a later one.
+func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
+	var s checkpointState
+	if err := wire.UnmarshalStrict(encoded, &s); err != nil {
+		return nil, err
+	}
+	if s.Rules == nil || len(s.Records) == 0 {
+		return nil, wire.ErrMalformed
+	}
+	if err := s.restoreNames(names); err != nil {
+		return nil, err
+	}
+	h := emptyHunt()
+	h.Durable = s.Rules.History
+	for n, id := range h.Durable.Dict {
+		h.Number[id] = uint32(n)
+	}
+	if err := h.SetRules(s.LogTime, s.Rules.Version, &s.Rules.Rules); err != nil {
+		return nil, err
+	}
+	copy(h.Gates.Current.Routes, s.Rules.Routes) // in place, because the gates point to them
+	journal := new(partition.Journal)
+	for i, rec := range s.Records {
+		if err := journal.AppendReserved(rec.Kind, rec.Key, rec.Data); err != nil {
+			return nil, err
+		}
+		if err := h.fold(s.LogTime, s.Team, journal, i < len(s.Records)-1); err != nil {
+			return nil, err
+		}
+	}
+	t, _ := h.Teams.Get(s.Team)
+	return &Fork{hunt: h, team: t, values: s.Values, now: s.LogTime}, nil
+}
+
+func (s *checkpointState) restoreNames(names []ClueNames) error {
+	clues := s.Rules.Rules.Clues
+	if len(names) != len(clues) {
+		return errForkNames
+	}
+	ids := map[fsm.ClueID]fsm.ClueID{}
+	for i, name := range names {
+		if len(name.Hints) > len(clues[i].Hints) {
+			return errForkNames
+		}
+		ids[clues[i].ID] = name.ID
+		for j, id := range name.Hints {
+			state.RenameHint(&clues[i], j, id)
+		}
+	}
+	rename := func(id fsm.ClueID) fsm.ClueID { return cmp.Or(ids[id], id) }
+	s.Rules.RenameClues(rename)
+	for i := range s.Values {
+		s.Values[i].ID = rename(s.Values[i].ID)
+	}
+	return nil
+}
+
+// ClueID returns the id or the placeholder of clue i of the hunt.
+func (f *Fork) ClueID(i int) fsm.ClueID { return f.hunt.Rules.Clues[i].ID }
+
+// Advance moves the time forward to now, unless it is already later. It starts at the partition's log time.
+func (f *Fork) Advance(now fsm.Time) { f.now = max(f.now, now) }
+
+// Contains reports whether the team has a record with the kind and key of cmd.
+func (f *Fork) Contains(cmd Command) bool {
+	_, found := f.team.Journal.Find(kindOf(cmd).number, cmd.Header().Key)
+	return found
+}
+
+// Apply applies a Submit, TakeHint or SkipClue that the fork does not contain, and returns the input of
+// DecodeResult. Of the envelope it uses only the key. It does not check uploads or the hunt's budget.
+func (f *Fork) Apply(cmd Command) ([]byte, error) {
+	h := f.hunt
+	t := f.team
+	c := Encode(cmd)
+	c.Envelope = partition.Envelope{Team: t.ID, Generation: t.Generation, Version: h.Version, Key: c.Key}
+	result, err := h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
+		if err := h.checkRetired(t, cmd); err != nil {
+			return nil, err
+		}
+		h.scratch.level = feature.Latest
+		rec, err := cmd.decide(h, t, f.now)
+		if err != nil {
+			return nil, err
+		}
+		h.settle(t, &rec)
+		if err := f.append(c, &rec); err != nil {
+			return nil, err
+		}
+		return cmd.result(h, t, &rec), nil
+	})
+	if result.Err != nil {
+		return nil, result.Err
+	}
+	return result.Body, err
+}
+
+func (f *Fork) append(c *partition.Command, rec *record) *fsm.Error {
+	if len(rec.events) == 0 {
+		return nil
+	}
+	if err := f.team.Journal.Append(c.Kind, c.Key, marshal(rec)); err != nil {
+		return err
+	}
+	if err := f.hunt.Fold(f.now, c.Team, f.team.Journal); err != nil {
+		panic("game: folding a decided record: " + err.Error())
+	}
+	return nil
+}
+
+// Team returns what GetTeam would, except for the rank and what only staff see.
+func (f *Fork) Team() *view.Team {
+	t := viewTeam(f.hunt, f.team, f.valuer(), f.now, f.now)
+	t.ClearCooldowns(f.now)
+	return t
+}
+
+// Timeline returns all of the team's entries.
+func (f *Fork) Timeline() []view.Entry {
+	return listEntries(f.hunt, f.team, f.valuer(), 0, math.MaxInt)
+}
+
+func (f *Fork) valuer() *index.Valuer {
+	if len(f.values) == 0 {
+		return f.hunt.Valuer(nil, f.now)
+	}
+	return f.hunt.Valuer(&view.Valuation{Clues: f.values}, f.now)
+}

@@ -1,0 +1,131 @@
+package state
+
+import (
+	"slices"
+	"strconv"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/wire"
+)
+
+// AnonymousRules is a Ruleset for one team, without the names that could give away a clue. The ids of clues, rounds
+// and hints are placeholders. The parts of a clue, whose ids are hashes of answers, are numbered from 1.
+type AnonymousRules struct {
+	Version uint64     `cbor:"1,keyasint,omitempty"`
+	Rules   rules.Hunt `cbor:"2,keyasint,omitempty"`
+	History History    `cbor:"3,keyasint,omitempty"`
+	// Routes replace those that Rules compiles to. Like the past ones they are in the team's order, which cannot be
+	// derived without the ids.
+	Routes []route `cbor:"4,keyasint,omitempty"`
+}
+
+// placeholder returns a name that is not a valid id, and so differs from all real ones.
+func placeholder(n int) string { return "#" + strconv.Itoa(n) }
+
+// Anonymize returns the rules for t. It keeps the ids of the known clues, and of the hints that t has taken.
+func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules, error) {
+	a := new(AnonymousRules)
+	shared := AnonymousRules{h.Version, *h.Rules, h.Durable, h.Gates.Current.Routes}
+	if err := wire.Unmarshal(wire.Marshal(&shared), a); err != nil { // a deep copy
+		return nil, err
+	}
+	a.Rules.Budget = 0
+	for i := range a.Rules.Clues {
+		c := &a.Rules.Clues[i]
+		for j := range c.Parts.IDs {
+			c.Parts.IDs[j] = uint32(j + 1)
+		}
+		for j := range c.Hints {
+			if !t.HasHint(h.Numbers[i], c.Hints[j].ID) {
+				RenameHint(c, j, placeholder(j))
+			}
+		}
+	}
+	h.fixOrders(t, a.Routes)
+	for i := range a.History.Revisions {
+		past := &a.History.Revisions[i]
+		h.fixOrders(t, past.Routes)
+		for n := range past.Scoring.Prices {
+			prices := &past.Scoring.Prices[n]
+			prices.Hints = slices.DeleteFunc(prices.Hints, func(p hintPrice) bool {
+				return !t.HasHint(uint32(n), p.ID)
+			})
+		}
+	}
+	a.RenameClues(func(id fsm.ClueID) fsm.ClueID {
+		n, exists := h.Number[id]
+		switch {
+		case !exists: // no finish, or a revoked clue that the partition has never had
+			return ""
+		case known[id]:
+			return id
+		}
+		return fsm.ClueID(placeholder(int(n)))
+	})
+	a.hideRounds()
+	return a, nil
+}
+
+func (h *Ruleset) fixOrders(t *Team, routes []route) {
+	for i := range routes {
+		routes[i].Stops = routes[i].Order(h, t)
+		routes[i].Spread = false
+	}
+}
+
+// RenameHint changes the id of hint j of a clue, and the references to it.
+func RenameHint(c *rules.Clue, j int, id string) {
+	for i := range c.Hints {
+		if c.Hints[i].Requires == c.Hints[j].ID {
+			c.Hints[i].Requires = id
+		}
+	}
+	c.Hints[j].ID = id
+}
+
+// RenameClues replaces each id of a clue.
+func (a *AnonymousRules) RenameClues(rename func(fsm.ClueID) fsm.ClueID) {
+	a.Rules.Finish = rename(a.Rules.Finish)
+	for i := range a.Rules.Clues {
+		a.Rules.Clues[i].ID = rename(a.Rules.Clues[i].ID)
+	}
+	for _, ids := range [][]fsm.ClueID{a.Rules.Revoked, a.History.Dict} {
+		for i := range ids {
+			ids[i] = rename(ids[i])
+		}
+	}
+}
+
+func (a *AnonymousRules) hideRounds() {
+	names := map[string]string{"": ""}
+	hide := func(round *string) {
+		if _, named := names[*round]; !named {
+			names[*round] = placeholder(len(names))
+		}
+		*round = names[*round]
+	}
+	for i := range a.Rules.Clues {
+		hide(&a.Rules.Clues[i].Round)
+	}
+	for i := range a.Rules.Routes {
+		hide(&a.Rules.Routes[i].Round)
+	}
+	for i := range a.Routes {
+		hide(&a.Routes[i].Round)
+	}
+	for _, d := range a.Rules.Divisions {
+		for i := range d.Rounds {
+			hide(&d.Rounds[i])
+		}
+		slices.Sort(d.Rounds)
+	}
+	for _, past := range a.History.Revisions {
+		for i := range past.Gates {
+			hide(&past.Gates[i].Round)
+		}
+		for i := range past.Routes {
+			hide(&past.Routes[i].Round)
+		}
+	}
+}

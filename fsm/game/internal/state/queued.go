@@ -1,0 +1,253 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// An action that a phone made offline has up to three times:
+//
+//   - Its arrival is the time of its record, so journals, feeds and webhooks stay in order.
+//   - Its time of play is the phone's claim, bounded by BoundClaim. Unlocks and timers run from it, so a queue
+//     that arrives at once is judged as it was played.
+//   - Its counted time is what ranks: the time of play under Clock.ClaimedTimes, and otherwise the arrival.
+
+// Queued describes an action that came with a proof of its phone's last contact. It is zero for any other.
+type Queued struct {
+	Phone    uint32 // not 0
+	PlayedAt fsm.Time
+	Counts   bool // PlayedAt is also the counted time
+}
+
+// PlayTime returns the time of play of an action that arrived at the given time.
+func (q Queued) PlayTime(arrival fsm.Time) fsm.Time { return cmp.Or(q.PlayedAt, arrival) }
+
+// CountedTime returns the counted time of an action that arrived at the given time.
+func (q Queued) CountedTime(arrival fsm.Time) fsm.Time {
+	if q.Counts {
+		return q.PlayedAt
+	}
+	return arrival
+}
+
+// QueuedRecord is a Queued in a team's journal.
+type QueuedRecord struct {
+	Queued
+	Seq      uint32   // journal position, from 1
+	StruckAt fsm.Time // the start of the cooldown, if it is a strike
+}
+
+// Queued returns the team's queued actions, oldest first.
+func (t *Team) Queued() []QueuedRecord {
+	if t.queued == nil {
+		return nil
+	}
+	return *t.queued
+}
+
+// SetQueued replaces the list. It does not affect copies of t.
+func (t *Team) SetQueued(list []QueuedRecord) { t.queued = &list }
+
+// queuedAt returns zero unless the record at a journal position was queued.
+func (t *Team) queuedAt(seq uint32) QueuedRecord {
+	i, found := slices.BinarySearchFunc(t.Queued(), seq, func(q QueuedRecord, seq uint32) int {
+		return cmp.Compare(q.Seq, seq)
+	})
+	if !found {
+		return QueuedRecord{}
+	}
+	return t.Queued()[i]
+}
+
+// PlayTime returns the time of play of the record at a journal position.
+func (t *Team) PlayTime(seq uint32) fsm.Time { return t.queuedAt(seq).PlayTime(t.RecordTime(seq)) }
+
+// CountedTime returns the counted time of the record at a journal position.
+func (t *Team) CountedTime(seq uint32) fsm.Time {
+	return t.queuedAt(seq).CountedTime(t.RecordTime(seq))
+}
+
+// lastStrike returns when the latest cooldown of a clue began, or 0.
+func (t *Team) lastStrike(p Progress) fsm.Time {
+	if p.LastStrike == 0 {
+		return 0
+	}
+	return cmp.Or(t.queuedAt(p.LastStrike).StruckAt, t.RecordTime(p.LastStrike))
+}
+
+// StrikeTime returns when the cooldown of a queued wrong answer begins. Cooldowns never overlap, so no choice of
+// claims and phones yields more guesses than the time that has passed allows.
+func (h *Ruleset) StrikeTime(r *rules.Clue, t *Team, p Progress, played fsm.Time) fsm.Time {
+	return max(played, t.lastStrike(p), NextAttempt(r, t, p, h.Rules.Pauses))
+}
+
+// BoundClaim returns the times of a phone's action on a clue, which may be unknown or locked. The caller has
+// moved claimed forward to the phone's last contact.
+func (h *Ruleset) BoundClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
+	at := max(claimed, h.firstPlay(t), t.lastAction(phone))
+	var closes fsm.Time
+	if i, ok := h.Index[clue]; ok {
+		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
+			at = max(at, unlocked, h.lastServerCharge(t, h.Numbers[i]))
+			closes = h.Rules.Clues[i].Closes
+		}
+	}
+	for _, p := range h.Rules.Pauses {
+		if p.From <= at && at < p.Until {
+			at = p.Until
+		}
+	}
+	// After these grace periods, hints are free and results may be public.
+	expired := func(deadline fsm.Time) bool { return at < deadline && h.Missed(deadline, at, now) }
+	if at >= now || expired(h.Rules.Ends) || expired(closes) || h.Rules.State == rules.Closed {
+		return Queued{Phone: phone, PlayedAt: now}
+	}
+	return Queued{Phone: phone, PlayedAt: at, Counts: h.Rules.Clock.ClaimedTimes}
+}
+
+// lastAction returns the time of play of a phone's latest queued action, or 0.
+func (t *Team) lastAction(phone uint32) fsm.Time {
+	for _, q := range slices.Backward(t.Queued()) {
+		if q.Phone == phone {
+			return q.PlayedAt
+		}
+	}
+	return 0
+}
+
+// lastServerCharge returns when t last paid for something about a clue that only the server could reveal, or 0.
+// A solve that claimed an earlier time would make it free.
+func (h *Ruleset) lastServerCharge(t *Team, clue uint32) (at fsm.Time) {
+	if h.Rules.OfflineAll {
+		return 0
+	}
+	for c := range h.Scoring.Charges(t) {
+		if c.Clue == clue {
+			at = max(at, c.playTime(t))
+		}
+	}
+	return at
+}
+
+// AsPlayed returns p without a solve or a skip that a teammate made after a queued action. It returns p itself
+// unless the phone could play the clue without the server.
+func (h *Ruleset) AsPlayed(p Progress, q Queued) Progress {
+	if q.Phone != 0 && h.Rules.OfflineAll {
+		p.Solved = p.Solved && p.PlayedAt() <= q.PlayedAt
+		p.Skipped = p.Skipped && p.SkippedAt <= q.PlayedAt
+	}
+	return p
+}
+
+// PrecedesHint reports whether a phone took a hint offline before the team paid for it, if it ever did.
+func (h *Ruleset) PrecedesHint(t *Team, clue uint32, hint string, tm Timing) bool {
+	if !h.Rules.OfflineAll || tm.Played() == tm.Arrival {
+		return false
+	}
+	i := findHint(t.Charges, clue, hint)
+	return i < 0 || tm.Played() < t.Charges[i].playTime(t)
+}
+
+func findHint(charges []Charge, clue uint32, hint string) int {
+	return slices.IndexFunc(charges, func(c Charge) bool { return c.Clue == clue && c.Hint == hint })
+}
+
+// Replace removes the charge for c's hint from a list. c counts no later than that one did, so a frozen
+// leaderboard keeps it.
+func (c *Charge) Replace(charges []Charge) []Charge {
+	i := findHint(charges, c.Clue, c.Hint)
+	if i < 0 {
+		return charges
+	}
+	c.At = min(c.At, charges[i].At)
+	return slices.Delete(charges, i, i+1)
+}
+
+// PlayedAt returns the time of play of a solve.
+func (p *Progress) PlayedAt() fsm.Time {
+	if p.Offline {
+		return p.ClaimedAt
+	}
+	return p.SolvedAt
+}
+
+// playedAt is a faster expand(r).PlayedAt.
+func (pt *ProgressTable) playedAt(r *ProgressRow) fsm.Time {
+	if !r.overflows {
+		return r.SolvedAt
+	}
+	i, _ := pt.searchOverflow(uint32(r.Clue))
+	return pt.overflow[i].PlayedAt()
+}
+
+// countsAsClaimed reports whether p is a solve whose counted time is a phone's claim.
+func (p *Progress) countsAsClaimed() bool { return p.Offline && p.ClaimedAt == p.SolvedAt }
+
+// claimedSolves returns how many of t's solves count at a claimed time.
+func (t *Team) claimedSolves() (n uint32) {
+	if len(t.Queued()) == 0 {
+		return 0
+	}
+	for p := range t.Clues.All() {
+		if p.countsAsClaimed() {
+			n++
+		}
+	}
+	return n
+}
+
+// finishTime returns when a team with the given solves finished, or 0. So that no team can stop its clock and
+// go on scoring, the finish follows each solve that arrived after it, and a claimed finish follows all solves.
+// The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve.
+func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
+	finish := solves.Get(h.finishClue)
+	at := finish.SolvedAt
+	if !finish.Solved || len(solves.overflow) == 0 {
+		return at
+	}
+	for i := range solves.Rows {
+		row := &solves.Rows[i]
+		if row.SolvedAt <= at || row.Ranked != finish.Ranked || row.Grant != GrantPlay {
+			continue
+		}
+		if finish.countsAsClaimed() || solves.expand(row).AfterFinish {
+			at = row.SolvedAt
+		}
+	}
+	return at
+}
+
+// finishArrival returns when the server learned of the finish of t, which has one. Unlike finishTime it does
+// not move, so late guesses cannot extend their own grace period.
+func (h *Ruleset) finishArrival(t *Team) fsm.Time {
+	p := h.finish(t)
+	if p.Offline && p.Accepted.Len() > 0 {
+		return t.RecordTime(p.Accepted.Last())
+	}
+	return p.SolvedAt
+}
+
+// FinishGraceEnd returns when the grace period after t's finish ends, or 0 if there is none.
+func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
+	if !h.finishedPlay(t) || h.Rules.Clock.Grace == 0 {
+		return 0
+	}
+	return h.after(h.finishArrival(t), h.Rules.Clock.Grace)
+}
+
+// InFinishGrace reports whether an action that arrives after t's finish still counts: it claims to precede the
+// finish's arrival, its clue was open by then, and the grace period has not ended.
+func (h *Ruleset) InFinishGrace(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) bool {
+	if claimed <= 0 || !h.finishedPlay(t) {
+		return false
+	}
+	if i, ok := h.Index[clue]; ok {
+		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
+			claimed = max(claimed, unlocked)
+		}
+	}
+	return h.inGrace(h.finishArrival(t), claimed, at)
+}

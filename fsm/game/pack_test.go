@@ -1,0 +1,18 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+func (h *modelHunt) confirmPack(now fsm.Time, c *ConfirmPack) outcome {
+	t := h.teams[c.Team]
+	if t == nil {
+		return rejected(fsm.NotFound)
+	}
+	if c.PackVersion > t.PackVersion {
+		t.PackVersion = c.PackVersion
+		t.record(view.Entry{At: now, Type: "pack_stored"})
+	}
+	return outcome{Team: new(h.viewAt(t, now))}
+}
