@@ -45,7 +45,7 @@ $(WASM)/engine.wasm: FORCE
 	@mkdir -p $(WASM)
 	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
 
-$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES) $(if $(wildcard $(WEB)/engine),$(WASM)/engine.wasm)
+$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES) $(WASM)/engine.wasm
 	$(NPM) run build
 
 # The go command downloads the toolchain that go.mod names, unless GOTOOLCHAIN=local forbids it.
