@@ -2,7 +2,6 @@ package game
 
 import (
 	"fmt"
-	"runtime"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -12,54 +11,6 @@ import (
 
 // evaluators holds the evaluator of each query by its number.
 var evaluators = map[uint16]func(Reader, *Query) ([]byte, error){}
-
-func init() {
-	if runtime.GOOS == "js" { // a Fork evaluates no queries, and phones need not download them
-		return
-	}
-	registerQuery(Reader.GetTeam)
-	registerQuery(Reader.CheckToken)
-	registerQuery(Reader.ListTeams)
-	registerQuery(Reader.GetStarts)
-	registerQuery(Reader.FindJoinCode)
-	registerQuery(Reader.ListSubmissions)
-	registerQuery(Reader.ListFeed)
-	registerQuery(Reader.WasSubmitted)
-	registerQuery(Reader.ListTimeline)
-	registerQuery(Reader.ListTails)
-	registerQuery(Reader.ListScores)
-	registerQuery(Reader.GetBoard)
-	registerQuery(Reader.ScanBoard)
-	registerQuery(Reader.CountBetter)
-	registerQuery(Reader.ListSolves)
-	registerQuery(Reader.GetStats)
-	registerQuery(Reader.GetVisits)
-	registerQuery(Reader.ListInbox)
-	registerQuery(Reader.ListQuestions)
-	registerQuery(Reader.GetItem)
-	registerQuery(Reader.ListGallery)
-	registerQuery(Reader.ListAcceptedPhotos)
-	registerQuery(Reader.ListLatestSolves)
-	registerQuery(Reader.ScanProgress)
-	registerQuery(Reader.ListProgress)
-	registerQuery(Reader.GetSpan)
-	registerQuery(Reader.ScanGuesses)
-	registerQuery(Reader.ListMilestones)
-	registerQuery(Reader.GetBlob)
-	registerQuery(Reader.FindBlobs)
-	registerQuery(Reader.CheckUploader)
-	registerQuery(Reader.CheckAnyClueOpen)
-	registerQuery(Reader.GetPhotoUsage)
-	registerQuery(Reader.GetUsage)
-	registerQuery(Reader.GetRuleHistory)
-	registerQuery(Reader.GetExpiries)
-	registerQuery(Reader.GetLogTime)
-	registerQuery(Reader.SurveyTimes)
-	registerQuery(Reader.ListAudit)
-	registerQuery(Reader.ExportTeam)
-	registerQuery(Reader.GetCheckpoint)
-	registerQuery(Reader.PreviewRejudges)
-}
 
 func registerQuery[Q view.Query[R], R any](evaluate func(Reader, Q) (R, error)) {
 	var zero Q

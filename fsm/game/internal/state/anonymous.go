@@ -1,8 +1,8 @@
 package state
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -21,7 +21,7 @@ type AnonymousRules struct {
 }
 
 // placeholder returns a name that is not a valid id, and so differs from all real ones.
-func placeholder(n int) string { return "#" + strconv.Itoa(n) }
+func placeholder(n int) string { return fmt.Sprintf("#%d", n) }
 
 // Anonymize returns the rules for t. It keeps the ids of the known clues, and of the hints that t has taken.
 func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules, error) {
