@@ -113,7 +113,7 @@ func (c *Catalog) prepare(
 	if err != nil {
 		return nil, salt, err
 	}
-	if err := doc.Generate(ctx, previous, secret); err != nil {
+	if err := doc.Generate(ctx, previous, secret, st.Level()); err != nil {
 		return nil, salt, err
 	}
 	stored, err = doc.Stored(ctx, previous)

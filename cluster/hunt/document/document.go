@@ -142,7 +142,8 @@ type Document struct {
 	sizes        map[string]content.RoundSize
 }
 
-func (d *Document) compile(state rules.State) *rules.Hunt {
+// Compile is Rules without the check of the size.
+func (d *Document) Compile(state rules.State) *rules.Hunt {
 	compiled := &rules.Hunt{
 		State:        state,
 		Starts:       d.StartsAt,
@@ -185,7 +186,7 @@ func (d *Document) FinishRequired() bool {
 // state; the document holds only the initial one. It returns TooLarge if the encoded rules would not
 // fit in a log entry.
 func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
-	compiled := d.compile(state)
+	compiled := d.Compile(state)
 	if n := len(wire.Marshal(compiled)); n > maxInflatedRules {
 		return nil, errRulesTooLarge(n, maxInflatedRules)
 	}

@@ -105,7 +105,7 @@ func changesRules(root *node, f *field, value *node) bool {
 	return slices.ContainsFunc(append(others, strings.Fields(f.tag.Get("enum"))...), func(other string) bool {
 		*value = *literalTree(other)
 		changed, _ := readDocument(root)
-		return !reflect.DeepEqual(changed.compile(rules.Open), d.compile(rules.Open))
+		return !reflect.DeepEqual(changed.Compile(rules.Open), d.Compile(rules.Open))
 	})
 }
 

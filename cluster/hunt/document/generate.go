@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/feature"
 )
 
 // Generate fills in what the author may leave to the server: the values of codes, the centers of
@@ -20,9 +21,11 @@ import (
 // Values are copied from before, the document being replaced, wherever they still apply. They are
 // stored with the document, so printed codes survive edits and a change of the secret. New values
 // are derived from the secret, not drawn at random, so that every node and every retry stores the
-// same bytes. It returns Unavailable if ctx ends first.
-func (d *Document) Generate(ctx context.Context, before *Document, secret []byte) error {
-	g := generator{secret: secret, codes: map[string]bool{}}
+// same bytes. level is the cluster's. It returns Unavailable if ctx ends first.
+func (d *Document) Generate(ctx context.Context, before *Document, secret []byte, level feature.Level) error {
+	g := generator{
+		secret: secret, codes: map[string]bool{}, checked: level >= 2 || d.Offline != "", sealed: d.Offline == OfflineSealed,
+	}
 	g.fillRegistrationCode(d, before)
 	for i := range d.Clues {
 		for _, a := range d.Clues[i].codes() {
@@ -66,6 +69,24 @@ func codesOf(list []answer.Answer) (codes []*answer.Answer) {
 type generator struct {
 	secret []byte
 	codes  map[string]bool // the keys of the codes in use
+
+	checked bool // every node recognizes codes with a checksum
+	sealed  bool // the hunt needs them
+}
+
+// newCode returns the code of a station or an answer. The two forms share no characters, since one may replace
+// the other.
+func (g *generator) newCode(format string, args ...any) string {
+	random := g.derive(format, args...)
+	if g.checked {
+		return answer.NewCheckedCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
+	}
+	return answer.NewCode([answer.CodeBytes]byte(random))
+}
+
+// keeps reports whether an earlier code remains if the document leaves it out.
+func (g *generator) keeps(code string) bool {
+	return answer.IsGenerated(code) || !g.sealed && answer.LooksGenerated(code)
 }
 
 func (g *generator) derive(format string, args ...any) []byte {
@@ -89,7 +110,7 @@ func (g *generator) fillCodes(c, earlier *Clue) {
 	for _, a := range c.codes() {
 		for ; a.Value == ""; n++ {
 			// The sheet of a code that this edit removes may still be around.
-			code := answer.NewCode([answer.CodeBytes]byte(g.derive("code %s %d", c.ID, n)))
+			code := g.newCode("code %s %d", c.ID, n)
 			if !slices.ContainsFunc(earlier.codes(), func(old *answer.Answer) bool { return old.Value == code }) {
 				g.assign(a, code)
 			}
@@ -118,7 +139,7 @@ func (g *generator) keepCodes(codes, earlier []*answer.Answer) {
 	} {
 		for _, a := range codes {
 			for _, old := range earlier {
-				if a.Value == "" && same(a, old) && answer.LooksGenerated(old.Value) {
+				if a.Value == "" && same(a, old) && g.keeps(old.Value) {
 					g.assign(a, old.Value)
 				}
 			}

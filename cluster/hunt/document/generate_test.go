@@ -18,7 +18,7 @@ func generated(t *testing.T, clue string, before *Document, secret string) *Docu
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Generate(t.Context(), before, []byte(secret))
+	d.Generate(t.Context(), before, []byte(secret), 2)
 	return mustParse(t, string(d.JSON()))
 }
 
@@ -32,7 +32,7 @@ func TestGeneratedCodes(t *testing.T) {
 	}
 	first := generated(t, clue, nil, "key")
 	codes := values(first)
-	if slices.ContainsFunc(codes, func(c string) bool { return !answer.LooksGenerated(c) }) || len(codes) != 3 {
+	if slices.ContainsFunc(codes, func(c string) bool { return !answer.IsGenerated(c) }) || len(codes) != 3 {
 		t.Fatalf("got the codes %q", codes)
 	}
 	if other := values(generated(t, clue, nil, "other key")); other[0] == codes[0] {

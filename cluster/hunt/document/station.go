@@ -167,12 +167,12 @@ func (g *generator) fillStations(d, before *Document) {
 		if before != nil && before.Station(s.ID) != nil {
 			earlier = before.Station(s.ID).Code
 		}
-		if answer.LooksGenerated(earlier) {
+		if g.keeps(earlier) {
 			g.assign(&code, earlier)
 		}
 		for n := 0; code.Value == ""; n++ {
 			// It depends on the code that it replaces, so that a revoked one does not return.
-			g.assign(&code, answer.NewCode([answer.CodeBytes]byte(g.derive("station %s %q %d", s.ID, earlier, n))))
+			g.assign(&code, g.newCode("station %s %q %d", s.ID, earlier, n))
 		}
 		s.Code = code.Value
 	}

@@ -100,7 +100,7 @@ func newEvent(c *cluster) *event {
 		t,
 	).JoinCode
 	hunt, err := client.Call(ctx, cl, rest.GetHunt, rest.HuntPath{Hunt: liveHunt}, nil)
-	e.printedCode = regexp.MustCompile(`[0-9A-Z]{4}-[0-9A-Z]{4}`).FindString(string(noError(hunt, err)(t).Document))
+	e.printedCode = regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`).FindString(string(noError(hunt, err)(t).Document))
 	noError(client.Call(ctx, cl, rest.SendNotice, rest.HuntPath{Hunt: liveHunt},
 		rest.NewNotice{Text: "Lunch"}, client.WithKey("notice")))(t)
 	rng := random(t)

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"crypto/sha256"
 	"encoding/base32"
 	"errors"
 	"net/url"
@@ -22,7 +23,27 @@ func NewCode(random [CodeBytes]byte) string {
 	return s[:4] + "-" + s[4:]
 }
 
+// NewCheckedCode returns a code such as 7KQ4M-9XDWT. Its last two characters are a checksum, which distinguishes it
+// from a code that an author chose, also in an exported file. Nodes at feature level 1 do not recognize it.
+func NewCheckedCode(random [CodeBytes]byte) string {
+	s := base32.NewEncoding(crockford).EncodeToString(random[:])
+	return s[:5] + "-" + s[5:] + checksum(s)
+}
+
+// checksum returns ten bits of the SHA-256 of a code's random characters.
+func checksum(random string) string {
+	sum := sha256.Sum256([]byte(random))
+	return string([]byte{crockford[sum[0]%32], crockford[sum[1]%32]})
+}
+
+// HasChecksum reports whether a CodeKey ends in the checksum of NewCheckedCode.
+func HasChecksum(key string) bool {
+	key = strings.ToUpper(key)
+	return len(key) > generatedLength && key[generatedLength:] == checksum(key[:generatedLength])
+}
+
 var (
+	checkedCode   = regexp.MustCompile(`^[` + crockford + `]{5}-[` + crockford + `]{5}$`)
 	generatedCode = regexp.MustCompile(`^[` + crockford + `]{4}-[` + crockford + `]{4}$`)
 	// stationLink captures the hunt and the code. It accepts any host, because a cluster may have several.
 	stationLink = regexp.MustCompile(`(?i)^\S*/h/([^/\s]+)/c/?#(.+)$`)
@@ -32,17 +53,23 @@ var (
 	lookalikes = strings.NewReplacer("o", "0", "i", "1", "l", "1")
 )
 
-// LooksGenerated reports whether NewCode could have returned the code.
-func LooksGenerated(code string) bool { return generatedCode.MatchString(code) }
+// IsGenerated reports whether NewCheckedCode could have returned the code. Of the chosen codes that have its exact
+// form, 1 in 1,024 passes.
+func IsGenerated(code string) bool {
+	return checkedCode.MatchString(code) && HasChecksum(CodeKey(code))
+}
+
+// LooksGenerated is IsGenerated, but also accepts the form of NewCode, which a code such as PARK-2026 has too.
+func LooksGenerated(code string) bool { return generatedCode.MatchString(code) || IsGenerated(code) }
 
 // CodeKey returns the form in which codes are compared: letters and digits only, without case, and
 // with O as 0 and I and L as 1.
 func CodeKey(code string) string { return lookalikes.Replace(string(Alnum.appendKey(nil, code))) }
 
-// generatedLength is the number of characters in the key of a generated code.
+// generatedLength is the number of random characters in a generated code.
 const generatedLength = CodeBytes * 8 / 5
 
-// IsShortCode reports whether a code has fewer letters and digits than a generated one.
+// IsShortCode reports whether a code has fewer letters and digits than a generated one has random ones.
 func IsShortCode(code string) bool { return utf8.RuneCountInString(CodeKey(code)) < generatedLength }
 
 // QualifyCode returns the form of a short code that names its clue, such as gate/42.

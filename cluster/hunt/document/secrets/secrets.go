@@ -115,7 +115,7 @@ var (
 	answersField = regexp.MustCompile(`answers"?:\s*[-\[#]`)
 	idField      = regexp.MustCompile(`\bid"?:`)
 	// Stations precede the clues, which may then be beyond the first block.
-	stationCode = regexp.MustCompile(`stations"?:\s*[-\[](?s:.*)\bcode"?: ?"?[0-9A-Z]{4}-[0-9A-Z]{4}\b`)
+	stationCode = regexp.MustCompile(`stations"?:\s*[-\[](?s:.*)\bcode"?: ?"?[0-9A-Z]{4,5}-[0-9A-Z]{4,5}\b`)
 )
 
 func isHunt(head []byte) bool {
