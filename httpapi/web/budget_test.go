@@ -53,7 +53,7 @@ func firstLoad(t *testing.T, s *Site, language, coding string) int {
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
 	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
-		s.assets(Docs, true))
+		s.assets(Docs, true), s.offlineAssets())
 	for _, code := range s.languages(Player) {
 		listed = slices.Concat(listed, s.catalogs(Player, code), s.catalogs(Admin, code))
 	}
@@ -69,6 +69,10 @@ func TestBuild(t *testing.T) {
 		if html := string(page); !strings.Contains(html, marker) || strings.Count(html, "<script") != strings.Count(html, `"></script>`) {
 			t.Errorf("%s lacks the marker, or has an inline script:\n%s", entry, html)
 		}
+	}
+	isEngine := func(name string) bool { return path.Ext(name) == ".wasm" }
+	if slices.ContainsFunc(s.assets(Player, true), isEngine) || !slices.ContainsFunc(s.offlineAssets(), isEngine) {
+		t.Errorf("the engine must be listed for offline play only: %v", s.offlineAssets())
 	}
 	if worker := s.chunks["src/worker/sw.ts"]; worker.File != "sw.js" || len(worker.Imports) > 0 {
 		t.Errorf("the service worker is not one classic script: %+v", worker)

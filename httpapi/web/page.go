@@ -106,6 +106,7 @@ var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
     <meta name="cairn-preference" content="{{.Preference}}" />
 {{- if .Assets}}
     <meta name="cairn-assets" content="{{.Assets}}" />
+    <meta name="cairn-offline-assets" content="{{.OfflineAssets}}" />
     <meta name="mobile-web-app-capable" content="yes" />
     <meta name="apple-mobile-web-app-title" content="{{.Title}}" />
     <link rel="manifest" href="{{.Prefix}}/h/{{.Hunt}}/manifest.webmanifest" crossorigin="use-credentials" />
@@ -148,6 +149,7 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	data := struct {
 		Brand                              look
 		Title, Prefix, Hunt, Tiles, Assets string
+		OfflineAssets                      string
 		Languages, Preference              string
 		Catalogs                           []string
 	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, messages.Language)}
@@ -158,6 +160,7 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	case Player:
 		data.Tiles = hunt.tileOrigin()
 		data.Assets = strings.Join(append(s.assets(entry, true), data.Catalogs...), " ")
+		data.OfflineAssets = strings.Join(s.offlineAssets(), " ")
 	case Admin:
 		data.Tiles = hunt.tileOrigin()
 	}

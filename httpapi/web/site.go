@@ -54,10 +54,26 @@ func New(files fs.FS, prefix string) *Site {
 	return s
 }
 
-// assets returns the sorted files that an entry loads at once and, if lazy is set, on demand.
+// offlineModule is the source of the chunk that the player app loads for a hunt with offline play.
+const offlineModule = "src/offline/index.ts"
+
+// assets returns the sorted files that an entry loads at once and, if lazy is set, on demand,
+// except for offlineAssets.
 func (s *Site) assets(entry Entry, lazy bool) []string {
+	return s.filesOf(entry.file(), lazy)
+}
+
+// offlineAssets returns the sorted files that only hunts with offline play need.
+func (s *Site) offlineAssets() []string {
+	common := s.assets(Player, true)
+	return slices.DeleteFunc(s.filesOf(offlineModule, true), func(name string) bool {
+		return slices.Contains(common, name)
+	})
+}
+
+func (s *Site) filesOf(source string, lazy bool) []string {
 	var files []string
-	for names, i := []string{entry.file()}, 0; i < len(names); i++ {
+	for names, i := []string{source}, 0; i < len(names); i++ {
 		c := s.chunks[names[i]]
 		files = slices.Concat(files, []string{c.File}, c.CSS, c.Assets)
 		next := c.Imports
@@ -65,7 +81,7 @@ func (s *Site) assets(entry Entry, lazy bool) []string {
 			next = slices.Concat(next, c.DynamicImports)
 		}
 		for _, name := range next {
-			if !slices.Contains(names, name) {
+			if name != offlineModule && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

@@ -22,6 +22,8 @@ export interface StoredEntry extends Entry {
   tried?: string[];
   /** How often its code was queued again, or its photo uploaded again. */
   resends?: number;
+  /** It was queued again after a rejection. */
+  retried?: boolean;
 }
 
 /** Safari cannot store a Blob in private browsing. */

@@ -1,10 +1,11 @@
 /** Connects the store and the outbox of the player app. */
 
+import type { OfflinePlay } from '../offline';
 import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from './api';
 import { openChannel, sleep } from './browser';
 import type { GameState, Guess, OutboxState, Schemas } from './model';
 import { Cell } from './observable';
-import { hasWorker, keepOffline, mediaOf } from './offline';
+import { deletePack, hasWorker, keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
 import { rememberRun } from './runs';
@@ -17,10 +18,16 @@ import { serverClock } from './time';
 const ACTION_ATTEMPTS = 3;
 /** A request that was sent at once may still take this many milliseconds to arrive. */
 const SLOW_REQUEST = 120_000;
+/** How many milliseconds a start waits for the provisional state, so as not to show an older one first. */
+const REPLAY_TIMEOUT = 15_000;
 
 /** The player's view of one hunt. Operations that need the server reject with an ApiError. */
 export class Game {
-  readonly state;
+  /** The server's state, or during offline play the provisional one. */
+  readonly state: Cell<GameState>;
+  readonly offline = new Cell<OfflinePlay | undefined>(undefined);
+  /** The code of offline play did not load. Browsers remember that until the page is reloaded. */
+  readonly offlineFailed = new Cell(false);
   readonly connection;
   readonly standings;
   /** When the last socket ended, in milliseconds by the server's clock. */
@@ -33,6 +40,10 @@ export class Game {
   private readonly registrations = new Map<string, string>();
   /** The last question that failed, with its key. */
   private unsent?: { question: string; key: string };
+  /** Identifies the team's data for offline play, or is empty if there must be none. */
+  private packOwner?: string;
+  private stopOffline = new AbortController();
+  private replaying = false;
   private keptMedia?: string;
   private previous?: GameState;
 
@@ -41,11 +52,11 @@ export class Game {
     private readonly stopped: AbortSignal,
   ) {
     this.store = new GameStore(hunt, stopped);
-    this.state = this.store.state;
+    this.state = new Cell(this.store.state.get());
     this.connection = this.store.sync.connection;
     this.standings = this.store.standings;
     this.sessionChanged = openChannel(`cairn session ${baseUrl} ${hunt}`, (left) => void this.reload(left), stopped);
-    this.state.subscribe(() => this.followState());
+    this.store.state.subscribe(() => this.followState());
     let live = false;
     this.connection.subscribe(() => {
       if (live) this.liveUntil = serverClock.now();
@@ -59,6 +70,7 @@ export class Game {
     stopped.addEventListener('abort', () => {
       unsubscribe();
       this.current?.stop.abort();
+      this.stopOffline.abort();
     });
     void this.reload();
   }
@@ -110,7 +122,7 @@ export class Game {
     if (!this.current) throw new Error('no team has joined');
     const { clues, player } = this.state.get();
     const dependent = !guess.clue || clues.some((clue) => clue.id === guess.clue && clue.finish);
-    return this.current.outbox.add(guess, player, dependent);
+    return this.current.outbox.add(guess, player, dependent, this.offline.get()?.originOf(guess));
   };
 
   /** Removes a guess from the outbox. A queued one may have reached the server already. */
@@ -119,7 +131,7 @@ export class Game {
   /** Queues a code that was rejected with would_finish again, after all other guesses and with its original time. */
   confirmFinish = async (key: string) => this.current?.outbox.confirmFinish(key);
 
-  // Commands resolve once the state includes their effect. They are not queued, because their price may change.
+  // Commands resolve once the state includes their effect. Their price may change, so only offline play queues them.
 
   start = async () => {
     await this.act((params, player) =>
@@ -127,15 +139,19 @@ export class Game {
     );
   };
 
-  takeHint = (clue: string, hint: string) =>
-    this.act((params, player) =>
+  takeHint = async (clue: string, hint: string) => {
+    if (await this.offline.get()?.buy({ clue, hint })) return;
+    await this.act((params, player) =>
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { clue, hint, player } })),
     );
+};
 
-  skip = (clue: string) =>
-    this.act((params, player) =>
+  skip = async (clue: string) => {
+    if (await this.offline.get()?.buy({ clue, skip: true })) return;
+    await this.act((params, player) =>
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
     );
+};
 
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {
@@ -212,9 +228,11 @@ export class Game {
   }
 
   private followState(): void {
-    const state = this.state.get();
+    const state = this.store.state.get();
     const identity = teamIdentity(state.team);
     if (identity !== this.current?.identity) this.openOutbox(identity);
+    this.followOffline(state);
+    this.publish();
 
     // The end of a pause, an edit or an adjustment may allow a queued guess.
     const { hunt, timeline = [] } = this.previous ?? {};
@@ -231,9 +249,49 @@ export class Game {
 
     // On a first visit, the worker's downloads would compete with joining and with the first clues.
     if (state.session !== 'joined' && !hasWorker()) return;
-    const media = mediaOf(state);
+    // A pack has its own copy of the files.
+    const media = state.hunt?.offline ? [] : mediaOf(state);
     if (media.join() !== this.keptMedia) keepOffline(media, state.hunt?.series);
     this.keptMedia = media.join();
+  }
+
+  private publish(): void {
+    const offline = this.offline.get();
+    const outbox = this.current?.outbox.state.get() ?? { entries: [], durable: true };
+    if (!this.replaying) this.state.set(offline?.overlay.state() ?? this.store.state.get());
+    this.outbox.set(offline ? { ...outbox, entries: offline.overlay.entries() } : outbox);
+  }
+
+  /** Starts or ends offline play. Its data is deleted when the team leaves, and when the team's data is erased. */
+  private followOffline({ session, hunt, team, timeline }: GameState): void {
+    const owner = session === 'joined' && hunt?.offline ? `${teamIdentity(team)} ${lastErasure(timeline)}` : '';
+    if (owner === this.packOwner || session === 'loading') return;
+    this.packOwner = owner;
+    this.stopOffline.abort();
+    this.stopOffline = new AbortController();
+    this.offline.set(undefined);
+    this.replaying = !!owner && this.state.get().session === 'loading';
+    if (!owner) {
+      void deletePack(this.hunt);
+      return;
+    }
+    const { signal } = this.stopOffline;
+    void Promise.race([this.startOffline(owner, signal), sleep(REPLAY_TIMEOUT, signal)]).then(() => {
+      this.replaying = false;
+      this.publish();
+    });
+  }
+
+  /** Resolves once the state can be shown. */
+  private async startOffline(owner: string, stopped: AbortSignal): Promise<void> {
+    const module = await import('../offline').catch(() => undefined);
+    if (stopped.aborted) return;
+    this.offlineFailed.set(!module);
+    if (!module) return;
+    const { store } = this;
+    const offline = new module.OfflinePlay({ owner, store, outbox: this.current!.outbox, stopped, changed: () => this.publish() });
+    this.offline.set(offline);
+    await offline.restored;
   }
 
   private nearDeadline(): boolean {
@@ -246,10 +304,9 @@ export class Game {
     void this.current?.outbox.forget((entry) => entry.status !== 'queued');
     this.current?.stop.abort();
     this.current = undefined;
-    this.outbox.set({ entries: [], durable: true });
     if (identity === undefined) return;
     const stop = new AbortController();
-    const team = this.state.get().team!.id;
+    const team = this.store.state.get().team!.id;
     const outbox = new Outbox({
       hunt: this.hunt,
       team,
@@ -259,10 +316,10 @@ export class Game {
       nearDeadline: () => this.nearDeadline(),
       verifySession: async () => {
         await this.store.load();
-        return this.store.error ? undefined : !stop.signal.aborted && this.state.get().session === 'joined';
+        return this.store.error ? undefined : !stop.signal.aborted && this.store.state.get().session === 'joined';
       },
     });
-    outbox.state.subscribe(() => stop.signal.aborted || this.outbox.set(outbox.state.get()));
+    outbox.state.subscribe(() => stop.signal.aborted || this.publish());
     this.current = { identity, outbox, stop };
   }
 }

@@ -11,7 +11,7 @@ export { ApiError, asApiError } from './api';
 export { useNow } from './live';
 export type { Game };
 export type * from './model';
-export { isMiss } from './outbox';
+export { asShown, isMiss, isPurchase } from './outbox';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
 export { serverClock } from './time';
 
@@ -31,6 +31,11 @@ export function useGameState(): GameState {
 
 export function useOutbox(): OutboxState {
   return useObservable(useGame().outbox);
+}
+
+/** Returns the module of offline play, once it is loaded. Other hunts never load it. */
+export function useOfflinePlay() {
+  return useObservable(useGame().offline);
 }
 
 export function useConnection(): Connection {

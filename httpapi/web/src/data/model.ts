@@ -53,12 +53,17 @@ export interface Guess {
   clue?: string;
   answer?: string;
   position?: Position;
-  /** Already shrunk. The outbox uploads it before it sends the guess. */
-  /** A photo or a video. */
+  /** A photo or a video, already shrunk. The outbox uploads it before it sends the guess. */
   photo?: Blob;
   /** The player has agreed to finish. Otherwise a station code that would end play is rejected with would_finish. */
   mayFinish?: boolean;
+  /** With `offline: all`, the outbox also carries requests for a hint of the clue, and for its skip. */
+  hint?: string;
+  skip?: boolean;
 }
+
+/** The outcome that the phone computed and showed before the server had an action. It is empty for a hint or a skip. */
+export type Provisional = Pick<Entry, 'result' | 'problem'>;
 
 /** A guess in the outbox. */
 export interface Entry {
@@ -69,7 +74,7 @@ export interface Entry {
   claimedAt: string;
   /** accepted: the server judged it, whatever the verdict. rejected: it never will, under this key. */
   status: 'queued' | 'accepted' | 'rejected';
-  /** Present if accepted. */
+  /** Present if accepted, except for a hint or a skip. */
   result?: Submission;
   /** If rejected, the reason. If queued, why the last attempt failed: offline, cooldown, hunt_paused, and so on. */
   problem?: Problem;
@@ -79,6 +84,22 @@ export interface Entry {
   delayed?: boolean;
   /** It is a delayed code that matched no open clue. It is sent again when a clue that takes a code unlocks. */
   kept?: boolean;
+  provisional?: Provisional;
+  /** The phone is still computing its provisional outcome. This is not stored. */
+  judging?: boolean;
+  /** Present in a hunt with offline play. */
+  origin?: Origin;
+}
+
+/** What the phone knew when an action was made. */
+export interface Origin {
+  /** The server's proof of their last contact, and the id of the phone. They bound the claimed time. */
+  contact?: string;
+  phone: string;
+  /** The time of the last event from the server, in milliseconds. */
+  since: number;
+  /** It may depend on any earlier action, so it overtakes none. */
+  chained: boolean;
 }
 
 export interface OutboxState {

@@ -1,8 +1,10 @@
 /** The page's side of the service worker, which exists only in a secure context. */
 
 import type { Keep } from '../worker/sw';
+import { baseUrl } from './api';
 import type { GameState } from './model';
-import { assets, huntId, prefix } from './page';
+import { assets, huntId, offlineAssets, prefix } from './page';
+import { withDatabase } from './storage';
 
 /** Returns the ids of the uploaded files that a state refers to, those that matter most for play first. */
 export function mediaOf({ hunt, clues, rounds, intro, ending }: GameState): string[] {
@@ -29,11 +31,25 @@ export function hasWorker(): boolean {
 
 let registered: Promise<ServiceWorkerRegistration> | undefined;
 
-/** Asks the service worker to keep the app and exactly these uploaded files for offline use. */
-export function keepOffline(media: string[], series?: string): void {
+/** Asks the service worker to keep the app and exactly these uploaded files. A port receives its progress. */
+export function keepOffline(media: string[] | undefined, series?: string, ports: MessagePort[] = []): void {
   const workers = globalThis.navigator?.serviceWorker;
   if (!workers) return;
   registered ??= workers.register(`${prefix}/sw.js`).then(() => workers.ready);
-  const message: Keep = { hunt: huntId, assets, media, series };
-  registered.then(({ active }) => active?.postMessage(message)).catch(() => (registered = undefined));
+  const message: Keep = { hunt: huntId, assets, offlineAssets, media, series };
+  registered.then(({ active }) => active?.postMessage(message, ports)).catch(() => (registered = undefined));
+}
+
+/** The name of the cache of a pack's readable files, and the first element of its keys in the database. */
+export function packName(hunt: string): string {
+  return `cairn pack ${baseUrl}/h/${hunt}`;
+}
+
+/** Deletes a hunt's pack with its keys and files. It never rejects. */
+export async function deletePack(hunt: string): Promise<void> {
+  const name = packName(hunt);
+  await Promise.allSettled([
+    withDatabase((db) => db.delete('state', IDBKeyRange.bound([name], [name, []]))),
+    globalThis.caches?.delete(name),
+  ]);
 }

@@ -2,7 +2,7 @@
  * The outbox of one team. Invariants:
  *
  * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body,
- *    except that confirmFinish removes no_finish, and that claimed_at is added once the guess has waited.
+ *    except that confirmFinish removes no_finish, and that claimed_at and its proof are added once the guess has waited.
  * 2. A guess stays queued until the server has recorded or definitively rejected it.
  * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown or for the upload of its
  *    photo; see nextToSend.
@@ -12,7 +12,7 @@
 import { api, asApiError, body, newKey, SESSION_ERRORS, withTimeout, type ApiError } from './api';
 import { openChannel, withLock } from './browser';
 import { EntryTable, type StoredEntry } from './entries';
-import type { Entry, Guess, OutboxState, Schemas, Submission } from './model';
+import type { Entry, Guess, Origin, OutboxState, Provisional, Schemas, Submission } from './model';
 import { Cell } from './observable';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
@@ -27,6 +27,8 @@ export const MAX_RESENDS = 3;
 export const LOCK_TIMEOUT = 20_000;
 /** A guess that is this many milliseconds old when it is sent has waited, so it claims its time. */
 const WAITED = 2000;
+/** A hint that needs a longer wait, in milliseconds, is given up, because it would hold back the actions after it. */
+const MAX_HINT_WAIT = 60_000;
 /** An upload gets 30 s, plus the time that it takes at 4 kB/s. */
 const uploadTimeout = (photo: Blob) => 30_000 + photo.size / 4;
 
@@ -49,6 +51,25 @@ export function isMiss({ problem }: Entry): boolean {
   return problem?.code === 'poor_fix' || problem?.code === 'not_there';
 }
 
+/** Whether an entry is a request for a hint or a skip. */
+export function isPurchase({ guess }: Entry): boolean {
+  return !!(guess.hint || guess.skip);
+}
+
+/** Returns an entry as the player sees it: until the server responds, it has its provisional outcome. */
+export function asShown(entry: Entry): Entry {
+  if (entry.status !== 'queued' || !entry.provisional) return entry;
+  const { result, problem } = entry.provisional;
+  return { ...entry, status: problem ? 'rejected' : 'accepted', result, problem };
+}
+
+/** Whether a rule allows an action after a known wait. */
+function mustWait({ code, problem: { retry_after_ms: wait } }: ApiError): boolean {
+  if (code === 'cooldown') return true;
+  if (code === 'hint_not_available') return !!wait && wait <= MAX_HINT_WAIT;
+  return !!wait && (code === 'skip_not_available' || code === 'clue_locked');
+}
+
 /**
  * Whether a station code came too early, while the player could not be told and may have walked on. It did if it
  * matched no clue. If it matched only a solved one, it did if it follows another station's kept code: that makes it a
@@ -56,6 +77,7 @@ export function isMiss({ problem }: Entry): boolean {
  */
 function cameEarly(entry: StoredEntry, result: Submission, previous?: StoredEntry): boolean {
   if (!entry.delayed || entry.guess.clue) return false;
+  if (entry.provisional?.result?.verdict === result.verdict) return false;
   if (!result.clue) return true;
   return result.verdict === 'already_solved' && !!previous?.kept && previous.guess.answer !== entry.guess.answer;
 }
@@ -79,13 +101,13 @@ async function exclusively<T>(name: string, wait: number, work: (lost: AbortSign
  * Returns the next entry to send. A cooldown holds back the guesses at its own clue only, so that the team can play on.
  * It also holds back dependent guesses that were queued before it was known: a station's code would be judged
  * incorrect if it overtook the answer that unlocks the station. A photo that is not uploaded yet holds back its own
- * clue and all dependent guesses.
+ * clue and all dependent guesses. An action of offline play waits for all earlier ones.
  */
 export function nextToSend(entries: StoredEntry[], isHeld: (entry: StoredEntry) => boolean): StoredEntry | undefined {
   const held: StoredEntry[] = [];
   for (const entry of entries.filter((e) => e.status === 'queued')) {
     const behind = (h: StoredEntry) =>
-      h.guess.clue === entry.guess.clue || (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
+      entry.provisional || entry.origin?.chained || h.guess.clue === entry.guess.clue || (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
     if (!isHeld(entry) && !needsUpload(entry) && !held.some(behind)) return entry;
     held.push(entry);
   }
@@ -115,11 +137,11 @@ export class Outbox {
   }
 
   /** Stores a guess and returns its key. It replaces the same guess from a position that missed. */
-  async add(guess: Guess, player: string, dependent: boolean): Promise<string> {
+  async add(guess: Guess, player: string, dependent: boolean, origin?: Origin): Promise<string> {
     const [key, claimedAt] = [newKey(), new Date(serverClock.now()).toISOString()];
     const delayed = this.state.get().entries.some((e) => e.status === 'queued' && e.delayed);
     const tried = guess.clue ? undefined : this.stations;
-    await this.table.add({ key, guess, player, dependent, claimedAt, delayed, tried, status: 'queued' });
+    await this.table.add({ key, guess, player, dependent, claimedAt, delayed, tried, origin, status: 'queued' });
     const same = (e: StoredEntry) => !e.hasPhoto && e.guess.clue === guess.clue && e.guess.answer === guess.answer;
     await this.forget((e) => e.key !== key && isMiss(e) && same(e));
     await this.reload();
@@ -135,6 +157,20 @@ export class Outbox {
     void this.sender.run();
   }
 
+  /** Records the outcome that the player was shown. */
+  async setProvisional(key: string, provisional: Provisional): Promise<void> {
+    await this.table.update(key, { provisional, delayed: true });
+    await this.reload();
+    this.notifyTabs(false);
+  }
+
+  /** Queues rejected entries again in their places, each at most once. Their keys must not be spent. */
+  async retry(selected: (entry: Entry) => boolean): Promise<void> {
+    const entries = (await this.table.list()).filter((e) => e.status === 'rejected' && !e.retried && selected(e));
+    for (const { key } of entries) await this.table.update(key, { status: 'queued', problem: undefined, retried: true });
+    if (entries.length > 0) void this.sender.run();
+  }
+
   /** Removes entries with their photos and positions. */
   async forget(selected: (entry: StoredEntry) => boolean): Promise<void> {
     const entries = (await this.table.list()).filter(selected);
@@ -147,10 +183,10 @@ export class Outbox {
   /** Queues a code that was rejected with would_finish again. It goes last, because no guess counts after it. */
   async confirmFinish(key: string): Promise<void> {
     const entries = await this.table.list();
-    const entry = entries.find((e) => e.key === key && e.problem?.code === 'would_finish');
+    const entry = entries.find((e) => e.key === key && asShown(e).problem?.code === 'would_finish');
     if (!entry) return;
     const [guess, order] = [{ ...entry.guess, mayFinish: true }, entries.at(-1)!.order + 1];
-    await this.table.update(key, { guess, order, status: 'queued', problem: undefined });
+    await this.table.update(key, { guess, order, status: 'queued', problem: undefined, provisional: undefined });
     await this.reload();
     this.notifyTabs(true);
     void this.sender.run();
@@ -169,7 +205,8 @@ export class Outbox {
     return this.sender.run();
   }
 
-  private async reload(): Promise<StoredEntry[]> {
+  /** Reads the entries from storage into the state. */
+  async reload(): Promise<StoredEntry[]> {
     const entries = await this.table.list();
     this.state.set({ entries, durable: this.table.durable });
     return entries;
@@ -186,12 +223,13 @@ export class Outbox {
   }
 
   /** Replaces a kept code by a new guess, because its key would only replay the verdict. */
-  private async resend({ key, guess, player, claimedAt, resends = 0 }: StoredEntry): Promise<void> {
+  private async resend({ key, guess, player, claimedAt, origin, resends = 0 }: StoredEntry): Promise<void> {
     await this.table.add({
       key: newKey(),
       guess: { ...guess, mayFinish: false },
       player,
       claimedAt,
+      origin,
       dependent: true,
       delayed: true,
       tried: this.stations,
@@ -240,7 +278,7 @@ export class Outbox {
         const result = await this.send(entry);
         this.failures = 0;
         const kept =
-          cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
+          !!result && cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
         await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));
@@ -249,9 +287,9 @@ export class Outbox {
     }
   }
 
-  private async send({ key, guess, player, claimedAt, delayed, media }: StoredEntry): Promise<Submission> {
+  private async send({ key, guess, player, claimedAt, delayed, media, origin }: StoredEntry): Promise<Submission | undefined> {
     const { hunt, team } = this.options;
-    const { photo, mayFinish, ...fields } = guess;
+    const { photo, mayFinish, hint, skip, ...fields } = guess;
     const no_finish = guess.clue || mayFinish ? undefined : true;
     if (photo && !media) {
       media = await this.upload(photo);
@@ -259,8 +297,18 @@ export class Outbox {
     }
     const waited = delayed || serverClock.now() - Date.parse(claimedAt) >= WAITED;
     const claimed_at = waited || this.options.nearDeadline?.() ? claimedAt : undefined;
-    const sent = { ...fields, media, player: player || undefined, claimed_at, no_finish };
+    const proof = claimed_at && origin ? { contact: origin.contact, phone: origin.phone } : {};
+    const common = { player: player || undefined, claimed_at, ...proof };
     const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
+    if (hint || skip) {
+      const purchase = { ...common, clue: guess.clue! };
+      const { clue } = hint
+        ? await body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { ...purchase, hint } }))
+        : await body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: purchase }));
+      if (clue !== guess.clue) throw new Error('the response is not from a node');
+      return undefined;
+    }
+    const sent = { ...fields, ...common, media, no_finish };
     const result = await (this.options.submit?.(key, sent) ??
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', { params, body: sent })));
     if (result.key !== key) throw new Error('the response is not from a node'); // a captive portal may send JSON
@@ -282,7 +330,7 @@ export class Outbox {
   /** Records a failed attempt. It returns the milliseconds until the next one if no other guess may be sent before. */
   private async handleFailure(entry: StoredEntry, error: ApiError): Promise<number | undefined> {
     const { problem } = error;
-    if (error.code === 'cooldown') {
+    if (mustWait(error)) {
       const notBefore = serverClock.now() + (problem.retry_after_ms ?? 1000);
       const heldThrough = entry.heldThrough ?? (await this.table.list()).at(-1)?.order;
       await this.table.update(entry.key, { problem, notBefore, heldThrough });
@@ -293,6 +341,11 @@ export class Outbox {
       // The upload may have expired.
       await this.table.update(entry.key, { media: undefined, resends: 1 });
       return undefined;
+    }
+    if (error.code === 'would_finish' && !entry.guess.mayFinish) {
+      // The player may have confirmed the finish during this attempt.
+      const entries = await this.table.list();
+      if (entries.some((e) => e.key === entry.key && e.guess.mayFinish)) return undefined;
     }
     if (await this.isDefinitive(error)) {
       await this.settle(entry, { status: 'rejected', problem });

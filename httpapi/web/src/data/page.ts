@@ -16,6 +16,9 @@ export const tileOrigin = meta('tiles');
 /** The files of the player app, including those that it loads on demand. */
 export const assets = meta('assets').split(' ');
 
+/** The further files that only a hunt with offline play needs. */
+export const offlineAssets = meta('offline-assets').split(' ');
+
 /** The languages into which the page is translated. */
 export const pageLanguages = meta('languages').split(' ');
 

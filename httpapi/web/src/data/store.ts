@@ -93,6 +93,14 @@ export class GameStore {
     };
   }
 
+  /** Reads the state again. It reports whether the state now has everything that happened before the call. */
+  async reread(): Promise<boolean> {
+    const changed = this.nextChanges();
+    this.sync.restart();
+    await changed;
+    return !this.error;
+  }
+
   /** Selects the leaderboard of standings. A size of 0 selects none. */
   watch(watch: Schemas['Watch']): void {
     if (watch.size === 0 || watch.division !== this.watched.division) this.standings.set({});

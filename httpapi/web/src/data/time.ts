@@ -37,6 +37,13 @@ export class ServerClock {
     this.offset = this.low <= 0 && this.high >= 0 ? 0 : Math.round((this.low + this.high) / 2);
   }
 
+  /** Compensates for a change of the local clock by some milliseconds. */
+  compensate(change: number): void {
+    this.low -= change;
+    this.high -= change;
+    this.offset -= change;
+  }
+
   /** Uses a stored offset until a response is observed. */
   restore(offset: number): void {
     if (this.low === -Infinity) this.offset = offset;
