@@ -1,0 +1,56 @@
+/** Combines the server's state with the one that the engine computed. Either may know something that the other lacks. */
+
+import type { Clue, GameState, TeamEvent } from '../data/model';
+import type { Output } from './engine';
+
+const STAGES = { open: 0, closed: 1, pending: 2, skipped: 3, solved: 4 };
+
+function isFurther(a: Clue, b: Clue): boolean {
+  if (a.state !== b.state) return STAGES[a.state] > STAGES[b.state];
+  const steps = (clue: Clue) =>
+    Number(!clue.arrive) + (clue.parts?.found ?? 0) + clue.hints.filter((hint) => hint.taken).length;
+  return steps(a) > steps(b);
+}
+
+function lastReset(timeline: TeamEvent[]): number {
+  return Date.parse(timeline.findLast(({ type }) => type === 'reset')?.at ?? '1970');
+}
+
+/**
+ * Returns the provisional state. The signal may have gone between a pushed change and the checkpoint that has it, so
+ * progress that only the server's state has is kept.
+ */
+export function merge(server: GameState, local: Output): GameState {
+  if (lastReset(server.timeline) > lastReset(local.timeline)) return server;
+  const team = { ...server.team, ...local.team };
+  const clues = new Map(local.clues.clues.map((clue) => [clue.id, clue]));
+  for (const clue of server.clues) {
+    const own = clues.get(clue.id);
+    if (own && !isFurther(clue, own)) continue;
+    clues.set(clue.id, clue);
+    if (clue.state === 'solved' && own?.state !== 'solved') {
+      team.score += clue.value;
+      team.solves++;
+    }
+  }
+  const { clock } = server.team!;
+  const stopped = ['paused', 'finished', 'over'].includes(clock?.state ?? '') && team.clock?.state !== 'finished';
+  const started = clock?.state === 'running' && ['waiting', 'ready', 'paused'].includes(team.clock?.state ?? '');
+  if (stopped || started) team.clock = clock;
+  return {
+    ...server,
+    team,
+    clues: [...clues.values()],
+    rounds: local.clues.rounds.length < server.rounds.length ? server.rounds : local.clues.rounds,
+    intro: local.clues.intro || server.intro,
+    ending: local.clues.ending || server.ending,
+    timeline: local.timeline.length < server.timeline.length ? server.timeline : local.timeline,
+  };
+}
+
+/** Reports whether the engine's state has progress that the server's lacks, such as a clue that opened by time. */
+export function isAhead(server: GameState, local: Output): boolean {
+  const summary = ({ team, clues, timeline }: GameState) =>
+    [team?.clock?.state, timeline.length, clues.map(({ id, state }) => `${id} ${state}`).sort()].join();
+  return summary(merge(server, local)) !== summary(server);
+}
