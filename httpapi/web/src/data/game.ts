@@ -249,10 +249,10 @@ export class Game {
 
     // On a first visit, the worker's downloads would compete with joining and with the first clues.
     if (state.session !== 'joined' && !hasWorker()) return;
-    // A pack has its own copy of the files.
-    const media = state.hunt?.offline ? [] : mediaOf(state);
-    if (media.join() !== this.keptMedia) keepOffline(media, state.hunt?.series);
-    this.keptMedia = media.join();
+    // Offline play lists the files itself, because its pack has most of them.
+    const media = this.packOwner ? undefined : mediaOf(state);
+    if (String(media) !== this.keptMedia) keepOffline(media, state.hunt?.series);
+    this.keptMedia = String(media);
   }
 
   private publish(): void {
@@ -270,6 +270,7 @@ export class Game {
     this.stopOffline.abort();
     this.stopOffline = new AbortController();
     this.offline.set(undefined);
+    this.offlineFailed.set(false);
     this.replaying = !!owner && this.state.get().session === 'loading';
     if (!owner) {
       void deletePack(this.hunt);

@@ -62,8 +62,11 @@ export interface Guess {
   skip?: boolean;
 }
 
-/** The outcome that the phone computed and showed before the server had an action. It is empty for a hint or a skip. */
-export type Provisional = Pick<Entry, 'result' | 'problem'>;
+/** The outcome that the phone computed and showed before the server had an action. */
+export interface Provisional extends Pick<Entry, 'result' | 'problem'> {
+  /** The title of its clue, which the server may not grant. */
+  title?: string;
+}
 
 /** A guess in the outbox. */
 export interface Entry {

@@ -14,7 +14,7 @@ import { isPurchase, type Outbox } from '../data/outbox';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { isOverruled } from './differences';
-import type { Action, Outcome, Output } from './engine';
+import type { Action, Output } from './engine';
 import { isAhead, merge } from './merge';
 import type { Base } from './storage';
 
@@ -50,8 +50,10 @@ function toAction(key: string, at: number, guess: Guess, player?: string): Actio
   return { key, at, upload, guess: { clue, answer, position, player, no_finish: !clue && !mayFinish } };
 }
 
-function toProvisional(outcome?: Outcome): Provisional | undefined {
-  if (outcome?.state === 'judged') return { result: outcome.submission };
+function toProvisional({ key, guess }: Entry, output: Output): Provisional | undefined {
+  const outcome = output.outcomes.find((outcome) => outcome.key === key);
+  const clue = output.clues.clues.find(({ id }) => id === (guess.clue ?? outcome?.submission?.clue));
+  if (outcome?.state === 'judged') return { result: outcome.submission, title: clue?.title };
   return SHOWN_PROBLEMS.includes(outcome?.problem?.code ?? '') ? { problem: outcome!.problem } : undefined;
 }
 
@@ -186,7 +188,7 @@ export class Overlay {
     }
     const { output } = this.last;
     const server = this.options.server.get();
-    const outcomeOf = ({ key }: Entry) => toProvisional(output?.outcomes.find((outcome) => outcome.key === key));
+    const outcomeOf = (entry: Entry) => output && toProvisional(entry, output);
     const judged = this.entries().filter(
       (entry) => entry.status === 'queued' && !entry.provisional && ids.includes(actionId(entry)) && outcomeOf(entry),
     );

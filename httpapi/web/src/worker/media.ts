@@ -1,5 +1,6 @@
 /** The offline copy of the files that a team has unlocked. */
 
+import { packCache } from './pack';
 import { withRange } from './range';
 
 /** Files beyond these limits, in bytes, are available online only. They bound the use of a player's mobile data. */
@@ -21,10 +22,10 @@ async function hasHash(response: Response, id: string): Promise<boolean> {
   return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('') === id;
 }
 
-/** Answers a request for a file from the cache or the network. */
-export async function serveMedia(request: Request): Promise<Response> {
-  const options = { cacheName: cacheName(new URL('.', request.url).href), ignoreVary: true };
-  const stored = await caches.match(request.url, options).catch(() => undefined);
+/** Answers a request for a file from the cache, from the pack of the app at a URL, or from the network. */
+export async function serveMedia(request: Request, app: string): Promise<Response> {
+  const find = (cacheName: string) => caches.match(request.url, { cacheName, ignoreVary: true }).catch(() => undefined);
+  const stored = (await find(cacheName(new URL('.', request.url).href))) ?? (await find(packCache(app)));
   return stored ? withRange(stored, request.headers.get('Range')) : fetch(request);
 }
 

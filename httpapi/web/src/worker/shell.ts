@@ -1,7 +1,10 @@
 /**
  * The offline copy of the player app. The worker knows no build: each page lists its own files, whose names contain
- * their hashes. Invariant: a page is stored only after every file that it lists.
+ * their hashes. Invariant: a page is stored only after every file that it lists. Those for offline play count
+ * only if the hunt has a pack.
  */
+
+import { packCache } from './pack';
 
 /** How long a navigation waits for the network if a stored page exists, in milliseconds. */
 export const NAVIGATION_TIMEOUT = 3000;
@@ -10,9 +13,13 @@ export const NAVIGATION_TIMEOUT = 3000;
 const ASSET_ATTEMPTS = 6;
 
 /** Returns the files that a page lists, relative to the root. It returns none for any other document. */
-function listedAssets(html: string): string[] {
-  return /<meta name="cairn-assets" content="([^"]+)"/.exec(html)?.[1]?.split(' ') ?? [];
+function listedAssets(html: string, offlinePlay: boolean): string[] {
+  const lists = [...html.matchAll(/<meta name="cairn-(offline-)?assets" content="([^"]+)"/g)];
+  return lists.flatMap(([, offline, names]) => (offline && !offlinePlay ? [] : names!.split(' ')));
 }
+
+/** Called before a file is fetched, with numbers of files. */
+type Progress = (done: number, total: number) => void;
 
 export class Shell {
   /** The number of updates in progress. */
@@ -60,13 +67,21 @@ export class Shell {
     await Promise.all([this.store(assets), this.match('pages', app).then((stored) => stored ?? this.update(app))]);
   }
 
+  /** Like keep, but it resolves only if the stored page has all of its files, including those for offline play. */
+  async complete(app: string, assets: string[], progress?: Progress): Promise<void> {
+    await this.store(assets, progress);
+    const page = (await this.match('pages', app)) ?? (await this.update(app));
+    // No node may have the build of an old page any longer.
+    await this.store(listedAssets(await page.text(), true)).catch(() => this.update(app));
+  }
+
   /** Fetches and stores the server's page with its files, and returns it. */
   async update(app: string): Promise<Response> {
     this.updates++;
     const number = ++this.lastStarted;
     try {
       const response = await fetch(app, { redirect: 'error' });
-      const assets = listedAssets(await response.clone().text());
+      const assets = listedAssets(await response.clone().text(), await caches.has(packCache(app)));
       if (!response.ok || assets.length === 0) throw new Error(`${app} is not the player app`);
       await this.store(assets);
       const pages = await this.open('pages');
@@ -85,21 +100,22 @@ export class Shell {
     if (this.updates > 0) return;
     const [pages, assets] = await Promise.all([this.open('pages'), this.open('assets')]);
     const candidates = await assets.keys();
-    const lists = await Promise.all((await pages.matchAll()).map(async (page) => listedAssets(await page.text())));
+    const lists = await Promise.all((await pages.matchAll()).map(async (page) => listedAssets(await page.text(), true)));
     const needed = new Set([running, ...lists].flat().map((name) => this.root + name));
     await Promise.all(candidates.filter(({ url }) => !needed.has(url)).map(({ url }) => assets.delete(url)));
   }
 
-  private async store(names: string[]): Promise<void> {
+  private async store(names: string[], progress?: Progress): Promise<void> {
     const cache = await this.open('assets');
-    const add = async (url: string) => {
+    const add = async (url: string, index: number) => {
       if (await cache.match(url, { ignoreVary: true })) return;
+      progress?.(index, names.length);
       const response = await this.asset(url);
       if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html')) throw new Error(`no ${url}`);
       await cache.put(url, response);
     };
     // One file at a time leaves a slow link usable for guesses.
-    for (const name of names) await add(this.root + name);
+    for (const [index, name] of names.entries()) await add(this.root + name, index);
   }
 
   /** A cache that fails counts as empty, so that the app still loads from the network. */

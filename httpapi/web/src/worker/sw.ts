@@ -13,9 +13,14 @@ export interface Keep {
   series?: string;
   /** Paths relative to the root. */
   assets: string[];
-  /** Ids of uploaded files. */
-  media: string[];
+  /** The further files of offline play. They are stored only if the message has a port, which receives Reports. */
+  offlineAssets?: string[];
+  /** Ids of uploaded files. If absent, the stored ones stay. */
+  media?: string[];
 }
+
+/** Progress in files, and finally the outcome, with the name of the error if the app could not be stored. */
+export type Report = { done: number; total: number } | { error: string | undefined };
 
 // TypeScript's declarations for workers conflict with those for pages, so the few that are needed are repeated here.
 type Extendable = { waitUntil(work: Promise<unknown>): void };
@@ -23,7 +28,7 @@ interface Events {
   install: Extendable;
   activate: Extendable;
   fetch: Extendable & { request: Request; respondWith(response: Promise<Response>): void };
-  message: Extendable & { data: Keep };
+  message: Extendable & { data: Keep; ports: MessagePort[] };
 }
 declare const self: {
   registration: { scope: string };
@@ -44,20 +49,35 @@ self.addEventListener('fetch', (event) => {
   if (request.method !== 'GET' || !request.url.startsWith(root)) return;
   const path = request.url.slice(root.length).replace(/[?#].*/, '');
   const [, app, rest] = /^(h\/[^/]+)(.*)$/.exec(path) ?? [];
+  const [, hunt] = /^v1\/hunts\/([^/]+)\/(?:media|brand)\/[^/]+$/.exec(path) ?? [];
   if (app && request.mode === 'navigate' && rest !== '/board') {
     event.respondWith(shell.navigate(root + app, (work) => event.waitUntil(work)));
   } else if (path.startsWith('assets/')) {
     event.respondWith(shell.asset(root + path));
-  } else if (/^v1\/hunts\/[^/]+\/media\/[^/]+$/.test(path)) {
-    event.respondWith(serveMedia(request));
+  } else if (hunt) {
+    event.respondWith(serveMedia(request, `${root}h/${hunt}`));
   }
 });
 
-async function keepShell({ hunt, series, assets }: Keep): Promise<void> {
+async function keepShell({ hunt, series, assets, offlineAssets = [] }: Keep): Promise<void> {
   await shell.keep(`${root}h/${hunt}`, assets);
   if (series) await shell.keep(`${root}h/${series}`, []);
   const running = await self.clients.matchAll({ includeUncontrolled: true });
-  if (running.length === 1) await shell.prune(assets);
+  if (running.length === 1) await shell.prune([...assets, ...offlineAssets]);
+}
+
+/** Stores all that a start without a network needs. */
+async function prepare({ hunt, series, assets, offlineAssets = [] }: Keep, report: (report: Report) => void) {
+  try {
+    // After a forced reload, the page has no worker to serve its files.
+    await self.clients.claim();
+    await shell.complete(`${root}h/${hunt}`, [...offlineAssets, ...assets], (done, total) => report({ done, total }));
+    if (series) await shell.keep(`${root}h/${series}`, []);
+    await mediaQueue;
+    report({ error: undefined });
+  } catch (error) {
+    report({ error: (error as Error).name });
+  }
 }
 
 /** Lists of media are applied in order, so that an older list cannot delete the files of a newer one. */
@@ -65,7 +85,9 @@ let mediaQueue: Promise<unknown> = Promise.resolve();
 
 self.addEventListener('message', (event) => {
   const { hunt, media } = event.data;
-  mediaQueue = Promise.allSettled([mediaQueue.then(() => keepMedia(`${root}v1/hunts/${hunt}/media/`, media))]);
+  mediaQueue = Promise.allSettled([mediaQueue.then(() => media && keepMedia(`${root}v1/hunts/${hunt}/media/`, media))]);
+  const [port] = event.ports;
+  const work = port ? prepare(event.data, (report) => port.postMessage(report)) : keepShell(event.data);
   // After a failure, the page repeats its message when it reconnects.
-  event.waitUntil(Promise.allSettled([keepShell(event.data), mediaQueue]));
+  event.waitUntil(Promise.allSettled([work, mediaQueue]));
 });

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { keepMedia, MAX_FILE, serveMedia } from './media';
+import { packCache } from './pack';
 import { withRange } from './range';
 import { NAVIGATION_TIMEOUT, Shell } from './shell';
 
@@ -23,6 +24,7 @@ beforeEach(() => {
   stored = new Map();
   vi.stubGlobal('caches', {
     open: async (name: string) => stored.get(name) ?? stored.set(name, new FakeCache()).get(name),
+    has: async (name: string) => stored.has(name),
     match: async (url: string, { cacheName }: { cacheName: string }) => stored.get(cacheName)?.match(url),
   });
   vi.stubGlobal('fetch', async (input: string | Request) => network(new Request(input).url.slice(root.length)));
@@ -82,6 +84,25 @@ describe('the shell', () => {
     expect(await navigate()).toBe(page('new'));
   });
 
+  test('stores the engine only for a hunt with a pack, and then no page without its engine', async () => {
+    const withEngine = (build: string) => `${page(build)}<meta name="cairn-offline-assets" content="${build}.wasm" />`;
+    const serving = (build: string, engine: string) => (path: string) =>
+      path === 'h/city' ? new Response(withEngine(build)) : path === engine ? new Response() : node(build)(path);
+    network = serving('old', 'old.wasm');
+    await navigate();
+    expect(storedPaths()).not.toContain('old.wasm');
+
+    await caches.open(packCache(app));
+    network = offline;
+    await expect(shell.complete(app, [])).rejects.toThrow();
+    network = serving('old', 'old.wasm');
+    await shell.complete(app, []);
+    network = serving('new', 'old.wasm');
+    expect(await navigate()).toBe(withEngine('old'));
+    await shell.prune([]);
+    expect(storedPaths()).toContain('old.wasm');
+  });
+
   test('does not wait long for a weak signal', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     network = () => new Promise(() => {});
@@ -118,7 +139,7 @@ test('media: exactly the listed files that fit and have their hash are kept, and
   await keepMedia(directory, [...['huge', 'locked', 'picture'].map(idOf), map]);
   expect(storedPaths()).toEqual([`v1/hunts/city/media/${map}`]);
   network = offline;
-  const response = await serveMedia(new Request(`${directory}${map}`, { headers: { Range: 'bytes=2-3' } }));
+  const response = await serveMedia(new Request(`${directory}${map}`, { headers: { Range: 'bytes=2-3' } }), app);
   expect([response.status, await response.text()]).toEqual([206, '23']);
 });
 

@@ -7,6 +7,7 @@ import { Link, usePath } from '../../ui/router';
 import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
+import { Offline } from './Offline';
 
 /** From this long before the deadline, in milliseconds, there is a warning about unsent guesses. */
 const WARNING_MS = 15 * 60_000;
@@ -66,6 +67,7 @@ export function Banners() {
           <Link to="">{t.banner.results}</Link>
         </Callout>
       )}
+      <Offline />
     </div>
   );
 }

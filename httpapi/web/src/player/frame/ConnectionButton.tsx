@@ -7,6 +7,7 @@ import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { useAction } from '../errors';
 import { UnsentRow } from '../guess/Guesses';
+import { Offline } from './Offline';
 
 /** Shows the connection and the number of unsent guesses, and opens the list of them. */
 export function ConnectionButton() {
@@ -19,7 +20,7 @@ export function ConnectionButton() {
   const unsent = entries.filter((entry) => entry.status !== 'accepted');
   const queued = unsent.filter((entry) => entry.status === 'queued');
   // A guess on its first way to the server is not counted, or the label would flicker with every guess.
-  const delayed = connection === 'offline' || queued.some((entry) => entry.problem);
+  const delayed = connection === 'offline' || queued.some((entry) => entry.problem || entry.provisional);
   const label = t.status.connection[connection];
   return (
     <>
@@ -40,6 +41,7 @@ export function ConnectionButton() {
           <Callout tone={connection === 'offline' ? 'warn' : connection === 'live' ? 'good' : 'info'} title={label}>
             {t.outbox.connection[connection]}
           </Callout>
+          <Offline detailed />
           {!durable && <Callout tone="bad">{t.outbox.notDurable}</Callout>}
           {unsent.length === 0 ? (
             <p>{t.outbox.empty}</p>

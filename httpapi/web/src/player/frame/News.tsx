@@ -39,7 +39,7 @@ export function News() {
     entries.filter((entry) => entry.status === 'queued' && entry.problem).map((entry) => entry.key),
     (key) => {
       const entry = entries.find((entry) => entry.key === key && entry.status !== 'queued');
-      if (!entry || entry.result?.verdict === 'correct') return;
+      if (!entry || entry.provisional || entry.result?.verdict === 'correct') return;
       const subject = describeGuess(
         entry.guess,
         clues.find(({ id }) => id === entry.clue),

@@ -1,10 +1,11 @@
-import { useGame, useOutbox } from '../../data';
+import { useGame } from '../../data';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { isOpen } from '../clues/summary';
 import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
+import { useEntries } from './entries';
 
 interface Props {
   /** The guess is known to be the code of the finish. */
@@ -32,7 +33,7 @@ export function FinishDialog({ certain, ...rest }: Props) {
 export function FinishQuestion() {
   const game = useGame();
   const [asked, setAsked] = useTeamValue<string[]>('finish', []);
-  const keys = useOutbox().entries.flatMap(({ key, problem }) => (problem?.code === 'would_finish' ? key : []));
+  const keys = useEntries().flatMap(({ key, problem }) => (problem?.code === 'would_finish' ? key : []));
   const finished = usePlay().clock.state === 'finished';
   const key = keys.find((key) => !asked.includes(key));
   if (!key || finished) return null;

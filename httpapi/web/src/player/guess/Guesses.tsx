@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'preact/compat';
-import { isMiss, mediaUrl, useGame, type Clue, type Entry } from '../../data';
+import { isMiss, isPurchase, mediaUrl, useGame, type Clue, type Entry } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
@@ -92,7 +92,7 @@ export function RejectedGuesses() {
 export function DelayedGuesses() {
   const game = useGame();
   const { clues, phase } = usePlay();
-  const sent = useEntries().filter((entry) => entry.status === 'accepted' && entry.delayed);
+  const sent = useEntries().filter((entry) => entry.status === 'accepted' && entry.delayed && (entry.kept || !entry.provisional));
   if (sent.length === 0) return null;
   const isKept = (entry: Entry) => entry.kept && phase !== 'ended';
   const settled = sent.filter((entry) => !isKept(entry));
@@ -149,7 +149,7 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
           {showClue && <p className="small">{problemMessage(entry.problem?.code)}</p>}
           {sender.feedback}
           <div className="row">
-            {phase === 'playing' && (
+            {phase === 'playing' && !isPurchase(entry) && (
               <Button busy={sender.busy} onClick={() => sender.send(entry.guess, discard)}>
                 {t.outbox.resend}
               </Button>

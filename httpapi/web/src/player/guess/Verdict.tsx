@@ -1,4 +1,4 @@
-import { ArrowRight } from 'lucide-preact';
+import { ArrowRight, CloudUpload } from 'lucide-preact';
 import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { serverClock, useConnection, useNow, type Clue, type Submission } from '../../data';
 import { format, t } from '../../i18n';
@@ -37,6 +37,11 @@ export function Verdict({ entry, on, children }: Props) {
   return (
     <div ref={ref} className="verdict" role="status">
       {entry && <Outcome key={state} entry={entry} on={on} />}
+      {entry?.unconfirmed && (
+        <p className="provisional row muted small">
+          <CloudUpload /> {t.offline.provisional}
+        </p>
+      )}
       {children}
     </div>
   );
@@ -82,13 +87,13 @@ function explain(result: Submission, { guess, kept }: ClueEntry, clue?: Clue): s
   }
 }
 
-function Queued({ entry: { problem, notBefore = 0 } }: { entry: ClueEntry }) {
+function Queued({ entry: { problem, judging, notBefore = 0 } }: { entry: ClueEntry }) {
   const offline = useConnection() === 'offline';
   const wait = notBefore - useNow(1000);
-  if (!problem && !offline) {
+  if (judging || (!problem && !offline)) {
     return (
       <p className="row muted">
-        <Spinner /> {t.verdict.sending}
+        <Spinner /> {problem || offline ? t.offline.judging : t.verdict.sending}
       </p>
     );
   }

@@ -13,7 +13,7 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { useMemo } from 'preact/compat';
-import { isMiss, useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
+import { asShown, isMiss, isPurchase, useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
 import { t } from '../../i18n';
 import type { Tone } from '../../ui/Callout';
 import { useTeamValue } from '../storage';
@@ -21,6 +21,8 @@ import { useTeamValue } from '../storage';
 export interface ClueEntry extends Entry {
   /** The clue that the guess was for, as far as it is known. */
   clue?: string;
+  /** Its outcome is the phone's own. */
+  unconfirmed: boolean;
 }
 
 /**
@@ -31,11 +33,16 @@ export function useScanOrigins() {
   return useTeamValue<Record<string, string>>('scans', {});
 }
 
+/** Returns the guesses as the player sees them; see asShown. */
 export function useEntries(): ClueEntry[] {
   const { entries } = useOutbox();
   const [origins] = useScanOrigins();
   return useMemo(
-    () => entries.map((entry) => ({ ...entry, clue: entry.guess.clue ?? entry.result?.clue ?? origins[entry.key] })),
+    () => entries.filter((entry) => !isPurchase(entry)).map((stored) => {
+ const entry = asShown(stored);
+ const clue = entry.guess.clue ?? entry.result?.clue ?? origins[entry.key];
+ return { ...entry, clue, unconfirmed: entry !== stored };
+}),
     [entries, origins],
   );
 }
@@ -91,7 +98,8 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
 }
 
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
-export function describeGuess({ answer, photo, media }: Guess & { media?: string }, clue?: Clue): string {
+export function describeGuess({ answer, photo, media, hint, skip }: Guess & { media?: string }, clue?: Clue): string {
+  if (hint || skip) return hint ? t.offline.hint : t.hints.skip;
   if (clue?.kinds.includes('video') && (photo || media)) return t.clues.kinds.video;
   if (photo || media) return t.guesses.photo;
   if (answer === 'continue' && clue?.kinds.includes('continue')) return t.story.continue;

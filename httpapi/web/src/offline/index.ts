@@ -1,0 +1,4 @@
+/** Offline play. The server lists what only this module imports separately, so that other hunts never fetch it. */
+
+export { OfflineStatus } from './OfflineStatus';
+export { OfflinePlay } from './play';
