@@ -22,8 +22,8 @@ export interface StoredEntry extends Entry {
   tried?: string[];
   /** How often its code was queued again, or its photo uploaded again. */
   resends?: number;
-  /** It was queued again after a rejection. */
-  retried?: boolean;
+  /** How often it was queued again after a rejection. */
+  retries?: number;
 }
 
 /** Safari cannot store a Blob in private browsing. */

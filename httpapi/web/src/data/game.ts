@@ -144,14 +144,14 @@ export class Game {
     await this.act((params, player) =>
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { clue, hint, player } })),
     );
-};
+  };
 
   skip = async (clue: string) => {
     if (await this.offline.get()?.buy({ clue, skip: true })) return;
     await this.act((params, player) =>
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
     );
-};
+  };
 
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {
@@ -290,7 +290,13 @@ export class Game {
     this.offlineFailed.set(!module);
     if (!module) return;
     const { store } = this;
-    const offline = new module.OfflinePlay({ owner, store, outbox: this.current!.outbox, stopped, changed: () => this.publish() });
+    const offline = new module.OfflinePlay({
+      owner,
+      store,
+      outbox: this.current!.outbox,
+      stopped,
+      changed: () => this.publish(),
+    });
     this.offline.set(offline);
     await offline.restored;
   }

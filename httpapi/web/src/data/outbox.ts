@@ -107,7 +107,10 @@ export function nextToSend(entries: StoredEntry[], isHeld: (entry: StoredEntry) 
   const held: StoredEntry[] = [];
   for (const entry of entries.filter((e) => e.status === 'queued')) {
     const behind = (h: StoredEntry) =>
-      entry.provisional || entry.origin?.chained || h.guess.clue === entry.guess.clue || (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
+      entry.provisional ||
+      entry.origin?.chained ||
+      h.guess.clue === entry.guess.clue ||
+      (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
     if (!isHeld(entry) && !needsUpload(entry) && !held.some(behind)) return entry;
     held.push(entry);
   }
@@ -164,10 +167,14 @@ export class Outbox {
     this.notifyTabs(false);
   }
 
-  /** Queues rejected entries again in their places, each at most once. Their keys must not be spent. */
+  /** Queues rejected entries again in their places, each at most MAX_RESENDS times. Their keys must not be spent. */
   async retry(selected: (entry: Entry) => boolean): Promise<void> {
-    const entries = (await this.table.list()).filter((e) => e.status === 'rejected' && !e.retried && selected(e));
-    for (const { key } of entries) await this.table.update(key, { status: 'queued', problem: undefined, retried: true });
+    const entries = (await this.table.list()).filter(
+      (e) => e.status === 'rejected' && (e.retries ?? 0) < MAX_RESENDS && selected(e),
+    );
+    for (const { key, retries = 0 } of entries) {
+      await this.table.update(key, { status: 'queued', problem: undefined, retries: retries + 1 });
+    }
     if (entries.length > 0) void this.sender.run();
   }
 
@@ -278,7 +285,9 @@ export class Outbox {
         const result = await this.send(entry);
         this.failures = 0;
         const kept =
-          !!result && cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
+          !!result &&
+          cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) &&
+          (entry.resends ?? 0) < MAX_RESENDS;
         await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));
@@ -287,7 +296,15 @@ export class Outbox {
     }
   }
 
-  private async send({ key, guess, player, claimedAt, delayed, media, origin }: StoredEntry): Promise<Submission | undefined> {
+  private async send({
+    key,
+    guess,
+    player,
+    claimedAt,
+    delayed,
+    media,
+    origin,
+  }: StoredEntry): Promise<Submission | undefined> {
     const { hunt, team } = this.options;
     const { photo, mayFinish, hint, skip, ...fields } = guess;
     const no_finish = guess.clue || mayFinish ? undefined : true;

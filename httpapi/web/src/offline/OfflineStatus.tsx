@@ -11,6 +11,7 @@ import { Progress } from '../ui/Progress';
 import { usePath } from '../ui/router';
 import { differences, type Difference } from './differences';
 import './offline.css';
+import { WAITING } from './pack';
 import type { OfflinePlay } from './play';
 
 /** How many differences are listed for one reason. */
@@ -53,8 +54,11 @@ function formatSize(bytes: number): string {
 }
 
 function Readiness({ play, detailed }: Props) {
-  const { hunt, phase } = usePlay();
-  const [status] = useCell(play.pack.status);
+  const { hunt, clues, phase } = usePlay();
+  const [stored] = useCell(play.pack.status);
+  const [base] = useCell(play.pack.base);
+  // The key of the first clues comes with the first checkpoint after the start.
+  const status = stored.state === 'ready' && clues.length > 0 && !base?.started ? WAITING : stored;
   if (status.state === 'checking') return null;
   if (status.state === 'blocked') {
     if (status.obstacle === 'reload') return <NeedsReload />;

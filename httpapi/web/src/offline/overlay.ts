@@ -88,6 +88,11 @@ export class Overlay {
     return this.evaluator.run();
   }
 
+  /** Applies a change by time that a timer has missed. */
+  updateIfExpired(): void {
+    if (this.expiresAt() <= serverClock.now()) void this.update();
+  }
+
   state(): GameState {
     const server = this.options.server.get();
     const output = this.last?.output;
@@ -119,7 +124,12 @@ export class Overlay {
   async allows(guess: Guess): Promise<boolean> {
     const base = this.options.base.get();
     if (!base) return false;
-    const trial: Entry = { key: 'trial', guess, claimedAt: new Date(serverClock.now()).toISOString(), status: 'queued' };
+    const trial: Entry = {
+      key: 'trial',
+      guess,
+      claimedAt: new Date(serverClock.now()).toISOString(),
+      status: 'queued',
+    };
     const output = await this.run(base, [...this.replayed(base), trial]);
     return output?.outcomes.at(-1)?.state === 'judged';
   }
@@ -139,7 +149,8 @@ export class Overlay {
     });
   }
 
-  private pending(): Entry[] {
+  /** Returns the queued entries whose outcome the player has been shown. */
+  pending(): Entry[] {
     return this.entries().filter((entry) => entry.status === 'queued' && entry.provisional);
   }
 
@@ -186,6 +197,7 @@ export class Overlay {
       const output = (await this.run(base, replayed)) ?? (this.active ? this.last?.output : undefined);
       this.last = { base, ids, output };
     }
+    if (this.options.stopped.aborted) return undefined;
     const { output } = this.last;
     const server = this.options.server.get();
     const outcomeOf = (entry: Entry) => output && toProvisional(entry, output);

@@ -100,7 +100,9 @@ export class Shell {
     if (this.updates > 0) return;
     const [pages, assets] = await Promise.all([this.open('pages'), this.open('assets')]);
     const candidates = await assets.keys();
-    const lists = await Promise.all((await pages.matchAll()).map(async (page) => listedAssets(await page.text(), true)));
+    const lists = await Promise.all(
+      (await pages.matchAll()).map(async (page) => listedAssets(await page.text(), true)),
+    );
     const needed = new Set([running, ...lists].flat().map((name) => this.root + name));
     await Promise.all(candidates.filter(({ url }) => !needed.has(url)).map(({ url }) => assets.delete(url)));
   }

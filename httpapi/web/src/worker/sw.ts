@@ -73,7 +73,6 @@ async function prepare({ hunt, series, assets, offlineAssets = [] }: Keep, repor
     await self.clients.claim();
     await shell.complete(`${root}h/${hunt}`, [...offlineAssets, ...assets], (done, total) => report({ done, total }));
     if (series) await shell.keep(`${root}h/${series}`, []);
-    await mediaQueue;
     report({ error: undefined });
   } catch (error) {
     report({ error: (error as Error).name });

@@ -92,7 +92,9 @@ export function RejectedGuesses() {
 export function DelayedGuesses() {
   const game = useGame();
   const { clues, phase } = usePlay();
-  const sent = useEntries().filter((entry) => entry.status === 'accepted' && entry.delayed && (entry.kept || !entry.provisional));
+  const sent = useEntries().filter(
+    (entry) => entry.status === 'accepted' && entry.delayed && (entry.kept || !entry.provisional),
+  );
   if (sent.length === 0) return null;
   const isKept = (entry: Entry) => entry.kept && phase !== 'ended';
   const settled = sent.filter((entry) => !isKept(entry));

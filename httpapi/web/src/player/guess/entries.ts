@@ -38,11 +38,14 @@ export function useEntries(): ClueEntry[] {
   const { entries } = useOutbox();
   const [origins] = useScanOrigins();
   return useMemo(
-    () => entries.filter((entry) => !isPurchase(entry)).map((stored) => {
- const entry = asShown(stored);
- const clue = entry.guess.clue ?? entry.result?.clue ?? origins[entry.key];
- return { ...entry, clue, unconfirmed: entry !== stored };
-}),
+    () =>
+      entries
+        .filter((entry) => !isPurchase(entry))
+        .map((stored) => {
+          const entry = asShown(stored);
+          const clue = entry.guess.clue ?? entry.result?.clue ?? origins[entry.key];
+          return { ...entry, clue, unconfirmed: entry !== stored };
+        }),
     [entries, origins],
   );
 }

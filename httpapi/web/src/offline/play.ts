@@ -1,0 +1,128 @@
+/** Connects the pack and the overlay to the store and the outbox. */
+
+import { newKey } from '../data/api';
+import type { Entry, Guess, Origin } from '../data/model';
+import type { Outbox } from '../data/outbox';
+import type { GameStore } from '../data/store';
+import { Task } from '../data/task';
+import { serverClock } from '../data/time';
+import { stored } from '../player/storage';
+import { ClockGuard, type ClockReading } from './clock';
+import { Overlay } from './overlay';
+import { Pack } from './pack';
+
+/** Milliseconds between two checks of the phone's clock. */
+const CLOCK_INTERVAL = 5000;
+
+export interface PlayOptions {
+  owner: string;
+  store: GameStore;
+  outbox: Outbox;
+  /** Called after the overlay's state or entries may have changed. */
+  changed(): void;
+  stopped: AbortSignal;
+}
+
+export class OfflinePlay {
+  readonly pack: Pack;
+  readonly overlay: Overlay;
+  /** Resolves once the overlay has what was played before this page was opened. */
+  readonly restored: Promise<void>;
+  private readonly phone: string;
+  private readonly checkClock: () => void;
+  /** What the last checkpoint was requested for. */
+  private causes: unknown[] = [];
+
+  constructor(private readonly options: PlayOptions) {
+    const { owner, store, outbox, changed, stopped } = options;
+    const server = store.state;
+    const { connection } = store.sync;
+    const hunt = server.get().hunt!.id;
+
+    const phone = stored(`${hunt}/phone`, '');
+    phone.set(phone.get() || newKey());
+    this.phone = phone.get();
+
+    const reading = stored<ClockReading | undefined>(`${hunt}/clock`, undefined);
+    const guard = new ClockGuard(serverClock, reading.get());
+    this.checkClock = () => reading.set(guard.check());
+    void new Task(async () => {
+      this.checkClock();
+      // Timers stop while a phone sleeps.
+      this.overlay.updateIfExpired();
+      return CLOCK_INTERVAL;
+    }, stopped).run();
+
+    this.pack = new Pack({
+      owner,
+      server,
+      stopped,
+      entries: () => outbox.state.get().entries,
+      accepts: (base) => this.overlay.accepts(base),
+    });
+    this.overlay = new Overlay({
+      server,
+      connection,
+      outbox,
+      changed,
+      stopped,
+      base: this.pack.base,
+      reread: () => store.reread(),
+      evaluate: (base, actions) => this.pack.evaluate(base, actions),
+    });
+    for (const input of [server, connection, outbox.state]) {
+      stopped.addEventListener(
+        'abort',
+        input.subscribe(() => stopped.aborted || this.follow()),
+      );
+    }
+    this.restored = this.restore();
+  }
+
+  /** Returns what to store with an action that is made now. */
+  originOf({ clue }: Guess): Origin {
+    this.checkClock();
+    const since = Date.parse(this.options.store.state.get().timeline.at(-1)?.at ?? '1970');
+    const chained = this.overlay.pending().length > 0 && !(this.overlay.isConnected() && this.hasTask(clue));
+    return { contact: this.pack.contact, phone: this.phone, since, chained };
+  }
+
+  /** Queues a hint or a skip if the phone can grant it, and resolves with true once the state has its effect. */
+  async buy(purchase: Guess): Promise<boolean> {
+    const { hunt, player } = this.options.store.state.get();
+    if (hunt?.offline !== 'all' || !(await this.overlay.allows(purchase))) return false;
+    await this.options.outbox.add(purchase, player, true, this.originOf(purchase));
+    await this.overlay.update();
+    return true;
+  }
+
+  private async restore(): Promise<void> {
+    const [entries] = await Promise.all([this.options.outbox.reload(), this.pack.restored]);
+    this.follow();
+    if (entries.some((entry) => entry.provisional)) await this.overlay.update();
+  }
+
+  /** Reports whether the server has given the team a clue's task. */
+  private hasTask(id?: string): boolean {
+    return this.options.store.state.get().clues.some((clue) => clue.id === id && !clue.arrive);
+  }
+
+  private follow(): void {
+    const { store, outbox } = this.options;
+    const { hunt, team, clues, timeline } = store.state.get();
+
+    // Values that change with other teams' solves are no reason for a request: every phone would make one.
+    const connected = this.overlay.isConnected();
+    const causes = [connected, hunt, timeline, clues.length, team?.clock?.state, this.overlay.pending().length > 0];
+    const changed = causes.some((cause, i) => cause !== this.causes[i]);
+    if (changed && (connected || this.causes.length === 0)) this.pack.refresh();
+    this.causes = causes;
+
+    // After the server has overruled one step, the rest of the chain counts once the team has made up for it.
+    const unlocked = ({ provisional, problem, guess }: Entry) =>
+      !!provisional &&
+      ((problem?.code === 'clue_locked' && clues.some(({ id }) => id === guess.clue)) ||
+        (problem?.code === 'not_arrived' && this.hasTask(guess.clue)));
+    if (outbox.state.get().entries.some(unlocked)) void outbox.retry(unlocked);
+  }
+}
