@@ -129,7 +129,7 @@ function Differences() {
     setDismissed(all.map(({ id }) => id));
     // Other rejected guesses stay, because they can be sent again.
     for (const { entry, reason } of shown) {
-      if (entry && (isPurchase(entry) || reason === 'reset')) void game.discard(entry.key);
+      if (entry && ((isPurchase(entry) && reason !== 'locked') || reason === 'reset')) void game.discard(entry.key);
     }
   }
   return (

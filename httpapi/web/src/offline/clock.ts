@@ -15,12 +15,12 @@ export interface ClockReading {
 
 /**
  * Compares the phone's clock with the monotonic one. A step back is compensated. A step forward cannot be told from
- * sleep, during which the monotonic clock may stop, so it is accepted, and so is the step that takes it back.
+ * sleep, during which the monotonic clock may stop, so it is accepted. A step that reverts the last one is treated like it.
  */
 export class ClockGuard {
   private skew = Date.now() - performance.now();
   private offset: number;
-  private lastForward = 0;
+  private lastStep = 0;
 
   constructor(
     private readonly clock: ServerClock,
@@ -36,13 +36,11 @@ export class ClockGuard {
     const step = skew - this.skew;
     const corrected = Math.abs(this.clock.offset - this.offset) > TOLERANCE;
     if (corrected) {
-      this.lastForward = 0;
-    } else if (step > TOLERANCE) {
-      this.lastForward = step;
-    } else if (step < -TOLERANCE) {
-      const reverts = this.lastForward > MANUAL_ERROR && Math.abs(step + this.lastForward) < MANUAL_ERROR;
-      if (!reverts) this.clock.compensate(step);
-      this.lastForward = 0;
+      this.lastStep = 0;
+    } else if (Math.abs(step) > TOLERANCE) {
+      const reverts = Math.abs(this.lastStep) > MANUAL_ERROR && Math.abs(step + this.lastStep) < MANUAL_ERROR;
+      if ((reverts ? this.lastStep : step) < 0) this.clock.compensate(step);
+      this.lastStep = reverts ? 0 : step;
     }
     this.skew = skew;
     this.offset = this.clock.offset;
