@@ -14,6 +14,8 @@ export class Proxy {
   private readonly open = new Map<ServerResponse, string>();
   private readonly sockets = new Map<Duplex, string>();
   private readonly cut = new Set<string>();
+  /** The User-Agents whose requests and messages get neither a response nor an error. */
+  readonly stalled = new Set<string>();
   /** The User-Agents whose WebSocket handshakes are rejected. */
   readonly withoutSockets = new Set<string>();
   private trap?: { pattern: RegExp; sprung(upstream: string): void };
@@ -68,6 +70,7 @@ export class Proxy {
     const agent = req.headers['user-agent'] ?? '';
     client.on('error', () => {}).on('close', () => this.sockets.delete(client));
     this.sockets.set(client, agent);
+    if (this.stalled.has(agent)) return;
     if (this.withoutSockets.has(agent)) return void client.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
     const { upstream, node } = (await this.dial()) ?? {};
     if (!node || client.destroyed || this.cut.has(agent)) return void [client, node].map((end) => end?.destroy());
@@ -76,9 +79,10 @@ export class Proxy {
     client.on('close', () => node.destroy());
     const headers = Object.entries(req.headers).map(([name, value]) => `${name}: ${value}\r\n`);
     node.write(`GET ${req.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
-    client.pipe(node);
+    client.on('data', (chunk) => this.stalled.has(agent) || node.write(chunk)).on('end', () => node.end());
     const guess = `POST ${req.url!.replace(/socket.*/, 'submissions')}`;
     node.on('data', (chunk) => {
+      if (this.stalled.has(agent)) return;
       // A server's frames are not masked, and small ones are not compressed.
       if (chunk.includes('{"result":')) this.log.push({ agent, request: guess });
       if (!chunk.includes('{"result":') || !this.trap?.pattern.test(guess)) return void client.write(chunk);
@@ -93,6 +97,7 @@ export class Proxy {
     if (this.cut.has(agent)) return void res.destroy();
     this.open.set(res, agent);
     res.on('close', () => this.open.delete(res));
+    if (this.stalled.has(agent)) return;
     const body = await buffer(req);
     for (const upstream of this.upstreams) {
       const out = request(upstream + req.url, { method: req.method, headers: req.headers, agent: false }).end(body);

@@ -261,6 +261,19 @@ test('only the guesses that depend on a photo wait for its upload', async () => 
   expect(server.uploads).toHaveLength(1);
 });
 
+test('a photo is uploaded only after the actions that unlock its clue', async () => {
+  const phone = open();
+  server.fault = networkError;
+  await phone.add('unlocks p');
+  const origin = { phone: 'p', since: 0, chained: true };
+  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false, origin);
+  await advance(MAX_BACKOFF);
+  expect(server.uploads).toEqual([]);
+  server.fault = undefined;
+  await advance(MAX_BACKOFF);
+  expect(phone.statuses()).toEqual(['accepted', 'accepted']);
+});
+
 describe('a code that matches no open clue', () => {
   async function scanOffline() {
     const phone = open();

@@ -86,6 +86,12 @@ function needsUpload({ status, guess, media }: StoredEntry): boolean {
   return status === 'queued' && !!guess.photo && !media;
 }
 
+/** The server takes a photo only while its clue is open, so a chained one waits for the actions before it. */
+function nextToUpload(entries: StoredEntry[]): StoredEntry | undefined {
+  const queued = entries.filter((e) => e.status === 'queued');
+  return queued.find((e, i) => needsUpload(e) && (i === 0 || !e.origin?.chained));
+}
+
 /** Runs work under a lock. After `wait` milliseconds the lock is taken from its holder, which may be frozen. */
 async function exclusively<T>(name: string, wait: number, work: (lost: AbortSignal) => Promise<T>) {
   let result: T | undefined;
@@ -248,10 +254,10 @@ export class Outbox {
 
   /** Uploads the oldest photo, while other guesses are sent. It returns the milliseconds until the next attempt. */
   private async uploadNext(): Promise<number | undefined> {
-    const photo = (await this.table.list()).find(needsUpload)?.guess.photo;
+    const photo = nextToUpload(await this.table.list())?.guess.photo;
     if (!photo) return undefined;
     return exclusively(`cairn upload ${this.options.owner}`, uploadTimeout(photo), async () => {
-      const entry = (await this.table.list()).find(needsUpload);
+      const entry = nextToUpload(await this.table.list());
       let retryIn: number | undefined;
       try {
         if (entry) await this.table.update(entry.key, { media: await this.upload(entry.guess.photo!) });
@@ -271,7 +277,7 @@ export class Outbox {
       const entries = await this.reload();
       if (retryIn !== undefined || this.options.stopped.aborted) return retryIn;
       if (lost.aborted) return LOCK_TIMEOUT;
-      if (entries.some(needsUpload)) void this.uploader.run();
+      if (nextToUpload(entries)) void this.uploader.run();
       const codes = entries.filter((e) => this.mayMatchNow(e));
       for (const code of codes) await this.resend(code);
       if (codes.length > 0) continue;
@@ -296,22 +302,11 @@ export class Outbox {
     }
   }
 
-  private async send({
-    key,
-    guess,
-    player,
-    claimedAt,
-    delayed,
-    media,
-    origin,
-  }: StoredEntry): Promise<Submission | undefined> {
+  private async send(entry: StoredEntry): Promise<Submission | undefined> {
+    const { key, guess, player, claimedAt, delayed, media, origin } = entry;
     const { hunt, team } = this.options;
     const { photo, mayFinish, hint, skip, ...fields } = guess;
     const no_finish = guess.clue || mayFinish ? undefined : true;
-    if (photo && !media) {
-      media = await this.upload(photo);
-      await this.table.update(key, { media });
-    }
     const waited = delayed || serverClock.now() - Date.parse(claimedAt) >= WAITED;
     const claimed_at = waited || this.options.nearDeadline?.() ? claimedAt : undefined;
     const proof = claimed_at && origin ? { contact: origin.contact, phone: origin.phone } : {};

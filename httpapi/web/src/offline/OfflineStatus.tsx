@@ -1,7 +1,7 @@
 import { CircleCheck, CloudDownload, CloudUpload, Lock, RefreshCw } from 'lucide-preact';
+import type { JSX } from 'preact';
 import { isPurchase, useGame, useOutbox, type Entry } from '../data';
 import { format, t } from '../i18n';
-import { NeedsReload } from '../player/frame/Offline';
 import { describeGuess, rejection, verdictStyle } from '../player/guess/entries';
 import { useCell, useTeamValue } from '../player/storage';
 import { usePlay } from '../player/usePlay';
@@ -20,20 +20,23 @@ const MAX_LISTED = 5;
 interface Props {
   play: OfflinePlay;
   detailed: boolean;
+  /** Importing it would add a file to every hunt's first load. */
+  needsReload: JSX.Element;
 }
 
 /** The banners of offline play. The detailed form is for the connection's dialog. */
-export function OfflineStatus({ play, detailed }: Props) {
+export function OfflineStatus(props: Props) {
+  const { play, detailed } = props;
   const { phase } = usePlay();
   const [section] = usePath().split('/');
   const pending = useOutbox().entries.filter((entry) => entry.status === 'queued' && entry.provisional).length;
-  if (detailed) return <Readiness play={play} detailed />;
+  if (detailed) return <Readiness {...props} />;
   if (!['', 'clues', 'c', 'results'].includes(section!)) return null;
   const results = section === 'results' || (section === '' && phase === 'ended');
   return (
     <>
       <Differences />
-      {section === '' && !results && <Readiness play={play} detailed={phase === 'lobby'} />}
+      {section === '' && !results && <Readiness {...props} detailed={phase === 'lobby'} />}
       {pending > 0 && (results || phase === 'paused') && (
         <Callout tone="info" icon={CloudUpload} title={t.offline.unsent}>
           {phase === 'paused' ? t.offline.unsentPaused : t.offline.unsentHelp}
@@ -53,7 +56,7 @@ function formatSize(bytes: number): string {
   return value.toLocaleString(document.documentElement.lang, { style: 'unit', unit, maximumFractionDigits: 1 });
 }
 
-function Readiness({ play, detailed }: Props) {
+function Readiness({ play, detailed, needsReload }: Props) {
   const { hunt, clues, phase } = usePlay();
   const [stored] = useCell(play.pack.status);
   const [base] = useCell(play.pack.base);
@@ -61,7 +64,7 @@ function Readiness({ play, detailed }: Props) {
   const status = stored.state === 'ready' && clues.length > 0 && !base?.started ? WAITING : stored;
   if (status.state === 'checking') return null;
   if (status.state === 'blocked') {
-    if (status.obstacle === 'reload') return <NeedsReload />;
+    if (status.obstacle === 'reload') return needsReload;
     return (
       <Callout tone="warn" title={t.offline.notReady}>
         {t.offline.obstacles[status.obstacle]}

@@ -7,7 +7,7 @@
  * 3. A new checkpoint does not take back the outcome of an action that is still queued; see accepts.
  */
 
-import { sleep } from '../data/browser';
+import { isVisible, sleep } from '../data/browser';
 import type { Connection, Entry, GameState, Guess, Provisional } from '../data/model';
 import type { Observable } from '../data/observable';
 import { isPurchase, type Outbox } from '../data/outbox';
@@ -188,7 +188,8 @@ export class Overlay {
   /** Returns the milliseconds until the next run, if one is needed. */
   private async evaluate(): Promise<number | undefined> {
     const base = this.options.base.get();
-    if (!base) return undefined;
+    // A hidden tab has an old checkpoint, and would repeat the key derivations of the visible one.
+    if (!base || (this.last && !isVisible())) return undefined;
     const replayed = this.replayed(base);
     const ids = replayed.map(actionId);
     const expired = this.expiresAt() <= serverClock.now();

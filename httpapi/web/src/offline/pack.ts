@@ -76,7 +76,7 @@ export class Pack {
   private codeKeys: CodeKeys = {};
 
   constructor(private readonly options: PackOptions) {
-    const { server, owner, stopped } = options;
+    const { server, stopped } = options;
     this.path = { hunt: server.get().hunt!.id, team: server.get().team!.id };
     this.storage = new PackStorage(this.path.hunt, stopped);
     this.files = new Files(this.path.hunt, this.path.team, this.storage);
@@ -84,8 +84,7 @@ export class Pack {
     this.installer = this.retrying(() => this.install());
     this.adopter = this.retrying(() => this.adopt());
     stopped.addEventListener('abort', () => this.engine?.then((engine) => engine.close()).catch(() => {}));
-    this.restored = this.restore(owner).catch(() => {});
-    void this.installer.run();
+    this.restored = this.restore();
   }
 
   /** The newest proof of contact with the server. */
@@ -111,14 +110,17 @@ export class Pack {
     return output;
   }
 
-  private async restore(owner: string): Promise<void> {
-    const { base, codeKeys = {} } = await this.storage.open(owner);
-    this.codeKeys = codeKeys;
+  /** Reads what an earlier page or another tab has stored, unless this one has something newer. */
+  async restore(): Promise<void> {
+    const { base, codeKeys } = (await this.storage.open(this.options.owner).catch(() => undefined)) ?? {};
+    this.codeKeys = { ...this.codeKeys, ...codeKeys };
+    if (!base || base.requestedAt <= (this.latest?.requestedAt ?? 0)) return;
     this.latest = base;
     this.saved = base;
-    this.stored = base?.pack;
-    this.usable = base?.pack;
+    this.stored = base.pack;
+    this.usable = base.pack;
     this.base.set(base);
+    void this.installer.run();
   }
 
   private async run({ pack, checkpoint }: Base, actions: Action[]): Promise<Output> {
@@ -181,6 +183,7 @@ export class Pack {
     if (hunt.state === 'draft' && state.team!.kind !== 'test') return;
     if (!this.latest && this.status.get().state === 'checking') this.status.set(WAITING);
     const accepted = this.options.entries().flatMap(({ key, status }) => (status === 'accepted' ? key : []));
+    const requestedAt = serverClock.now();
     const params = { path: this.path };
     const checkpoint = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/checkpoint', { params }));
     if (!checkpoint.pack) throw new Error('the response is not from a node');
@@ -191,7 +194,8 @@ export class Pack {
     }
     const paths = [hunt.brand?.logo_url, hunt.brand?.cover_url, ...mediaOf(state).map((id) => mediaUrl(id, hunt.id))];
     const urls = [...new Set(paths.flatMap((path) => (path ? absolute(path) : [])))];
-    this.latest = { pack, checkpoint, accepted, urls, huntVersion: hunt.version, started: state.clues.length > 0 };
+    const started = state.clues.length > 0;
+    this.latest = { pack, checkpoint, accepted, urls, requestedAt, huntVersion: hunt.version, started };
     await this.adopter.run();
     void this.installer.run();
     await sleep(SPACING, this.options.stopped);

@@ -1,6 +1,7 @@
 /** Connects the pack and the overlay to the store and the outbox. */
 
 import { newKey } from '../data/api';
+import { isVisible, onEnvironmentChange } from '../data/browser';
 import type { Entry, Guess, Origin } from '../data/model';
 import type { Outbox } from '../data/outbox';
 import type { GameStore } from '../data/store';
@@ -76,6 +77,7 @@ export class OfflinePlay {
         input.subscribe(() => stopped.aborted || this.follow()),
       );
     }
+    onEnvironmentChange(() => void this.resume(), stopped);
     this.restored = this.restore();
   }
 
@@ -102,6 +104,13 @@ export class OfflinePlay {
     if (entries.some((entry) => entry.provisional)) await this.overlay.update();
   }
 
+  /** Catches up with the tabs in which the team has played meanwhile. */
+  private async resume(): Promise<void> {
+    if (!isVisible()) return;
+    await this.pack.restore();
+    await this.options.outbox.reload();
+  }
+
   /** Reports whether the server has given the team a clue's task. */
   private hasTask(id?: string): boolean {
     return this.options.store.state.get().clues.some((clue) => clue.id === id && !clue.arrive);
@@ -119,10 +128,14 @@ export class OfflinePlay {
     this.causes = causes;
 
     // After the server has overruled one step, the rest of the chain counts once the team has made up for it.
-    const unlocked = ({ provisional, problem, guess }: Entry) =>
-      !!provisional &&
-      ((problem?.code === 'clue_locked' && clues.some(({ id }) => id === guess.clue)) ||
-        (problem?.code === 'not_arrived' && this.hasTask(guess.clue)));
+    const unlocked = ({ provisional, problem, guess }: Entry) => {
+      const clue = clues.find(({ id }) => id === guess.clue);
+      if (!provisional || !clue) return false;
+      if (problem?.code === 'not_arrived') return !clue.arrive;
+      // An upload names no clue, so its rejection may be that of another photo clue.
+      if (problem?.code === 'clue_closed') return !!guess.photo && clue.state === 'open';
+      return problem?.code === 'clue_locked';
+    };
     if (outbox.state.get().entries.some(unlocked)) void outbox.retry(unlocked);
   }
 }

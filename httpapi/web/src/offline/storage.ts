@@ -11,6 +11,8 @@ export interface Base {
   checkpoint: Schemas['Checkpoint'];
   /** The keys of the entries that the server had accepted. */
   accepted: string[];
+  /** In milliseconds on the server's clock. */
+  requestedAt: number;
   huntVersion: number;
   /** Whether the team had clues. */
   started: boolean;

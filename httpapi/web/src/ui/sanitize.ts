@@ -74,7 +74,7 @@ function rewriteImage(image: HTMLImageElement, media?: string) {
   button.append(image);
   // A reference without #audio or #video may still be a recording.
   image.onerror = async () => {
-    const response = await fetch(media, { method: 'HEAD' }).catch(() => undefined);
+    const response = await fetch(media, { headers: { Range: 'bytes=0-0' } }).catch(() => undefined);
     const kind = /^(audio|video)\//.exec(response?.headers.get('Content-Type') ?? '')?.[1];
     if (kind) button.replaceWith(player(kind, media, alt));
   };

@@ -12,10 +12,14 @@ export function Offline({ detailed = false }) {
   const play = useOfflinePlay();
   const [failed] = useCell(useGame().offlineFailed);
   if (failed) return <NeedsReload />;
-  return <Suspense fallback={null}>{play && <OfflineStatus play={play} detailed={detailed} />}</Suspense>;
+  return (
+    <Suspense fallback={null}>
+      {play && <OfflineStatus play={play} detailed={detailed} needsReload={<NeedsReload />} />}
+    </Suspense>
+  );
 }
 
-export function NeedsReload() {
+function NeedsReload() {
   const offline = useConnection() === 'offline';
   return (
     <Callout tone="warn" title={t.offline.notReady}>
