@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -30,6 +31,8 @@ type Checkpoint struct {
 	// State is the input of NewFork, and may be given to the team. Of locked clues it has the numbers of the rules,
 	// such as points, times and conditions, but no ids.
 	State []byte `cbor:"2,keyasint,omitempty"`
+	// Parts has the ids of the parts that the team has found. They must not be given to the team.
+	Parts map[fsm.ClueID][]uint32 `cbor:"3,keyasint,omitempty"`
 }
 
 type checkpointState struct {
@@ -38,6 +41,7 @@ type checkpointState struct {
 	Rules   *state.AnonymousRules `cbor:"3,keyasint,omitempty"`
 	Records []checkpointRecord    `cbor:"4,keyasint,omitempty"`
 	Values  []view.ClueValue      `cbor:"5,keyasint,omitempty"` // of unlocked clues, with the team's own bonuses
+	Level   feature.Level         `cbor:"6,keyasint,omitempty"` // of the partition
 }
 
 type checkpointRecord struct {
@@ -54,7 +58,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 	if t.Journal.Size() > MaxCheckpointJournal {
 		return nil, fsm.Errorf(fsm.TooLarge, "the team's history is too long for offline play; play with a connection")
 	}
-	s := checkpointState{Team: t.ID, LogTime: r.logTime()}
+	s := checkpointState{Team: t.ID, LogTime: r.logTime(), Level: r.m.Level()}
 	inTimeline := map[fsm.ClueID]bool{}
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)
@@ -82,7 +86,23 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 			s.Values = append(s.Values, v)
 		}
 	}
-	return &Checkpoint{Team: viewTeam(h, t, r.valuer(), s.LogTime, r.now()), State: wire.Marshal(&s)}, nil
+	return &Checkpoint{
+		Team: viewTeam(h, t, r.valuer(), s.LogTime, r.now()), State: wire.Marshal(&s), Parts: foundParts(h, t),
+	}, nil
+}
+
+func foundParts(h *hunt, t *state.Team) map[fsm.ClueID][]uint32 {
+	found := map[fsm.ClueID][]uint32{}
+	for i := range h.Rules.Clues {
+		c := &h.Rules.Clues[i]
+		p := t.Progress(h.Numbers[i])
+		for _, id := range c.Parts.IDs {
+			if p.HasPart(id) {
+				found[c.ID] = append(found[c.ID], id)
+			}
+		}
+	}
+	return found
 }
 
 // isMove reports whether a Fork applies commands of a kind.
@@ -110,16 +130,16 @@ func redactEvent(h *hunt, e event) {
 	case *reset:
 		e.Retired = slices.DeleteFunc(e.Retired, func(r state.Request) bool { return !isMove(r.Kind()) })
 	case *submitted:
-		e.part = PartNumber(h.partsOf(e.clue).IDs, e.part)
+		e.part = partNumber(h.partsOf(e.clue).IDs, e.part)
 	case *rejudged:
 		for i := range e.accepted {
-			e.accepted[i].Part = PartNumber(h.partsOf(e.clue).IDs, e.accepted[i].Part)
+			e.accepted[i].Part = partNumber(h.partsOf(e.clue).IDs, e.accepted[i].Part)
 		}
 	}
 }
 
-// PartNumber returns the id that a part has in a Fork, given the ids of its clue's parts.
-func PartNumber(ids []uint32, id uint32) uint32 {
+// partNumber returns the id that a part has in a Fork, given the ids of its clue's parts.
+func partNumber(ids []uint32, id uint32) uint32 {
 	i := slices.Index(ids, id)
 	if i < 0 && id != 0 { // an edit has removed it
 		return rules.MaxParts + 1

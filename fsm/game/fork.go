@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/feature"
@@ -21,6 +22,7 @@ type Fork struct {
 	team   *state.Team
 	values []view.ClueValue
 	now    fsm.Time
+	level  feature.Level
 }
 
 // ClueNames are the ids that a Checkpoint omits of one clue. Those that are not known stay empty, and a Fork then
@@ -32,8 +34,8 @@ type ClueNames struct {
 
 var errForkNames = errors.New("the checkpoint belongs to another version of the hunt")
 
-// NewFork restores Checkpoint.State, with names for each clue in the hunt's order. The state must be intact, and come
-// from the same build. The error wraps wire.ErrUnknownField if it has fields of a later one.
+// NewFork restores Checkpoint.State, with names for each clue in the hunt's order. The state must be intact. The
+// error wraps wire.ErrUnknownField if it has fields of a later release.
 func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 	var s checkpointState
 	if err := wire.UnmarshalStrict(encoded, &s); err != nil {
@@ -64,7 +66,7 @@ func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 		}
 	}
 	t, _ := h.Teams.Get(s.Team)
-	return &Fork{hunt: h, team: t, values: s.Values, now: s.LogTime}, nil
+	return &Fork{hunt: h, team: t, values: s.Values, now: s.LogTime, level: min(s.Level, feature.Latest)}, nil
 }
 
 func (s *checkpointState) restoreNames(names []ClueNames) error {
@@ -102,6 +104,12 @@ func (f *Fork) Contains(cmd Command) bool {
 	return found
 }
 
+// Resolve returns the clue that a matched guess would count for, or "" for a code of no unlocked clue.
+func (f *Fork) Resolve(cmd Submit) fsm.ClueID {
+	cmd.Others = slices.Clone(cmd.Others)
+	return cmd.resolve(f.hunt, f.team, f.now)
+}
+
 // Apply applies a Submit, TakeHint or SkipClue that the fork does not contain, and returns the input of
 // DecodeResult. Of the envelope it uses only the key. It does not check uploads or the hunt's budget.
 func (f *Fork) Apply(cmd Command) ([]byte, error) {
@@ -113,7 +121,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 		if err := h.checkRetired(t, cmd); err != nil {
 			return nil, err
 		}
-		h.scratch.level = feature.Latest
+		h.scratch.level = f.level
 		rec, err := cmd.decide(h, t, f.now)
 		if err != nil {
 			return nil, err

@@ -415,3 +415,6 @@ func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
 	}
 	return nil
 }
+
+// Level returns the partition's feature level.
+func (m *Machine) Level() feature.Level { return m.level }

@@ -13,7 +13,6 @@ declare const cairnEngine: {
 
 /** A key that the engine needs. hash-wasm derives it more than twice as fast as Go's WebAssembly. */
 interface Derivation {
-  name: string;
   password: string;
   /** In base64. */
   salt: string;
@@ -36,8 +35,8 @@ async function evaluate(input: Input): Promise<Reply<Output>> {
     const request = JSON.stringify({ ...input, codeKeys });
     const reply: Reply<Output> | { derive: Derivation } = JSON.parse(cairnEngine.evaluate(request));
     if (!('derive' in reply)) return reply;
-    const { name, salt, ...options } = reply.derive;
-    codeKeys[name] = await argon2id({ ...options, salt: Uint8Array.from(atob(salt), (c) => c.charCodeAt(0)) });
+    const salt = Uint8Array.from(atob(reply.derive.salt), (c) => c.charCodeAt(0));
+    codeKeys[reply.derive.password] = await argon2id({ ...reply.derive, salt });
   }
 }
 

@@ -1,0 +1,130 @@
+// Package pack builds the packs and checkpoints of a hunt. It decides what each section contains; package keygraph
+// decides which keys open it. It does no I/O and no slow key derivation.
+package pack
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/offline/keygraph"
+	"cairn/cluster/hunt/offline/payload"
+	"cairn/cluster/hunt/offline/seal"
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// Codes returns the answer.CodeKey of each code that seals something.
+func Codes(d *document.Document) []string { return keygraph.New(d).Codes() }
+
+// Config holds the inputs of Prepare that are not in the document.
+type Config struct {
+	// Secret is the same for all versions of the hunt.
+	Secret seal.Key
+	// CodeKeys has the result of seal.DeriveCode for each of Codes. Only Contents.Pack reads it.
+	CodeKeys map[string]seal.Key
+	// MediaTypes has the content type of each upload by its id. Other uploads are left out of packs.
+	MediaTypes map[string]string
+}
+
+// Contents is what the packs of all teams share. It is immutable and safe for concurrent use.
+//
+// Its methods take a team as its partition has returned it, with its route.
+type Contents struct {
+	sealer   *keygraph.Sealer
+	codeKeys map[string]seal.Key
+	level    feature.Level
+	public   []byte
+	media    map[seal.Node][]string
+	size     int
+}
+
+// Prepare encodes the sections of a valid document in its language.
+func Prepare(d *document.Document, config Config) (*Contents, error) {
+	b := newBuilder(d, config)
+	public, err := b.build()
+	if err != nil {
+		return nil, fmt.Errorf("encode the sections of a pack: %w", err)
+	}
+	c := &Contents{
+		sealer: b.graph.Sealer(config.Secret, b.sections), codeKeys: config.CodeKeys, level: 1,
+		public: public, media: b.media,
+	}
+	for feature.Check(d, c.level) != nil {
+		c.level++
+	}
+	for _, section := range b.sections {
+		const overhead = 256                // the entries of maps, and a share of the rules
+		c.size += 2*len(section) + overhead // the sealer retains the document too
+	}
+	return c, nil
+}
+
+// Size estimates the memory of c in bytes.
+func (c *Contents) Size() int { return c.size }
+
+// ID identifies the result of Pack, and is much cheaper.
+func (c *Contents) ID(t *view.Team) string {
+	sum := sha256.Sum256(fmt.Appendln(nil, payload.Format, c.level, c.sealer.ID(t), string(c.public)))
+	return hex.EncodeToString(sum[:16])
+}
+
+func (c *Contents) header(t *view.Team) payload.Header {
+	return payload.Header{Format: payload.Format, Level: c.level, Pack: c.ID(t)}
+}
+
+// Pack returns a team's encoded payload.Pack, and the media ids of its files, which must not reach the team.
+func (c *Contents) Pack(t *view.Team) (data []byte, media []string, err error) {
+	sealed, err := c.sealer.Pack(t, c.codeKeys)
+	if err != nil {
+		return nil, nil, err
+	}
+	for node := range sealed.Sections {
+		media = append(media, c.media[node]...)
+	}
+	slices.Sort(media)
+	data = wire.Marshal(&payload.Pack{Header: c.header(t), Public: c.public, Sealed: sealed})
+	return data, slices.Compact(media), nil
+}
+
+// State is a team's state under the version of the hunt that was prepared.
+type State struct {
+	Game   *game.Checkpoint
+	Shown  *content.ClueList // what the team sees online
+	Closed bool              // see content.Hunt
+}
+
+// Checkpoint returns a team's encoded payload.Checkpoint.
+func (c *Contents) Checkpoint(t *view.Team, s State) []byte {
+	visible := *t
+	if len(s.Shown.Clues) == 0 { // a partition also lists clues that the service hides before the start
+		visible.Clues = nil
+		visible.Complete = false
+	}
+	out := payload.Checkpoint{
+		Header: c.header(t), State: s.Game.State, Keys: c.sealer.Earned(&visible, s.Game.Parts), Closed: s.Closed,
+		Clues: map[fsm.ClueID]payload.Shown{},
+	}
+	if s.Closed {
+		out.Ending = s.Shown.Ending
+	}
+	for i := range s.Shown.Clues {
+		v := &s.Shown.Clues[i]
+		hints := map[string]string{}
+		for _, h := range v.Hints {
+			if h.Taken {
+				hints[h.ID] = h.Text
+			}
+		}
+		out.Clues[v.ID] = payload.Shown{
+			Value: v.Value, Solved: v.Solved, Bonus: v.Bonus, Solution: v.Solution, Hints: hints,
+		}
+	}
+	return wire.Marshal(&out)
+}

@@ -1,0 +1,203 @@
+package pack
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/match"
+	"cairn/cluster/hunt/offline/keygraph"
+	"cairn/cluster/hunt/offline/payload"
+	"cairn/cluster/hunt/offline/seal"
+	"cairn/fsm"
+)
+
+// builder encodes the plaintext of a hunt's sections.
+type builder struct {
+	doc    *document.Document
+	config Config
+	graph  *keygraph.Graph
+	all    bool // the mode
+	texts  *content.Hunt
+	uses   map[string][]payload.Use // by answer.CodeKey
+
+	sections map[seal.Node][]byte
+	media    map[seal.Node][]string
+	err      error
+}
+
+func newBuilder(d *document.Document, config Config) *builder {
+	return &builder{
+		doc: d, config: config, graph: keygraph.New(d), all: d.Offline == document.OfflineAll, texts: d.Content(),
+		uses: map[string][]payload.Use{}, sections: map[seal.Node][]byte{}, media: map[seal.Node][]string{},
+	}
+}
+
+// build adds all sections, and returns the public one.
+func (b *builder) build() ([]byte, error) {
+	hunt, clues := b.doc.Matchable()
+	replies := b.doc.Replies()
+	for i, m := range clues {
+		m.Answers = forPhone(m.Answers, replies, document.Reply{Clue: fsm.ClueID(m.ID)})
+		m.Nudges = forPhone(m.Nudges, replies, document.Reply{Clue: fsm.ClueID(m.ID), Nudge: true})
+		numberParts(m.Parts)
+		b.addUses(i, m)
+	}
+	for i, m := range clues {
+		b.addCodes(i, m)
+		b.addClue(i, m)
+	}
+	b.add(seal.Intro, b.texts.Intro)
+	b.add(seal.Ending, b.texts.Ending)
+	public := b.encode(payload.Public{
+		Hunt: hunt, Clues: len(clues), All: b.all, Solutions: b.texts.Solutions, Timed: b.texts.Timed,
+	})
+	return public, b.err
+}
+
+// forPhone returns a copy of answers with translated replies, and without names and hashes that matching ignores.
+func forPhone(answers []answer.Answer, replies map[document.Reply]string, key document.Reply) []answer.Answer {
+	answers = slices.Clone(answers)
+	for i := range answers {
+		a := &answers[i]
+		key.Text = a.Reply
+		a.Reply = cmp.Or(replies[key], a.Reply)
+		a.Station = ""
+		a.Part = ""
+		a.PartID = 0
+	}
+	return answers
+}
+
+// numberParts replaces the ids of parts, which are hashes of answers, with those of a game.Fork. The rules list parts
+// in the order of their first answers.
+func numberParts(parts []uint32) {
+	numbers := map[uint32]uint32{}
+	for j, id := range parts {
+		if numbers[id] == 0 {
+			numbers[id] = uint32(len(numbers) + 1)
+		}
+		parts[j] = numbers[id]
+	}
+}
+
+func (b *builder) addUses(i int, m *match.Clue) {
+	if key := m.Arrival.Code; key != "" {
+		b.uses[key] = append(b.uses[key], payload.Use{Clue: i, Arrives: true})
+	}
+	for j := range m.Answers {
+		if m.Answers[j].Kind != answer.Code {
+			continue
+		}
+		use := payload.Use{Clue: i}
+		if m.Parts != nil {
+			use.Part = m.Parts[j]
+		}
+		key := answer.CodeKey(m.Answers[j].Value)
+		b.uses[key] = append(b.uses[key], use)
+	}
+}
+
+// addCodes moves the sealed codes of clue i from m to their own sections.
+func (b *builder) addCodes(i int, m *match.Clue) {
+	move := func(node seal.Node, key, reply string) {
+		b.add(node, payload.Code{Key: key, Reply: reply, Uses: b.uses[key]})
+		m.Codes = slices.DeleteFunc(m.Codes, func(other string) bool { return other == key })
+	}
+	if b.graph.SealsArrival(i) {
+		move(seal.Arrival(i), m.Arrival.Code, "")
+		m.Arrival.Code = ""
+	}
+	for j, a := range m.Answers {
+		if b.graph.SealsAnswer(i, j) {
+			move(seal.Answer(i, j), answer.CodeKey(a.Value), a.Reply)
+			m.Answers[j] = answer.Answer{Kind: answer.Code}
+		}
+	}
+}
+
+func (b *builder) addClue(i int, m *match.Clue) {
+	c := b.doc.ClueContent(&b.doc.Clues[i])
+	heading := payload.Heading{ID: b.doc.Clues[i].ID, Content: c.Heading}
+	heading.RoundIndex = slices.IndexFunc(b.texts.Rounds, func(r content.Round) bool { return r.ID == c.Round })
+	if heading.RoundIndex >= 0 {
+		heading.Round = b.texts.Rounds[heading.RoundIndex]
+	}
+	task := payload.Task{Content: c.Task, Match: b.taskMatch(i, m)}
+	solved := payload.Solved{After: c.After}
+	onSolve := b.texts.Solutions == "on_solve"
+	if b.all && (onSolve || b.texts.Solutions == "on_finish") {
+		task.Solution = c.Solution
+	} else if onSolve {
+		solved.Solution = c.Solution
+	}
+	if !b.all {
+		for j := range task.Content.Hints {
+			task.Content.Hints[j].Text = ""
+		}
+	}
+	b.add(seal.Unlocked(i), heading)
+	b.add(seal.Task(i), task)
+	b.add(seal.Solved(i), solved)
+}
+
+// taskMatch copies fields one by one in sealed mode, so that a new field is withheld.
+func (b *builder) taskMatch(i int, m *match.Clue) payload.Match {
+	if b.all {
+		return payload.Match{Clue: *m, Complete: true, AllCodes: true}
+	}
+	var out payload.Match
+	out.AllCodes = len(m.Codes) == 0 && !m.HasShortCode
+	out.Complete = out.AllCodes && len(m.Nudges) == 0 && m.Arrival.WithinM == 0
+	last := -1
+	for j := range m.Answers {
+		if b.graph.SealsAnswer(i, j) {
+			last = j
+		} else {
+			out.Complete = false
+		}
+	}
+	out.Clue.Answers = slices.Repeat([]answer.Answer{{Kind: answer.Code}}, last+1)
+	if m.Parts != nil {
+		out.Clue.Parts = m.Parts[:last+1]
+	}
+	out.Clue.Arrival.WithClue = m.Arrival.WithClue
+	out.Clue.UsesPosition = m.UsesPosition
+	if m.Pinned {
+		out.Clue.Pinned = true
+		out.Clue.Place = m.Place
+		out.Clue.RequiredWithinM = m.RequiredWithinM
+		out.Clue.MaxAccuracyM = m.MaxAccuracyM
+	}
+	return out
+}
+
+// mediaID matches a link in Markdown and a content.File, both in JSON.
+var mediaID = regexp.MustCompile(`(?:media:|"Media":")([0-9a-f]{64})`)
+
+func (b *builder) add(node seal.Node, body any) {
+	section := payload.Section[json.RawMessage]{Body: b.encode(body)}
+	added := map[string]bool{}
+	for _, m := range mediaID.FindAllSubmatch(section.Body, -1) {
+		id := string(m[1])
+		contentType, exists := b.config.MediaTypes[id]
+		if !exists || added[id] {
+			continue
+		}
+		added[id] = true
+		f := seal.NewFile(b.config.Secret, id)
+		section.Files = append(section.Files, payload.File{Media: id, Name: f.Name, Type: contentType, Key: f.Key[:]})
+		b.media[node] = append(b.media[node], id)
+	}
+	b.sections[node] = b.encode(section)
+}
+
+func (b *builder) encode(v any) []byte {
+	data, err := json.Marshal(v)
+	b.err = cmp.Or(b.err, err)
+	return data
+}

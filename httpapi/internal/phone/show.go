@@ -1,0 +1,82 @@
+package phone
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/offline/payload"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// names returns the ids in the open sections.
+func (h *hunt) names() []game.ClueNames {
+	names := make([]game.ClueNames, len(h.clues))
+	for i, c := range h.clues {
+		if c.heading != nil {
+			names[i].ID = c.heading.ID
+		}
+		if c.task == nil {
+			continue
+		}
+		for _, hint := range c.task.Content.Hints {
+			names[i].Hints = append(names[i].Hints, hint.ID)
+		}
+	}
+	return names
+}
+
+// list returns the unlocked clues that the phone can read.
+func (h *hunt) list(t *view.Team) *content.ClueList {
+	texts := content.Hunt{
+		Story: h.story, Solutions: h.public.Solutions, Timed: h.public.Timed, Closed: h.checkpoint.Closed,
+	}
+	rounds := map[int]content.Round{}
+	for _, c := range h.byID {
+		if c.heading.Round.ID != "" {
+			rounds[c.heading.RoundIndex] = c.heading.Round
+		}
+	}
+	for _, i := range slices.Sorted(maps.Keys(rounds)) {
+		texts.Rounds = append(texts.Rounds, rounds[i])
+	}
+	return texts.List(t, h.content)
+}
+
+func (h *hunt) content(progress *view.Clue) (content.Clue, bool) {
+	c := h.byID[progress.ID]
+	if c == nil || c.task == nil && !progress.Away {
+		return content.Clue{}, false
+	}
+	out := content.Clue{Heading: c.heading.Content}
+	out.Value = out.Points
+	shown, wasUnlocked := h.checkpoint.Clues[progress.ID]
+	if wasUnlocked {
+		out.Worth = content.Worth{Value: shown.Value, Solved: shown.Solved, Bonus: shown.Bonus}
+	}
+	if c.task != nil {
+		out.Task = c.task.Content
+		out.Solution = cmp.Or(shown.Solution, c.task.Solution)
+		out.Hints = slices.Clone(out.Hints)
+		for i, hint := range out.Hints {
+			out.Hints[i].Text = cmp.Or(hint.Text, shown.Hints[hint.ID])
+		}
+	}
+	if c.solved != nil {
+		out.After = c.solved.After
+		out.Solution = cmp.Or(out.Solution, c.solved.Solution)
+	}
+	return out, true
+}
+
+func (h *hunt) filesOf(list *content.ClueList) []payload.File {
+	files := []payload.File{}
+	for _, id := range slices.Sorted(maps.Keys(h.files)) {
+		if list.RefersTo(id) {
+			files = append(files, h.files[id])
+		}
+	}
+	return files
+}
