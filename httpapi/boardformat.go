@@ -68,6 +68,6 @@ func encodeCTFtime(_ *document.Document, rows []standings.Result) []byte {
 
 func encodeCSV(doc *document.Document, rows []standings.Result) []byte {
 	var out bytes.Buffer
-	_ = results.WriteTeams(&out, doc, rows) // writing to a Buffer cannot fail
+	_ = results.WriteBoard(&out, doc, rows) // writing to a Buffer cannot fail
 	return out.Bytes()
 }

@@ -163,7 +163,7 @@ func restStats(s *standings.Stats) rest.Stats {
 
 func restRow(r *view.Row, rank int) rest.Row {
 	return rest.Row{
-		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves, ClaimedSolves: r.ClaimedSolves,
+		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
 		Division: r.Division, Elapsed: present.Elapsed(r.Elapsed, r.FinishedAt != 0),
 		Status: r.Key.Placing().String(), SolveTime: present.Elapsed(r.SolveTime, r.RanksSolveTime),

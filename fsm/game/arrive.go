@@ -49,7 +49,7 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, tm state.Tim
 		p := t.Progress(h.Numbers[i])
 		solve := find[*solved](&rec)
 		unlocked := h.UnlockedAt(t, i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
-		open := h.CheckClueOpen(rule, p, tm) == nil
+		open := h.CheckClueOpen(rule, t, p, tm) == nil
 		if unlocked && open && t.Away(rule, &p) && !slices.Contains(clues, p.Clue) {
 			clues = append(clues, p.Clue)
 		}

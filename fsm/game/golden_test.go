@@ -203,6 +203,10 @@ func goldenCommands(rules []byte) []timedOperation {
 		}},
 		{later, &Adjust{Envelope: other("pink", "k2"), Kind: view.AdjustSolve, Clue: "gate", Reason: "r"}},
 		{later, &ConfirmPack{Envelope: other("pink", ""), PackVersion: 2}},
+		{later, &TakeHint{
+			Envelope: other("pink", "k3"), Clue: "start", Hint: "h1", ClaimedAt: later - 1,
+			Contact: Contact{At: epoch, Phone: 7},
+		}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.ConsistencyCheck()},

@@ -48,7 +48,7 @@ func (cmd *TakeHint) offer(h *hunt, t *state.Team, i int, tm state.Timing) view.
 	if rule == nil {
 		return view.Hint{}
 	}
-	p := h.AsPlayed(t.Progress(h.Numbers[i]), tm.Queued)
+	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), tm)
 	return h.OfferHint(t, clue, p, rule, h.UnlockedAt(t, i), tm.Played())
 }
 
@@ -73,7 +73,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
 		return record{}, err
 	}
-	p = h.AsPlayed(p, tm.Queued)
+	p = h.AsPlayed(t, p, tm)
 	free := p.Solved || p.Skipped || t.Kind == view.Test
 	taken := t.HasHint(p.Clue, cmd.Hint)
 	switch {

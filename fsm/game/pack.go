@@ -27,7 +27,7 @@ func (*ConfirmPack) FeatureLevel() feature.Level { return 2 }
 func (*ConfirmPack) validate() *fsm.Error { return nil }
 
 func (cmd *ConfirmPack) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if cmd.PackVersion <= t.PackVersion {
+	if cmd.PackVersion <= t.PackVersion() {
 		return newRecord(now), nil
 	}
 	return newRecord(now, &packStored{cmd.PackVersion}), nil
@@ -47,7 +47,7 @@ func (e *packStored) code(c *wire.Codec) { wire.Unsigned(c, &e.version) }
 func (*packStored) points() int64 { return 0 }
 
 func (e *packStored) fold(_ *hunt, t *state.Team, _ fsm.Time) error {
-	t.PackVersion = e.version
+	t.SetPackVersion(e.version)
 	return nil
 }
 

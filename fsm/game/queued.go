@@ -39,6 +39,7 @@ func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.T
 	tm := state.Timing{Arrival: at}
 	claimed := c.at
 	if c.hasContact() {
+		tm.Contact = c.contact.At
 		tm.Queued = h.BoundClaim(t, clue, c.contact.Phone, c.earliest(), now)
 		claimed = tm.Queued.PlayedAt
 	}
@@ -136,6 +137,16 @@ func retimeOptional(t *fsm.Time, move func(fsm.Time) fsm.Time) {
 	if *t != 0 {
 		*t = move(*t)
 	}
+}
+
+// earlierMistake reports whether cmd is a wrong answer that was played before its clue's solve but arrived later.
+// It costs what it would have cost if its phone had returned first.
+func (cmd *Submit) earlierMistake(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing) bool {
+	if cmd.Match != Wrong || cmd.isArrival(rule) || h.AsPlayed(t, p, tm).Solved {
+		return false
+	}
+	limit := state.AttemptLimit(rule, p)
+	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, tm, tm.Arrival) == nil
 }
 
 // earlierSolve returns the events that move a solve back to e, a right answer that was played before it but

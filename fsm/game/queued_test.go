@@ -109,6 +109,7 @@ func branchedHunt(g *generator) *rules.Hunt {
 		c := rules.Clue{
 			ID: fsm.ClueID(fmt.Sprint("c", i)), Points: int64(10 + g.pick(50)),
 			Hints: []rules.Hint{{ID: "h", Cost: 3, Penalty: time.Second, After: g.seconds(40)}},
+			Wrong: rules.WrongAnswer{Cost: 1},
 		}
 		if i >= sharedClues {
 			previous := uint16(i - 2)
@@ -119,7 +120,6 @@ func branchedHunt(g *generator) *rules.Hunt {
 				{Op: rules.MinSolves, K: i / 2},
 			}[g.pick(4)]
 			c.Cooldown = rules.Cooldown{After: 1, Base: 20 * time.Second, Max: time.Minute, FactorPercent: 200}
-			c.Wrong.Cost = 1
 			c.Skip = &rules.Skip{Cost: 5, After: g.seconds(60)}
 		}
 		r.Clues = append(r.Clues, c)
@@ -139,6 +139,20 @@ func machineWithTeam(t *testing.T, r *rules.Hunt) *machine {
 	return m
 }
 
+// randomAction returns action n of the team of machineWithTeam.
+func randomAction(g *generator, n int, clue fsm.ClueID) Command {
+	e := to("red", fmt.Sprint(n))
+	e.Version = 1
+	e.Generation = 1
+	return []Command{
+		&Submit{Envelope: e, Clue: clue, Match: Correct},
+		&Submit{Envelope: e, Clue: clue, Match: Correct},
+		&Submit{Envelope: e, Clue: clue, Answer: e.Key, Digest: digest(e.Key)},
+		&TakeHint{Envelope: e, Clue: clue, Hint: "h"},
+		&SkipClue{Envelope: e, Clue: clue},
+	}[g.pick(5)]
+}
+
 // playApart lets two phones play until the finish, each on its own machine. It returns what each has queued,
 // and a machine that received every action when it was made.
 func playApart(t *testing.T, g *generator, r *rules.Hunt) (queues [2][]Command, online *machine) {
@@ -152,17 +166,8 @@ func playApart(t *testing.T, g *generator, r *rules.Hunt) (queues [2][]Command, 
 		if i >= sharedClues {
 			i = i/2*2 + phone
 		}
-		e := to("red", fmt.Sprint(n))
-		e.Version = 1
-		e.Generation = 1
 		clue := r.Clues[i].ID
-		cmd := []Command{
-			&Submit{Envelope: e, Clue: clue, Match: Correct},
-			&Submit{Envelope: e, Clue: clue, Match: Correct},
-			&Submit{Envelope: e, Clue: clue, Answer: e.Key, Digest: digest(e.Key)},
-			&TakeHint{Envelope: e, Clue: clue, Hint: "h"},
-			&SkipClue{Envelope: e, Clue: clue},
-		}[g.pick(5)]
+		cmd := randomAction(g, n, clue)
 		if applyAt(t, phones[phone], now, cmd).Err != nil {
 			continue
 		}
@@ -248,5 +253,80 @@ func TestPhonesMergeInAnyOrder(t *testing.T) {
 	}
 	if finished < seeds/4 {
 		t.Errorf("only %d teams finished", finished)
+	}
+}
+
+// Two phones guess, take hints and skip on the same clue. No solve is lost, and the order does not affect the costs.
+func TestPhonesMergeOnOneClue(t *testing.T) {
+	for seed := range uint64(200) {
+		g := newHistory(seed).gen
+		r := &rules.Hunt{
+			OfflineAll: true, Ranking: []rules.Criterion{rules.ByPoints},
+			Clock: rules.Clock{Enabled: true, ClaimedTimes: g.one(2)},
+			Clues: []rules.Clue{{
+				ID: "c", Points: 1000, Skip: &rules.Skip{Cost: 100}, Hints: []rules.Hint{{ID: "h", Cost: 10}},
+				Wrong: rules.WrongAnswer{Cost: 1, IfSolved: g.one(2)},
+			}},
+		}
+		phones := [2]*machine{machineWithTeam(t, r), machineWithTeam(t, r)}
+		var queues [2][]Command
+		var skipped [2]bool
+		for n := range 8 {
+			now := epoch + state.Micros(time.Duration(1+n)*time.Minute)
+			phone := g.pick(2)
+			cmd := randomAction(g, n, "c")
+			if _, skips := cmd.(*SkipClue); skips {
+				if skipped[1-phone] { // a second skip is not recorded, so it would not make later hints free
+					continue
+				}
+				skipped[phone] = true
+			}
+			if applyAt(t, phones[phone], now, cmd).Err == nil {
+				setClaim(cmd, now, Contact{At: epoch, Phone: uint32(1 + phone)})
+				queues[phone] = append(queues[phone], cmd)
+			}
+		}
+		var merged [2]mergedPlay
+		for first := range queues {
+			m := machineWithTeam(t, r)
+			for n, cmd := range slices.Concat(queues[first], queues[1-first]) {
+				o := applyAt(t, m, epoch+state.Micros(time.Hour)+fsm.Time(n), cmd)
+				merged[first] = mergedOf(m, r)
+				if o.Err != nil || o.Submission != nil && o.Submission.Score != merged[first].Score {
+					t.Fatalf("seed %d, %+v: %+v, %v; the team has %+v", seed, cmd, o.Submission, o.Err, merged[first])
+				}
+			}
+			if err := m.Check(); err != nil {
+				t.Fatalf("seed %d: %v", seed, err)
+			}
+		}
+		if !reflect.DeepEqual(merged[0], merged[1]) {
+			t.Fatalf("seed %d: the order matters: %+v", seed, merged)
+		}
+	}
+}
+
+// With a sealed pack and times of arrival, a false claim has no effect outside of a grace period.
+func TestFalseClaimsGainNothing(t *testing.T) {
+	for seed := range uint64(20) {
+		g := newHistory(seed).gen
+		r := branchedHunt(g)
+		r.OfflineAll = false
+		r.Clock.ClaimedTimes = false
+		r.Clock.Grace = 0
+		honest := machineWithTeam(t, r)
+		cheat := machineWithTeam(t, r)
+		now := epoch
+		for n := range 250 {
+			now += state.Micros(time.Second + g.seconds(8))
+			cmd := randomAction(g, n, r.Clues[g.pick(branchedSize)].ID)
+			applyAt(t, honest, now, cmd)
+			setClaim(cmd, now-state.Micros(g.seconds(600)), Contact{At: epoch, Phone: uint32(1 + n)})
+			applyAt(t, cheat, now, cmd)
+			want, _ := honest.Team("h", 1, "red")
+			if got, _ := cheat.Team("h", 1, "red"); !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d, after %+v:\n got %+v\nwant %+v", seed, cmd, got, want)
+			}
+		}
 	}
 }

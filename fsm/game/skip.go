@@ -55,10 +55,10 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
-	if p.Solved || p.Skipped {
+	if p.Skipped || h.AsPlayed(t, p, tm).Solved {
 		return newRecord(now), nil
 	}
-	if err := h.CheckClueOpen(rule, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
 		return record{}, err
 	}
 	if err := t.CheckQuota(cmd.Generation); err != nil {
@@ -153,7 +153,7 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return err
 	}
 	p := t.Progress(e.clue)
-	if p.Solved || p.Skipped {
+	if p.Skipped || p.Solved && e.queued.Phone == 0 { // a queued skip may precede a teammate's solve
 		return errors.New("the clue is already solved or skipped")
 	}
 	p.Skipped = true

@@ -186,15 +186,19 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
-	if err := h.CheckClueOpen(rule, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
 		return record{}, err
 	}
 	if err := cmd.admitAtClue(h, t, rule, &p, now); err != nil {
 		return record{}, err
 	}
-	cmd.judge(h, t, rule, p, e)
+	cmd.judge(h, t, rule, p, tm, e)
 	if e.isPriced(&h.Scoring) {
-		e.cost = h.Scoring.Due(t, new(e.charge(0, at)), &t.Clues).Cost
+		charge := e.charge(0, at)
+		if p.Solved { // see earlierMistake
+			charge.At = tm.Played()
+		}
+		e.cost = h.Scoring.Due(t, &charge, &t.Clues).Cost
 	}
 	if e.verdict == view.VerdictCorrect {
 		if cmd.NoFinish && h.Rules.Clock.Enabled && clue == h.Rules.Finish {
@@ -229,15 +233,15 @@ func (cmd *Submit) admitAtClue(h *hunt, t *state.Team, rule *rules.Clue, p *stat
 }
 
 // judge sets the verdict of e and its effect on the clue.
-func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) {
-	counts := rule.Cooldown.Enabled() && !cmd.imported()
+func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing, e *submitted) {
+	counts := rule.Cooldown.Enabled() && !cmd.imported() && !p.Solved
 	e.clue = p.Clue
 	e.attempts = p.Attempts
 	e.limit = state.AttemptLimit(rule, p)
 	e.found = state.PartsFound(&rule.Parts, p)
 	e.needed = rule.Parts.Needed
 	switch {
-	case p.Solved:
+	case p.Solved && !cmd.earlierMistake(h, t, rule, p, tm):
 		e.verdict = view.VerdictAlreadySolved
 	case cmd.Match == Arrived, cmd.isArrival(rule) && !t.Away(rule, &p):
 		e.verdict = view.VerdictArrived
@@ -362,6 +366,7 @@ func (e *submitted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
 
 func (e *submitted) rescore(l *ledger, at fsm.Time) {
 	if e.isPriced(&l.h.Scoring) {
+		l.expect(e.queued)
 		l.charge(e.charge(l.seq, at))
 	}
 }
@@ -508,12 +513,14 @@ func (e *submitted) fields(f *field.Walker) {
 
 func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	const renumbering = 1 << 20 // the same events can take more bytes in another hunt
+	// See earlierMistake.
+	queuedMistake := e.queued.Phone != 0 && (e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate)
 	switch {
 	case t.Submissions() >= rules.MaxSubmissions:
 		return tooMany(rules.MaxSubmissions, "submissions")
 	case t.Size() >= rules.MaxHistory+renumbering:
 		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
-	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved):
+	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved) && !queuedMistake:
 		return impossible("the verdict contradicts the earlier solves")
 	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0 && e.queued.Phone == 0):
 		return impossible("the solve of a correct answer has no adjustment or age")

@@ -51,7 +51,7 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}
-	if err := h.CheckClueOpen(rule, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
 		return err
 	}
 	return state.CheckAttempt(rule, t, p, h.Rules.Pauses, true, now)

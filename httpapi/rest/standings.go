@@ -132,7 +132,6 @@ type Row struct {
 	TimeToLastSolve string `json:"time_to_last_solve,omitempty"` // if last_solve ranks: the duration from its start to its last solve
 	SolveTime       string `json:"solve_time,omitempty"`         // if solve_time ranks: the sum of the times from its start to each solve, plus its time penalties
 
-	ClaimedSolves uint32 `json:"claimed_solves,omitempty"` // how many of its solves count at a time that a phone claimed
 }
 
 // Freeze is the body of a request to freeze a hunt's leaderboard.

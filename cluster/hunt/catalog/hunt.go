@@ -40,7 +40,7 @@ func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.I
 // PlacesFinalAt returns when teams without a finish lose their places by the passage of time, or fsm.Never.
 func (h *Hunt) PlacesFinalAt() fsm.Time {
 	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {
-		return h.Pauses.Add(d.EndsAt, d.Clock.Grace)
+		return h.Pauses.Add(d.EndsAt, d.Grace())
 	}
 	return fsm.Never
 }

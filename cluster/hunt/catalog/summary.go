@@ -71,7 +71,7 @@ func summarize(d *document.Document) *Summary {
 	s := &Summary{InitialRounds: roundsOf(d.InitialRounds()), FinishClue: d.FinishClue, Overview: Overview{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
-		Registration: registrationOf(d), Clock: d.Clock.Rule(), Privacy: privacyOf(d),
+		Registration: registrationOf(d), Clock: d.ClockRule(), Privacy: privacyOf(d),
 		TimeZone: d.TimeZone, TimePrecision: d.TimePrecision, FinishRequired: d.FinishRequired(),
 	}}
 	for _, division := range d.Divisions {

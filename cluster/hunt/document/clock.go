@@ -13,6 +13,7 @@ type Clock struct {
 	// From the team's start. The default is none.
 	Limit time.Duration `field:"limit" min:"1s"`
 	// How long after a deadline or the finish a guess that was queued offline is accepted. At most 1h.
+	// The default is 30m in a hunt that is played offline, and otherwise none.
 	Grace time.Duration `field:"grace" max:"MaxGrace" advice:"a team can use all of it as extra time"`
 	// Lets teams play on past the limit, at a cost.
 	Late LatePenalty `field:"late_penalty"`
@@ -20,6 +21,20 @@ type Clock struct {
 	ClaimedTimes bool `field:"offline_times" enum:"arrival claimed" level:"2"`
 
 	Enabled bool // the document has a clock, even an empty one
+
+	noGrace bool // the document turns OfflineGrace off
+}
+
+// OfflineGrace is the default grace period of a hunt that is played offline. Without one, a phone that returns
+// just after a deadline or a teammate's finish would lose all of its play.
+const OfflineGrace = 30 * time.Minute
+
+// Grace returns the grace period that applies, with or without a clock.
+func (d *Document) Grace() time.Duration {
+	if d.Offline != "" && d.Clock.Grace == 0 && !d.Clock.noGrace {
+		return OfflineGrace
+	}
+	return d.Clock.Grace
 }
 
 // LatePenalty is the cost of playing past the time limit.
@@ -32,13 +47,14 @@ type LatePenalty struct {
 	Max time.Duration `field:"max" min:"1s"`
 }
 
-// Rule returns the compiled form.
-func (c *Clock) Rule() rules.Clock {
+// ClockRule returns the compiled form of the clock.
+func (d *Document) ClockRule() rules.Clock {
+	c := &d.Clock
 	return rules.Clock{
 		Enabled:    c.Enabled,
 		TeamStart:  c.TeamStart,
 		Limit:      c.Limit,
-		Grace:      c.Grace,
+		Grace:      d.Grace(),
 		LatePoints: c.Late.Points,
 		LatePer:    c.Late.Per,
 		LateMax:    c.Late.Max,
@@ -48,13 +64,21 @@ func (c *Clock) Rule() rules.Clock {
 }
 
 func init() {
-	define(format[Clock]{read: readClock})
+	define(format[Clock]{read: readClock, write: writeClock})
 	define(format[LatePenalty]{read: readLatePenalty})
 }
 
 func readClock(in input, c *Clock) {
 	c.Enabled = true
 	in.object(c)
+	c.noGrace = in.has("grace") && c.Grace == 0
+}
+
+func writeClock(w *writer, c *Clock) node {
+	if c.noGrace {
+		return w.object(c, "grace")
+	}
+	return w.object(c)
 }
 
 func readLatePenalty(in input, p *LatePenalty) {

@@ -61,3 +61,24 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultGrace(t *testing.T) {
+	for fields, want := range map[string]rules.Clock{
+		`"offline":"sealed"`:                     {Grace: OfflineGrace},
+		`"offline":"all","clock":{}`:             {Enabled: true, Grace: OfflineGrace},
+		`"offline":"all","clock":{"grace":"1m"}`: {Enabled: true, Grace: time.Minute},
+		`"offline":"all","clock":{"grace":"0s"}`: {Enabled: true},
+		`"clock":{"grace":"0s"}`:                 {Enabled: true},
+	} {
+		d, err := Parse(withFields(fields))
+		if err == nil {
+			d, err = ParseStored(d.JSON())
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", fields, err)
+		}
+		if got := d.ClockRule(); got != want {
+			t.Errorf("%s: got %+v, want %+v", fields, got, want)
+		}
+	}
+}

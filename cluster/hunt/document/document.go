@@ -154,7 +154,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 		OfflineAll:   d.Offline == OfflineAll,
 		Finish:       d.FinishClue,
 		Retain:       d.Privacy.Retain.Period,
-		Clock:        d.Clock.Rule(),
+		Clock:        d.ClockRule(),
 		CodeCooldown: Attempts{}.cooldown(d.Attempts),
 		Routes:       d.routes(),
 		Clues:        make([]rules.Clue, len(d.Clues)),
@@ -249,6 +249,7 @@ func readDocument(root *node) (*Document, Problems) {
 	d := &Document{explicitRanking: in.has("ranking")}
 	in.object(d)
 	d.translations = in.texts.translations
+	d.Clock.noGrace = d.Clock.noGrace && d.Offline != "" // otherwise zero is the default, and is not stored
 	for i := range d.Clues {
 		d.defaultNormalization(d.Clues[i].Answers)
 		d.defaultNormalization(d.Clues[i].Nudges)

@@ -36,16 +36,25 @@ func (t table) close() error {
 	return t.Error()
 }
 
-// WriteTeams writes a line for each team. The columns have the names of the fields of a leaderboard's JSON.
+// WriteBoard writes a line for each team. The columns have the names of the fields of a leaderboard's JSON.
+func WriteBoard(w io.Writer, doc *document.Document, teams []standings.Result) error {
+	return writeTeams(w, doc, teams, false)
+}
+
+// WriteTeams is WriteBoard for organizers. It adds the column claimed_solves if phones' times count, or once did.
 func WriteTeams(w io.Writer, doc *document.Document, teams []standings.Result) error {
+	claims := doc.Clock.ClaimedTimes || slices.ContainsFunc(teams, func(r standings.Result) bool {
+		return r.ClaimedSolves > 0
+	})
+	return writeTeams(w, doc, teams, claims)
+}
+
+func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, claims bool) error {
 	t := newTable(w, doc)
 	header := []string{
 		"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at",
 		"status", "division_rank", "time_to_last_score", "time_to_last_solve", "solve_time",
 	}
-	claims := doc.Clock.ClaimedTimes || slices.ContainsFunc(teams, func(r standings.Result) bool {
-		return r.ClaimedSolves > 0
-	})
 	if claims {
 		header = append(header, "claimed_solves")
 	}

@@ -40,16 +40,33 @@ type QueuedRecord struct {
 	StruckAt fsm.Time // the start of the cooldown, if it is a strike
 }
 
+// offlinePlay is the state that only offline hunts need. It is immutable, because copies of a team share it.
+type offlinePlay struct {
+	queued      []QueuedRecord
+	packVersion uint64
+}
+
+// PackVersion returns the version that game.ConfirmPack has recorded, or 0.
+func (t *Team) PackVersion() uint64 {
+	if t.offline == nil {
+		return 0
+	}
+	return t.offline.packVersion
+}
+
+// SetPackVersion replaces the result of PackVersion.
+func (t *Team) SetPackVersion(version uint64) { t.offline = &offlinePlay{t.Queued(), version} }
+
 // Queued returns the team's queued actions, oldest first.
 func (t *Team) Queued() []QueuedRecord {
-	if t.queued == nil {
+	if t.offline == nil {
 		return nil
 	}
-	return *t.queued
+	return t.offline.queued
 }
 
 // SetQueued replaces the list. It does not affect copies of t.
-func (t *Team) SetQueued(list []QueuedRecord) { t.queued = &list }
+func (t *Team) SetQueued(list []QueuedRecord) { t.offline = &offlinePlay{list, t.PackVersion()} }
 
 // queuedAt returns zero unless the record at a journal position was queued.
 func (t *Team) queuedAt(seq uint32) QueuedRecord {
@@ -105,7 +122,26 @@ func (h *Ruleset) BoundClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, no
 	if at >= now || expired(h.Rules.Ends) || expired(closes) || h.Rules.State == rules.Closed {
 		return Queued{Phone: phone, PlayedAt: now}
 	}
-	return Queued{Phone: phone, PlayedAt: at, Counts: h.Rules.Clock.ClaimedTimes}
+	// A sealed pack runs no timers, so a false claim must not shorten them. It is needed only to meet a deadline.
+	if !h.Rules.OfflineAll && !h.Rules.Clock.ClaimedTimes && !h.inAnyGrace(t, at, now) {
+		return Queued{Phone: phone, PlayedAt: now}
+	}
+	counts := h.Rules.Clock.ClaimedTimes && now < h.after(h.limitAt(t), h.Rules.Clock.Grace)
+	return Queued{Phone: phone, PlayedAt: at, Counts: counts}
+}
+
+// inAnyGrace reports whether a claim meets any deadline of t that its arrival misses. That includes the closing
+// of another clue, which the action may unlock.
+func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
+	for i := range h.Rules.Clues {
+		if h.inGrace(h.Rules.Clues[i].Closes, claimed, now) {
+			return true
+		}
+	}
+	if h.finishedPlay(t) && h.inGrace(h.finishArrival(t), claimed, now) {
+		return true
+	}
+	return h.inGrace(h.limitAt(t), claimed, now) || h.inGrace(h.Rules.Ends, claimed, now)
 }
 
 // lastAction returns the time of play of a phone's latest queued action, or 0.
@@ -132,14 +168,22 @@ func (h *Ruleset) lastServerCharge(t *Team, clue uint32) (at fsm.Time) {
 	return at
 }
 
-// AsPlayed returns p without a solve or a skip that a teammate made after a queued action. It returns p itself
-// unless the phone could play the clue without the server.
-func (h *Ruleset) AsPlayed(p Progress, q Queued) Progress {
-	if q.Phone != 0 && h.Rules.OfflineAll {
-		p.Solved = p.Solved && p.PlayedAt() <= q.PlayedAt
-		p.Skipped = p.Skipped && p.SkippedAt <= q.PlayedAt
+// AsPlayed returns p without a solve that followed a queued action, and without a skip that its phone did not
+// know of. It returns p itself unless the phone could play the clue without the server.
+func (h *Ruleset) AsPlayed(t *Team, p Progress, tm Timing) Progress {
+	if tm.Queued.Phone != 0 && h.Rules.OfflineAll {
+		p.Solved = p.Solved && p.PlayedAt() <= tm.Played()
+		p.Skipped = p.Skipped && p.SkippedAt <= tm.Played() && !t.missedSkip(p.Clue, tm)
 	}
 	return p
+}
+
+// missedSkip reports whether another phone's skip of a clue arrived after an action's contact.
+func (t *Team) missedSkip(clue uint32, tm Timing) bool {
+	return slices.ContainsFunc(t.Charges, func(c Charge) bool {
+		return c.Kind == ChargeSkip && c.Clue == clue &&
+			t.queuedAt(c.Seq).Phone != tm.Queued.Phone && t.RecordTime(c.Seq) > tm.Contact
+	})
 }
 
 // PrecedesHint reports whether a phone took a hint offline before the team paid for it, if it ever did.

@@ -30,6 +30,7 @@ func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
 // Timing holds the times of an action that is being decided.
 type Timing struct {
 	Arrival     fsm.Time // the time of its record
+	Contact     fsm.Time // of the phone that queued it
 	Queued      Queued
 	GraceClaim  fsm.Time // the result of AcceptClaim
 	AfterFinish bool     // the result of InFinishGrace
@@ -162,10 +163,10 @@ func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
 }
 
 // CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed.
-func (h *Ruleset) CheckClueOpen(r *rules.Clue, p Progress, tm Timing) *fsm.Error {
+func (h *Ruleset) CheckClueOpen(r *rules.Clue, t *Team, p Progress, tm Timing) *fsm.Error {
 	switch {
 	case p.Solved:
-	case h.AsPlayed(p, tm.Queued).Skipped:
+	case h.AsPlayed(t, p, tm).Skipped:
 		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
 	case h.Missed(r.Closes, tm.GraceClaim, tm.Counted()):
 		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)

@@ -55,15 +55,13 @@ type Team struct {
 	VisitDay  view.Day // see CreateTeam.VisitDay
 	StartedAt fsm.Time // startsAt if the team took it, else 0
 
-	PackVersion uint64 // see game.ConfirmPack
-
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
 	Hints       map[HintKey]struct{}
 	Charges     []Charge // except for wrong answers
 	Wrong       []WrongAnswer
 	Adjustments []Adjustment
-	queued      *[]QueuedRecord // a pointer, because most teams have none
+	offline     *offlinePlay // nil for most teams
 
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds
@@ -180,7 +178,7 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 	score := h.Score(t)
 	return &view.Team{
 		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
-		SealedCode: t.JoinCode, PackVersion: t.PackVersion,
+		SealedCode: t.JoinCode, PackVersion: t.PackVersion(),
 		Created: t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
 		FinishedAt: h.finishedAt(t),
 		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
