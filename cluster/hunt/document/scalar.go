@@ -242,7 +242,7 @@ func (v *validator) duration(path string, d time.Duration) {
 // formatDuration omits trailing zero units: 5m instead of 5m0s.
 func formatDuration(d time.Duration) string {
 	s := d.String()
-	if d != 0 && d%time.Minute == 0 {
+	if d%time.Minute == 0 {
 		s = strings.TrimSuffix(s, "0s")
 	}
 	if d%time.Hour == 0 {
