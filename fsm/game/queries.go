@@ -33,6 +33,7 @@ func init() {
 	registerQuery(Reader.ScanGuesses)
 	registerQuery(Reader.ListMilestones)
 	registerQuery(Reader.GetBlob)
+	registerQuery(Reader.GetHuntBlobs)
 	registerQuery(Reader.FindBlobs)
 	registerQuery(Reader.CheckUploader)
 	registerQuery(Reader.CheckAnyClueOpen)

@@ -79,6 +79,15 @@ func (r Reader) GetBlob(q view.GetBlob) (found []partition.Blob, _ error) {
 	return found, r.m.CheckOwner(r.scope.Hunt, q.Owner)
 }
 
+func (r Reader) GetHuntBlobs(q view.GetHuntBlobs) (found []partition.Blob, _ error) {
+	for _, hash := range q.Hashes {
+		if b, ok := r.m.Blob(r.scope.Hunt, "", hash); ok {
+			found = append(found, b)
+		}
+	}
+	return found, r.m.CheckOwner(r.scope.Hunt, "")
+}
+
 func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {
 	return r.m.BlobsWithHash(r.scope.Hunt, q.Hash, q.Limit), nil
 }

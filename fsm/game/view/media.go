@@ -21,6 +21,17 @@ type GetBlob struct {
 
 func (GetBlob) Number() Number[[]partition.Blob] { return 24 }
 
+// MaxHuntBlobs limits the hashes of GetHuntBlobs.
+const MaxHuntBlobs = 200
+
+// GetHuntBlobs returns the hunt's own references to files. It omits those that do not exist.
+type GetHuntBlobs struct {
+	Hashes [][sha256.Size]byte `cbor:"1,keyasint,omitempty"`
+}
+
+func (GetHuntBlobs) Number() Number[[]partition.Blob] { return 55 }
+func (q GetHuntBlobs) InRange() bool                  { return len(q.Hashes) <= MaxHuntBlobs }
+
 // FindBlobs returns the references of any owners to a file.
 type FindBlobs struct {
 	Hash  [sha256.Size]byte `cbor:"1,keyasint,omitzero"`
