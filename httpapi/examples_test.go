@@ -123,6 +123,11 @@ POST H/runs:find {"station_code": "7KQ4-M9XD"}
 -POST /hunts {"id": "museum", "registration": "visitors", "clues": [{"id": "vase", "answers": ["clay"]}]}
 -POST /hunts/museum/teams {}
 GET /hunts/museum/visits
+-POST /hunts {"id": "forest", "offline": "sealed", "clues": [{"id": "oak", "answers": [{"kind": "code"}]}]}
+-POST /hunts/forest/teams {"id": "owls", "name": "The Owls"}
+GET /hunts/forest/teams/owls/pack > PACK
+GET /hunts/forest/teams/owls/checkpoint
+PUT /hunts/forest/teams/owls/pack/receipt {"pack": "$PACK"}
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 GET H/retention
@@ -157,6 +162,8 @@ var (
 	firstID     = regexp.MustCompile(`"id":"([^"]+)"`)
 	joinCode    = regexp.MustCompile(`"join_code":"([^"]+)"`)
 	actID       = regexp.MustCompile(`"id":"\w{26}","at"`)
+	packID      = regexp.MustCompile(`("(?:id|pack)": ?"\d+\.\d+\.)[^"]+`)
+	packData    = regexp.MustCompile(`"data":"[^"]+"`)
 	secrets     = regexp.MustCompile(`(whsec_|cairn_[a-z]_)[^"]+`) // random, or too long to read
 )
 
@@ -222,5 +229,7 @@ func exampleOf(body string) json.RawMessage {
 		return nil
 	}
 	body = actID.ReplaceAllString(body, `"id":"01JEXAMPLE0000000000000000","at"`)
+	body = packID.ReplaceAllString(body, "${1}EXAMPLE")
+	body = packData.ReplaceAllString(body, `"data":"RVhBTVBMRQ=="`)
 	return json.RawMessage(secrets.ReplaceAllString(body, "${1}EXAMPLE"))
 }

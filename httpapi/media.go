@@ -62,13 +62,18 @@ func downloadMedia(c *call, p rest.MediaPath, _ rest.None) error {
 
 // serveFile responds with a file, observing ranges and conditions.
 func (c *call) serveFile(id string, f *media.File) error {
+	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) { return c.openFile(f) })
+}
+
+// serveContent is serveFile with the headers of f and other content. It calls open only if the response has a body.
+func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCloser, error)) error {
 	etag := `"` + id + `"`
 	var content io.ReadSeeker = io.NewSectionReader(nil, 0, f.Size) // enough for a response without a body
 	cached := notModified(c.R.Header.Get("If-None-Match"), etag)
 	if cached {
 		c.R.Header.Set("If-None-Match", etag) // without what a proxy may have appended
 	} else if c.R.Method != http.MethodHead {
-		file, err := c.openFile(f)
+		file, err := open()
 		if err != nil {
 			return err
 		}

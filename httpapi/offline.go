@@ -1,17 +1,73 @@
 package httpapi
 
 import (
-	"cairn/fsm"
+	"encoding/base64"
+	"io"
+	"net/http"
+
+	"cairn/cluster/hunt/media"
+	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
 
 var offlineRoutes = []route{
-	bindWriter(rest.GetPack, noPack),
-	bindWriter(rest.GetCheckpoint, noPack),
-	bindWriter(rest.DownloadPackFile, noPack),
-	bindWriter(rest.ConfirmPack, noPack),
+	bindWriter(rest.GetPack, getPack),
+	bind(rest.GetCheckpoint, getCheckpoint),
+	bindWriter(rest.DownloadPackFile, downloadPackFile),
+	bind(rest.ConfirmPack, confirmPack),
 }
 
-func noPack[Params, In any](*call, Params, In) error {
-	return fsm.Errorf(fsm.NotFound, "the hunt has no offline play")
+func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
+	has := func(id string) bool { return notModified(c.R.Header.Get("If-None-Match"), `"`+id+`"`) }
+	p, err := c.game.Offline.Pack(c.Ctx, c.session, has)
+	if err != nil {
+		return err
+	}
+	c.W.Header().Set("ETag", `"`+p.ID+`"`)
+	if has(p.ID) {
+		c.W.WriteHeader(http.StatusNotModified)
+		return nil
+	}
+	out := rest.Pack{ID: p.ID, Data: base64.StdEncoding.EncodeToString(p.Data), Files: []rest.PackFile{}}
+	for _, f := range p.Files {
+		out.Files = append(out.Files, rest.PackFile{Name: f.Name, Size: f.Size})
+	}
+	return c.respond(&out)
+}
+
+func getCheckpoint(c *call, _ rest.TeamPath, _ rest.None) (*rest.Checkpoint, error) {
+	// The stamp precedes the read, so that the checkpoint has every change up to its time, such as a reset.
+	contact, err := c.game.Play.Contact(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	cp, err := c.game.Offline.Checkpoint(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Checkpoint{Pack: cp.Pack, Data: base64.StdEncoding.EncodeToString(cp.Data), Contact: contact}, nil
+}
+
+func downloadPackFile(c *call, p rest.PackFilePath, _ rest.None) error {
+	f, err := c.game.Offline.FindFile(c.Ctx, c.session, p.File)
+	if err != nil {
+		return err
+	}
+	// The response has neither the type nor the name of the plaintext. An owner keeps it out of the browser's
+	// cache, where it would be a second copy.
+	shown := &media.File{Blob: partition.Blob{Owner: p.Team, Size: f.Size}}
+	return c.serveContent(f.Name, shown, func() (io.ReadSeekCloser, error) {
+		plain, err := c.openFile(&media.File{Blob: f.Blob()})
+		if err != nil {
+			return nil, err
+		}
+		return struct {
+			io.ReadSeeker
+			io.Closer
+		}{c.game.Offline.Encrypt(c.R.Context(), c.session, f, plain), plain}, nil
+	})
+}
+
+func confirmPack(c *call, _ rest.TeamPath, in rest.PackReceipt) (*rest.None, error) {
+	return nil, c.game.Offline.Confirm(c.Ctx, c.session, in.Pack)
 }

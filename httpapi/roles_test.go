@@ -86,6 +86,11 @@ GET    /v1/hunts/maze/teams/ghost                       a    f     f    f    f  
 PATCH  /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/pack                    a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/ghost/pack                  a    f     f    f    f        n    n      n     f
+GET    /v1/hunts/maze/teams/red/checkpoint              a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/pack/files/LOCKED       a    f     n    f    f        n    n      n     f
+PUT    /v1/hunts/maze/teams/red/pack/receipt            a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/socket                  a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/changes                 a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/ghost/changes               a    f     f    f    f        n    n      n     f
@@ -242,6 +247,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
 	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
+	"PUT /v1/hunts/maze/teams/red/pack/receipt": `{"pack":"1"}`,
 	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
@@ -282,7 +288,7 @@ func TestRevokedTokens(t *testing.T) {
 			red, _ := s.withMaze(t)
 			s.must(t, nil, "GET", "/v1/hunts/maze/teams/red", red, "")
 			tt.void(t, s)
-			for _, path := range []string{"", "/clues", "/submissions", "/socket", "/changes"} {
+			for _, path := range []string{"", "/clues", "/submissions", "/socket", "/changes", "/pack", "/checkpoint"} {
 				if a := s.do(t, "GET", "/v1/hunts/maze/teams/red"+path, red, ""); a.status != 401 {
 					t.Errorf("GET %s: %d %s", path, a.status, a.body)
 				}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"cairn/cluster/hunt/offline"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -78,6 +79,9 @@ func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
 		return nil, err
 	}
 	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.PageSize)], present.Team)}
+	for i := range out.Teams {
+		out.Teams[i].Pack = offline.Status(c.session, &teams[i])
+	}
 	if len(teams) > p.PageSize {
 		out.NextPageToken = l.idToken(string(teams[p.PageSize-1].ID))
 	}
@@ -109,6 +113,7 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	out := present.Team(t)
 	out.Clues = convert(t.Clues, present.TeamClue)
 	out.Route = t.Route
+	out.Pack = offline.Status(c.session, t)
 	if p.Rank {
 		ranks, err := c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
 		if err != nil {

@@ -37,7 +37,7 @@ func withFileIDs(text string) string {
 func illustratedMaze(public bool) string {
 	doc := strings.NewReplacer(
 		"Find the way out.", "![](media:COVER)", "Who goes there?", "![](media:PROMPT)",
-		`"id": "maze",`, `"id": "maze", "languages": ["en"], "brand": {"logo": "LOGO"},`,
+		`"id": "maze",`, `"id": "maze", "offline": "sealed", "languages": ["en"], "brand": {"logo": "LOGO"},`,
 		"Be nice.", "![](media:HINT)", "A friend.", "![](media:SOLUTION)",
 		`{"id": "door",`, `{"id": "pose", "answers": [{"kind": "photo"}]}, {"id": "door",`,
 		`"id": "core",`, `"id": "core", "prompt": "The minotaur ![](media:LOCKED)",`,

@@ -8,7 +8,8 @@ var (
 		ID: "getPack", Method: "GET", Path: teamPath + "/pack", Access: AccessTeam,
 		Summary: "Download the encrypted clues with which a team plays offline",
 		Doc: "A team can get its pack before the start, but not while the hunt is a draft. A hunt without " +
-			"`offline` has no packs.",
+			"`offline` has no packs. While the hunt is being prepared the error is `overloaded`, and each retry " +
+			"continues the work.",
 		Errors:   []fsm.Kind{fsm.HuntNotOpen, fsm.TooLarge},
 		Statuses: cacheable, Headers: []string{"If-None-Match"},
 		Localized: true,
@@ -23,7 +24,7 @@ var (
 	DownloadPackFile = declare[PackFilePath, None, Raw](Operation{
 		ID: "downloadPackFile", Method: "GET", Path: teamPath + "/pack/files/{file}", Access: AccessTeam,
 		Summary:  "Download an encrypted file of a pack",
-		Errors:   []fsm.Kind{fsm.HuntNotOpen},
+		Errors:   []fsm.Kind{fsm.HuntNotOpen, fsm.TooLarge},
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
 	})
 	ConfirmPack = declare[TeamPath, PackReceipt, None](Operation{
@@ -45,7 +46,7 @@ type PackFilePath struct {
 
 // Pack is a hunt's content in one language, encrypted for one team.
 type Pack struct {
-	ID    string     `json:"id"`    // changes with an edit of the hunt, but not with its state; also the ETag
+	ID    string     `json:"id"`    // opaque, and also the ETag; an edit changes it, but a pause does not
 	Data  string     `json:"data"`  // in base64; only the player app of the same release reads it
 	Files []PackFile `json:"files"` // in order of name
 }

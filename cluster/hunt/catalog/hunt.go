@@ -37,6 +37,9 @@ type Hunt struct {
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
 
+// Memory estimates the size of h in bytes.
+func (h *Hunt) Memory() int { return h.memory }
+
 // PlacesFinalAt returns when teams without a finish lose their places by the passage of time, or fsm.Never.
 func (h *Hunt) PlacesFinalAt() fsm.Time {
 	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {

@@ -58,10 +58,8 @@ func (s *Service) readTeam(
 
 // ListClues adds texts and values to the clues of a team that teams.Service has returned.
 func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content.ClueList {
-	// The team's partition must have applied the closing too, or an answer could still count.
-	state, _ := document.ParseState(h.State)
 	texts := h.Document.Content()
-	texts.Closed = state == rules.Closed && t.Version >= h.Version
+	texts.Closed = Closed(h, t)
 	return texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
 		d := h.Document.Clue(progress.ID)
 		if d == nil { // it belongs to another version
@@ -73,6 +71,13 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content
 		c.Bonus = values.Bonus(d, t.ID)
 		return c, true
 	})
+}
+
+// Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer
+// could still count.
+func Closed(h *catalog.Hunt, t *view.Team) bool {
+	state, _ := document.ParseState(h.State)
+	return state == rules.Closed && t.Version >= h.Version
 }
 
 // HintText returns the text of a clue's hint, or "" if the clue is nil or lacks the hint.

@@ -39,6 +39,30 @@ func (s *Service) Get(
 	return s.get(ctx, session, c, Read)
 }
 
+// GetUnredacted is a default Get for other services. Its result must pass through Present before it is shown.
+func (s *Service) GetUnredacted(ctx context.Context, session *access.Session) (*view.Team, error) {
+	t, _, err := s.readCurrent(ctx, session, engine.Default, Read)
+	return t, err
+}
+
+// GetCheckpoint is GetUnredacted with the team's state for offline play.
+func (s *Service) GetCheckpoint(
+	ctx context.Context, session *access.Session,
+) (checkpoint *game.Checkpoint, values *standings.Values, err error) {
+	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
+		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
+	) (*view.Team, engine.Staleness, error) {
+		scope.Now = s.meta.Now()
+		result, age, err := query.Team(ctx, e, scope, team, c, game.GetCheckpoint{Team: team})
+		if err != nil {
+			return nil, 0, err
+		}
+		checkpoint = result
+		return result.Team, age, nil
+	})
+	return checkpoint, values, err
+}
+
 // GetTail is a default Get that also reads a range of the timeline, from the same state. It sets the Team of
 // the range and of the result. It returns Unauthenticated for a revoked token.
 func (s *Service) GetTail(
@@ -83,8 +107,20 @@ type readFunc func(
 	context.Context, engine.Engine, view.Scope, fsm.TeamID, engine.Consistency,
 ) (*view.Team, engine.Staleness, error)
 
-// get returns the result of the last call of read that succeeded.
+// get redacts the result of readCurrent in place.
 func (s *Service) get(
+	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
+) (*view.Team, *standings.Values, error) {
+	t, values, err := s.readCurrent(ctx, session, c, read)
+	if err != nil {
+		return nil, nil, err
+	}
+	redact(session, t, s.meta.Now())
+	return t, values, nil
+}
+
+// readCurrent returns the result of the last call of read that succeeded.
+func (s *Service) readCurrent(
 	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
 ) (*view.Team, *standings.Values, error) {
 	if err := session.RequireTeam(access.Team); err != nil {
@@ -111,7 +147,6 @@ func (s *Service) get(
 			}
 		}
 	}
-	redact(session, t, s.meta.Now())
 	return t, values, nil
 }
 

@@ -40,8 +40,9 @@ type phone struct {
 	player, screen *client.Client
 	logo           string          // the key in its URL
 	photos         [perNode]string // ids of uploads
-	received       atomic.Int32    // changes of the team
-	boards         atomic.Int32    // changes of the leaderboard
+	pack           *rest.Pack
+	received       atomic.Int32 // changes of the team
+	boards         atomic.Int32 // changes of the leaderboard
 }
 
 func (p *phone) hunt() rest.HuntPath { return rest.HuntPath{Hunt: p.Hunt} }
@@ -59,10 +60,11 @@ var (
 func document(id fsm.HuntID, public bool) rest.Document {
 	var doc bytes.Buffer
 	fmt.Fprintf(&doc, "brand: {logo: '%x'}\n", sha256.Sum256(logoFile))
+	doc.WriteString("offline: sealed\n")
 	doc.WriteString("photos: {slideshow: true, feed: true}\n")
 	fmt.Fprintf(&doc, "id: %s\npublic: %t\nclock: {start: team}\nattempts: {cooldown: none}\nclues:\n", id, public)
 	fmt.Fprintf(&doc, "- {id: photo, answers: [{kind: photo}], prompt: '[file](media:%s)'}\n", clueFileID)
-	doc.WriteString("- {id: unsolved, answers: [right]}\n")
+	doc.WriteString("- {id: unsolved, answers: [right, {kind: code}]}\n")
 	scoring := ""
 	if !public {
 		scoring = ", scoring: {curve: linear, minimum: 1, decay: 1}, first_solves: [3]"

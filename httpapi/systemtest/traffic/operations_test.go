@@ -98,6 +98,16 @@ var (
 var writes = []operation{
 	start,
 	findRun,
+	{rest.GetPack.Operation, "", func(ctx context.Context, p *phone, n int) error {
+		pack, err := client.Call(ctx, p.player, rest.GetPack, p.TeamPath, nil)
+		if n == 0 {
+			p.pack = pack
+		}
+		return err
+	}},
+	write(rest.ConfirmPack, "", func(p *phone, _ int) (rest.TeamPath, rest.PackReceipt) {
+		return p.TeamPath, rest.PackReceipt{Pack: p.pack.ID}
+	}),
 	wrongGuess,
 	solve("easy"),
 	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
@@ -146,6 +156,10 @@ var reads = []operation{
 		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
 	}),
 	read(rest.DownloadMedia, "photo", asPlayer, lastPhoto),
+	read(rest.GetCheckpoint, "", asPlayer, func(p *phone) rest.TeamPath { return p.TeamPath }),
+	read(rest.DownloadPackFile, "", asPlayer, func(p *phone) rest.PackFilePath {
+		return rest.PackFilePath{Hunt: p.Hunt, Team: p.Team, File: p.pack.Files[0].Name}
+	}),
 	screen,
 	read(rest.GetPhotoFeed, "", asPlayer, func(p *phone) rest.PhotoFeedParams {
 		return rest.PhotoFeedParams{Hunt: p.Hunt, Team: p.Team}

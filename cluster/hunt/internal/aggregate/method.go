@@ -27,6 +27,7 @@ const (
 
 	IDAcceptedPhotos ID = 10
 	IDLatestSolves   ID = 11
+	IDCodeKeys       ID = 12
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

@@ -1,4 +1,4 @@
-// Package cache holds the two bounded caches that the game's services share.
+// Package cache holds the bounded caches that the game's services share.
 package cache
 
 import (

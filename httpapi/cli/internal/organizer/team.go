@@ -106,6 +106,9 @@ func teamText(p *term.Page, t *rest.Team) {
 	if len(t.Route) > 0 {
 		p.Printf("route   %s\n", joinClues(t.Route))
 	}
+	if t.Pack != "" {
+		p.Printf("pack    %s\n", t.Pack)
+	}
 	p.Printf("last    solve %s\n\n", term.Time(t.LastSolve))
 	rows := term.NewTable("CLUE", "STATE", ">ATTEMPTS", ">LEFT", "SOLVED")
 	for _, c := range t.Clues {
@@ -160,13 +163,14 @@ func teamList(a *command.App) *cobra.Command {
 
 func teamsText(p *term.Page, teams []rest.Team, link func(code string) string) {
 	t := term.NewTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT",
-		"=JOIN CODE", "=JOIN LINK")
+		"PACK", "=JOIN CODE", "=JOIN LINK")
 	for i := range teams {
 		team := &teams[i]
 		t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division), team.Score, team.Solves,
-			team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
+			team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.Pack),
+			term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
 	}
-	p.Table(t.WithoutEmpty("START", "LIMIT", "JOIN CODE", "JOIN LINK"))
+	p.Table(t.WithoutEmpty("START", "LIMIT", "PACK", "JOIN CODE", "JOIN LINK"))
 }
 
 func teamUpdate(a *command.App) *cobra.Command {

@@ -1,0 +1,123 @@
+// Package offline serves what a phone needs to play without a connection: the team's pack, its files and its
+// checkpoint. All of them are computed from the hunt and the team, so every node returns the same bytes.
+package offline
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/offline/seal"
+	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+)
+
+// Sizes of a node's caches. They are separate, so that contents do not evict keys, which cost far more per byte.
+const (
+	maxKeyBytes      = 16 << 20
+	maxIndexBytes    = 16 << 20
+	maxContentsBytes = 128 << 20
+)
+
+// Service serves packs. It is safe for concurrent use.
+//
+// Its operations need access.Team. They return NotFound for a hunt without offline play, and HuntNotOpen for a
+// draft. After Overloaded or Unavailable, a retry continues the work.
+type Service struct {
+	engine  engine.Engine
+	catalog *catalog.Catalog
+	values  *standings.ValueCache
+	teams   *teams.Service
+
+	derive    func(code string, salt []byte) seal.Key
+	fetchKeys aggregate.Method[struct{}, codeKeys]
+
+	keys     *cache.Fair[fsm.Incarnation, codeKeys]
+	indexes  *cache.Fair[fsm.Incarnation, fileIndex]
+	contents *cache.Fair[contentsKey, contents]
+
+	preparing, packing, sending *throttle
+}
+
+// New returns the service of a node. For rejected, see admission.PoolConfig.
+func New(
+	e engine.Engine, catalog *catalog.Catalog, values *standings.ValueCache, teams *teams.Service,
+	aggregates *aggregate.Server, rejected func(reason string),
+) *Service {
+	cpus := runtime.GOMAXPROCS(0)
+	s := &Service{
+		engine: e, catalog: catalog, values: values, teams: teams,
+		derive:    seal.DeriveCode,
+		keys:      cache.NewFair[fsm.Incarnation, codeKeys](maxKeyBytes),
+		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](maxIndexBytes),
+		contents:  cache.NewFair[contentsKey, contents](maxContentsBytes),
+		preparing: newThrottle("hunts being prepared for offline play", cpus, 3*time.Second, rejected),
+		packing:   newThrottle("packs", cpus, 100*time.Millisecond, rejected),
+		sending:   newThrottle("files of packs", cpus, 20*time.Millisecond, rejected),
+	}
+	s.fetchKeys = aggregate.NewMethod(aggregates, aggregate.IDCodeKeys, s.deriveKeys)
+	return s
+}
+
+// Maintain drops what is cached of deleted hunts.
+func (s *Service) Maintain(context.Context) {
+	deleted := func(hunt fsm.Incarnation) bool { return !s.catalog.Exists(hunt) }
+	s.keys.RemoveFunc(deleted)
+	s.indexes.RemoveFunc(deleted)
+	s.contents.RemoveFunc(func(key contentsKey) bool { return deleted(key.hunt) })
+}
+
+// errEdited reports that the inputs of a response belong to different documents.
+var errEdited = &fsm.Error{Kind: fsm.Unavailable, Msg: "the hunt has just been edited; try again", After: time.Second}
+
+// authorize checks the caller's role, and loads a version of the hunt that has packs.
+func authorize(ctx context.Context, session *access.Session) error {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return err
+	}
+	if err := session.Load(ctx); err != nil {
+		return err
+	}
+	if checkHunt(session.Hunt()) == nil {
+		return nil
+	}
+	// A phone does not retry these errors, so they must not come from a catalog that lags.
+	if err := session.Refresh(ctx); err != nil {
+		return err
+	}
+	session.SkipRecheck()
+	return checkHunt(session.Hunt())
+}
+
+func checkHunt(h *catalog.Hunt) error {
+	switch {
+	case h.Document.Offline == "":
+		return fsm.Errorf(fsm.NotFound, "the hunt has no offline play")
+	case catalog.IsDraft(&h.Hunt):
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is a draft; its packs are available once it is opened")
+	}
+	return nil
+}
+
+// documentVersion changes with each edit of a hunt, but not with its state.
+func documentVersion(h *catalog.Hunt) uint64 { return h.Hunt.Document }
+
+// secret returns the root of a hunt's keys. The salt is random, so a run, a copy or an imported hunt shares no key
+// with its source. Edits, key rotations and restores keep both inputs, and therefore the packs on the phones.
+func (s *Service) secret(ctx context.Context, h *catalog.Hunt) (seal.Key, error) {
+	var secret []byte
+	for _, label := range []string{"\x00pack secret 1\x00", "\x00pack secret 2\x00"} {
+		half, err := s.engine.Keyring().KeyedHash(ctx, append([]byte(label), h.Salt[:]...))
+		if err != nil {
+			return seal.Key{}, err
+		}
+		secret = append(secret, half...)
+	}
+	return seal.Key(secret), nil
+}
