@@ -23,6 +23,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	warnStrayField(&w, "intro", d.Intro)
 	d.warnClock(&w)
 	d.warnFreeze(&w)
+	d.warnOffline(&w)
 	for i := 0; i < len(d.Clues) && len(w) < maxProblems && ctx.Err() == nil; i++ {
 		c := &d.Clues[i]
 		path := at("clues", i)
@@ -57,4 +58,61 @@ func warnStrayField(w *Problems, path, text string) {
 	if field := strayField.FindStringSubmatch(text); field != nil {
 		w.add(0, path, `teams can read the line "%s: …"; if that is a field, it is indented too far`, field[1])
 	}
+}
+
+// warnOffline reports settings that do not suit play without a connection.
+func (d *Document) warnOffline(w *Problems) {
+	c := &d.Clock
+	if d.Offline == "" {
+		if c.ClaimedTimes {
+			w.add(0, "clock.offline_times", "has no effect unless the hunt can be played without a signal")
+		}
+		return
+	}
+	if d.Map != nil && d.Map.Tiles != "" {
+		w.add(0, "map", "comes from a tile server, so it is blank without a signal; "+
+			"upload a picture of the map or a PMTiles archive")
+	}
+	if deadline := d.offlineDeadline(); deadline != "" && c.Grace == 0 {
+		w.add(0, "clock.grace", "is not set, so answers that were given in time are late if the phone finds a "+
+			"signal only after %s; allow enough time to walk back to one", deadline)
+	}
+	if gain := d.gainOfFalseTimes(); gain != "" && c.ClaimedTimes {
+		w.add(0, "clock.offline_times", "can decide a rank, because a team can %s by reporting false times; "+
+			"if much is at stake, count answers when they reach the server", gain)
+	}
+}
+
+// offlineDeadline names a time after which a queued answer needs a grace period, or returns "".
+func (d *Document) offlineDeadline() string {
+	switch {
+	case d.EndsAt != 0:
+		return "the hunt's end"
+	case d.hasTimeLimit() && !d.Clock.ClaimedTimes:
+		return "the team's time limit"
+	case d.Clock.Enabled && d.FinishClue != "":
+		return "a teammate's finish"
+	}
+	return ""
+}
+
+// gainOfFalseTimes says how earlier times would improve a team's rank, or returns "".
+func (d *Document) gainOfFalseTimes() string {
+	byTime := slices.IndexFunc(d.Ranking, func(by string) bool { return by != "points" && by != "solves" })
+	hasBonus := slices.ContainsFunc(d.Clues, func(c Clue) bool { return len(c.FirstSolves) > 0 })
+	switch {
+	case byTime == 0:
+		return "appear faster"
+	case d.hasTimeLimit():
+		return "play beyond its time limit"
+	case hasBonus && slices.Contains(d.Ranking, "points"):
+		return "take the bonus for a first solve"
+	case byTime > 0:
+		return "win a tie"
+	}
+	return ""
+}
+
+func (d *Document) hasTimeLimit() bool {
+	return d.Clock.Limit != 0 || slices.ContainsFunc(d.Divisions, func(v Division) bool { return v.Limit != 0 })
 }

@@ -1,0 +1,43 @@
+package document
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOfflineWarnings(t *testing.T) {
+	const (
+		tiles   = "map: {tiles: 'https://tiles.example.org/{z}/{x}/{y}.png'}"
+		claimed = "offline: all; clock: {start: team, offline_times: claimed}; "
+		end     = "ends_at: 2030-05-01T10:00:00Z"
+	)
+	for _, tt := range []struct{ fields, clue, path, detail string }{
+		{fields: "offline: sealed"},
+		{fields: tiles + "; " + end},
+		{fields: "offline: sealed; " + tiles, path: "map", detail: "tile server"},
+		{fields: "offline: all; " + end, path: "clock.grace", detail: "hunt's end"},
+		{fields: "offline: all; clock: {grace: 5m}; " + end},
+		{fields: "offline: all; clock: {start: team, limit: 1h}", path: "clock.grace", detail: "time limit"},
+		{fields: "offline: all; clock: {}; finish_clue: a", path: "clock.grace", detail: "finish"},
+		{fields: "offline: all; finish_clue: a"},
+		{fields: "clock: {offline_times: claimed}", path: "clock.offline_times", detail: "no effect"},
+		{fields: claimed, path: "clock.offline_times", detail: "tie"},
+		{fields: claimed + "ranking: [solve_time]", path: "clock.offline_times", detail: "faster"},
+		{fields: claimed + "divisions: [{id: d, limit: 1h}]", path: "clock.offline_times", detail: "time limit"},
+		{fields: claimed + "ranking: [points]", clue: "first_solves: [5]", path: "clock.offline_times", detail: "bonus"},
+		{fields: claimed + "ranking: [points, solves]"},
+	} {
+		source := "id: h; clues: [{id: a, points: 1, answers: [acorn], " + tt.clue + "}]; " + tt.fields
+		doc, err := ParseYAML([]byte(strings.ReplaceAll(source, "; ", "\n")))
+		if err != nil {
+			t.Fatalf("%s: %v", source, err)
+		}
+		got := doc.Warnings()
+		if tt.path == "" && len(got) == 0 {
+			continue
+		}
+		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail, tt.detail) {
+			t.Errorf("%s: got %v, want a warning at %q with %q", source, got, tt.path, tt.detail)
+		}
+	}
+}
