@@ -30,7 +30,8 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
   const firstId = firstIds.get(id) ?? id;
 
   function form() {
-    if (!list || !item) return <SettingsForm hunt={hunt} saved={props.saved} />;
+    const offlineClues = props.check?.offlineClues;
+    if (!list || !item) return <SettingsForm {...{ hunt, offlineClues, select }} saved={props.saved} />;
     // An upload may end after the item has moved, so it is looked up by its id.
     const at = new Cursor(item, [list, index], (change, source) =>
       editor.edit((latest) => {
@@ -49,6 +50,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
       <Form
         hunt={hunt}
         at={at}
+        offlineClues={offlineClues}
         idField={<IdField key={id} at={at.at('id')} hint={catalog.form.idHelp} taken={taken} onRename={rename} />}
       />
     );

@@ -29,6 +29,7 @@ export interface Check {
   yaml: string;
   errors: DocumentProblem[];
   warnings: DocumentProblem[];
+  offlineClues?: Schemas['OfflineClue'][];
 }
 
 export interface EditorState extends Draft {
@@ -232,9 +233,9 @@ export class Editor {
       this.editYaml(undefined);
       clearTimeout(this.timer);
     }
-    const { errors, warnings, yaml = '' } = result;
+    const { errors, warnings, yaml = '', offline: offlineClues } = result;
     const checked = isObject(parsed) ? this.state.get().document : undefined;
-    this.set({ offline: false, check: { document: checked, yaml: unparsed ?? yaml, errors, warnings } });
+    this.set({ offline: false, check: { document: checked, yaml: unparsed ?? yaml, errors, warnings, offlineClues } });
   }
 
   private checkAfter(ms: number): void {

@@ -17,6 +17,7 @@ import {
   type Path,
   type Value,
 } from './json';
+import { OFFLINE_GRACE } from './offline';
 
 export type { Point };
 
@@ -198,6 +199,7 @@ export const stationKinds = {
 
 /** Returns the settings that a new clock starts with. Outdoors, a phone may have no signal when time runs out. */
 export function clockDefaults(document: JsonObject): JsonObject {
+  if (document.offline) return { grace: OFFLINE_GRACE };
   const outdoors = document.map || itemsOf(document, 'clues').some((clue) => clue.location);
   return outdoors ? { grace: '5m' } : {};
 }

@@ -9,6 +9,7 @@ import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { useHunt } from '../data';
 import { useRoute } from '../route';
+import { PackSummary } from '../teams/Packs';
 import { Page } from '../ui';
 import { Controls } from './Controls';
 import { Feed } from './Feed';
@@ -61,6 +62,7 @@ export default function LivePage() {
     >
       <AsOf time={progress.asOf} />
       <Controls totals={progress.data?.totals} />
+      <PackSummary />
       <div className="live-views">
         <Segmented
           label={t.views.label}

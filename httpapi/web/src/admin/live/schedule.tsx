@@ -12,6 +12,7 @@ import { Link } from '../../ui/router';
 import { api, editHunt, useHunt, useNow, useQuery, UserError, type HuntDocument, type Schemas } from '../data';
 import { RehearsalFindings } from '../editor/Rehearsal';
 import { listItems } from '../inbox/items';
+import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
 import { Checkbox, FormDialog, TimeInput, toast } from '../ui';
@@ -93,6 +94,7 @@ export function StartDialog({ onClose }: Props) {
         {clock?.start === 'team' ? t.teamStart : ownStarts ? t.ownStarts : t.help}{' '}
         {!isNaN(from) && !endsFirst && t.replaces({ time: format.time(from) })}
       </p>
+      <PackSummary starting />
       {offers}
     </FormDialog>
   );
@@ -222,7 +224,7 @@ export function FreezeDialog({ onClose }: Props) {
 
 export function EndDialog({ totals, onClose }: Props) {
   const t = live.end;
-  const { id, frozen, document, place_requires } = useHunt();
+  const { id, frozen, document, place_requires, offline } = useHunt();
   const count = async (kind: 'photo' | 'question') => (await listItems(id, 'open', kind, 1)).open;
   const inbox = useQuery(id, () => Promise.all([count('photo'), count('question')]), { on: ['inbox'] });
   const [choice, setChoice] = useState<boolean>();
@@ -247,6 +249,7 @@ export function EndDialog({ totals, onClose }: Props) {
         {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals}
       </p>
       {playing > 0 && <Callout tone="warn">{t.playing({ n: playing })}</Callout>}
+      {offline && <Callout tone="warn">{t.offline}</Callout>}
       {place_requires === 'finish' && !!totals?.not_back && (
         <Callout tone="warn" title={t.unfinished({ n: totals.not_back })}>
           {t.unfinishedHelp}

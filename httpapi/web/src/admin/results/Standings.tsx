@@ -1,4 +1,4 @@
-import { ArrowDown, ArrowUp, Trophy } from 'lucide-preact';
+import { ArrowDown, ArrowUp, Smartphone, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
@@ -101,7 +101,8 @@ export function Standings({ division, setDivision }: { division: string; setDivi
             <bdi>{row.name}</bdi>
           </Link>{' '}
           {!division && <bdi className="muted small">{divisionTitle(hunt, row.division)}</bdi>}{' '}
-          {row.status && <Chip>{results.statuses[row.status].label}</Chip>}
+          {row.status && <Chip>{results.statuses[row.status].label}</Chip>}{' '}
+{!!row.claimed_solves && <Chip tone="info" icon={Smartphone}>{t.claimed({ n: row.claimed_solves })}</Chip>}
         </>
       ),
     },

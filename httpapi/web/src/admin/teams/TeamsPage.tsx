@@ -29,6 +29,7 @@ import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } fro
 import { divisionTitle } from './divisions';
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
+import { PACK_POLL_MS, PackChip, PackSummary } from './Packs';
 import { PasteDialog } from './PasteDialog';
 import { PlanDialog } from './PlanDialog';
 import { byDivisionAndName, openSheets, TeamChips } from './shared';
@@ -62,7 +63,7 @@ export default function TeamsPage() {
       tokens,
       ...(await body(api.GET('/v1/hunts/{hunt}/teams', { params: { path: { hunt: hunt.id }, query } }))),
     }),
-    { on: ['leaderboard'], spacing: 1000, keep: true },
+    { on: ['leaderboard'], spacing: 1000, keep: true, interval: hunt.offline && PACK_POLL_MS },
   );
   const none = page.data?.teams.length === 0 && !page.data.search && page.data.tokens.length === 0;
   const close = () => setDialog(undefined);
@@ -111,6 +112,7 @@ export default function TeamsPage() {
       }
     >
       <AddressWarning hunt={hunt} />
+      <PackSummary />
       <Loaded query={page}>
         {({ teams, next_page_token: next, ...shown }) =>
           none ? (
@@ -206,7 +208,7 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
           <Link to={`h/${hunt.id}/teams/${team.id}`} dir="auto" className="team-name">
             {team.name}
           </Link>{' '}
-          <TeamChips team={team} />
+          <TeamChips team={team} /> {hunt.state !== 'draft' && hunt.state !== 'closed' && <PackChip team={team} />}
           <div className="team-start muted small">{startOf(team)}</div>
         </>
       ),

@@ -15,6 +15,7 @@ import {
   Scale,
   SkipForward,
   SlidersHorizontal,
+  Smartphone,
   Undo2,
   UserPlus,
   X,
@@ -146,12 +147,16 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
   const [icon, tone] = looks[event.type === 'submission' ? event.verdict! : event.type] ?? [Circle, 'neutral'];
   const title = describe(event, clueTitle(hunt, event.clue));
   const time = parseDuration(event.penalty);
-  const claim = delayedClaim(event);
+  const countsAsClaimed = !!event.played_at && !!event.claimed_at;
+  const claim = countsAsClaimed ? undefined : delayedClaim(event);
   const note = (
     <>
       {event.played_at && (
-        <p className="facts">{text.timeline.countsAt({ time: format.exactTime(event.played_at) })}</p>
+        <p className="facts team-claim">
+{countsAsClaimed && <Chip tone="info" icon={Smartphone}>{text.claim.mark}</Chip>}
+{text.timeline.countsAt({ time: format.exactTime(event.played_at) })}</p>
       )}
+      {event.after_finish && <p className="facts">{text.claim.afterFinish}</p>}
       {claim && (
         <p className="facts team-claim">
           {describeClaim(claim, event.at)} {event.in_grace && text.claim.inGrace}

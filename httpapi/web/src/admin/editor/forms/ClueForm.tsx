@@ -11,23 +11,25 @@ import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
+import { OfflineSection, type OfflineProps } from './Offline';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 import { Arrival } from './Story';
 import { TryBox } from './TryBox';
 import { optionsOf, Unlock } from './Unlock';
 
-export interface ItemFormProps {
+export interface ItemFormProps extends Pick<OfflineProps, 'offlineClues'> {
   hunt: Cursor;
   at: Cursor;
   /** The field for the item's id. */
   idField: ReactNode;
 }
 
-export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
+export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProps) {
   const document = asObject(hunt.value);
   const count = (field: string) => (clue.at(field).items.length > 0 ? format.number(clue.at(field).items.length) : '');
   const of = (...fields: string[]) => fields.map((field) => clue.at(field));
+  const offline = offlineClues?.find((each) => each.clue === clue.at('id').text);
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
   return (
     <>
@@ -50,6 +52,7 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <f.Section open title={catalog.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
         <Answers clue={clue} stations={stationsOf(document)} />
       </f.Section>
+      {offline && <OfflineSection document={document} clue={offline} />}
       <f.Section title={catalog.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>

@@ -12,6 +12,7 @@ import { Divisions } from './Divisions';
 import * as f from './fields';
 import { Languages } from './Languages';
 import { MarkdownField, UploadButton } from './media';
+import { OfflineSettings, type OfflineProps } from './Offline';
 import { GroupProblems } from './problems';
 import { Stations } from './Stations';
 import { Story } from './Story';
@@ -22,7 +23,7 @@ const words = catalog.settings;
 const ZONES = [...new Set(['UTC', ...Intl.supportedValuesOf('timeZone')])];
 const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.replaceAll('_', ' ')])] as f.Options;
 
-export function SettingsForm({ hunt, saved }: { hunt: Cursor; saved: boolean }) {
+export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps & { saved: boolean }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const revoked = hunt.at('revoked_clues').optional;
@@ -59,6 +60,7 @@ export function SettingsForm({ hunt, saved }: { hunt: Cursor; saved: boolean }) 
         </f.More>
       </f.Section>
       <Clock hunt={hunt} />
+      <OfflineSettings {...{ hunt, offlineClues, select }} />
       <f.Section
         title={words.registration}
         of={of('registration', 'registration_code', 'max_teams')}
@@ -147,9 +149,12 @@ function Clock({ hunt }: { hunt: Cursor }) {
   const [clock, finish] = [hunt.at('clock'), hunt.at('finish_clue')];
   const [limit, late] = [clock.at('limit'), clock.at('late_penalty')];
   const placeRequires = hunt.at('place_requires');
+  // The settings of offline play have the clock's other fields.
+  const offline = !!hunt.at('offline').value;
+  const own = offline ? [clock.at('start'), limit, late] : [clock];
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
   return (
-    <f.Section title={words.clock} of={[clock, finish, placeRequires]} summary={summary}>
+    <f.Section title={words.clock} of={[...own, finish, placeRequires]} summary={summary}>
       <f.SelectField
         at={finish}
         label={words.finish}
@@ -187,7 +192,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
               <f.DurationField at={late.at('max')} label={words.lateMax} placeholder={words.noLateMax} />
             </>
           )}
-          <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
+          {!offline && <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />}
         </>
       )}
     </f.Section>

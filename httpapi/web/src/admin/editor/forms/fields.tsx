@@ -257,6 +257,25 @@ export function SelectField({ options, exact, ...frame }: FieldProps & { options
   );
 }
 
+/** A choice whose options each need an explanation. The empty value stands for an absent field. */
+export function RadioField({ at, label, options }: FieldProps & { options: Record<string, { label: string; help: string }> }) {
+  const name = useId();
+  return (
+    <fieldset className="editor-radios" data-path={formatPath(at.path)} tabIndex={-1}>
+      <legend>{label}</legend>
+      {Object.entries(options).map(([value, option]) => (
+        <label key={value} className="checkbox">
+          <input type="radio" name={name} checked={at.text === value} onChange={() => at.set(value || undefined)} />
+          <span>
+            {option.label} <span className="muted small">{option.help}</span>
+          </span>
+        </label>
+      ))}
+      <Messages problems={useProblems([at])} />
+    </fieldset>
+  );
+}
+
 /** A checkbox that chooses between two values, of which one is usually absent. */
 export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?: Json; off?: Json }) {
   const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off ?? false);
