@@ -8,6 +8,7 @@ import { useHunt, type Schemas } from '../data';
 import { NudgeDialog } from '../repair/NudgeDialog';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { acceptClaims, delayedClaim, describeClaim } from '../teams/claims';
+import { CountedTime } from '../teams/CountedTime';
 import { Menu } from '../ui';
 import { useClues } from './clues';
 
@@ -84,7 +85,8 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                   )}
                   {onTeam ? <bdi>{clue ? titleOf(clue) : t.unknownCode}</bdi> : <bdi>{guess.player}</bdi>}
                 </div>
-                {claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
+                <CountedTime of={guess} />
+{claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
               </div>
               <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>
               <div className="live-answer-actions">

@@ -15,7 +15,6 @@ import {
   Scale,
   SkipForward,
   SlidersHorizontal,
-  Smartphone,
   Undo2,
   UserPlus,
   X,
@@ -33,6 +32,7 @@ import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { attempt, Checkbox, Loaded, Panel, toast } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
 import { acceptClaims, delayedClaim, describeClaim, isSolve } from './claims';
+import { CountedTime } from './CountedTime';
 import { clueTitle, followTeam, readEvents } from './shared';
 
 const SHOWN_AT_ONCE = 100;
@@ -147,15 +147,10 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
   const [icon, tone] = looks[event.type === 'submission' ? event.verdict! : event.type] ?? [Circle, 'neutral'];
   const title = describe(event, clueTitle(hunt, event.clue));
   const time = parseDuration(event.penalty);
-  const countsAsClaimed = !!event.played_at && !!event.claimed_at;
-  const claim = countsAsClaimed ? undefined : delayedClaim(event);
+  const claim = delayedClaim(event);
   const note = (
     <>
-      {event.played_at && (
-        <p className="facts team-claim">
-{countsAsClaimed && <Chip tone="info" icon={Smartphone}>{text.claim.mark}</Chip>}
-{text.timeline.countsAt({ time: format.exactTime(event.played_at) })}</p>
-      )}
+      <CountedTime of={event} />
       {event.after_finish && <p className="facts">{text.claim.afterFinish}</p>}
       {claim && (
         <p className="facts team-claim">

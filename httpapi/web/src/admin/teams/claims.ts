@@ -12,9 +12,11 @@ import { timeOf } from './starts';
 /** A shorter delay, in milliseconds, is that of a normal request, or the error of the phone's estimate of the time. */
 const MIN_DELAY = 3000;
 
-/** Returns a guess's claimed time if it is noticeably before its arrival. */
-export function delayedClaim({ at, claimed_at }: { at: string; claimed_at?: string }): string | undefined {
-  return timeOf(at) - timeOf(claimed_at) >= MIN_DELAY ? claimed_at : undefined;
+export type Times = Pick<TeamEvent, 'at' | 'claimed_at' | 'played_at'>;
+
+/** Returns a guess's claimed time if it is noticeably before its arrival, and does not count already. */
+export function delayedClaim({ at, claimed_at, played_at }: Times): string | undefined {
+  return !played_at && timeOf(at) - timeOf(claimed_at) >= MIN_DELAY ? claimed_at : undefined;
 }
 
 export const describeClaim = (claim: string, at: string) =>
