@@ -58,6 +58,7 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	if doc != nil {
 		out.Document = doc.JSON()
 		out.YAML = string(doc.YAML())
+		out.Offline = rehearse.OfflineClues(doc)
 	} else {
 		out.Document = draft.JSON()
 		out.YAML = string(draft.YAML())

@@ -56,6 +56,29 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+func TestValidateOffline(t *testing.T) {
+	const clues = `"clues": [{"id": "a", "answers": ["x"]}, {"id": "b", "unlock": "a", "answers": [{"kind": "code"}]}]`
+	s := newServer(t)
+	for mode, want := range map[string][]string{
+		``:                     nil,
+		`"offline": "all",`:    {"a true true", "b true true"},
+		`"offline": "sealed",`: {"a true false", "guessable clues[0].answers", "b false true", "clue clues[1].unlock"},
+	} {
+		var out rest.Validation
+		s.must(t, &out, "POST", "/v1/hunts:validate", apitest.Organizer, `{"id": "h", `+mode+clues+`}`)
+		var got []string
+		for _, c := range out.Offline {
+			got = append(got, fmt.Sprintf("%s %t %t", c.Clue, c.Reachable, c.Judged))
+			for _, o := range c.Obstacles {
+				got = append(got, o.Code+" "+o.Path)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s got %q, want %q", mode, got, want)
+		}
+	}
+}
+
 func TestRehearse(t *testing.T) {
 	const race = `{"document": {"id": "a", "ranking": ["finish"], "finish_clue": "z", "clues": [{"id": "z", "answers": ["x"]}]}`
 	s := newServer(t)

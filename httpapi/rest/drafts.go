@@ -55,6 +55,32 @@ type Validation struct {
 	Errors []DocumentProblem `json:"errors"`
 	// Warnings are up to 100 likely mistakes. They are reported only if there are no errors.
 	Warnings []DocumentProblem `json:"warnings"`
+	// Offline has an entry for each clue, if the hunt is valid and has offline play.
+	Offline []OfflineClue `json:"offline,omitempty"`
+}
+
+// OfflineClue says whether a clue can be played without a connection.
+type OfflineClue struct {
+	// Clue is the clue's id.
+	Clue fsm.ClueID `json:"clue"`
+	// Reachable means that it opens for a team that has had no connection since its start, on any route.
+	Reachable bool `json:"reachable"`
+	// Judged means that a team that has the clue can arrive at it and solve it without a connection.
+	Judged bool `json:"judged"`
+	// BlockedBy is the earlier clue that keeps this one from being reachable, if there is one.
+	BlockedBy fsm.ClueID `json:"blocked_by,omitempty"`
+	// Obstacles are up to three reasons why it is not reachable or not judged.
+	Obstacles []OfflineObstacle `json:"obstacles"`
+}
+
+// OfflineObstacle is a reason why a clue needs a connection.
+type OfflineObstacle struct {
+	// Code is the kind of obstacle.
+	Code string `json:"code" enum:"time,score,clue,too_complex,check_in,chosen_code,guessable,hidden_place,staff"`
+	// Path names the setting to change, as in clues[3].answers.
+	Path string `json:"path"`
+	// Text gives an organizer the reason, and says what to change.
+	Text string `json:"text"`
 }
 
 // DocumentProblem is an error or a warning about a hunt's document.
@@ -109,7 +135,7 @@ type RehearsalDuration struct {
 // Finding is something that would go wrong in a hunt.
 type Finding struct {
 	// Code is the kind of finding.
-	Code string `json:"code" enum:"stranded,waits_for_staff,late_start_loses,shortcut_wins,no_effect,crowding,too_long"`
+	Code string `json:"code" enum:"stranded,waits_for_staff,needs_signal,late_start_loses,shortcut_wins,no_effect,crowding,too_long"`
 	// Clue is the clue that it concerns, if there is one.
 	Clue fsm.ClueID `json:"clue,omitempty"`
 	// Path names the setting to change, as in clues[3].skip. The document may not have that setting yet.

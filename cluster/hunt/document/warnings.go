@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"slices"
+	"time"
 )
 
 // strayField is a field at the start of a line of text. Indented too far in YAML,
@@ -60,6 +61,9 @@ func warnStrayField(w *Problems, path, text string) {
 	}
 }
 
+// minOfflineGrace is a short walk back to a signal.
+const minOfflineGrace = 10 * time.Minute
+
 // warnOffline reports settings that do not suit play without a connection.
 func (d *Document) warnOffline(w *Problems) {
 	c := &d.Clock
@@ -73,8 +77,8 @@ func (d *Document) warnOffline(w *Problems) {
 		w.add(0, "map", "comes from a tile server, so it is blank without a signal; "+
 			"upload a picture of the map or a PMTiles archive")
 	}
-	if deadline := d.offlineDeadline(); deadline != "" && c.Grace == 0 {
-		w.add(0, "clock.grace", "is not set, so answers that were given in time are late if the phone finds a "+
+	if deadline := d.offlineDeadline(); deadline != "" && d.Grace() < minOfflineGrace {
+		w.add(0, "clock.grace", "is short, so answers that were given in time may be lost if the phone finds a "+
 			"signal only after %s; allow enough time to walk back to one", deadline)
 	}
 	if gain := d.gainOfFalseTimes(); gain != "" && c.ClaimedTimes {
@@ -88,7 +92,7 @@ func (d *Document) offlineDeadline() string {
 	switch {
 	case d.EndsAt != 0:
 		return "the hunt's end"
-	case d.hasTimeLimit() && !d.Clock.ClaimedTimes:
+	case d.hasTimeLimit():
 		return "the team's time limit"
 	case d.Clock.Enabled && d.FinishClue != "":
 		return "a teammate's finish"

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/offline/keygraph"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -19,6 +20,10 @@ type clue struct {
 	path  string
 	tasks []task  // any arrival, and then one answer, or one for each part that is needed
 	area  *circle // a team must enter it to solve the clue; nil if a team need not go anywhere
+
+	// These are zero unless the hunt has offline play.
+	offline   keygraph.Status
+	obstacles []Obstacle
 }
 
 // task is one correct answer, or an arrival.

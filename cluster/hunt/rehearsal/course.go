@@ -163,6 +163,7 @@ func (c *course) check() {
 	}
 	if ideal := c.playAlone(c.instant()); c.checkIdeal(ideal) {
 		c.checkMishaps(ideal)
+		c.checkOffline(ideal)
 	}
 	c.checkLength(fast)
 	c.checkLateStart(fast)

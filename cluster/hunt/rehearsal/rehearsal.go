@@ -31,6 +31,7 @@ const (
 const (
 	Stranded       = "stranded"         // a team can be left with no open clue and no way to the end
 	WaitsForStaff  = "waits_for_staff"  // a team's clock runs while only staff can let it go on
+	NeedsSignal    = "needs_signal"     // a team that is offline after its start cannot get to the end
 	LateStartLoses = "late_start_loses" // a faster team that starts later ranks below a slower one
 	ShortcutWins   = "shortcut_wins"    // skipping, not finishing or waiting improves a rank
 	NoEffect       = "no_effect"        // the ranking ignores a cost or a penalty
@@ -105,6 +106,7 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 		r.clues = append(r.clues, newClue(doc, i, &compiled.Clues[i]))
 	}
 	r.checkPrices()
+	r.analyzeOffline()
 	groups := r.groups()
 	r.usual = usualGroups(groups)
 	for _, g := range groups {

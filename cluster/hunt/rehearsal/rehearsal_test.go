@@ -91,6 +91,33 @@ var cases = []struct {
 		"too_long clock.limit", [2]string{"arrive: {station: s}, ", ""},
 	},
 	{
+		"a typed answer on a sealed trail",
+		"offline: sealed; FINISH; clues: [{id: extra, X}, {id: a, X}, {id: z, unlock: a, CODE}]", nil,
+		"needs_signal clues[1].answers", [2]string{"sealed", "all"},
+	},
+	{
+		"a timer is no way around a typed answer on a sealed trail",
+		"offline: sealed; FINISH; clues: [{id: a, X}, {id: b, CODE}, {id: z, unlock: {any: [a, {after: 1h}]}, CODE}]", nil,
+		"needs_signal clues[0].answers", [2]string{"{after: 1h}", "b"},
+	},
+	{
+		"a score condition in a sealed hunt without a finish",
+		"offline: sealed; clues: [{id: a, points: 1, CODE}, {id: b, unlock: {score: 1}, X}]", nil,
+		"needs_signal clues[1].unlock", [2]string{"{score: 1}", "a"},
+	},
+	{
+		"a photo whose points an offline team needs",
+		"offline: all; ranking: [points]; FINISH; clues: [{id: a, points: 1, PHOTO}, " +
+			"{id: z, points: 1, unlock: {score: 1}, X}]", nil,
+		"needs_signal clues[0].answers", [2]string{"PHOTO", "X"},
+	},
+	{
+		"a typed answer on the sealed course of one division",
+		"offline: sealed; FINISH; rounds: [{id: r}, {id: s}]; divisions: [{id: d, rounds: [r]}, {id: e, rounds: [s]}]; " +
+			"clues: [{id: a, round: r, CODE}, {id: b, round: s, X}, {id: z, unlock: {any: [a, b]}, CODE}]", nil,
+		"needs_signal clues[1].answers", [2]string{"s, X", "s, CODE"},
+	},
+	{
 		"attempts on the way to the finish",
 		"FINISH; clues: [{id: a, points: 1, attempts: {limit: 3}, X}, {id: z, points: 1, unlock: a, X}]", nil,
 		"stranded clues[0].attempts", [2]string{"limit: 3}", "limit: 3}, skip: {}"},

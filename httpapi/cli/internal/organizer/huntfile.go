@@ -22,6 +22,7 @@ import (
 	"cairn/httpapi/cli/internal/huntfiles"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
 )
 
@@ -179,7 +180,8 @@ func huntValidate(a *command.App) *cobra.Command {
 		Long: `Validate a hunt file without a server. It reports every unknown field, wrong type,
 unknown or duplicate ID, cycle, unreachable or unsolvable clue, missing file and exceeded
 limit, with its location. Warnings go to stderr and do not make the file invalid. It also
-lists the files that would be uploaded, and who would see them.`,
+lists the files that would be uploaded, and who would see them. For a hunt with offline
+play, it shows which clues need a signal, and what to change.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		RunE: func(*cobra.Command, []string) error {
 			read, files, err := readHunt(a, file)
@@ -191,23 +193,46 @@ lists the files that would be uploaded, and who would see them.`,
 				return err
 			}
 			body := struct {
-				ID       fsm.HuntID        `json:"id"`
-				Rounds   int               `json:"rounds"`
-				Clues    int               `json:"clues"`
-				Warnings []rest.FieldError `json:"warnings"`
-				Files    []huntfiles.Entry `json:"files,omitempty"`
-			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing}
+				ID       fsm.HuntID         `json:"id"`
+				Rounds   int                `json:"rounds"`
+				Clues    int                `json:"clues"`
+				Warnings []rest.FieldError  `json:"warnings"`
+				Files    []huntfiles.Entry  `json:"files,omitempty"`
+				Offline  []rest.OfflineClue `json:"offline,omitempty"`
+			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing, rehearse.OfflineClues(doc)}
 			for _, w := range append(doc.Warnings(), files.Warnings...) {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
 			return a.Print(body, func(p *term.Page) {
 				p.Printf("%s is valid: id %s, %s, %s.\n",
 					file, doc.ID, term.Count(len(doc.Rounds), "round"), term.Count(len(doc.Clues), "clue"))
+				printOfflineClues(p, body.Offline)
 			})
 		},
 	}
 	fileFlag(cmd, &file)
 	return cmd
+}
+
+func printOfflineClues(p *term.Page, clues []rest.OfflineClue) {
+	if len(clues) == 0 {
+		return
+	}
+	where := map[bool]string{true: "offline", false: "online"}
+	working := 0
+	t := term.NewTable("=CLUE", "OPENS", "JUDGED", "=REASON")
+	for _, c := range clues {
+		var reasons []string
+		for _, o := range c.Obstacles {
+			reasons = append(reasons, o.Text)
+		}
+		if reasons == nil {
+			working++
+		}
+		t.Add(c.Clue, where[c.Reachable], where[c.Judged], term.OrDash(strings.Join(reasons, " ")))
+	}
+	p.Printf("Clues that work without a signal: %d of %d.\n\n", working, len(clues))
+	p.Table(t.WithoutEmpty("REASON"))
 }
 
 func fileFlag(cmd *cobra.Command, file *string) {

@@ -15,9 +15,9 @@ func huntRehearse(a *command.App) *cobra.Command {
 		Use:   "rehearse -f FILE",
 		Short: "Play a hunt file with simulated teams, without a server",
 		Long: `Play a hunt file in memory with the real rules and simulated teams, and report what would
-go wrong: teams that cannot go on or wait for staff, ranks that reward the wrong team,
-prices without an effect, crowded stations, and a way that is too long. Findings do not
-change the exit status.
+go wrong: teams that cannot go on or wait for staff or a signal, ranks that reward the wrong
+team, prices without an effect, crowded stations, and a way that is too long. Findings do
+not change the exit status.
 
 --teams takes a file as "team import" does. Its starts, divisions and time limits show
 crowds and unfair starts.`,

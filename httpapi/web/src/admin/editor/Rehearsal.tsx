@@ -159,6 +159,7 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
           </ul>
         </>
       )}
+      {document.offline && !incomplete && <p>{words.offlineTeam}</p>}
       {incomplete && <p className="muted">{words.incomplete}</p>}
       {fast && slow && <p>{words.duration({ fast, slow })}</p>}
     </div>

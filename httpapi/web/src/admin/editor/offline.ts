@@ -1,16 +1,41 @@
+/** The edits that concern play without a signal. */
+
+import type { Schemas } from '../../data/model';
 import { parseDuration } from '../../i18n/format';
-import { asObject, asText, setIn, type JsonObject, type Value } from './json';
+import { idOf, itemsOf, mapItems } from './items';
+import { asList, asObject, asText, setIn, type JsonObject, type Value } from './json';
+import { OUTDOOR_GRACE } from './places';
+import { namesStation, stationsOf, withOwnSheet } from './stations';
 
-/** Enough to walk back to a signal. It is also what a dishonest team could gain. */
-export const OFFLINE_GRACE = '30m';
-
-/** Sets or removes the mode of offline play. Turning it on leaves time for answers to arrive after a deadline. */
+/** Sets or removes the mode. Turning it on replaces the grace period of a new outdoor hunt with the longer default. */
 export function withOffline(document: JsonObject, mode: Value): JsonObject {
   const changed = asObject(setIn(document, ['offline'], mode));
-  if (!mode) return document.clock ? asObject(setIn(changed, ['clock', 'offline_times'], undefined)) : changed;
-  // A new clock would make the finish end a team's play, so that case is left to a warning.
-  const hasDeadline = document.clock || (document.ends_at && !document.finish_clue);
-  const hasGrace = parseDuration(asText(asObject(document.clock).grace)) >= parseDuration(OFFLINE_GRACE);
-  if (document.offline || !hasDeadline || hasGrace) return changed;
-  return asObject(setIn(changed, ['clock', 'grace'], OFFLINE_GRACE));
+  const clock = asObject(document.clock);
+  if (!mode && clock.offline_times) return { ...changed, clock: { ...clock, offline_times: undefined } };
+  const isShort = !document.offline && parseDuration(asText(clock.grace)) === parseDuration(OUTDOOR_GRACE);
+  return mode && isShort ? { ...changed, clock: { ...clock, grace: undefined } } : changed;
+}
+
+/** Removes the codes of a clue and its stations. The server restores those that it had generated. */
+function withGeneratedCodes(document: JsonObject, clue: JsonObject): JsonObject {
+  const answers = asList(clue.answers).map((old) =>
+    asObject(old).kind === 'code' ? { ...asObject(old), value: undefined } : old,
+  );
+  const stations = stationsOf(document).map((old) =>
+    namesStation(clue, idOf(old)) ? { ...old, code: undefined } : old,
+  );
+  const changed = mapItems(document, 'clues', (old) => (old.id === clue.id ? { ...old, answers } : old));
+  return { ...changed, stations: document.stations && stations };
+}
+
+const remedies = { chosen_code: withGeneratedCodes, check_in: withOwnSheet };
+
+export type Remedy = keyof typeof remedies;
+
+export const hasRemedy = (code: Schemas['OfflineObstacle']['code']): code is Remedy => code in remedies;
+
+/** Removes an obstacle from a clue. */
+export function withRemedy(document: JsonObject, id: string, remedy: Remedy): JsonObject {
+  const clue = itemsOf(document, 'clues').find((each) => idOf(each) === id);
+  return clue ? remedies[remedy](document, clue) : document;
 }

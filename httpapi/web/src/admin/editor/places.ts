@@ -17,7 +17,6 @@ import {
   type Path,
   type Value,
 } from './json';
-import { OFFLINE_GRACE } from './offline';
 
 export type { Point };
 
@@ -197,9 +196,10 @@ export const stationKinds = {
   photo: (): Json[] => [{ kind: 'photo' }],
 };
 
+export const OUTDOOR_GRACE = '5m';
+
 /** Returns the settings that a new clock starts with. Outdoors, a phone may have no signal when time runs out. */
 export function clockDefaults(document: JsonObject): JsonObject {
-  if (document.offline) return { grace: OFFLINE_GRACE };
   const outdoors = document.map || itemsOf(document, 'clues').some((clue) => clue.location);
-  return outdoors ? { grace: '5m' } : {};
+  return outdoors && !document.offline ? { grace: OUTDOOR_GRACE } : {};
 }

@@ -86,7 +86,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                   {onTeam ? <bdi>{clue ? titleOf(clue) : t.unknownCode}</bdi> : <bdi>{guess.player}</bdi>}
                 </div>
                 <CountedTime of={guess} />
-{claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
+                {claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
               </div>
               <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>
               <div className="live-answer-actions">

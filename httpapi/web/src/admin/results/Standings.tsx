@@ -63,13 +63,20 @@ export function Standings({ division, setDivision }: { division: string; setDivi
   const { divisions = [], frozen, leaderboard = [], next_page_token: more } = query.data ?? {};
   // Teams that are on no leaderboard come last, so they are read only once all others are shown.
   const complete = !!query.data && !more;
-  const readOthers = async () => (complete ? unlistedOf((await readTeams(hunt.id, 2 * MAX_ROWS)).teams) : []);
-  const others = useQuery(String(complete), readOthers).data?.filter((row) => !division || row.division === division);
+  // A leaderboard does not say which times were reported. Their number would show solves during a freeze.
+  const marksClaims = !!hunt.offline && (!hunt.frozen || compare);
+  const needsTeams = complete || marksClaims;
+  const { data: teams = [] } = useQuery(
+    String(needsTeams),
+    async () => (needsTeams ? (await readTeams(hunt.id, 2 * MAX_ROWS)).teams : []),
+    { on: hunt.offline ? ['leaderboard'] : [], spacing: 5000 },
+  );
+  const claims = new Map(marksClaims ? teams.map((team) => [team.id, team.claimed_solves]) : []);
+  const others = unlistedOf(complete ? teams : []).filter((row) => !division || row.division === division);
   const listed = resultsOf(leaderboard);
-  const rows = [...listed, ...(others ?? []).filter(({ team }) => !listed.some((row) => row.team === team))];
+  const rows = [...listed, ...others.filter(({ team }) => !listed.some((row) => row.team === team))];
   // Their figures are the real ones, which a freeze must hide.
-  const figure = (row: Result, n: number) =>
-    hunt.frozen && !compare && others?.includes(row) ? '–' : format.number(n);
+  const figure = (row: Result, n: number) => (hunt.frozen && !compare && others.includes(row) ? '–' : format.number(n));
 
   // A phone has room only for the figures that decide first.
   const byPoints = hunt.ranking.includes('points');
@@ -102,7 +109,11 @@ export function Standings({ division, setDivision }: { division: string; setDivi
           </Link>{' '}
           {!division && <bdi className="muted small">{divisionTitle(hunt, row.division)}</bdi>}{' '}
           {row.status && <Chip>{results.statuses[row.status].label}</Chip>}{' '}
-{!!row.claimed_solves && <Chip tone="info" icon={Smartphone}>{t.claimed({ n: row.claimed_solves })}</Chip>}
+          {!!claims.get(row.team) && (
+            <Chip tone="info" icon={Smartphone}>
+              {t.claimed({ n: claims.get(row.team)! })}
+            </Chip>
+          )}
         </>
       ),
     },

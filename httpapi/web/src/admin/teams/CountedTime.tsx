@@ -9,7 +9,11 @@ export function CountedTime({ of: { played_at, claimed_at } }: { of: Times }) {
   if (!played_at) return null;
   return (
     <p className="row wrap muted small">
-      {claimed_at && <Chip tone="info" icon={Smartphone}>{text.claim.mark}</Chip>}
+      {claimed_at && (
+        <Chip tone="info" icon={Smartphone}>
+          {text.claim.mark}
+        </Chip>
+      )}
       {text.timeline.countsAt({ time: format.exactTime(played_at) })}
     </p>
   );

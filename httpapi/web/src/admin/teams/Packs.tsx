@@ -52,7 +52,10 @@ function Downloads({ starting }: { starting: boolean }) {
     return names.length > 0 && <p>{words[state]({ teams: names.slice(0, MAX_NAMED).join(', '), more })}</p>;
   }
   return (
-    <Callout tone={ready === expected.length ? 'good' : 'warn'} title={words.ready({ n: ready, total: expected.length })}>
+    <Callout
+      tone={ready === expected.length ? 'good' : 'warn'}
+      title={words.ready({ n: ready, total: expected.length })}
+    >
       {list('missing')}
       {list('outdated')}
       {!data.complete && <p>{words.partial({ n: data.teams.length })}</p>}

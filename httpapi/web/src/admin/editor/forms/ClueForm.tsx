@@ -52,7 +52,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       <f.Section open title={catalog.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
         <Answers clue={clue} stations={stationsOf(document)} />
       </f.Section>
-      {offline && <OfflineSection document={document} clue={offline} />}
+      {offline && <OfflineSection hunt={hunt} clue={offline} />}
       <f.Section title={catalog.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>

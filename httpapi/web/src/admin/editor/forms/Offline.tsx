@@ -1,14 +1,14 @@
 /** The settings of play without a signal, and which clues work then. */
 
-import { Check, Wifi } from 'lucide-preact';
+import { Check, Pencil, QrCode, Wifi } from 'lucide-preact';
 import type { Schemas } from '../../../data/model';
-import { fill } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
+import { Button, IconButton } from '../../../ui/Button';
 import { Chip } from '../../../ui/Callout';
 import { titles } from '../conditions';
 import { subjectOf } from '../items';
-import { asObject, type Cursor, type JsonObject } from '../json';
-import { withOffline } from '../offline';
+import { asObject, type Cursor } from '../json';
+import { hasRemedy, withOffline, withRemedy } from '../offline';
 import type { Select } from '../Workspace';
 import * as f from './fields';
 
@@ -38,7 +38,7 @@ export function OfflineSettings({ hunt, offlineClues, select }: OfflineProps) {
         label={words.mode}
         options={words.modes}
       />
-      {chosen && offlineClues && <Overview {...{ document, select }} clues={offlineClues} />}
+      {chosen && offlineClues && <Overview {...{ hunt, select }} clues={offlineClues} />}
       {(chosen || times.value === 'claimed') && (
         <f.RadioField
           at={times.with(times.value === 'arrival' ? undefined : times.value, times.set)}
@@ -46,15 +46,44 @@ export function OfflineSettings({ hunt, offlineClues, select }: OfflineProps) {
           options={words.times}
         />
       )}
-      {chosen && <f.DurationField at={grace} label={catalog.settings.grace} hint={words.graceHelp} placeholder="0" />}
+      {chosen && <f.DurationField at={grace} label={catalog.settings.grace} hint={words.graceHelp} placeholder="30" />}
       {chosen && document.finish_clue && !document.clock && <p className="muted small">{words.addsClock}</p>}
     </f.Section>
   );
 }
 
-function Overview({ document, clues, select }: { document: JsonObject; clues: OfflineClue[]; select: Select }) {
+/** Lists the clues to change. Those that only follow one of them are counted there. */
+function Overview({ hunt, clues, select }: { hunt: Cursor; clues: OfflineClue[]; select: Select }) {
+  const document = asObject(hunt.value);
   const titleOf = titles(document);
   const limited = clues.filter((clue) => !works(clue));
+  function row({ clue, obstacles }: OfflineClue) {
+    const own = obstacles.filter(({ code }) => code !== 'clue');
+    if (!own[0]) return null;
+    const { path } = own[0];
+    const blocked = limited.filter((other) => other.blocked_by === clue).length;
+    return (
+      <li key={clue} className="stack tight">
+        <div className="row">
+          <strong className="grow">
+            <bdi>{titleOf('clues', clue)}</bdi>
+          </strong>
+          <IconButton
+            variant="quiet"
+            icon={Pencil}
+            label={words.edit({ clue: titleOf('clues', clue) })}
+            onClick={() => select(subjectOf(document, path), { path })}
+          />
+        </div>
+        {blocked > 0 && (
+          <div>
+            <Chip tone="warn">{words.blocks({ n: blocked })}</Chip>
+          </div>
+        )}
+        <Advice hunt={hunt} clue={clue} obstacles={own} />
+      </li>
+    );
+  }
   return (
     <div className="editor-offline">
       <p className={`row tone-${limited.length > 0 ? 'warn' : 'good'}`} role="status">
@@ -63,54 +92,54 @@ function Overview({ document, clues, select }: { document: JsonObject; clues: Of
       </p>
       {limited.length > 0 && (
         <ul className="plain" aria-label={words.limited}>
-          {limited.map((clue) => (
-            <li key={clue.clue}>
-              <button
-                type="button"
-                className="editor-problem-link"
-                onClick={() => select(subjectOf(document, clue.obstacles[0]!.path), { path: clue.obstacles[0]!.path })}
-              >
-                <span className="stack tight">
-                  <strong dir="auto">{titleOf('clues', clue.clue)}</strong>
-                  <Status clue={clue} titleOf={titleOf} />
-                </span>
-              </button>
-            </li>
-          ))}
+          {limited.map(row)}
         </ul>
       )}
     </div>
   );
 }
 
-function Status({ clue, titleOf }: { clue: OfflineClue; titleOf: ReturnType<typeof titles> }) {
-  const chip = (offline: boolean, text: string) => (
-    <Chip tone={offline ? 'good' : 'warn'} icon={offline ? Check : Wifi}>
-      {text}
-    </Chip>
-  );
+function Advice({
+  hunt,
+  clue,
+  obstacles,
+  blocked_by = '',
+}: { hunt: Cursor } & Omit<OfflineClue, 'reachable' | 'judged'>) {
+  const codes = [...new Set(obstacles.map(({ code }) => code))];
   return (
     <>
-      <span className="row wrap">
-        {chip(clue.reachable, words.reachable({ offline: clue.reachable }))}
-        {chip(clue.judged, words.judged({ offline: clue.judged }))}
-      </span>
-      {clue.obstacles.map(({ code, behind = '' }) => (
-        <span key={code} className="muted small">
-          {fill(words.obstacles[code], { clue: titleOf('clues', behind) })}
-        </span>
+      {codes.map((code) => (
+        <p key={code} className="muted small">
+          {code === 'clue'
+            ? words.follows({ clue: titles(asObject(hunt.value))('clues', blocked_by) })
+            : words.obstacles[code]}
+        </p>
+      ))}
+      {codes.filter(hasRemedy).map((remedy) => (
+        <div key={`remedy ${remedy}`}>
+          <Button icon={QrCode} onClick={() => hunt.update((latest) => withRemedy(asObject(latest), clue, remedy))}>
+            {words.remedies[remedy]}
+          </Button>
+        </div>
       ))}
     </>
   );
 }
 
 /** The section of a clue's form. */
-export function OfflineSection({ document, clue }: { document: JsonObject; clue: OfflineClue }) {
+export function OfflineSection({ hunt, clue }: { hunt: Cursor; clue: OfflineClue }) {
+  const chip = (offline: boolean, text: string) => (
+    <Chip tone={offline ? 'good' : 'warn'} icon={offline ? Check : Wifi}>
+      {text}
+    </Chip>
+  );
   return (
     <f.Section title={words.title} of={[]} summary={words.works({ offline: works(clue) })}>
-      <div className="stack tight">
-        <Status clue={clue} titleOf={titles(document)} />
+      <div className="row wrap">
+        {chip(clue.reachable, words.reachable({ offline: clue.reachable }))}
+        {chip(clue.judged, words.judged({ offline: clue.judged }))}
       </div>
+      <Advice hunt={hunt} {...clue} />
     </f.Section>
   );
 }

@@ -192,7 +192,9 @@ function Clock({ hunt }: { hunt: Cursor }) {
               <f.DurationField at={late.at('max')} label={words.lateMax} placeholder={words.noLateMax} />
             </>
           )}
-          {!offline && <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />}
+          {!offline && (
+            <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
+          )}
         </>
       )}
     </f.Section>

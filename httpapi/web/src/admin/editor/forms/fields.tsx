@@ -258,7 +258,11 @@ export function SelectField({ options, exact, ...frame }: FieldProps & { options
 }
 
 /** A choice whose options each need an explanation. The empty value stands for an absent field. */
-export function RadioField({ at, label, options }: FieldProps & { options: Record<string, { label: string; help: string }> }) {
+export function RadioField({
+  at,
+  label,
+  options,
+}: FieldProps & { options: Record<string, { label: string; help: string }> }) {
   const name = useId();
   return (
     <fieldset className="editor-radios" data-path={formatPath(at.path)} tabIndex={-1}>

@@ -1,0 +1,110 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/offline/keygraph"
+	"cairn/fsm"
+)
+
+// Obstacle is a reason why a clue needs a connection, in an organizer's words.
+type Obstacle struct {
+	Code   keygraph.Obstacle
+	Path   string // of the setting to change
+	Reason string // a clause whose subject is "it", the clue
+	Advice string // a sentence
+}
+
+var obstacleTexts = map[keygraph.Obstacle]struct{ reason, advice string }{
+	keygraph.Time:       {"opens by time", "Let it open after another clue."},
+	keygraph.Score:      {"opens by score", "Let it open after a number of solves."},
+	keygraph.Clue:       {"follows a clue that needs a signal", "Change that clue."},
+	keygraph.TooComplex: {"has a condition with too many combinations", "Use fewer clues or parts in it."},
+	keygraph.CheckIn:    {"shows its task after a check-in", "Let teams arrive by scanning a code."},
+	keygraph.ChosenCode: {"has a code that could be guessed", "Remove the code, so that one is generated."},
+	keygraph.Guessable: {
+		"has an answer that is not a code", "Use a generated code, or put all answers on the phones.",
+	},
+	keygraph.HiddenPlace: {"must be answered at a hidden place", "Show the exact place, or do not require it."},
+	keygraph.Staff:       {"is judged by staff", "Let no other clue depend on it, or add a code as another answer."},
+}
+
+// Obstacles explains the status of the document's clue i, in the order in which a team meets them.
+func Obstacles(i int, s keygraph.Status) (list []Obstacle) {
+	add := func(code keygraph.Obstacle, field string) {
+		if code != keygraph.None {
+			text := obstacleTexts[code]
+			list = append(list, Obstacle{code, fmt.Sprintf("clues[%d].%s", i, field), text.reason, text.advice})
+		}
+	}
+	add(s.Reach, "unlock")
+	add(s.Arrive, "arrive")
+	if s.Judge == keygraph.HiddenPlace {
+		add(s.Judge, "location")
+	} else {
+		add(s.Judge, "answers")
+	}
+	return list
+}
+
+// analyzeOffline sets what each clue needs the server for.
+func (r *rehearsal) analyzeOffline() {
+	if r.doc.Offline == "" || !r.spend(10*keygraph.MaxGates+100*len(r.clues)) {
+		return
+	}
+	for i, status := range keygraph.New(r.doc).Analyze() {
+		r.clues[i].offline = status
+		r.clues[i].obstacles = Obstacles(i, status)
+	}
+}
+
+// disconnected returns an instant team that has no connection after its start.
+func (c *course) disconnected() strategy {
+	s := c.instant()
+	for i, clue := range c.clues {
+		switch {
+		case clue.obstacles == nil:
+		case c.doc.Offline == document.OfflineAll && clue.offline.Reach == keygraph.None:
+			s.moves[i] = unjudged // it can still skip, and its route goes on after a photo
+		default:
+			s.moves[i] = avoid
+		}
+	}
+	return s
+}
+
+// checkOffline reports the clue that keeps a team without a connection from the finish or, if there is none, from
+// seeing every task.
+func (c *course) checkOffline(ideal *team) {
+	if c.doc.Offline == "" {
+		return
+	}
+	t := c.playAlone(c.disconnected())
+	missed := slices.IndexFunc(ideal.solved, func(i int) bool {
+		if c.finish != none {
+			return i == c.finish && !c.completed(t)
+		}
+		status := c.clues[i].offline
+		return t.clues[i].opens >= t.deadline || cmp.Or(status.Reach, status.Arrive) != keygraph.None
+	})
+	if missed == none {
+		return
+	}
+	// The analysis ignores divisions and scores, so the cause that it names may not be this team's.
+	goal := c.clues[ideal.solved[missed]]
+	causes := c.where(func(each *clue) bool { return each.ID == cmp.Or(goal.offline.Blocker, goal.ID) })
+	for _, i := range append(causes, ideal.solved...) {
+		clue := c.clues[i]
+		if clue.obstacles == nil || clue.offline.Reach == keygraph.Clue || t.clues[i].solvedAt != fsm.Never {
+			continue
+		}
+		first := clue.obstacles[0]
+		f := clue.finding(NeedsSignal, "", "A team without a signal cannot get past %s, because it %s", first.Reason)
+		f.Path = first.Path
+		c.report(f, first.Advice)
+		return
+	}
+}
