@@ -328,6 +328,57 @@ test('a finding of the rehearsal leads to its setting, and goes once that is cha
   await expect(page.getByRole('dialog')).toContainText('found nothing that would go wrong');
 });
 
+test('an organizer makes a trail work without a signal, and sees downloads and reported times', async ({
+  cluster,
+  organizer,
+}) => {
+  const clues = [
+    { id: 'gate', title: 'The gate', points: 1, answers: [{ kind: 'code', value: 'PARK-2026' }] },
+    {
+      id: 'oak',
+      title: 'The oak',
+      points: 1,
+      unlock: 'gate',
+      location: { lat: 47, lon: 8 },
+      arrive: { within_m: 30 },
+      answers: [{ kind: 'code' }],
+    },
+    { id: 'riddle', title: 'A riddle', points: 1, answers: ['echo'] },
+  ];
+  await cluster.api('POST', '/hunts', { id: 'gorge', clues });
+  const { page } = await organizer('/h/gorge/build?view=edit');
+  await pick(page, 'Hunt settings');
+  await section(page, 'Without a signal');
+  await page.getByRole('radio', { name: 'QR codes keep working' }).check();
+  await expect(page.getByText('Holds up 1 later clue')).toBeVisible();
+  await button(page, 'Generate the code').click();
+  await button(page, 'Arrive by QR code').click();
+  await page.getByRole('radio', { name: 'At the time that the phone reports' }).check();
+  await expect(page.getByText('Clues that work without a signal: 2 of 3')).toBeVisible();
+  await save(page);
+  const { offline } = await cluster.api<Schemas['Validation']>(
+    'POST',
+    '/hunts:validate',
+    await stored(cluster, 'gorge'),
+  );
+  expect(offline?.map(({ obstacles }) => obstacles.length)).toEqual([0, 0, 1]);
+
+  await cluster.addTeam('gorge', { id: 'herons', name: 'Herons' });
+  await cluster.addTeam('gorge', { id: 'otters', name: 'Otters' });
+  const team = '/hunts/gorge/teams/otters';
+  const { pack, contact } = await cluster.api<Schemas['Checkpoint']>('GET', `${team}/checkpoint`);
+  await cluster.api('PUT', `${team}/pack/receipt`, { pack });
+  const queued = { contact, phone: 'p', claimed_at: new Date().toISOString() };
+  await page.getByRole('link', { name: 'Teams', exact: true }).click();
+  await expect(page.getByText('Teams ready to play without a signal: 1 of 2')).toBeVisible();
+  await expect(page.getByText('Not downloaded yet')).toContainText('Herons');
+  await cluster.api('POST', `${team}/submissions`, { clue: 'riddle', answer: 'echo', ...queued });
+  await page.getByRole('link', { name: 'Results', exact: true }).click();
+  await expect(page.getByRole('row', { name: 'Otters' }).first()).toContainText('1 reported time');
+  await page.getByRole('link', { name: 'Otters' }).first().click();
+  await expect(page.getByText('Reported time', { exact: true })).toBeVisible();
+});
+
 test('an unchanged export does not open the hunt that it came from', async ({ cluster, organizer }) => {
   await cluster.api('POST', '/hunts', { id: 'last-year', clues: [{ id: 'door', answers: ['sesame'] }] });
   await cluster.api('POST', '/hunts/last-year/state', { state: 'closed' });
