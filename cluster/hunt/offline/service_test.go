@@ -80,11 +80,11 @@ func (c *cluster) session(node int, id fsm.HuntID) *access.Session {
 
 // trail returns a hunt with a riddle, and clues that have ten codes each.
 func trail(id fsm.HuntID, prompt string, codes int) []byte {
-	doc := fmt.Appendf(nil, "id: %s\noffline: sealed\nclues:\n- {id: riddle, prompt: %q, answers: [oak]}\n", id, prompt)
+	clues := fmt.Appendf(nil, `{"id": "riddle", "prompt": %q, "answers": ["oak"]}`, prompt)
 	for i := range codes / 10 {
-		doc = fmt.Appendf(doc, "- {id: c%d, answers: [%s]}\n", i, strings.Repeat("{kind: code}, ", 10))
+		clues = fmt.Appendf(clues, `, {"id": "c%d", "answers": [%s]}`, i, strings.Repeat(`,{"kind": "code"}`, 10)[1:])
 	}
-	return doc
+	return fmt.Appendf(nil, `{"id": %q, "offline": "sealed", "clues": [%s]}`, id, clues)
 }
 
 func (c *cluster) create(id fsm.HuntID, prompt string, codes int) {
