@@ -62,6 +62,7 @@ async function walk(phone: User, stations: string[], codes: Record<string, strin
     await phone.click('Submit');
     if (station === 'summit') {
       await phone.click('Finish', '//dialog');
+      await phone.click('Show results');
       await phone.see(ENDING);
     } else {
       await phone.see('Correct!');
