@@ -226,7 +226,8 @@ func TestCrowdDelaysNeitherGuessesNorOtherHunts(t *testing.T) {
 			synctest.Wait()
 			burst := done.Load()
 			began := time.Now()
-			must(node.Play.Submit(t.Context(), c.session(0, "crowded"), name, play.Guess{Clue: "riddle", Answer: "oak"}))
+			guess := play.Guess{Clue: "riddle", Answer: "oak"}
+			must(node.Play.Submit(t.Context(), c.session(0, "crowded"), name, guess))
 			must(node.Offline.Checkpoint(t.Context(), c.session(0, "crowded")))
 			if burst > 500 || time.Since(began) != 0 {
 				t.Errorf("%d %s passed at once, and a guess waited for %v", burst, name, time.Since(began))
