@@ -126,11 +126,12 @@ for (const { id, times, together } of variants) {
     await expect.poll(() => resultOf(cluster, hunt, 'otters')).toMatchObject({ state: 'finished' });
     north.link.setConnected(true);
 
-    for (const phone of [north, south]) await phone.see(/Score 1,023 pts.* Live/);
+    // A comma after "Live" would begin the number of unsent actions.
+    for (const phone of [north, south]) await phone.see(/Score 1,023 pts Live /);
     expect(await resultOf(cluster, hunt, 'otters')).toEqual(online);
     // Both phones found the gate and the summit.
     const recorded = [...Array(2).fill('already_solved'), ...Array(10).fill('correct')];
-    await expect.poll(async () => (await verdicts(cluster, hunt)).sort()).toEqual(recorded);
+    expect((await verdicts(cluster, hunt)).sort()).toEqual(recorded);
     await north.fits('offline-returned');
   });
 }

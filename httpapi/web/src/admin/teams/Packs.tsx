@@ -1,6 +1,7 @@
 /** Which teams have downloaded a hunt that is played without a signal. */
 
 import { Check, CloudDownload, RefreshCw } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import { teams } from '../../i18n/console';
 import { Callout, Chip } from '../../ui/Callout';
 import { useHunt, useQuery, type Team } from '../data';
@@ -13,6 +14,7 @@ const MAX_COUNTED = 2000;
 const MAX_NAMED = 8;
 /** No event announces a download. */
 export const PACK_POLL_MS = 5000;
+const POLL_MS_PER_100_TEAMS = 2000;
 
 const looks = {
   current: { tone: 'good', icon: Check },
@@ -41,7 +43,14 @@ const needsPack = ({ pack, status, kind, clock }: Team) =>
 
 function Downloads({ starting }: { starting: boolean }) {
   const { id } = useHunt();
-  const { data } = useQuery(id, () => readTeams(id, MAX_COUNTED), { on: ['hunt'], interval: PACK_POLL_MS });
+  const [interval, setPollInterval] = useState(PACK_POLL_MS);
+  const { data } = useQuery(`${id} ${interval}`, () => readTeams(id, MAX_COUNTED), {
+    on: ['hunt'],
+    interval,
+    keep: true,
+  });
+  const hundreds = Math.ceil((data?.teams.length ?? 0) / 100);
+  useEffect(() => setPollInterval(Math.max(PACK_POLL_MS, hundreds * POLL_MS_PER_100_TEAMS)), [hundreds]);
   const expected = data?.teams.filter(needsPack).sort(byDivisionAndName) ?? [];
   if (!data || expected.length === 0) return null;
   const ready = expected.filter(({ pack }) => pack === 'current').length;

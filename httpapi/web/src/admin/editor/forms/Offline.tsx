@@ -1,6 +1,7 @@
 /** The settings of play without a signal, and which clues work then. */
 
 import { Check, Pencil, QrCode, Wifi } from 'lucide-preact';
+import { useState } from 'preact/compat';
 import type { Schemas } from '../../../data/model';
 import { editor as catalog } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
@@ -13,6 +14,7 @@ import type { Select } from '../Workspace';
 import * as f from './fields';
 
 const words = catalog.offline;
+const FIRST_ROWS = 4;
 
 type OfflineClue = Schemas['OfflineClue'];
 
@@ -55,6 +57,7 @@ export function OfflineSettings({ hunt, offlineClues, select }: OfflineProps) {
 /** Lists the clues to change. Those that only follow one of them are counted there. */
 function Overview({ hunt, clues, select }: { hunt: Cursor; clues: OfflineClue[]; select: Select }) {
   const document = asObject(hunt.value);
+  const [shown, setShown] = useState(FIRST_ROWS);
   const titleOf = titles(document);
   const limited = clues.filter((clue) => !works(clue));
   function row({ clue, obstacles }: OfflineClue) {
@@ -84,6 +87,7 @@ function Overview({ hunt, clues, select }: { hunt: Cursor; clues: OfflineClue[];
       </li>
     );
   }
+  const rows = limited.map(row).filter(Boolean);
   return (
     <div className="editor-offline">
       <p className={`row tone-${limited.length > 0 ? 'warn' : 'good'}`} role="status">
@@ -92,9 +96,10 @@ function Overview({ hunt, clues, select }: { hunt: Cursor; clues: OfflineClue[];
       </p>
       {limited.length > 0 && (
         <ul className="plain" aria-label={words.limited}>
-          {limited.map(row)}
+          {rows.slice(0, shown)}
         </ul>
       )}
+      {rows.length > shown && <Button onClick={() => setShown(Infinity)}>{words.showAll({ n: rows.length })}</Button>}
     </div>
   );
 }
