@@ -24,7 +24,10 @@ func TestOfflineWarnings(t *testing.T) {
 		{fields: claimed, path: "clock.offline_times", detail: "tie"},
 		{fields: claimed + "ranking: [solve_time]", path: "clock.offline_times", detail: "faster"},
 		{fields: claimed + "divisions: [{id: d, limit: 1h}]", path: "clock.offline_times", detail: "time limit"},
-		{fields: claimed + "ranking: [points]", clue: "first_solves: [5]", path: "clock.offline_times", detail: "bonus"},
+		{
+			fields: claimed + "ranking: [points]", clue: "first_solves: [5]",
+			path: "clock.offline_times", detail: "bonus",
+		},
 		{fields: claimed + "ranking: [points, solves]"},
 	} {
 		source := "id: h; clues: [{id: a, points: 1, answers: [acorn], " + tt.clue + "}]; " + tt.fields

@@ -113,7 +113,8 @@ var cases = []struct {
 	},
 	{
 		"a typed answer on the sealed course of one division",
-		"offline: sealed; FINISH; rounds: [{id: r}, {id: s}]; divisions: [{id: d, rounds: [r]}, {id: e, rounds: [s]}]; " +
+		"offline: sealed; FINISH; rounds: [{id: r}, {id: s}]; " +
+			"divisions: [{id: d, rounds: [r]}, {id: e, rounds: [s]}]; " +
 			"clues: [{id: a, round: r, CODE}, {id: b, round: s, X}, {id: z, unlock: {any: [a, b]}, CODE}]", nil,
 		"needs_signal clues[1].answers", [2]string{"s, X", "s, CODE"},
 	},

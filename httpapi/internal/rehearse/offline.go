@@ -27,7 +27,8 @@ func OfflineClues(doc *document.Document) (clues []rest.OfflineClue) {
 			if o.Code == keygraph.Clue {
 				text = fmt.Sprintf("It follows %s, which needs a signal.", status.Blocker)
 			}
-			clue.Obstacles = append(clue.Obstacles, rest.OfflineObstacle{Code: string(o.Code), Path: o.Path, Text: text})
+			clue.Obstacles = append(clue.Obstacles,
+				rest.OfflineObstacle{Code: string(o.Code), Path: o.Path, Text: text})
 		}
 		clues = append(clues, clue)
 	}
