@@ -37,11 +37,13 @@ $(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/nod
 # The rules for offline play, and the script that runs them, must come from one toolchain. The go command
 # decides whether they are up to date; they are copied only if they differ, so that the pages are not rebuilt.
 WASM = $(WEB)/src/offline/generated
+# Without inlining the download is a tenth smaller. Package rest needs it to drop its endpoints.
+WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags=all=-l -gcflags=cairn/httpapi/rest=
 
 wasm: $(WASM)/engine.wasm
 
 $(WASM)/engine.wasm: FORCE
-	@GOOS=js GOARCH=wasm $(GO) build -trimpath -buildvcs=false -ldflags '-s -w' -o bin/engine.wasm ./$(WEB)/engine
+	@GOOS=js GOARCH=wasm $(GO) build -trimpath $(WASM_FLAGS) -o bin/engine.wasm ./$(WEB)/engine
 	@mkdir -p $(WASM)
 	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
 

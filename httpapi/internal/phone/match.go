@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/offline/payload"
+	"cairn/cluster/hunt/offline/seal"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
@@ -76,8 +77,10 @@ func (c *clue) matchable() *match.Clue {
 // canJudge reports whether the server's matching of a guess would lead to the same result.
 func (r *replay) canJudge(s *game.Submit) bool {
 	id := r.fork.Resolve(*s)
+	key := r.hunt.codeKey(s.Answer)
 	if id == "" {
-		return s.Target == "" && s.Match == game.Malformed || r.knowsAllCodes()
+		mistyped := r.hunt.public.OnlySealedCodes && !seal.MayBeCode(key)
+		return mistyped || s.Target == "" && s.Match == game.Malformed || r.knowsAllCodes()
 	}
 	c := r.hunt.byID[id]
 	if c == nil || c.task == nil {
@@ -86,7 +89,7 @@ func (r *replay) canJudge(s *game.Submit) bool {
 	if c.task.Match.Complete {
 		return true
 	}
-	code := c.code(r.hunt.codeKey(s.Answer))
+	code := c.code(key)
 	return code != nil && (code != c.arrival || s.Clue == "" || s.Match == game.Arrived)
 }
 

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/content"
@@ -90,28 +89,17 @@ func (h *hunt) addCodes(in *Input, salt []byte) error {
 			continue
 		}
 		code := h.codeKey(a.Guess.Answer)
-		if !h.public.Hunt.HasCodes || !seal.MayBeCode(code) {
+		if !seal.MayBeCode(code) {
 			continue
 		}
-		var key seal.Key
-		if derived, err := hex.DecodeString(in.CodeKeys[code]); err == nil && len(derived) == len(key) {
-			h.opener.AddCode(seal.Key(derived))
-		} else if h.mayTakeCode(a.Guess.Clue) {
-			return &MissingKeyError{code, salt, seal.Passes, seal.MemoryKiB, 1, uint32(len(key))}
+		const length = len(seal.Key{})
+		key, err := hex.DecodeString(in.CodeKeys[code])
+		if err != nil || len(key) != length {
+			return &MissingKeyError{code, salt, seal.Passes, seal.MemoryKiB, 1, uint32(length)}
 		}
+		h.opener.AddCode(seal.Key(key))
 	}
 	return nil
-}
-
-// mayTakeCode spares the slow derivation for an ordinary answer that happens to have eight letters.
-func (h *hunt) mayTakeCode(id fsm.ClueID) bool {
-	if id == "" {
-		return true
-	}
-	h.readClues()
-	c := h.byID[id]
-	return c == nil || c.task == nil || c.task.Match.Clue.Arrival.WithClue ||
-		slices.Contains(c.task.Content.Form.Kinds, answer.Code)
 }
 
 // codeKey returns "" for a guess that cannot be a code of this hunt.
@@ -123,31 +111,24 @@ func (h *hunt) codeKey(guess string) string {
 	return answer.CodeKey(code)
 }
 
-// readClues decodes the sections that have opened since the last call.
 func (h *hunt) readClues() {
 	for i := range h.clues {
 		c := &h.clues[i]
-		if !load(h, seal.Unlocked(i), &c.heading) {
+		c.heading = readSection[payload.Heading](h, seal.Unlocked(i))
+		if c.heading == nil {
 			continue
 		}
 		h.byID[c.heading.ID] = c
-		load(h, seal.Arrival(i), &c.arrival)
-		load(h, seal.Solved(i), &c.solved)
-		if c.task == nil && load(h, seal.Task(i), &c.task) {
-			c.answers = make([]*payload.Code, len(c.task.Match.Clue.Answers))
+		c.task = readSection[payload.Task](h, seal.Task(i))
+		if c.task == nil {
+			continue
 		}
-		for j := range c.answers {
-			load(h, seal.Answer(i, j), &c.answers[j])
+		c.arrival = readSection[payload.Code](h, seal.Arrival(i))
+		c.solved = readSection[payload.Solved](h, seal.Solved(i))
+		for j := range c.task.Match.Clue.Answers {
+			c.answers = append(c.answers, readSection[payload.Code](h, seal.Answer(i, j)))
 		}
 	}
-}
-
-// load reads a section unless it has been read, and reports whether it is open.
-func load[T any](h *hunt, node seal.Node, body **T) bool {
-	if *body == nil {
-		*body = readSection[T](h, node)
-	}
-	return *body != nil
 }
 
 // readSection returns nil if the section is not open.

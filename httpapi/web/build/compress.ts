@@ -13,7 +13,7 @@ export function compress(): Plugin {
         const content = readFileSync(file);
         // The best quality takes many seconds for the API viewer and the WebAssembly, so only a release uses it.
         const fast = content.length > 1 << 20 && !process.env.CAIRN_RELEASE;
-        const params = { [constants.BROTLI_PARAM_QUALITY]: fast ? 6 : 11, [constants.BROTLI_PARAM_LGWIN]: 23 };
+        const params = { [constants.BROTLI_PARAM_QUALITY]: fast ? 6 : 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
         writeFileSync(`${file}.br`, brotliCompressSync(content, { params }));
         writeFileSync(`${file}.gz`, gzipSync(content, { level: fast ? 6 : 9 }));
       }

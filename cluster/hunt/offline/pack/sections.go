@@ -55,6 +55,7 @@ func (b *builder) build() ([]byte, error) {
 	b.add(seal.Ending, b.texts.Ending)
 	public := b.encode(payload.Public{
 		Hunt: hunt, Clues: len(clues), All: b.all, Solutions: b.texts.Solutions, Timed: b.texts.Timed,
+		OnlySealedCodes: !slices.ContainsFunc(clues, hasUnsealedCode),
 	})
 	return public, b.err
 }
@@ -120,6 +121,9 @@ func (b *builder) addCodes(i int, m *match.Clue) {
 	}
 }
 
+// hasUnsealedCode takes a clue that has passed addCodes.
+func hasUnsealedCode(m *match.Clue) bool { return len(m.Codes) > 0 || m.HasShortCode }
+
 func (b *builder) addClue(i int, m *match.Clue) {
 	c := b.doc.ClueContent(&b.doc.Clues[i])
 	heading := payload.Heading{ID: b.doc.Clues[i].ID, Content: c.Heading}
@@ -151,7 +155,7 @@ func (b *builder) taskMatch(i int, m *match.Clue) payload.Match {
 		return payload.Match{Clue: *m, Complete: true, AllCodes: true}
 	}
 	var out payload.Match
-	out.AllCodes = len(m.Codes) == 0 && !m.HasShortCode
+	out.AllCodes = !hasUnsealedCode(m)
 	out.Complete = out.AllCodes && len(m.Nudges) == 0 && m.Arrival.WithinM == 0
 	last := -1
 	for j := range m.Answers {

@@ -11,7 +11,8 @@ import (
 	"cairn/fsm/feature"
 )
 
-// Format changes if a field is renamed, retyped or given another meaning. TestFields lists the fields.
+// Format changes if a field is renamed, retyped or given another meaning. That includes the fields of other
+// packages' types in sections. TestStoredPack in package phone plays by a pack of this format.
 const Format = 1
 
 // Header begins a pack and a checkpoint of every format.

@@ -35,6 +35,8 @@ type Public struct {
 	All       bool   // the mode is all, so the phone also decides hints and skips
 	Solutions string // see content.Hunt
 	Timed     bool   // likewise
+
+	OnlySealedCodes bool // so a code with a wrong checksum belongs to no clue
 }
 
 // Heading is the body of seal.Unlocked. Those of seal.Intro and seal.Ending are strings.
