@@ -70,11 +70,10 @@ func (g *generator) hunt(mode string, now fsm.Time) object {
 	g.maybe(2, h, "clock", object{"start": "team"}, object{"start": "team", "limit": "15m"},
 		object{"start": "team", "limit": "5m", "late_penalty": object{"points": 1, "per": "1m"}})
 	if g.claimed {
-		clock := object{"offline_times": "claimed"}
+		clock := object{"offline_times": "claimed", "grace": "1h"}
 		chosen, _ := h["clock"].(object)
 		maps.Copy(clock, chosen)
 		h["clock"] = clock
-		h["grace"] = "1h"
 	}
 	return h
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -21,7 +22,8 @@ import (
 // TestPhoneAgreesWithServer plays random hunts on a phone and on the server. After each action both must return the
 // same result, team, clues and timeline. The phone gets a checkpoint only at random points, and when it has to wait.
 func TestPhoneAgreesWithServer(t *testing.T) {
-	always := "correct incorrect partial duplicate already_solved arrived cooldown hunt_over unlock ending contained "
+	always := "correct incorrect partial duplicate already_solved arrived cooldown hunt_over unlock ending contained " +
+		"rejudge state reset adjustments "
 	for mode, expected := range map[string]string{
 		"sealed": always + "waits withheld",
 		"all":    always + "nudge pending hint skip not_there poor_fix not_arrived clue_locked hint_not_available",
@@ -173,16 +175,20 @@ func (r *run) playHunt() {
 // intervene changes the team or the hunt as an organizer. The server may reject the change.
 func (r *run) intervene() {
 	g := r.g
-	post := func(path string, body any) { r.do("POST", path, apitest.Organizer, body) }
+	post := func(url string, body any) {
+		if r.do("POST", url, apitest.Organizer, body).Code < 300 {
+			r.seen[path.Base(url)]++
+		}
+	}
 	switch g.IntN(8) {
 	case 0, 1:
 		r.edit()
 		post(huntPath+"/rejudge", object{"revoke": g.oneIn(2)})
 	case 2:
-		post(huntPath+pick(g, "/pause", "/close"), nil)
+		post(huntPath+"/state", object{"state": pick(g, "paused", "closed")})
 		r.act(g.action(r.reconnect().Clues.Clues))
 		r.wait(time.Minute)
-		decode[object](r.world, r.do("POST", huntPath+"/open", apitest.Organizer, nil))
+		decode[object](r.world, r.do("POST", huntPath+"/state", apitest.Organizer, object{"state": "open"}))
 	case 3:
 		post(r.teamPath+"/reset", nil)
 		r.input.Actions = nil
@@ -315,6 +321,11 @@ func (r *run) compare(out *phone.Output, complete bool) {
 		want.Clues[i].Solved = got.Solved // by other teams
 		if !complete && got.Solution == "" {
 			want.Clues[i].Solution = ""
+		}
+		for j := range min(len(got.Accepted), len(want.Clues[i].Accepted)) {
+			if got.MaxAccuracyM == 0 && got.Accepted[j].Position == nil { // kept for a locked clue of the station
+				want.Clues[i].Accepted[j].Position = nil
+			}
 		}
 		r.requireEqual("a clue", got, want.Clues[i])
 	}
