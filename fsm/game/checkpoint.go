@@ -59,6 +59,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 		return nil, fsm.Errorf(fsm.TooLarge, "the team's history is too long for offline play; play with a connection")
 	}
 	s := checkpointState{Team: t.ID, LogTime: r.logTime(), Level: r.m.Level()}
+	removed := removedParts{}
 	inTimeline := map[fsm.ClueID]bool{}
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)
@@ -66,7 +67,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 		entry := view.Entry{Seq: uint32(i + 1)}
 		for _, e := range rec.events {
 			e.describe(h, t, &entry)
-			redactEvent(h, e)
+			redactEvent(h, e, removed)
 		}
 		inTimeline[entry.Clue] = true
 		out := checkpointRecord{Kind: stored.Kind, Data: marshal(rec)}
@@ -111,7 +112,7 @@ func isMove(kind partition.Kind) bool {
 }
 
 // redactEvent removes what a team may not see. TestEveryTextIsRedactedOrShown fails if it misses a text.
-func redactEvent(h *hunt, e event) {
+func redactEvent(h *hunt, e event, removed removedParts) {
 	switch e := e.(type) {
 	case *registered:
 		e.joinCode = ""
@@ -130,19 +131,25 @@ func redactEvent(h *hunt, e event) {
 	case *reset:
 		e.Retired = slices.DeleteFunc(e.Retired, func(r state.Request) bool { return !isMove(r.Kind()) })
 	case *submitted:
-		e.part = partNumber(h.partsOf(e.clue).IDs, e.part)
+		e.part = removed.number(h.partsOf(e.clue).IDs, e.part)
 	case *rejudged:
 		for i := range e.accepted {
-			e.accepted[i].Part = partNumber(h.partsOf(e.clue).IDs, e.accepted[i].Part)
+			e.accepted[i].Part = removed.number(h.partsOf(e.clue).IDs, e.accepted[i].Part)
 		}
 	}
 }
 
-// partNumber returns the id that a part has in a Fork, given the ids of its clue's parts.
-func partNumber(ids []uint32, id uint32) uint32 {
+// removedParts numbers the ids of parts that an edit has removed, above those of all others.
+type removedParts map[uint32]uint32
+
+// number returns the id that a part has in a Fork, given the ids of its clue's parts.
+func (removed removedParts) number(ids []uint32, id uint32) uint32 {
 	i := slices.Index(ids, id)
-	if i < 0 && id != 0 { // an edit has removed it
-		return rules.MaxParts + 1
+	if i < 0 && id != 0 {
+		if removed[id] == 0 {
+			removed[id] = uint32(rules.MaxParts + 1 + len(removed))
+		}
+		return removed[id]
 	}
 	return uint32(i + 1)
 }

@@ -28,7 +28,7 @@ func TestEveryTextIsRedactedOrShown(t *testing.T) {
 		e := kind.new()
 		v := reflect.ValueOf(e).Elem()
 		fill(v, []string{"clue"})
-		redactEvent(h, e)
+		redactEvent(h, e, removedParts{})
 		check(v.Type().Name(), "", v)
 	}
 }

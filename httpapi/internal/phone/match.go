@@ -1,6 +1,7 @@
 package phone
 
 import (
+	"maps"
 	"slices"
 
 	"cairn/cluster/hunt/document/answer"
@@ -37,6 +38,9 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 		clues[i].ID = string(fork.ClueID(i))
 		clues[i].Hunt = h.public.Hunt.ID
 		clues[i].Series = h.public.Hunt.Series
+		if c.task != nil {
+			maps.Copy(uses, c.task.Match.Uses)
+		}
 		for _, code := range c.codes() {
 			uses[code.Key] = code.Uses
 		}
@@ -47,9 +51,9 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 			m.Codes = append(m.Codes, key)
 			if use.Arrives {
 				m.Arrival.Code = key
-			} else if h.clues[use.Clue].code(key) == nil {
+			} else { // if the answer is open, it precedes this one
 				m.Answers = append(m.Answers, answer.Answer{Kind: answer.Code, Value: key})
-				m.Parts = append(m.Parts, use.Part)
+				m.Parts = append(m.Parts, 0)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ package phone
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"cairn/cluster/hunt/offline/payload"
 	"cairn/fsm"
@@ -112,7 +113,23 @@ func Evaluate(in *Input) (*Output, error) {
 	out.Timeline = present.List(fork.Timeline(), present.Event)
 	out.Withheld = len(team.Clues) - len(list.Clues)
 	out.Files = h.filesOf(list)
+	out.omitWithheld()
 	return out, nil
+}
+
+// omitWithheld removes the clues that cannot be shown from those that actions have unlocked.
+func (out *Output) omitWithheld() {
+	withheld := func(id fsm.ClueID) bool {
+		return !slices.ContainsFunc(out.Clues.Clues, func(c rest.Clue) bool { return c.ID == id })
+	}
+	for _, o := range out.Outcomes {
+		if o.Submission != nil {
+			o.Submission.Unlocked = slices.DeleteFunc(o.Submission.Unlocked, withheld)
+		}
+		if o.Skip != nil {
+			o.Skip.Unlocked = slices.DeleteFunc(o.Skip.Unlocked, withheld)
+		}
+	}
 }
 
 func timeOf(milliseconds float64) fsm.Time { return fsm.Time(milliseconds) * 1000 }

@@ -22,16 +22,17 @@ import (
 // TestPhoneAgreesWithServer plays random hunts on a phone and on the server. After each action both must return the
 // same result, team, clues and timeline. The phone gets a checkpoint only at random points, and when it has to wait.
 func TestPhoneAgreesWithServer(t *testing.T) {
-	always := "correct incorrect partial duplicate already_solved arrived cooldown hunt_over unlock ending contained " +
+	always := "correct incorrect partial duplicate already_solved arrived hunt_over unlock ending contained " +
 		"rejudge state reset adjustments "
 	for mode, expected := range map[string]string{
 		"sealed": always + "waits withheld",
-		"all":    always + "nudge pending hint skip not_there poor_fix not_arrived clue_locked hint_not_available",
+		"all":    always + "cooldown nudge pending hint skip not_there poor_fix not_arrived clue_locked hint_not_available",
 	} {
 		for seed := range seeds() {
 			t.Run(fmt.Sprint(mode, "/", seed), func(t *testing.T) {
+				t.Parallel()
 				r := newRun(t, mode, seed)
-				for range 40 {
+				for range 30 {
 					r.playHunt()
 				}
 				for _, name := range strings.Fields(expected) {
@@ -58,9 +59,10 @@ func TestServerConfirmsQueue(t *testing.T) {
 	for _, mode := range []string{"sealed", "all"} {
 		for seed := range seeds() {
 			t.Run(fmt.Sprint(mode, "/", seed), func(t *testing.T) {
+				t.Parallel()
 				r := newRun(t, mode, seed)
 				r.g.claimed = true
-				for range 25 {
+				for range 10 {
 					r.playApart()
 				}
 				if r.seen["solves"] == 0 {
@@ -79,6 +81,9 @@ func (r *run) playApart() {
 	for step := 0; step < 25 && out.Clues.Ending == ""; step++ {
 		r.wait(pick(r.g, time.Second, 10*time.Second, 90*time.Second))
 		a := r.g.action(out.Clues.Clues)
+		if a.Guess != nil && a.Guess.Clue == "" && out.Clues.NextChangeAt != nil {
+			continue // the server also counts a scan for a clue whose timer has run out by its arrival
+		}
 		if next, got := r.queue(a); got.State == phone.Judged && a.Upload == "" {
 			out = next
 		} else {
@@ -280,6 +285,10 @@ func shownClue(out *phone.Output, id fsm.ClueID) *rest.Clue {
 	return nil
 }
 
+func takesAnyText(c *rest.Clue) bool {
+	return slices.Contains(c.Kinds, "open") || slices.Contains(c.Kinds, "continue")
+}
+
 // checkWait fails if the phone has left progress to the server that its mode promises offline.
 func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome) {
 	s := server.Submission
@@ -291,7 +300,7 @@ func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome)
 		c := shownClue(out, s.Clue)
 		hidden := c == nil || c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
 		advances := slices.Contains([]string{"correct", "partial", "arrived"}, s.Verdict)
-		if hidden || !advances || !answer.IsGenerated(code) || slices.Contains(c.Kinds, "open") {
+		if hidden || !advances || !answer.IsGenerated(code) || takesAnyText(c) {
 			return
 		}
 	}

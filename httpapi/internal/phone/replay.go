@@ -4,11 +4,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"slices"
 
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
-	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -101,7 +99,6 @@ func (r *replay) submit(e partition.Envelope, g rest.NewSubmission, upload strin
 	if err := input.MissedPlace(result); err != nil {
 		return nil, err
 	}
-	result.Unlocked = r.readable(result.Unlocked)
 	return new(present.Submission(result)), nil
 }
 
@@ -121,11 +118,5 @@ func (r *replay) skip(e partition.Envelope, in *rest.NewSkip) (*rest.Skip, error
 	if err != nil {
 		return nil, err
 	}
-	result.Unlocked = r.readable(result.Unlocked)
 	return present.Skip(result), nil
-}
-
-// readable removes the clues that the phone cannot show.
-func (r *replay) readable(ids []fsm.ClueID) []fsm.ClueID {
-	return slices.DeleteFunc(ids, func(id fsm.ClueID) bool { return r.hunt.byID[id] == nil })
 }

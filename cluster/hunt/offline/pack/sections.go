@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"sync"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
@@ -94,12 +95,8 @@ func (b *builder) addUses(i int, m *match.Clue) {
 		if m.Answers[j].Kind != answer.Code {
 			continue
 		}
-		use := payload.Use{Clue: i}
-		if m.Parts != nil {
-			use.Part = m.Parts[j]
-		}
 		key := answer.CodeKey(m.Answers[j].Value)
-		b.uses[key] = append(b.uses[key], use)
+		b.uses[key] = append(b.uses[key], payload.Use{Clue: i})
 	}
 }
 
@@ -113,9 +110,13 @@ func (b *builder) addCodes(i int, m *match.Clue) {
 		move(seal.Arrival(i), m.Arrival.Code, "")
 		m.Arrival.Code = ""
 	}
-	for j, a := range m.Answers {
+	whole := m.Clue
+	m.Answers = slices.Clone(m.Answers)
+	matcher := sync.OnceValue(func() *answer.Matcher { return answer.NewMatcher(&whole) })
+	for j, a := range whole.Answers {
 		if b.graph.SealsAnswer(i, j) {
-			move(seal.Answer(i, j), answer.CodeKey(a.Value), a.Reply)
+			reply := matcher().Match(answer.Guess{Text: a.Value}).Reply // an earlier answer may accept the code too
+			move(seal.Answer(i, j), answer.CodeKey(a.Value), reply)
 			m.Answers[j] = answer.Answer{Kind: answer.Code}
 		}
 	}
@@ -152,7 +153,11 @@ func (b *builder) addClue(i int, m *match.Clue) {
 // taskMatch copies fields one by one in sealed mode, so that a new field is withheld.
 func (b *builder) taskMatch(i int, m *match.Clue) payload.Match {
 	if b.all {
-		return payload.Match{Clue: *m, Complete: true, AllCodes: true}
+		uses := map[string][]payload.Use{}
+		for _, key := range m.Codes {
+			uses[key] = b.uses[key]
+		}
+		return payload.Match{Clue: *m, Complete: true, AllCodes: true, Uses: uses}
 	}
 	var out payload.Match
 	out.AllCodes = !hasUnsealedCode(m)
@@ -170,6 +175,7 @@ func (b *builder) taskMatch(i int, m *match.Clue) payload.Match {
 		out.Clue.Parts = m.Parts[:last+1]
 	}
 	out.Clue.Arrival.WithClue = m.Arrival.WithClue
+	out.Clue.Open = m.Open
 	out.Clue.UsesPosition = m.UsesPosition
 	if m.Pinned {
 		out.Clue.Pinned = true

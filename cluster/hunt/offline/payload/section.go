@@ -62,6 +62,8 @@ type Match struct {
 	Complete bool
 	// AllCodes is Complete for guesses that name no clue.
 	AllCodes bool
+	// Uses is Code.Uses for each of Clue.Codes.
+	Uses map[string][]Use
 }
 
 // Solved is the body of seal.Solved.
@@ -83,5 +85,4 @@ type Code struct {
 type Use struct {
 	Clue    int // its index in the document
 	Arrives bool
-	Part    uint32
 }
