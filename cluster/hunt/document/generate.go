@@ -24,7 +24,8 @@ import (
 // same bytes. level is the cluster's. It returns Unavailable if ctx ends first.
 func (d *Document) Generate(ctx context.Context, before *Document, secret []byte, level feature.Level) error {
 	g := generator{
-		secret: secret, codes: map[string]bool{}, checked: level >= 2 || d.Offline != "", sealed: d.Offline == OfflineSealed,
+		secret: secret, codes: map[string]bool{},
+		checked: level >= 2 || d.Offline != "", sealed: d.Offline == OfflineSealed,
 	}
 	g.fillRegistrationCode(d, before)
 	for i := range d.Clues {

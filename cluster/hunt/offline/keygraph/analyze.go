@@ -166,7 +166,8 @@ func (a *analysis) conditionObstacle(c *rules.Cond) (obstacle Obstacle, blocker 
 			if o, b := a.conditionObstacle(&c.Of[i]); o == None {
 				missing--
 			} else if obstacle == None {
-				obstacle, blocker = o, b
+				obstacle = o
+				blocker = b
 			}
 		}
 		if missing > 0 {

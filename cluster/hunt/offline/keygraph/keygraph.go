@@ -189,7 +189,8 @@ func (g *Graph) build(offered []bool, route []fsm.ClueID) *builder {
 			continue
 		}
 		b.addUnlock(i, stops)
-		if c := &g.rules.Clues[i]; g.rules.Finish == "" {
+		if g.rules.Finish == "" {
+			c := &g.rules.Clues[i]
 			mayEndUnsolved := c.Limit != 0 || c.Closes != 0
 			ending = b.and(ending, b.or(seal.Done(i), b.unprotectedIf(mayEndUnsolved, seal.Unlocked(i))))
 		}

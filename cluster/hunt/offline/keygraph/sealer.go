@@ -41,7 +41,8 @@ func (g *Graph) Sealer(huntSecret seal.Key, sections map[seal.Node][]byte) *Seal
 		fmt.Fprintln(digest, d.ID, g.offered(d.ID))
 	}
 	return &Sealer{
-		graph: g, salt: seal.Salt(huntSecret), secret: huntSecret.Derive("version", digest.Sum(nil)), sections: sections,
+		graph: g, salt: seal.Salt(huntSecret), sections: sections,
+		secret: huntSecret.Derive("version", digest.Sum(nil)),
 	}
 }
 
