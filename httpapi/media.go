@@ -57,7 +57,13 @@ func downloadMedia(c *call, p rest.MediaPath, _ rest.None) error {
 	if err != nil {
 		return err
 	}
-	return c.serveFile(id, f)
+	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) {
+		file, err := c.openFile(f)
+		if err != nil {
+			return nil, err
+		}
+		return c.game.Offline.ThrottleMedia(c.R.Context(), c.session, id, file), nil
+	})
 }
 
 // serveFile responds with a file, observing ranges and conditions.

@@ -61,10 +61,7 @@ func downloadPackFile(c *call, p rest.PackFilePath, _ rest.None) error {
 		if err != nil {
 			return nil, err
 		}
-		return struct {
-			io.ReadSeeker
-			io.Closer
-		}{c.game.Offline.Encrypt(c.R.Context(), c.session, f, plain), plain}, nil
+		return c.game.Offline.Encrypt(c.R.Context(), c.session, f, plain), nil
 	})
 }
 

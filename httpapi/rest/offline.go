@@ -47,7 +47,7 @@ type PackFilePath struct {
 // Pack is a hunt's content in one language, encrypted for one team.
 type Pack struct {
 	ID    string     `json:"id"`    // opaque, and also the ETag; an edit changes it, but a pause does not
-	Data  string     `json:"data"`  // in base64; only the player app of the same release reads it
+	Data  string     `json:"data"`  // in base64; in an internal format of the player app
 	Files []PackFile `json:"files"` // in order of name
 }
 
@@ -60,7 +60,7 @@ type PackFile struct {
 // Checkpoint is a team's state with the keys that it has earned.
 type Checkpoint struct {
 	Pack    string `json:"pack"`    // the id of the pack that it belongs to
-	Data    string `json:"data"`    // in base64; only the player app of the same release reads it
+	Data    string `json:"data"`    // in base64; in an internal format of the player app
 	Contact string `json:"contact"` // proves when the phone was last online; send it with the actions that it queues
 }
 

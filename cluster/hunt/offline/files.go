@@ -130,17 +130,30 @@ func (s *Service) FindFile(ctx context.Context, session *access.Session, name st
 // Blob returns the plaintext's reference.
 func (f *File) Blob() partition.Blob { return f.blob }
 
-// Encrypt returns the ciphertext of a file, given the content of its Blob. Reads must be sequential. Each waits for
-// the team's turn, and fails with Overloaded if ctx ends first.
-func (s *Service) Encrypt(ctx context.Context, session *access.Session, f *File, plain io.ReadSeeker) io.ReadSeeker {
-	return &throttledFile{
-		ReadSeeker: f.sealed.Encrypt(&seekingReader{file: plain}, f.blob.Size),
-		ctx:        ctx, throttle: s.sending, holder: session.Holder(),
+// Encrypt returns the ciphertext of a file, and takes ownership of the content of its Blob. Each read waits for the
+// team's turn, and fails with Overloaded if ctx ends first. The result is not safe for concurrent use.
+func (s *Service) Encrypt(
+	ctx context.Context, session *access.Session, f *File, plain io.ReadSeekCloser,
+) io.ReadSeekCloser {
+	encrypted := f.sealed.Encrypt(&seekingReader{file: plain}, f.blob.Size)
+	return &throttledFile{ReadSeeker: encrypted, Closer: plain, ctx: ctx, throttle: s.sending, holder: session.Holder()}
+}
+
+// ThrottleMedia makes a plain file take turns with the files of packs if phones download it with them, as they do
+// the map. It returns any other file as it is.
+func (s *Service) ThrottleMedia(
+	ctx context.Context, session *access.Session, id string, file io.ReadSeekCloser,
+) io.ReadSeekCloser {
+	h := session.Hunt()
+	if h.Document.Offline == "" || h.Media()[id].Audience < catalog.AudienceTeams {
+		return file
 	}
+	return &throttledFile{ReadSeeker: file, Closer: file, ctx: ctx, throttle: s.sending, holder: session.Holder()}
 }
 
 type throttledFile struct {
 	io.ReadSeeker
+	io.Closer
 	ctx      context.Context
 	throttle *throttle
 	holder   admission.Holder

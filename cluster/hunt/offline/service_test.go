@@ -78,13 +78,17 @@ func (c *cluster) session(node int, id fsm.HuntID) *access.Session {
 	return must(c.nodes[node].Access.Authorize(c.t.Context(), request))
 }
 
+// cover is the media id of the picture in a trail's description.
+var cover = strings.Repeat("c", 64)
+
 // trail returns a hunt with a riddle, and clues that have ten codes each.
 func trail(id fsm.HuntID, prompt string, codes int) []byte {
 	clues := fmt.Appendf(nil, `{"id": "riddle", "prompt": %q, "answers": ["oak"]}`, prompt)
 	for i := range codes / 10 {
 		clues = fmt.Appendf(clues, `, {"id": "c%d", "answers": [%s]}`, i, strings.Repeat(`,{"kind": "code"}`, 10)[1:])
 	}
-	return fmt.Appendf(nil, `{"id": %q, "offline": "sealed", "clues": [%s]}`, id, clues)
+	return fmt.Appendf(nil, `{"id": %q, "offline": "sealed", "description": "![](media:%s)", "clues": [%s]}`,
+		id, cover, clues)
 }
 
 func (c *cluster) create(id fsm.HuntID, prompt string, codes int) {
@@ -183,6 +187,12 @@ func (c *cluster) upload(id fsm.HuntID, file []byte) {
 	must(c.nodes[0].Media.Upload(c.t.Context(), c.session(0, id), upload))
 }
 
+type memoryFile struct{ *bytes.Reader }
+
+func (memoryFile) Close() error { return nil }
+
+func open(file []byte) io.ReadSeekCloser { return memoryFile{bytes.NewReader(file)} }
+
 func link(file []byte) string { return fmt.Sprintf("[file](media:%x)", sha256.Sum256(file)) }
 
 func TestLateUploadReplacesThePack(t *testing.T) {
@@ -211,8 +221,11 @@ func TestCrowdDelaysNeitherGuessesNorOtherHunts(t *testing.T) {
 		for name, download := range map[string]func(fsm.HuntID){
 			"packs": func(id fsm.HuntID) { c.pack(0, id) },
 			"files": func(id fsm.HuntID) {
-				content := node.Offline.Encrypt(t.Context(), c.session(0, id), encrypted, bytes.NewReader(file))
+				content := node.Offline.Encrypt(t.Context(), c.session(0, id), encrypted, open(file))
 				must(io.Copy(io.Discard, content))
+			},
+			"covers": func(id fsm.HuntID) {
+				must(io.Copy(io.Discard, node.Offline.ThrottleMedia(t.Context(), c.session(0, id), cover, open(file))))
 			},
 		} {
 			var done atomic.Int64
