@@ -39,10 +39,10 @@ func mazeArchive(t testing.TB) string {
 	return s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
 }
 
-// festival has a clue for each kind of event. Its verbs are a file, further fields, the points of pier, the
-// answer of word, the condition of home, and further clues.
+// festival has a clue for each kind of event. Its verbs are a file, further fields, offline_times, the points of
+// pier, the answer of word, the condition of home, and further clues.
 const festival = `{"id":"fest","public":true,"description":"![map](media:%s)","finish_clue":"home",%s
-	"clock":{"start":"hunt","late_penalty":{"points":1,"per":"1m","max":"2m"}},"time_zone":"Asia/Tokyo",
+	"clock":{"offline_times":%q,"late_penalty":{"points":1,"per":"1m","max":"2m"}},"time_zone":"Asia/Tokyo",
 	"ranking":["points","solve_time","elapsed","last_score"],"time_precision":"2s","reveal":"manual",
 	"divisions":[{"id":"north","limit":"2m"},{"id":"south"}],"stations":[{"id":"s","code":"STATION-ONE"}],"clues":[
 	{"id":"out","points":3,"answers":[{"kind":"code","station":"s"}]},
@@ -60,6 +60,7 @@ type festivalPlay struct {
 	*server
 	t *testing.T
 	*rand.Rand
+	contacts map[string]string // by team
 }
 
 func pick[T any](p festivalPlay, of ...T) T { return of[p.IntN(len(of))] }
@@ -71,7 +72,8 @@ func (p festivalPlay) document() string {
 	if extra == "" {
 		fields += pick(p, "", `"revoked_clues":["extra"],`)
 	}
-	return fmt.Sprintf(festival, mediaID("a map"), fields, 1+p.IntN(20),
+	fields += pick(p, "", `"offline":"sealed",`, `"offline":"all",`)
+	return fmt.Sprintf(festival, mediaID("a map"), fields, pick(p, "arrival", "claimed"), 1+p.IntN(20),
 		pick(p, "a", "b"), pick(p, "word", "flag"), extra)
 }
 
@@ -87,7 +89,22 @@ func (p festivalPlay) step() {
 		}
 		return a
 	}
-	switch n := p.IntN(100); {
+	switch n := p.IntN(120); {
+	case n >= 106:
+		move := pick(p,
+			[2]string{"/hints", `"clue":"word","hint":"h"`}, [2]string{"/skips", `"clue":"flag"`},
+			[2]string{"/submissions", `"clue":"word","answer":"a"`}, [2]string{"/submissions", `"clue":"word","answer":"b"`},
+			[2]string{"/submissions", `"clue":"flag","answer":"a"`}, [2]string{"/submissions", `"clue":"home","answer":"c"`},
+		)
+		send("POST", team+move[0], fmt.Sprintf(`{%s,"claimed_at":%q,"contact":%q,"phone":%q}`,
+			move[1], p.cluster.Now()-fsm.Time(p.IntN(200))*1e6, p.contacts[id], pick(p, "a", "b")))
+	case n >= 100:
+		if a := send("GET", team+"/checkpoint", ""); a.status == http.StatusOK {
+			var checkpoint rest.Checkpoint
+			a.decode(p.t, &checkpoint)
+			p.contacts[id] = checkpoint.Contact
+			send("PUT", team+"/pack/receipt", fmt.Sprintf(`{"pack":%q}`, checkpoint.Pack))
+		}
 	case n < 12:
 		send("POST", hunt+"/teams", fmt.Sprintf(`{"id":%q,"name":"<Tëam %s>","division":%q%s}`, id, id,
 			pick(p, "south", "north"), pick(p, "", fmt.Sprintf(`,"starts_at":%q`, p.cluster.Now()+9e6))))
@@ -201,10 +218,10 @@ func TestArchiveRoundTrip(t *testing.T) {
 	for seed := range uint64(12) {
 		synctest.Test(t, func(t *testing.T) {
 			from, to := newServerFrom(t, nextDay), newServerFrom(t, nextDay)
-			p := festivalPlay{from, t, rand.New(rand.NewPCG(seed, 0))}
+			p := festivalPlay{from, t, rand.New(rand.NewPCG(seed, 0)), map[string]string{}}
 			from.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, p.document())
 			from.must(t, nil, "POST", "/v1/hunts/fest/media", apitest.Organizer, "a map")
-			for range 250 {
+			for range 300 {
 				p.step()
 				time.Sleep(time.Duration(p.IntN(3)) * time.Second)
 			}
@@ -233,7 +250,7 @@ func TestArchiveRoundTrip(t *testing.T) {
 		})
 	}
 	for _, part := range strings.Fields(`"rejudged" "decided" "asked" "undone" "unsolved" "skipped" "hint_taken" "reset" "token_rotated" "erased" "position" "meta"
-		"shifted" "played_at" "poor_fix" "guest" "claimed_at" "cost"`) {
+		"shifted" "played_at" "poor_fix" "guest" "claimed_at" "cost" "pack_stored" "phone" "counts_as_played" "offline" "after_finish"`) {
 		if !strings.Contains(events, part) {
 			t.Errorf("no archive has %s", part)
 		}

@@ -46,7 +46,8 @@ func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 func restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
 	t := present.Team(&p.Team)
 	return rest.TeamProgress{
-		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *present.TeamClock(&p.Team),
+		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status,
+		Clock: *present.TeamClock(&p.Team),
 		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn),
 		Clues: convert(p.Clues, restClueProgress),
 	}

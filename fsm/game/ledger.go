@@ -273,7 +273,10 @@ func (h *hunt) settle(t *state.Team, rec *record) {
 // repricedBy reports whether rec, a submission of t, can change what earlier charges cost.
 func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 	e := find[*solved](rec)
-	return e != nil && (e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0)
+	if e == nil {
+		return false
+	}
+	return e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
 }
 
 // project returns a ledger after all records of t and then rec.

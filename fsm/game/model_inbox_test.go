@@ -30,7 +30,8 @@ func (t *modelTeam) addPhoto(s *view.Submission) {
 	if n := len(t.guesses); n > 0 && t.guesses[n-1].seq == seq {
 		g := t.guesses[n-1]
 		g.solve = modelSolve{
-			At: s.At, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1], afterFinish: t.afterFinish[s.Number-1],
+			At: s.At, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1],
+			afterFinish: t.afterFinish[s.Number-1],
 		}
 		if g.pending && t.firstPhoto[s.Clue] == 0 {
 			t.firstPhoto[s.Clue] = s.At

@@ -423,7 +423,8 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 			break
 		}
 		t.solved[s.Clue] = &modelSolve{
-			At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1], afterFinish: t.afterFinish[s.Number-1],
+			At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1],
+			afterFinish: t.afterFinish[s.Number-1],
 		}
 		s.Points = t.solve(s.Clue).Points
 	default:

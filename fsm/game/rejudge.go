@@ -175,7 +175,8 @@ func (r *review) candidates() (list []state.Acceptance) {
 	away := r.t.Away(r.rule, &r.was)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || taken[g.Seq] || r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at)) ||
+		barred := g.Seq < unsolvedAt || taken[g.Seq] ||
+			r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at)) ||
 			e.clue != r.was.Clue && (unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})

@@ -172,7 +172,9 @@ func (s *script) run(w words, below []string) string {
 			By:       s.duration(w.get(2)),
 		})
 	case "reset":
-		return s.apply(&ResetTeam{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)}})
+		return s.apply(&ResetTeam{
+			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)},
+		})
 	case "rotate":
 		return s.apply(&RotateToken{
 			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]},

@@ -174,8 +174,10 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		version: h.Version, digest: cmd.Digest,
 		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player,
 		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
-		details:   details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: tm.GraceClaim},
-		form:      cmd.Form, queued: queued{tm.Queued}, afterFinish: tm.AfterFinish && clue != h.Rules.Finish,
+		details: details{
+			position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: tm.GraceClaim,
+		},
+		form: cmd.Form, queued: queued{tm.Queued}, afterFinish: tm.AfterFinish && clue != h.Rules.Finish,
 	}
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e, now)

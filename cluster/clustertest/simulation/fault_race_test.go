@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"testing"
@@ -66,18 +67,20 @@ func (w *faultWorld) RaceResults(ctx context.Context, i int) (rows []clustertest
 	return rows, err
 }
 
-// startRace plays the race during a run with random faults. await waits for the steps that they have delayed.
-func (w *faultWorld) startRace(ctx context.Context, group *sync.WaitGroup, s faultSize) (await func()) {
+// startScripts plays the race and the forest during a run with random faults. await waits for the steps that they
+// have delayed.
+func (w *faultWorld) startScripts(ctx context.Context, group *sync.WaitGroup, s faultSize) (await func()) {
 	if s.script != nil { // its preconditions do not allow for another hunt
 		return func() {}
 	}
 	ctx, stop := context.WithCancel(ctx)
-	played := make(chan error, 1)
+	played := make(chan error, 2)
 	group.Go(func() { played <- clustertest.PlayRace(ctx, w, s.play.Timeout, s.play.Duration()*9/10) })
+	group.Go(func() { played <- clustertest.PlayForest(ctx, w, s.play.Timeout, s.play.Duration()*9/10) })
 	return func() {
 		defer stop()
 		defer time.AfterFunc(healTime, stop).Stop()
-		if err := <-played; err != nil {
+		if err := errors.Join(<-played, <-played); err != nil {
 			w.t.Error(err)
 		}
 	}

@@ -138,8 +138,8 @@ func (c *cluster) playScript(id string) (reads []string) {
 			values[name] = c.mustSend(method, path, body)
 			if json.Valid([]byte(values[name])) {
 				field := "id"
-				if name == "INVITATION" {
-					field = "invitation"
+				if name == "INVITATION" || name == "CONTACT" {
+					field = strings.ToLower(name)
 				}
 				values[name] = firstString(values[name], field)
 			}
