@@ -187,7 +187,7 @@ func TestQueuedPlayAfterChanges(t *testing.T) {
 			h.at("30m")
 			phone.guess("gate", "x", "@5m", `"correct"`)
 			phone.guess("oak", "x", "@25m", `"correct"`)
-			h.wantRows("", "", "1 red 10")
+			h.wantRows(h.tokens["red"], "", "1 red 10")
 			h.wantRows(apitest.Organizer, "", "1 red 30")
 		},
 	} {
@@ -214,7 +214,8 @@ func TestQueuedPlayIsMarkedForStaff(t *testing.T) {
 		}
 		expire()
 		for _, query := range []string{"", "?format=csv"} {
-			if a := h.must(t, nil, "GET", "/v1/hunts/h/leaderboard"+query, "", ""); strings.Contains(a.body, "claimed") {
+			a := h.must(t, nil, "GET", "/v1/hunts/h/leaderboard"+query, "", "")
+			if strings.Contains(a.body, "claimed") {
 				t.Errorf("the public sees %s", a.body)
 			}
 		}
