@@ -53,7 +53,7 @@ func (r *remote) ForestTimeline(ctx context.Context, node int) (out []clustertes
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range page.Timeline {
+	for _, e := range page.Events {
 		out = append(out, clustertest.ForestEntry{
 			Type: e.Type, Clue: e.Clue, Score: e.Score, Claimed: e.ClaimedAt != nil,
 		})
