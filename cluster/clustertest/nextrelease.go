@@ -68,6 +68,6 @@ func NextRelease() []Change {
 		insert("fsm/game/internal/state/team.go", "return &view.Team{", "Lanterns: 100 + t.Lanterns,"),
 		insert("fsm/game/view/team.go", "type Team struct {", "Lanterns int `"+key+"`"),
 		insert("httpapi/rest/teams.go", "type Team struct {", "Lanterns int `json:\"lanterns\"` // how many it has"),
-		insert("httpapi/teams.go", "out := rest.Team{", "Lanterns: t.Lanterns,"),
+		insert("httpapi/internal/present/team.go", "out := rest.Team{", "Lanterns: t.Lanterns,"),
 	}
 }

@@ -282,7 +282,7 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	if r := h.rules; r.FinishRequired && r.Ends != 0 && shown.FinishedAt == 0 {
 		changes = append(changes, timer(r.Pauses, r.Ends, r.Clock.Grace))
 	}
-	if r := h.rules; h.finished(t) && r.Clock.Grace != 0 {
+	if r := h.rules; h.finished(t) && r.Clock.Grace != 0 && r.State != rules.Closed {
 		end := timer(r.Pauses, h.finish(t.solved).At, r.Clock.Grace)
 		shown.InFinishGrace = *h.now < end
 		changes = append(changes, end)

@@ -276,7 +276,7 @@ func (h *Ruleset) finishArrival(t *Team) fsm.Time {
 
 // FinishGraceEnd returns when the grace period after t's finish ends, or 0 if there is none.
 func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
-	if !h.finishedPlay(t) || h.Rules.Clock.Grace == 0 {
+	if !h.finishedPlay(t) || h.Rules.Clock.Grace == 0 || h.Rules.State == rules.Closed {
 		return 0
 	}
 	return h.after(h.finishArrival(t), h.Rules.Clock.Grace)
