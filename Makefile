@@ -109,9 +109,10 @@ bench: build ## run a benchmark (ARGS=crowd, the default; throughput, overload, 
 	$(GO) build -trimpath -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 
-sim: ## run the long form of every test, verbosely
+sim: build ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 90m -p 1 $(PROCESSES)
+	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
 seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1)
 	TIME=$(or $(TIME),10m) $(GO) test ./cluster/clustertest/simulation -count 1 -run TestFaultSeeds -v -timeout 0

@@ -19,7 +19,14 @@ const cellar = {
   clues: [door, barrel, stairs],
 };
 
-const publish = (cluster: Cluster, changes: object) => cluster.api('PUT', '/hunts/cellar', { ...cellar, ...changes });
+async function publish(cluster: Cluster, changes: object): Promise<void> {
+  const url = `${cluster.url}/v1/hunts/cellar`;
+  const headers = { Authorization: `Bearer ${cluster.adminToken}` };
+  const version = (await fetch(url, { headers })).headers.get('ETag')!;
+  const body = JSON.stringify({ ...cellar, public: true, ...changes });
+  const response = await fetch(url, { method: 'PUT', headers: { ...headers, 'If-Match': version }, body });
+  expect(response.status, await response.text()).toBe(200);
+}
 
 async function upload(cluster: Cluster, file: Buffer): Promise<string> {
   const headers = { Authorization: `Bearer ${cluster.adminToken}` };
