@@ -116,10 +116,9 @@ test('a team plays to the end without a signal, while an answer is edited', asyn
   await publish(cluster, { brand, clues: [edited, second] });
   await phone.setOnline(true);
   await expect(main).toContainText('The organizers changed the hunt');
-  await expect(main).toContainText('The barrel · wine · Not counted');
+  await expect(main).toContainText('The barrel · wine · Kept for later');
   await expectReady(cluster, phone);
   expect(downloads()).toHaveLength(3);
-  await phone.audit('offline-edit');
   await button(page, 'Got it').click();
 
   // The rest of the chain counts as soon as its first step does.
@@ -203,6 +202,8 @@ test.describe('at length', () => {
     await chooseFile(page, 'Choose a picture', await picture(page, 'image/jpeg', 100, 100));
     await button(page, 'Send photo').click();
     await expect(main).toContainText('Being judged');
+    await expect(main).toContainText('Saved on this phone');
+    await expect(main.locator('.guess img')).toHaveJSProperty('naturalWidth', 100);
     await phone.audit('offline-photo');
 
     await openClue(page, 'The exit');
@@ -285,7 +286,7 @@ test.describe('at length', () => {
     for (const code of others) {
       const tab = await phone.context.newPage();
       await tab.goto(`${cluster.url}/h/cellar/c#${code}`);
-      await tab.getByRole('main').getByRole('button').first().click();
+      await button(tab, 'Send code').click();
       await expect(tab.getByRole('main')).toContainText('Correct!');
     }
     await expect(main).toContainText('Daylight!');
@@ -294,6 +295,32 @@ test.describe('at length', () => {
     // The phone gets no sign that its connection works again.
     cluster.proxy.stalled.delete(phone.name);
     await expect(main).not.toContainText('has not been sent', { timeout: 120_000 });
+    expect(await verdicts(cluster, 'cellar')).toEqual(['correct', 'correct', 'correct']);
+  });
+
+  test('in a sealed hunt, a typed answer and the codes after it wait for the server', async ({ cluster, device }) => {
+    const phone = await device('sealed');
+    const { page } = phone;
+    const main = page.getByRole('main');
+    const stations = [{ id: 'door' }, { id: 'stairs' }];
+    const scanned = (clue: typeof door) => ({ ...clue, answers: [{ kind: 'code', station: clue.id }] });
+    const clues = [scanned(door), barrel, scanned(stairs), { id: 'bonus', unlock: { score: 10 }, answers: ['rat'] }];
+    await join(phone, 'cellar', await createHunt(cluster, { ...cellar, offline: 'sealed', stations, clues }));
+    const [atDoor, atStairs] = await stationCodes(cluster);
+    await expectReady(cluster, phone);
+
+    await phone.setOnline(false);
+    await solve(page, { ...door, answers: [atDoor!] });
+    await expect(main).toContainText('Your team has unlocked more');
+    await phone.audit('offline-withheld');
+    await openClue(page, 'The barrel');
+    await answer(page, 'wine', 'Saved, not sent yet');
+    await phone.open(`/h/cellar/c#${atStairs}`);
+    expect(await main.getByRole('button').first().innerText(), 'the first screen').toBe('Send code');
+    await button(page, 'Send code').click();
+    await expect(main).toContainText('Saved, not sent yet');
+    await phone.setOnline(true);
+    await expect(main).toContainText('Correct!');
     expect(await verdicts(cluster, 'cellar')).toEqual(['correct', 'correct', 'correct']);
   });
 
@@ -317,7 +344,7 @@ test.describe('at length', () => {
     await page.route('**/pack/files/*', (route) => released.then(() => route.continue()));
     await devtools.send('Storage.overrideQuotaForOrigin', { origin });
     await solve(page, barrel);
-    await expect(page.getByRole('main')).toContainText(/The hunt: .* of .* MB/);
+    await expect(page.getByRole('main')).toContainText(/The hunt: .* of .*MB/);
     await phone.audit('offline-download');
     release();
     await expectReady(cluster, phone);

@@ -28,6 +28,8 @@ export class Game {
   readonly offline = new Cell<OfflinePlay | undefined>(undefined);
   /** The code of offline play did not load. Browsers remember that until the page is reloaded. */
   readonly offlineFailed = new Cell(false);
+  /** The session is shown as loading, because the stored actions of offline play are being replayed. */
+  readonly replaying = new Cell(false);
   readonly connection;
   readonly standings;
   /** When the last socket ended, in milliseconds by the server's clock. */
@@ -43,7 +45,6 @@ export class Game {
   /** Identifies the team's data for offline play, or is empty if there must be none. */
   private packOwner?: string;
   private stopOffline = new AbortController();
-  private replaying = false;
   private keptMedia?: string;
   private previous?: GameState;
 
@@ -258,7 +259,7 @@ export class Game {
   private publish(): void {
     const offline = this.offline.get();
     const outbox = this.current?.outbox.state.get() ?? { entries: [], durable: true };
-    if (!this.replaying) this.state.set(offline?.overlay.state() ?? this.store.state.get());
+    if (!this.replaying.get()) this.state.set(offline?.overlay.state() ?? this.store.state.get());
     this.outbox.set(offline ? { ...outbox, entries: offline.overlay.entries() } : outbox);
   }
 
@@ -271,14 +272,14 @@ export class Game {
     this.stopOffline = new AbortController();
     this.offline.set(undefined);
     this.offlineFailed.set(false);
-    this.replaying = !!owner && this.state.get().session === 'loading';
+    this.replaying.set(!!owner && this.state.get().session === 'loading');
     if (!owner) {
       void deletePack(this.hunt);
       return;
     }
     const { signal } = this.stopOffline;
     void Promise.race([this.startOffline(owner, signal), sleep(REPLAY_TIMEOUT, signal)]).then(() => {
-      this.replaying = false;
+      this.replaying.set(false);
       this.publish();
     });
   }

@@ -30,9 +30,12 @@ export function huntPath(hunt = huntId): string {
   return `${prefix}/h/${hunt}`;
 }
 
+/** The object URLs of photos that wait on this phone, by the ids that offline play has given them. */
+export const localMedia = new Map<string, string>();
+
 /** Returns the URL of an uploaded file. The service worker keeps the files of unlocked clues for offline use. */
 export function mediaUrl(id: string, hunt = huntId): string {
-  return `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;
+  return localMedia.get(id) ?? `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;
 }
 
 /** Returns the URL of a photo or video of the slideshow or the feed. */

@@ -36,7 +36,6 @@ export function OfflineStatus(props: Props) {
   return (
     <>
       <Differences />
-      {section === '' && !results && <Readiness {...props} detailed={phase === 'lobby'} />}
       {pending > 0 && (results || phase === 'paused') && (
         <Callout tone="info" icon={CloudUpload} title={t.offline.unsent}>
           {phase === 'paused' ? t.offline.unsentPaused : t.offline.unsentHelp}
@@ -47,13 +46,15 @@ export function OfflineStatus(props: Props) {
           {t.offline.withheld}
         </Callout>
       )}
+      {section === '' && !results && <Readiness {...props} detailed={phase === 'lobby'} />}
     </>
   );
 }
 
 function formatSize(bytes: number): string {
   const [unit, value] = bytes < 1e6 ? ['kilobyte', Math.ceil(bytes / 1e3)] : ['megabyte', bytes / 1e6];
-  return value.toLocaleString(document.documentElement.lang, { style: 'unit', unit, maximumFractionDigits: 1 });
+  const text = value.toLocaleString(document.documentElement.lang, { style: 'unit', unit, maximumFractionDigits: 1 });
+  return text.replaceAll(' ', '\u00a0');
 }
 
 function Readiness({ play, detailed, needsReload }: Props) {

@@ -14,6 +14,7 @@ test.each<[string, object, object?]>([
   ['rejudge', accepted(), event('rejudged', 'b')],
   ['rejudge', accepted({ verdict: 'already_solved' }), event('rejudged', 'a')],
   ['teammate', accepted({ verdict: 'already_solved', hunt_version: 2 })],
+  ['teammate', accepted({ verdict: 'already_solved' }), event('rejudged', 'a', '2004')],
   ['edit', accepted({ verdict: 'incorrect', hunt_version: 2 })],
   ['edit', rejected('not_found')],
   ['points', accepted({ points: 8 })],

@@ -45,14 +45,17 @@ function clueOf({ guess, provisional, result }: Entry): string | undefined {
   return guess.clue ?? provisional?.result?.clue ?? result?.clue;
 }
 
+/** Whether an event came after the phone's last news from the server, and before an entry's result. */
+function wasMissed({ at }: TeamEvent, { origin, result }: Entry): boolean {
+  return (origin?.since ?? 0) < Date.parse(at) && (!result || Date.parse(at) <= Date.parse(result.at));
+}
+
 function reasonFor(entry: Entry, { hunt, team, clues, timeline }: GameState): Reason {
-  const { result, problem, provisional, origin } = entry;
+  const { result, problem, provisional } = entry;
   const shown = provisional!.result;
   const clue = clues.find(({ id }) => id === clueOf(entry));
-  const missed = timeline.filter(({ at }) => Date.parse(at) > (origin?.since ?? 0));
-  if (missed.some(({ type, at }) => type === 'reset' && (!result || Date.parse(at) <= Date.parse(result.at)))) {
-    return 'reset';
-  }
+  const missed = timeline.filter((event) => wasMissed(event, entry));
+  if (missed.some(({ type }) => type === 'reset')) return 'reset';
   if (problem?.code === 'hunt_over') return team?.finished_at ? 'finished' : 'late';
   if (problem?.code === 'clue_closed' || (shown?.ranked && result?.ranked === false && !isRepeat(entry))) return 'late';
   if (missed.some((event) => isCorrection(event) && event.clue === clueOf(entry))) return 'rejudge';
@@ -70,13 +73,9 @@ export function differences(entries: Entry[], state: GameState): Difference[] {
   const own = entries
     .filter(differs)
     .map((entry) => ({ id: entry.key, reason: reasonFor(entry, state), clue: clueOf(entry), entry }));
-  const wasAway = (at: string) =>
-    entries.some(
-      ({ provisional, origin, result }) =>
-        provisional && origin && origin.since < Date.parse(at) && Date.parse(at) <= Date.parse(result?.at ?? '9999'),
-    );
   const corrections = state.timeline
-    .filter((event) => isCorrection(event) && wasAway(event.at) && !own.some(({ clue }) => clue === event.clue))
+    .filter((event) => isCorrection(event) && entries.some((entry) => entry.provisional && wasMissed(event, entry)))
+    .filter((event) => !own.some(({ clue, entry }) => clue === event.clue && wasMissed(event, entry)))
     .map(({ at, clue }) => ({ id: `${at} ${clue}`, reason: 'rejudge' as const, clue }));
   return [...corrections, ...own];
 }

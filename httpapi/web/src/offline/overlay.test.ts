@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import type { Connection, GameState } from '../data/model';
 import { Cell } from '../data/observable';
 import { asShown, Outbox } from '../data/outbox';
@@ -93,6 +93,18 @@ test('a server that responds in time is not anticipated, but one that hangs is',
   await advance(SERVER_WAIT + 1);
   expect(phone.overlay.entries().map((entry) => entry.provisional?.result?.verdict)).toEqual([undefined, 'correct']);
   expect(phone.scores).toEqual([0, 2]);
+});
+
+test('a hidden tab leaves judging to the visible one', async () => {
+  const phone = open('offline');
+  await settle();
+  const document = { visibilityState: 'hidden' };
+  vi.stubGlobal('document', document);
+  await phone.play({ clue: '0' });
+  expect(phone.overlay.pending()).toEqual([]);
+  document.visibilityState = 'visible';
+  await phone.overlay.update();
+  expect(phone.scores).toEqual([0, 1]);
 });
 
 test('the state survives a restart, and never goes back while the outbox drains', async () => {

@@ -42,12 +42,18 @@ export interface OverlayOptions {
   stopped: AbortSignal;
 }
 
+/** Returns the id of an entry's photo in the provisional state. A key has half as many hex digits as a hash. */
+export function localMediaId(key: string): string {
+  return key + key;
+}
+
 function toAction(key: string, at: number, guess: Guess, player?: string): Action {
   const { clue, answer, position, photo, hint, skip, mayFinish } = guess;
   if (hint) return { key, at, hint: { clue: clue!, hint, player } };
   if (skip) return { key, at, skip: { clue: clue!, player } };
   const upload = photo && (photo.type.startsWith('video/') ? 'video' : 'photo');
-  return { key, at, upload, guess: { clue, answer, position, player, no_finish: !clue && !mayFinish } };
+  const media = photo && localMediaId(key);
+  return { key, at, upload, guess: { clue, answer, media, position, player, no_finish: !clue && !mayFinish } };
 }
 
 function toProvisional({ key, guess }: Entry, output: Output): Provisional | undefined {

@@ -115,6 +115,17 @@ test('a new version takes over only when it is complete, and keeps unchanged fil
   expect([...new Set(requests)]).toEqual(['checkpoint', 'pack', 'c bytes=0-', 'receipt']);
 });
 
+test('a tab takes over the newer pack of another', async () => {
+  const first = await open();
+  await advance(1000);
+  files = ['c'];
+  await open();
+  fault = networkError;
+  await first.pack.restore();
+  await settle();
+  expect([first.pack.base.get()?.pack.id, await encrypted()]).toEqual(['c', ['c']]);
+});
+
 test.each([429, 503])('the wait of a %i is kept', async (status) => {
   fault = () => problem(status, 'overloaded', { retry_after_ms: 9000 });
   const { pack } = await open();

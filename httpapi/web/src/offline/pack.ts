@@ -63,15 +63,14 @@ export class Pack {
   private readonly fetcher: Task;
   private readonly installer: Task;
   private readonly adopter: Task;
+  private readonly confirmer: Task;
   /** The newest base, and the last one that was stored. */
   private latest?: Base;
   private saved?: Base;
-  /** The pack that may be used, and the one that the server knows to be ready. */
+  /** The pack that may be used, the one that is ready, and the one that the server knows to be ready. */
   private usable?: Schemas['Pack'];
+  private ready?: Schemas['Pack'];
   private confirmed?: Schemas['Pack'];
-  /** The pack from storage. It is fetched again if the engine cannot read it, as after an upgrade. */
-  private stored?: Schemas['Pack'];
-  private unreadable?: Schemas['Pack'];
   private engine?: Promise<Engine>;
   private codeKeys: CodeKeys = {};
 
@@ -83,6 +82,7 @@ export class Pack {
     this.fetcher = this.retrying(() => this.fetchBase());
     this.installer = this.retrying(() => this.install());
     this.adopter = this.retrying(() => this.adopt());
+    this.confirmer = this.retrying(() => this.confirm());
     stopped.addEventListener('abort', () => this.engine?.then((engine) => engine.close()).catch(() => {}));
     this.restored = this.restore();
   }
@@ -117,7 +117,6 @@ export class Pack {
     if (!base || base.requestedAt <= (this.latest?.requestedAt ?? 0)) return;
     this.latest = base;
     this.saved = base;
-    this.stored = base.pack;
     this.usable = base.pack;
     this.base.set(base);
     void this.installer.run();
@@ -141,12 +140,7 @@ export class Pack {
       }
       return output;
     } catch (error) {
-      if ((error as EngineError).reason === 'unavailable') {
-        this.engine = undefined;
-      } else if (pack === this.stored && !this.unreadable) {
-        this.unreadable = pack;
-        this.refresh();
-      }
+      if ((error as EngineError).reason === 'unavailable') this.engine = undefined;
       throw error;
     }
   }
@@ -188,7 +182,7 @@ export class Pack {
     const checkpoint = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/checkpoint', { params }));
     if (!checkpoint.pack) throw new Error('the response is not from a node');
     let pack = this.latest?.pack;
-    if (pack?.id !== checkpoint.pack || pack === this.unreadable) {
+    if (pack?.id !== checkpoint.pack) {
       pack = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/pack', { params, ...withTimeout(PACK_TIMEOUT) }));
       if (pack.id !== checkpoint.pack) throw new Error('the hunt has changed again');
     }
@@ -240,7 +234,8 @@ export class Pack {
     await this.files.prune(base);
     const persistent = !!(await navigator.storage?.persisted?.().catch(() => false));
     this.status.set({ state: 'ready', persistent, ...result });
-    if (this.confirmed !== base.pack) await this.confirm(base.pack);
+    this.ready = base.pack;
+    void this.confirmer.run();
   }
 
   private async download(base: Base) {
@@ -262,7 +257,9 @@ export class Pack {
     return result;
   }
 
-  private async confirm(pack: Schemas['Pack']): Promise<void> {
+  private async confirm(): Promise<void> {
+    const pack = this.ready;
+    if (!pack || pack === this.confirmed) return;
     try {
       await api.PUT('/v1/hunts/{hunt}/teams/{team}/pack/receipt', {
         params: { path: this.path },
@@ -270,9 +267,8 @@ export class Pack {
       });
       this.confirmed = pack;
     } catch (error) {
-      // The phone is ready anyway, and tries again with its next checkpoint.
-      const { transient, code } = asApiError(error);
-      if (transient && (code !== 'offline' || pack !== this.stored)) throw error;
+      // After a rejection the phone is ready anyway, and tries again with its next checkpoint.
+      if (asApiError(error).transient) throw error;
     }
   }
 }

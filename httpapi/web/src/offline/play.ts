@@ -4,12 +4,13 @@ import { newKey } from '../data/api';
 import { isVisible, onEnvironmentChange } from '../data/browser';
 import type { Entry, Guess, Origin } from '../data/model';
 import type { Outbox } from '../data/outbox';
+import { localMedia } from '../data/page';
 import type { GameStore } from '../data/store';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { stored } from '../player/storage';
 import { ClockGuard, type ClockReading } from './clock';
-import { Overlay } from './overlay';
+import { localMediaId, Overlay } from './overlay';
 import { Pack } from './pack';
 
 /** Milliseconds between two checks of the phone's clock. */
@@ -65,7 +66,10 @@ export class OfflinePlay {
       server,
       connection,
       outbox,
-      changed,
+      changed: () => {
+        this.linkPhotos();
+        changed();
+      },
       stopped,
       base: this.pack.base,
       reread: () => store.reread(),
@@ -77,6 +81,10 @@ export class OfflinePlay {
         input.subscribe(() => stopped.aborted || this.follow()),
       );
     }
+    stopped.addEventListener('abort', () => {
+      for (const url of localMedia.values()) URL.revokeObjectURL(url);
+      localMedia.clear();
+    });
     onEnvironmentChange(() => void this.resume(), stopped);
     this.restored = this.restore();
   }
@@ -102,6 +110,14 @@ export class OfflinePlay {
     const [entries] = await Promise.all([this.options.outbox.reload(), this.pack.restored]);
     this.follow();
     if (entries.some((entry) => entry.provisional)) await this.overlay.update();
+  }
+
+  /** Lets the provisional timeline show the photos that are not uploaded yet. */
+  private linkPhotos(): void {
+    for (const { key, guess } of this.overlay.pending()) {
+      const id = localMediaId(key);
+      if (guess.photo && !localMedia.has(id)) localMedia.set(id, URL.createObjectURL(guess.photo));
+    }
   }
 
   /** Catches up with the tabs in which the team has played meanwhile. */

@@ -63,6 +63,9 @@ export function News() {
     const last = entries.at(-1);
     const ownCode = last && !last.guess.clue && (last.status === 'queued' || last.clue === clue);
     if (!solved || (ownCode && (path === '' || path === 'c'))) return;
+    // A solve of offline play was shown when it was made, and moves in the timeline as teammates' events arrive.
+    const shown = entries.some((entry) => entry.clue === clue && entry.provisional?.result?.verdict === 'correct');
+    if (shown && verdict === 'correct') return;
     show({
       icon: Sparkles,
       text: t.toast.solved({ clue: titleOf(clue), hasPlayer: !!player, player: player ?? '' }),

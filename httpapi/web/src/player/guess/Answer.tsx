@@ -13,7 +13,7 @@ import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entr
 import './guess.css';
 import { declinedBy } from './reviews';
 import { useSender, type Sender } from './useSender';
-import { Solved, Unlocked, Verdict } from './Verdict';
+import { Solved, Unconfirmed, Unlocked, Verdict } from './Verdict';
 
 const controls = [
   { kinds: ['continue'], Control: Continue },
@@ -66,6 +66,7 @@ export function Answer({ clue }: { clue: Clue }) {
       {playable ? <Controls clue={clue} sender={sender} /> : <Unplayable clue={clue} />}
       <Verdict entry={current} on={clue.id}>
         {solved && !current && <Solved clue={clue} />}
+        {clue.state === 'pending' && !current && entry?.unconfirmed && <Unconfirmed />}
       </Verdict>
       {clue.state === 'pending' && phase !== 'ended' && <NextAfterPhoto clue={clue} />}
     </section>

@@ -72,8 +72,10 @@ export function Guesses({ clue }: { clue: Clue }) {
 export function RejectedGuesses() {
   const { clues } = usePlay();
   const clueOf = (id?: string) => clues.find((clue) => clue.id === id);
+  // Offline play has its own explanation for a clue that the team has lost again.
+  const explained = (entry: Entry) => entry.provisional && entry.guess.clue && !clueOf(entry.guess.clue);
   const rejected = useEntries().filter(
-    (entry) => entry.status === 'rejected' && needsAttention(entry, clueOf(entry.clue)),
+    (entry) => entry.status === 'rejected' && !explained(entry) && needsAttention(entry, clueOf(entry.clue)),
   );
   if (rejected.length === 0) return null;
   return (

@@ -37,13 +37,17 @@ export function Verdict({ entry, on, children }: Props) {
   return (
     <div ref={ref} className="verdict" role="status">
       {entry && <Outcome key={state} entry={entry} on={on} />}
-      {entry?.unconfirmed && (
-        <p className="provisional row muted small">
-          <CloudUpload /> {t.offline.provisional}
-        </p>
-      )}
+      {entry?.unconfirmed && <Unconfirmed />}
       {children}
     </div>
+  );
+}
+
+export function Unconfirmed() {
+  return (
+    <p className="provisional row muted small">
+      <CloudUpload /> {t.offline.provisional}
+    </p>
   );
 }
 

@@ -91,6 +91,9 @@ const styles = {
 
 /** Returns what stands for the verdict of a guess without a result. */
 export function rejection(entry: Entry): string {
+  // Offline play sends such a guess again when its clue opens.
+  const early = entry.problem?.code === 'clue_locked' || entry.problem?.code === 'not_arrived';
+  if (early && entry.provisional) return 'kept';
   return isMiss(entry) ? entry.problem!.code : entry.status;
 }
 

@@ -79,7 +79,8 @@ export function Join() {
 export function Connecting() {
   const game = useGame();
   const retry = useAction();
-  if (useConnection() !== 'offline') return <Loading />;
+  const [replaying] = useCell(game.replaying);
+  if (useConnection() !== 'offline' || replaying) return <Loading />;
   return (
     <Cover>
       <div className="card stack">
