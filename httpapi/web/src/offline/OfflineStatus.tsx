@@ -10,6 +10,7 @@ import { Callout, Chip } from '../ui/Callout';
 import { Progress } from '../ui/Progress';
 import { usePath } from '../ui/router';
 import { differences, type Difference } from './differences';
+import { lastReset } from './merge';
 import './offline.css';
 import { WAITING } from './pack';
 import type { OfflinePlay } from './play';
@@ -58,11 +59,12 @@ function formatSize(bytes: number): string {
 }
 
 function Readiness({ play, detailed, needsReload }: Props) {
-  const { hunt, clues, phase } = usePlay();
+  const { hunt, clues, timeline, phase } = usePlay();
   const [stored] = useCell(play.pack.status);
   const [base] = useCell(play.pack.base);
-  // The key of the first clues comes with the first checkpoint after the start.
-  const status = stored.state === 'ready' && clues.length > 0 && !base?.started ? WAITING : stored;
+  // A checkpoint from before the start lacks the key of the first clues. One from before a reset cannot be played on.
+  const outdated = !base || (clues.length > 0 && !base.started) || base.resetAt < lastReset(timeline);
+  const status = stored.state === 'ready' && outdated ? WAITING : stored;
   if (status.state === 'checking') return null;
   if (status.state === 'blocked') {
     if (status.obstacle === 'reload') return needsReload;

@@ -12,7 +12,8 @@ function isFurther(a: Clue, b: Clue): boolean {
   return steps(a) > steps(b);
 }
 
-function lastReset(timeline: TeamEvent[]): number {
+/** Returns when the team was last reset, in milliseconds, or 0. */
+export function lastReset(timeline: TeamEvent[]): number {
   return Date.parse(timeline.findLast(({ type }) => type === 'reset')?.at ?? '1970');
 }
 

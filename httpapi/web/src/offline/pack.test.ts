@@ -67,7 +67,7 @@ beforeEach(() => {
 
 async function open(owner = 'red') {
   const tab = openTab();
-  const state = { hunt: { id: hunt, map: { image: 'map' } }, team: { id: 'red' }, clues: [], rounds: [] };
+  const state = { hunt: { id: hunt, map: { image: 'map' } }, team: { id: 'red' }, clues: [], rounds: [], timeline: [] };
   const server = new Cell(state as unknown as GameState);
   const pack = new Pack({ owner, server, entries: () => [], accepts: async () => true, stopped: tab.signal });
   pack.refresh();

@@ -17,6 +17,7 @@ import { serverClock } from '../data/time';
 import { canStoreApp, storeApp } from './app';
 import { EngineError, startEngine, type Action, type Engine, type Output } from './engine';
 import { absolute, Files } from './files';
+import { lastReset } from './merge';
 import { PackStorage, StorageError, type Base, type CodeKeys } from './storage';
 
 /** In milliseconds: the time for a pack without its files, and the least between two requests for a checkpoint. */
@@ -189,7 +190,8 @@ export class Pack {
     const paths = [hunt.brand?.logo_url, hunt.brand?.cover_url, ...mediaOf(state).map((id) => mediaUrl(id, hunt.id))];
     const urls = [...new Set(paths.flatMap((path) => (path ? absolute(path) : [])))];
     const started = state.clues.length > 0;
-    this.latest = { pack, checkpoint, accepted, urls, requestedAt, huntVersion: hunt.version, started };
+    const resetAt = lastReset(state.timeline);
+    this.latest = { pack, checkpoint, accepted, urls, requestedAt, huntVersion: hunt.version, started, resetAt };
     await this.adopter.run();
     void this.installer.run();
     await sleep(SPACING, this.options.stopped);

@@ -16,6 +16,8 @@ export interface Base {
   huntVersion: number;
   /** Whether the team had clues. */
   started: boolean;
+  /** See lastReset. */
+  resetAt: number;
   /** The URLs of the files that the team could see. */
   urls: string[];
 }
