@@ -45,7 +45,7 @@ type Contents struct {
 	size     int
 }
 
-// Prepare encodes the sections of a valid document in its language.
+// Prepare encodes the sections of a valid document in its language. It returns TooLarge if they exceed 16 MiB.
 func Prepare(d *document.Document, config Config) (*Contents, error) {
 	b := newBuilder(d, config)
 	public, err := b.build()

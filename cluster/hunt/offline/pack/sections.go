@@ -17,6 +17,14 @@ import (
 	"cairn/fsm"
 )
 
+const (
+	// maxBytes limits the sections of a pack. The limit of a document does not, because sections repeat the
+	// description of a round and the uses of a code for each clue.
+	maxBytes = 16 << 20
+	// sectionOverhead estimates the bytes of a section's padding and locks.
+	sectionOverhead = 512
+)
+
 // builder encodes the plaintext of a hunt's sections.
 type builder struct {
 	doc    *document.Document
@@ -28,6 +36,7 @@ type builder struct {
 
 	sections map[seal.Node][]byte
 	media    map[seal.Node][]string
+	bytes    int // counts toward maxBytes
 	err      error
 }
 
@@ -190,6 +199,9 @@ func (b *builder) taskMatch(i int, m *match.Clue) payload.Match {
 var mediaID = regexp.MustCompile(`(?:media:|"Media":")([0-9a-f]{64})`)
 
 func (b *builder) add(node seal.Node, body any) {
+	if b.err != nil {
+		return
+	}
 	section := payload.Section[json.RawMessage]{Body: b.encode(body)}
 	added := map[string]bool{}
 	for _, m := range mediaID.FindAllSubmatch(section.Body, -1) {
@@ -204,6 +216,11 @@ func (b *builder) add(node seal.Node, body any) {
 		b.media[node] = append(b.media[node], id)
 	}
 	b.sections[node] = b.encode(section)
+	b.bytes += len(b.sections[node]) + sectionOverhead
+	if b.bytes > maxBytes {
+		b.err = fsm.Errorf(fsm.TooLarge, "offline play supports at most %d MiB of text; "+
+			"use fewer clues, or shorten them and the descriptions of their rounds", maxBytes>>20)
+	}
 }
 
 func (b *builder) encode(v any) []byte {
