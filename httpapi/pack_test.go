@@ -206,6 +206,18 @@ func TestSmallDocumentCannotMakeAHugePack(t *testing.T) {
 	h.expect(413, "GET", "/pack", "")
 }
 
+func TestCheckpointDoesNotCopyHugeRules(t *testing.T) {
+	h := newPackedHunt(t, "")
+	var clues []string
+	for i := range 230 {
+		clues = append(clues, fmt.Sprintf(`{"id": "a%d", "round": "r", "answers": ["oak"]},
+			{"id": "b%d", "unlock": {"at_least": 2, "round": "r"}, "answers": ["oak"]}`, i, i))
+	}
+	h.organize("PUT", "", fmt.Sprintf(
+		`{"id": "wood", "offline": "sealed", "rounds": [{"id": "r"}], "clues": [%s]}`, strings.Join(clues, ",")))
+	h.expect(413, "GET", "/checkpoint", "")
+}
+
 func TestPackIsWithheld(t *testing.T) {
 	h := newPackedHunt(t, `"state": "draft",`)
 	expectAll := func(status int) {

@@ -16,8 +16,12 @@ import (
 // typical guesses, and bounds the time for which the query delays a partition.
 const MaxCheckpointJournal = 512 << 10
 
+// maxCheckpointRules bounds that time for the rules and their history, which the query copies. It is a
+// Ruleset.RulesMemory, and amounts to about 40,000 conditions.
+const maxCheckpointRules = 1 << 20
+
 // GetCheckpoint is the query for the state from which a phone can apply the rules to its team. It returns TooLarge
-// if the team's journal exceeds MaxCheckpointJournal.
+// if the team's journal exceeds MaxCheckpointJournal, or the rules exceed maxCheckpointRules.
 type GetCheckpoint struct {
 	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
 }
@@ -57,6 +61,9 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 	}
 	if t.Journal.Size() > MaxCheckpointJournal {
 		return nil, fsm.Errorf(fsm.TooLarge, "the team's history is too long for offline play; play with a connection")
+	}
+	if h.RulesMemory > maxCheckpointRules {
+		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's rules are too large for offline play; play with a connection")
 	}
 	s := checkpointState{Team: t.ID, LogTime: r.logTime(), Level: r.m.Level()}
 	removed := removedParts{}
