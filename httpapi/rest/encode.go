@@ -69,6 +69,9 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	if s.PlayedAt != nil {
 		b = appendTime(append(b, `,"played_at":`...), *s.PlayedAt)
 	}
+	if len(s.Prizes) > 0 {
+		b = appendValue(b, `,"prizes":`, s.Prizes)
+	}
 	return append(b, '}')
 }
 

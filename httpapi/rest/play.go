@@ -192,6 +192,8 @@ type Submission struct {
 	Position  *Position `json:"position,omitempty"`   // in lists: the position as sent
 	Media     string    `json:"media,omitempty"`      // in lists: the id of the photo
 	PlayedAt  *fsm.Time `json:"played_at,omitempty"`  // present if the guess counts at this claimed time instead of its arrival
+
+	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clue that it has solved, as they are now; absent in the history
 }
 
 // Submissions is a page of a team's history, newest first.

@@ -159,6 +159,8 @@ type Team struct {
 
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
+	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clues that it has solved; absent in lists
+
 	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,
 	// and whether the hunt has been edited since.
 	Pack string `json:"pack,omitempty" enum:"missing,outdated,current"`

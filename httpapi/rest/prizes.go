@@ -1,0 +1,144 @@
+package rest
+
+import "cairn/fsm"
+
+const (
+	prizePath  = huntPath + "/prizes/{prize}"
+	winnerPath = prizePath + "/winners/{team}"
+)
+
+// Endpoints for prizes.
+var (
+	ListPrizes = declare[HuntPath, None, Prizes](Operation{
+		ID: "listPrizes", Method: "GET", Path: huntPath + "/prizes", Access: AccessRead,
+		Summary: "List the prizes and what is left of them",
+		Doc: "Organizers get current numbers and the first winners. Others get numbers that may be two seconds " +
+			"old, and none during a freeze.",
+		Localized: true,
+	})
+	ListPrizeWinners = declare[WinnersParams, None, Winners](Operation{
+		ID: "listPrizeWinners", Method: "GET", Path: prizePath + "/winners", Access: AccessOrganize,
+		Summary: "List a prize's winners in the order in which they won",
+		Fresh:   true,
+	})
+	RedeemPrizeTicket = declare[HuntPath, Ticket, Collection](Operation{
+		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: AccessJudge,
+		Summary: "Mark the prize of a team's ticket as collected",
+		Doc: "Hand the prize over unless the response has `already_collected`. A forged ticket is invalid, and one " +
+			"for a prize that was taken back is a conflict.",
+		Errors: []fsm.Kind{fsm.Conflict},
+		Keyed:  true,
+	})
+	CollectPrize = declare[WinnerPath, None, Collection](Operation{
+		ID: "collectPrize", Method: "POST", Path: winnerPath + "/collect", Access: AccessOrganize,
+		Summary: "Mark a team's prize as collected, without its ticket",
+		Errors:  []fsm.Kind{fsm.Conflict},
+		Keyed:   true,
+	})
+	RevokePrize = declare[WinnerPath, None, Winner](Operation{
+		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: AccessOrganize,
+		Summary: "Take a prize back from a team",
+		Doc: "The team has then missed it, and cannot win it again. The next team to solve the clue wins instead, " +
+			"except that a code is never issued again.",
+		Errors:     []fsm.Kind{fsm.Conflict},
+		Idempotent: true, Fresh: true,
+	})
+	ResumePrize = declare[PrizePath, Resumption, Prize](Operation{
+		ID: "resumePrize", Method: "POST", Path: prizePath + "/resume", Access: AccessOrganize,
+		Summary:    "Award a prize again after a restore or an unsafe recovery",
+		Doc:        "It has no effect unless the prize is suspended.",
+		Errors:     []fsm.Kind{fsm.Conflict},
+		Idempotent: true, OptionalBody: true, Fresh: true,
+	})
+)
+
+// PrizePath names a prize.
+type PrizePath struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Prize string     `path:"prize"`
+}
+
+// WinnerPath names a prize that a team has won.
+type WinnerPath struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Prize string     `path:"prize"`
+	Team  fsm.TeamID `path:"team"`
+}
+
+// WinnersParams are the parameters of ListPrizeWinners.
+type WinnersParams struct {
+	Hunt      fsm.HuntID `path:"hunt"`
+	Prize     string     `path:"prize"`
+	PageSize  int        `query:"page_size"`
+	PageToken string     `query:"page_token"`
+}
+
+// TeamPrize is a team's outcome for a prize whose clue it has solved.
+type TeamPrize struct {
+	ID        string     `json:"id"`                              // the prize's id
+	State     string     `json:"state" enum:"won,missed,pending"` // pending becomes won or missed without another request
+	Title     string     `json:"title,omitempty"`                 // the prize's current title
+	Clue      fsm.ClueID `json:"clue,omitempty"`                  // the clue that wins it
+	Code      string     `json:"code,omitempty"`                  // the team's voucher, if it has won a prize with codes
+	Ticket    string     `json:"ticket,omitempty"`                // if it has won: the proof that staff scan, for redeemPrizeTicket
+	Collected bool       `json:"collected,omitempty"`             // staff have handed it over
+	Revoked   bool       `json:"revoked,omitempty"`               // it is missed because an organizer took it back
+}
+
+// Prizes are the prizes of a hunt.
+type Prizes struct {
+	Prizes []Prize `json:"prizes"` // in the order of the hunt's document
+}
+
+// Prize is a prize and what is left of it.
+type Prize struct {
+	ID        string     `json:"id"`                  // unique in the hunt
+	Title     string     `json:"title"`               // what a team wins
+	Clue      fsm.ClueID `json:"clue,omitempty"`      // for organizers, and for a team that has unlocked it: the clue that wins it
+	Count     int        `json:"count"`               // how many there are in all
+	Left      *int       `json:"left,omitempty"`      // how many can still be won; during a freeze only for organizers
+	HasCodes  bool       `json:"has_codes,omitempty"` // each winner gets a voucher code
+	Suspended bool       `json:"suspended,omitempty"` // solves stay pending until an organizer resumes it
+
+	Won           int      `json:"won,omitempty"`             // for organizers: how many teams hold it
+	Collected     int      `json:"collected,omitempty"`       // for organizers: how many of those have collected it
+	Winners       []Winner `json:"winners,omitzero"`          // for organizers: the first 100
+	NextPageToken string   `json:"next_page_token,omitempty"` // pass it to listPrizeWinners for the others
+}
+
+// Winners is a page of a prize's winners.
+type Winners struct {
+	Winners       []Winner `json:"winners"`                   // by number
+	NextPageToken string   `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
+}
+
+// Winner is a team that has won a prize.
+type Winner struct {
+	Number      int        `json:"number"`                 // from 1, in the order of winning; also the position of its code
+	Team        fsm.TeamID `json:"team"`                   // the team's id
+	TeamName    string     `json:"team_name,omitempty"`    // its current name; absent if it was deleted or cannot be read
+	At          fsm.Time   `json:"at"`                     // when it won
+	Code        string     `json:"code,omitempty"`         // for organizers: its voucher
+	CollectedAt *fsm.Time  `json:"collected_at,omitempty"` // when staff handed it over
+	Revoked     bool       `json:"revoked,omitempty"`      // an organizer has taken it back
+}
+
+// Ticket is a request to mark a prize as collected.
+type Ticket struct {
+	Ticket string `json:"ticket"` // from the team's phone
+}
+
+// Collection is the result of marking a prize as collected.
+type Collection struct {
+	Prize            string `json:"prize"`                       // the prize's id
+	Title            string `json:"title"`                       // what to hand over
+	Winner           Winner `json:"winner"`                      // to whom
+	AlreadyCollected bool   `json:"already_collected,omitempty"` // a request with another key was first; do not hand it over again
+}
+
+// Resumption is a request to resume a suspended prize.
+type Resumption struct {
+	// Skip is how many may have gone to winners that the cluster has forgotten. That many are written off, and so
+	// are the next codes.
+	Skip int `json:"skip,omitempty"`
+}
