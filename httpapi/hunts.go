@@ -214,6 +214,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 	out.Offline = v.Offline
 	out.Series = v.Run.Series
 	out.Run = v.Run.Number
+	out.HasPrizes = v.HasPrizes
 	if v.NoLeaderboard {
 		out.Leaderboard = "none"
 	}

@@ -27,7 +27,7 @@ func (s *Service) Hooks() engine.Hooks {
 		meta: s.meta, catalog: s.Catalog, aggregates: s.aggregates, snapshots: s.snapshots,
 		maintenance: []func(context.Context){
 			s.Webhooks.Maintain, s.Catalog.Maintain, s.Media.Maintain, s.Hunts.Maintain, s.Privacy.Maintain,
-			s.snapshots.Maintain, s.Offline.Maintain,
+			s.snapshots.Maintain, s.Offline.Maintain, s.Prizes.Maintain,
 		},
 	}
 }

@@ -48,6 +48,7 @@ import (
 	"cairn/cluster/hunt/offline"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/hunt/webhook"
@@ -74,6 +75,7 @@ type Service struct {
 	Access    *access.Authorizer
 	Standings *standings.Service
 	Hunts     *hunts.Service
+	Prizes    *prizes.Service
 	Teams     *teams.Service
 	Play      *play.Service
 	Notices   *notices.Service
@@ -110,8 +112,9 @@ func New(e engine.Engine, conf Config) *Service {
 	values := standings.NewValueCache(e, s.snapshots)
 	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
 	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
+	s.Prizes = prizes.New(e, s.Catalog, s.aggregates, conf.Logger)
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
-	s.Play = play.New(e, s.Catalog, values, s.Teams)
+	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
 	s.Notices = notices.New(e, s.Teams)
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)

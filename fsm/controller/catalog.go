@@ -25,6 +25,8 @@ type CreateHunt struct {
 	// created with RunKey, the command returns that one.
 	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty" level:"2"`
 	RunKey string          `cbor:"51,keyasint,omitempty" level:"2"`
+
+	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
 }
 
 func (c *CreateHunt) apply(t *tx) Result {
@@ -68,7 +70,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.meta.NextHunt, Version: 1, Document: 1, Creator: c.Creator,
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now, Opened: c.Now,
-		Budget: DefaultBudget, Run: run,
+		Budget: DefaultBudget, Run: run, HasPrizes: c.HasPrizes,
 	}
 	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)
@@ -86,6 +88,8 @@ type PutHunt struct {
 	Hunt      fsm.HuntID `cbor:"2,keyasint,omitempty"`
 	IfVersion uint64     `cbor:"3,keyasint,omitempty"`
 	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
+
+	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
 }
 
 func (c *PutHunt) apply(t *tx) Result {
@@ -109,6 +113,7 @@ func (c *PutHunt) apply(t *tx) Result {
 	t.release(old.Hash)
 	h := *old
 	h.Hash = c.Hash
+	h.HasPrizes = c.HasPrizes
 	h.Version++
 	h.Document = h.Version
 	t.storeHunt(&h)

@@ -59,6 +59,7 @@ func (c *Recover) apply(t *tx) Result {
 		row.Epoch++
 		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
+	t.suspendPrizes()
 	t.putTable(rows)
 	return Result{Changed: true}
 }
@@ -114,6 +115,7 @@ func (c *Recreate) apply(t *tx) Result {
 		row.Epoch++
 		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
+	t.suspendPrizes()
 	t.putTable(rows)
 	return Result{Changed: true}
 }
@@ -209,6 +211,7 @@ func (c *Resume) apply(t *tx) Result {
 		h.Version += c.Skip
 		t.storeHunt(&h)
 	}
+	t.suspendPrizes()
 	rows := slices.Clone(t.partitions)
 	for i := range rows {
 		rows[i].Epoch += c.Skip

@@ -141,6 +141,10 @@ type Hunt struct {
 	Opened fsm.Time   `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
 
 	Run Run `cbor:"50,keyasint,omitempty" level:"2"` // zero for a first run
+
+	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"` // in its document
+	// Recovered is the Version that followed the last possible loss of winners, or 0. It suspends the prizes.
+	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -40,7 +40,7 @@ func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fs
 		return nil
 	}
 	percent := u.Percent()
-	if percent < LargeTeamPercent {
+	if percent < LargeTeamPercent || !isBudgeted(cmd) {
 		return nil
 	}
 	limit := 100
@@ -75,6 +75,9 @@ func sumTeamsMemory(h *hunt) (sum int64) {
 	}
 	for _, gone := range h.deleted.Values() {
 		sum += gone.estimateMemory()
+	}
+	for _, l := range h.ledgers.Values() {
+		sum += l.estimateMemory()
 	}
 	return sum
 }

@@ -133,6 +133,8 @@ func redactEvent(h *hunt, e event, removed removedParts) {
 		e.joinCode = ""
 	case *patched:
 		e.meta = nil
+	case *prizeRecorded:
+		e.number = min(e.number, 1)
 	case *decided:
 		e.judge = view.Judge{}
 	case *reset:

@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -52,9 +53,12 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err := checkBudget(h.scratch.usage, cmd, t, rec); err != nil && !evicts {
 			return nil, err
 		}
-		if rec.rewrite != nil {
+		switch {
+		case rec.rewrite != nil:
 			err = h.commitRewrite(tx, c, rec)
-		} else {
+		case rules.IsPrizeOwner(c.Team) && len(rec.events) > 0:
+			err = h.commitLedger(tx, c, rec)
+		default:
 			err = h.commit(tx, cmd, t, rec, now)
 		}
 		if err != nil {
@@ -90,7 +94,14 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		return nil
 	}
 	rec.checkLevel(h.level())
-	return tx.Append(h.scratch.encode(rec), tags)
+	pending := h.pendingButGone(t)
+	if err := tx.Append(h.scratch.encode(rec), tags); err != nil {
+		return err
+	}
+	if len(h.gone.Prizes) > 0 && kindOf(cmd).number == kindSubmit {
+		h.recordMisses(tx, t, pending, now)
+	}
+	return nil
 }
 
 // Replay implements partition.Hunt.

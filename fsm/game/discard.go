@@ -134,7 +134,7 @@ func (*deleted) describe(*hunt, *state.Team, *view.Entry) {}
 func (*deleted) fields(*field.Walker) {}
 
 // ResetTeam discards a team's play and photos; its result is a Rewritten. The records of its
-// profile, tokens and join codes remain, and its timers start again as after a registration.
+// profile, tokens, join codes and wins remain, and its timers start again as after a registration.
 type ResetTeam struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
@@ -148,7 +148,7 @@ func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)
 		switch rec := mustDecode(stored); {
-		case kindOfEvent(rec.events[0]).profile:
+		case kindOfEvent(rec.events[0]).profile && !rec.missesPrize():
 			rec.score = 0
 			rec.events = rec.events[:1]
 			stored.Data = marshal(rec)

@@ -18,6 +18,7 @@ var localFields = map[string][]string{
 	"token_rotated":      {"generation", "expired", "joinCode"},
 	"join_code_replaced": {"joinCode"},
 	"pack_stored":        {"version"},
+	"prize":              {"version"},
 	"reset":              {"Lineage"},
 	"decided":            {"Token"},
 }
@@ -53,7 +54,8 @@ func fill(v reflect.Value, except []string) {
 func TestEventsAreArchived(t *testing.T) {
 	for _, kind := range allKinds(events[:]) {
 		e := kind.new()
-		if _, tombstone := e.(*deleted); tombstone {
+		switch e.(type) {
+		case *deleted, *ledgerChanged: // not events of a team
 			continue
 		}
 		if kind.name == "" {

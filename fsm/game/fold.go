@@ -5,6 +5,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -28,6 +29,9 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	rec, err := h.foldScratch.decode(stored.Data)
 	if err != nil {
 		return err
+	}
+	if rules.IsPrizeOwner(id) {
+		return h.foldLedger(id, j, rec)
 	}
 	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
 		h.deleted.Set(id, gone)
@@ -74,6 +78,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		h.Move(before, h.Standing(t))
 	}
 	h.Inbox.Update(t)
+	h.UpdatePending(t)
 	return nil
 }
 

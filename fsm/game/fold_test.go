@@ -173,6 +173,13 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
 	arbitrary(func(*Tick) {}),
+	arbitrary(func(c *RecordPrize) { c.Prize = "mug" }),
+	arbitrary(func(c *ClaimPrize) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *AckWinners) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *MarkWinner) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *FencePrize) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *ReconcilePrize) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *ResumePrize) { c.Team = mugOwner.Team }),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),
 	arbitrary(func(c *ShiftStart) { c.By %= MaxShift }),
@@ -231,11 +238,14 @@ func TestRegistriesAreCovered(t *testing.T) {
 			}
 		}
 	}
+	if h.ledgers.Len() > 0 {
+		tags[kindOfEvent(new(ledgerChanged)).number] = true
+	}
 	for _, tombstone := range h.deleted.Values() {
 		tags[kindOfEvent(tombstone).number] = true
 	}
 	for _, c := range goldenCommands(nil) {
-		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites {
+		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites || c.Command.Header().Team == mugOwner.Team {
 			kinds[encode(c.Command).Kind] = true
 		}
 	}

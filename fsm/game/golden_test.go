@@ -100,6 +100,7 @@ func goldenRules() *rules.Hunt {
 			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
 			{ID: "oak", Arrive: rules.ArriveByStation},
 		},
+		Prizes: []rules.Prize{{ID: "mug", Clue: "start", Count: 5, Codes: true}}, Recovered: 1,
 	}
 }
 
@@ -133,6 +134,7 @@ func goldenCommands(rules []byte) []timedOperation {
 	rejudge := red("k1")
 	rejudge.Version = 2
 	const later = epoch + 2_000_000
+	prize := prizeCommands(other("pink", ""), 2)
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
 		{epoch, partition.InstallHunt("h", 300, 2, fsm.Layout{}, rules)},
@@ -207,6 +209,13 @@ func goldenCommands(rules []byte) []timedOperation {
 			Envelope: other("pink", "k3"), Clue: "start", Hint: "h1", ClaimedAt: later - 1,
 			Contact: Contact{At: epoch, Phone: 7},
 		}},
+		{later, prize[0]},
+		{later, prize[1]},
+		{later, prize[2]},
+		{later, prize[3]},
+		{later, prize[4]},
+		{later, prize[5]},
+		{later, prize[6]},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.ConsistencyCheck()},

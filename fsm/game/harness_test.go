@@ -111,6 +111,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 		case *ShiftStart:
 			o.Shifted, err = DecodeResult[bool](res.Body)
 		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam, *ImportVisits:
+		case *RecordPrize, *ClaimPrize, *AckWinners, *MarkWinner, *FencePrize, *ReconcilePrize, *ResumePrize:
 		case *Adjust, *Undo:
 			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)
 		default:

@@ -31,7 +31,10 @@ type hunt struct {
 	encoded []byte                           // of Durable
 	deleted *btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
 
-	teamsMemory int64 // bytes of the teams and tombstones
+	ledgers *btree.Map[fsm.TeamID, *prizeLedger] // by owner; nor are these
+	gone    gonePrizes                           // under the installed version
+
+	teamsMemory int64 // bytes of the teams, tombstones and ledgers
 
 	// These are zero between commands, so that they do not keep an entry in memory.
 	scratch     scratch
@@ -61,11 +64,17 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 }
 
 func emptyHunt() *hunt {
-	return &hunt{Hunt: index.New(), deleted: new(btree.Map[fsm.TeamID, *deleted])}
+	return &hunt{
+		Hunt:    index.New(),
+		deleted: new(btree.Map[fsm.TeamID, *deleted]),
+		ledgers: new(btree.Map[fsm.TeamID, *prizeLedger]),
+	}
 }
 
 // State implements partition.Hunt.
-func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits}) }
+func (h *hunt) State() []byte {
+	return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits, h.gone})
+}
 
 // storedState is the part of a snapshot that is neither rules nor a journal.
 type storedState struct {
@@ -73,6 +82,7 @@ type storedState struct {
 	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
 
 	PastVisits view.Visits `cbor:"50,keyasint,omitempty" level:"2"`
+	Gone       gonePrizes  `cbor:"80,keyasint,omitempty" level:"2"`
 }
 
 func (h *hunt) decodeState(data []byte) error {
@@ -82,6 +92,7 @@ func (h *hunt) decodeState(data []byte) error {
 	}
 	h.Claims = stored.Claims
 	h.PastVisits = stored.PastVisits
+	h.gone = stored.Gone
 	s := &h.Durable
 	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
 		return err
@@ -111,6 +122,9 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 		return rejected, nil
 	}
 	h.encoded = wire.Marshal(&h.Durable)
+	if h.gone.Version != version {
+		h.gone = gonePrizes{}
+	}
 	return nil, nil
 }
 
@@ -133,11 +147,14 @@ func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "ther
 // Deleted implements partition.Hunt.
 func (h *hunt) Deleted(id fsm.TeamID) bool {
 	_, found := h.deleted.Get(id)
-	return found || h.wasVisitor(id)
+	return found || h.wasVisitor(id) || rules.IsPrizeOwner(id)
 }
 
 // Forget implements partition.Hunt.
 func (h *hunt) Forget(id fsm.TeamID) {
+	if l, ok := h.ledgers.Delete(id); ok {
+		h.teamsMemory -= l.estimateMemory()
+	}
 	if gone, ok := h.deleted.Delete(id); ok {
 		h.teamsMemory -= gone.estimateMemory()
 	}
@@ -152,6 +169,7 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child := h.withoutTeams()
 	h.MoveTeams(&child.Hunt, moves)
 	h.deleted, child.deleted = index.SplitMap(h.deleted, moves)
+	h.ledgers, child.ledgers = index.SplitMap(h.ledgers, moves)
 	child.teamsMemory = sumTeamsMemory(child)
 	h.teamsMemory -= child.teamsMemory
 	return child
@@ -179,6 +197,9 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) ||
 		!reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
 		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
+	}
+	if !slices.EqualFunc(h.ledgers.Values(), other.ledgers.Values(), (*prizeLedger).equal) {
+		return errors.New("the ledgers of the prizes differ from the restored ones")
 	}
 	used := h.teamsMemory + h.RulesMemory
 	want := sumTeamsMemory(other) + other.RulesMemory

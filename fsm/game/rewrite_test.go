@@ -42,11 +42,15 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	return now, erase
 }
 
-// nextOfAnyKind adds the command whose effect belongs to no team.
+// nextOfAnyKind adds the commands whose effect belongs to no team.
 func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	now, op := g.nextOrRewrite()
 	if encode(op).ForTeam() && g.one(100) {
 		return now, &ImportVisits{Envelope: *op.Header(), Visits: someVisits}
+	}
+	if encode(op).ForTeam() && g.one(20) { // TestPrizeProtocol is their model
+		cmds := prizeCommands(*op.Header(), 1)
+		return now, cmds[g.pick(len(cmds))]
 	}
 	return now, op
 }

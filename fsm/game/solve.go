@@ -195,6 +195,7 @@ func (e *unsolved) code(c *wire.Codec) {
 func (e *unsolved) points() int64 { return -e.award }
 
 func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.LostSolve = true
 	p := t.Progress(e.clue)
 	if !p.Solved {
 		return errors.New("the revocation matches no solve")

@@ -313,8 +313,11 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
 }
 
-func (cmd *Submit) result(h *hunt, _ *state.Team, rec *record) any {
+func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
+	if s := &h.scratch.result; s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved {
+		s.Prizes = h.ViewPrizes(t, s.Clue)
+	}
 	return &h.scratch.result
 }
 
@@ -592,6 +595,7 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Unsigned(c, &s.Needed)
 	wire.Bool(c, &s.InGrace)
 	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
+	wire.AddedList(c, 80, &s.Prizes, rules.MaxPrizes, codeTeamPrize)
 }
 
 func (h *hunt) submission(key string, rec *record) view.Submission {

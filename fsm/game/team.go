@@ -130,6 +130,7 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *view.Team {
 	shown := h.ViewAt(t, now)
 	v.Revise(shown, t)
+	shown.Prizes = h.ViewPrizes(t, "")
 	listClues(&state.Unlocks{H: &h.Ruleset, T: t}, shown, logTime, now)
 	return shown
 }

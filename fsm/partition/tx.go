@@ -27,12 +27,21 @@ func (tx *Tx) Derived() any { return tx.journal.Derived }
 // Append adds a record with the command's kind and key to the team's journal, and folds it. It may
 // be called once, and returns TooLarge if the journal is full or the hunt has too many teams.
 func (tx *Tx) Append(data []byte, tags Tags) *fsm.Error {
+	return tx.append(tx.cmd.Kind, tx.cmd.Key, data, tags)
+}
+
+// AppendUnkeyed is Append for a record from which no retry is answered. It may be called several times.
+func (tx *Tx) AppendUnkeyed(kind Kind, data []byte, tags Tags) *fsm.Error {
+	return tx.append(kind, "", data, tags)
+}
+
+func (tx *Tx) append(kind Kind, key string, data []byte, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
 	}
 	j := tx.journal
 	size := len(tx.journal.log)
-	if err := j.Append(tx.cmd.Kind, tx.cmd.Key, data); err != nil {
+	if err := j.Append(kind, key, data); err != nil {
 		return err
 	}
 	tx.mustFold(tx.fold())

@@ -76,6 +76,19 @@ func Added[T comparable](c *Codec, number uint8, v *T, elem func(*Codec, *T)) {
 	}
 }
 
+// AddedList is Added for a List.
+func AddedList[T any](c *Codec, number uint8, vs *[]T, limit int, elem func(*Codec, *T)) {
+	present := len(*vs) > 0
+	if c.decoding {
+		present = len(c.r.B) > 0 && c.r.B[0] == number
+	}
+	if present {
+		Unsigned(c, &number)
+		List(c, vs, limit, elem)
+		c.Require(len(*vs) > 0, "a list is present but empty")
+	}
+}
+
 // Frame prefixes what fields codes with its length, so that a value in the middle of a log entry or
 // a record can have added fields.
 func (c *Codec) Frame(fields func()) {

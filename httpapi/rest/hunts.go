@@ -129,6 +129,8 @@ type Hunt struct {
 	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
 	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
 	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
+
+	HasPrizes bool `json:"has_prizes,omitempty"` // see listPrizes
 }
 
 // Division is a declared group of teams.

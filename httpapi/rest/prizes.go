@@ -63,6 +63,8 @@ type WinnerPath struct {
 	Hunt  fsm.HuntID `path:"hunt"`
 	Prize string     `path:"prize"`
 	Team  fsm.TeamID `path:"team"`
+	// The winner's number. It is needed only for a deleted team whose id a later winner has.
+	Number int `query:"number" max:"120000"`
 }
 
 // WinnersParams are the parameters of ListPrizeWinners.
@@ -94,7 +96,7 @@ type Prizes struct {
 type Prize struct {
 	ID        string     `json:"id"`                  // unique in the hunt
 	Title     string     `json:"title"`               // what a team wins
-	Clue      fsm.ClueID `json:"clue,omitempty"`      // for organizers, and for a team that has unlocked it: the clue that wins it
+	Clue      fsm.ClueID `json:"clue,omitempty"`      // for organizers: the clue that wins it
 	Count     int        `json:"count"`               // how many there are in all
 	Left      *int       `json:"left,omitempty"`      // how many can still be won; during a freeze only for organizers
 	HasCodes  bool       `json:"has_codes,omitempty"` // each winner gets a voucher code

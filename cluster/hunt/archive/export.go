@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -65,7 +66,12 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 	origin := Origin{
 		ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level(),
 	}
-	w, err := NewWriter(out, origin, session.Hunt().Document, schedule)
+	doc, err := document.ParseStored(session.Hunt().JSON)
+	if err != nil {
+		return err
+	}
+	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
+	w, err := NewWriter(out, origin, doc, schedule)
 	if err != nil {
 		return err
 	}

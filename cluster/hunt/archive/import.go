@@ -73,12 +73,31 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	if err := s.importVisits(ctx, session, a.Schedule.PastVisits); err != nil {
 		return nil, err
 	}
+	if err := s.suspendPrizes(ctx, session); err != nil {
+		return nil, err
+	}
 	out, err := s.importTeams(ctx, session, a)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.suspendPrizes(ctx, session); err != nil {
+		return nil, err
+	}
 	out.Photos = len(a.Photos)
 	return out, s.uploadAll(ctx, session, a, a.Photos)
+}
+
+// suspendPrizes is called before teams are imported, so that none takes the prize of a later one, and afterwards, so
+// that their wins are reconciled as after a restore.
+func (s *Service) suspendPrizes(ctx context.Context, session *access.Session) error {
+	if !session.Hunt().HasPrizes {
+		return nil
+	}
+	return step(ctx, func(ctx context.Context) error {
+		cmd := &controller.AdvanceHunt{Hunt: session.Ref(), Suspend: true}
+		_, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+		return err
+	})
 }
 
 // restoreSchedule leaves a hunt that has teams as it is: either an earlier attempt has restored the

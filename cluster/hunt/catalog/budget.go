@@ -8,9 +8,9 @@ import (
 	"cairn/fsm/partition"
 )
 
-// partitionsBudget returns what the document and the notices leave of a hunt's budget.
-func partitionsBudget(entry *controller.Hunt, document []byte) int64 {
-	return max(entry.Budget-entry.NoticeBudget()-int64(len(document)), 1)
+// partitionsBudget returns what the notices, and the bytes reserved for the document and winners, leave of a hunt's budget.
+func partitionsBudget(entry *controller.Hunt, reserved int) int64 {
+	return max(entry.Budget-entry.NoticeBudget()-int64(reserved), 1)
 }
 
 // checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with each

@@ -50,7 +50,7 @@ func (c *Catalog) create(
 	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
 		return &controller.CreateHunt{
 			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: creator(act),
-			Spread: c.spread, RunOf: run.hunt, RunKey: run.key,
+			Spread: c.spread, RunOf: run.hunt, RunKey: run.key, HasPrizes: len(doc.Prizes) > 0,
 		}
 	})
 	if err != nil {
@@ -80,8 +80,13 @@ func (c *Catalog) Put(
 	if err != nil {
 		return nil, err
 	}
+	if err := c.fencePrizes(ctx, ifVersion, doc); err != nil {
+		return nil, err
+	}
 	res, err := c.store(ctx, act, id, stored, func(hash [32]byte) controller.Command {
-		return &controller.PutHunt{Now: c.meta.Now(), Hunt: id, IfVersion: ifVersion, Hash: hash}
+		return &controller.PutHunt{
+			Now: c.meta.Now(), Hunt: id, IfVersion: ifVersion, Hash: hash, HasPrizes: len(doc.Prizes) > 0,
+		}
 	})
 	if err != nil {
 		return nil, err
@@ -130,7 +135,7 @@ func (c *Catalog) prepare(
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
 	if err == nil && creator(act) != "" {
-		err = c.checkDocumentBudget(doc.ID, len(stored), memory)
+		err = c.checkDocumentBudget(doc.ID, len(stored)+winnersMemory(compiled), memory)
 	}
 	return stored, salt, err
 }
@@ -301,6 +306,8 @@ func (c *Catalog) commit(
 	case *controller.SetBudget:
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
+	case *controller.AdvanceHunt:
+		act.Action = "prize.suspend"
 	case *controller.DeleteHunt:
 		act.Action = "hunt.delete"
 	}

@@ -114,7 +114,8 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	rules.Pauses = entry.Pauses
 	rules.Opened = entry.Opened
 	rules.Rewind = entry.Rewind
-	rules.Budget = partitionsBudget(&entry, raw)
+	rules.Recovered = entry.Recovered
+	rules.Budget = partitionsBudget(&entry, len(raw)+winnersMemory(rules))
 	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
 	h := &Hunt{
 		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,

@@ -38,6 +38,7 @@ func (c *Catalog) CreateRun(
 	}
 	doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
 	doc.State = "draft"
+	doc.RemovePrizeCodes()
 	const minute = fsm.Time(time.Minute / time.Microsecond)
 	began := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
 	begins := cmp.Or(run.StartsAt, max(began, c.meta.Now()/minute*minute))

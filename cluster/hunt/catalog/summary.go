@@ -27,6 +27,7 @@ type Overview struct {
 	TimePrecision  time.Duration
 	FinishRequired bool
 	NoLeaderboard  bool
+	HasPrizes      bool
 	Offline        string     // see document.Document
 	Divisions      []Division // those that are declared
 
@@ -81,6 +82,7 @@ func summarize(d *document.Document) *Summary {
 	s.Language = d.Language()
 	s.brand = d.Brand
 	s.NoLeaderboard = d.NoLeaderboard
+	s.HasPrizes = len(d.Prizes) > 0
 	s.Offline = d.Offline
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd

@@ -124,6 +124,8 @@ type Document struct {
 	Clues []Clue `field:"clues" items:"MaxClues"`
 	// The ids of deleted clues whose solves and costs no longer count. Otherwise teams keep them.
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
+	// What the first teams to solve a clue win.
+	Prizes []Prize `field:"prizes" items:"MaxPrizes" level:"2"`
 
 	// Series is the id of the first run, to which the sheets link. The catalog sets it for later runs.
 	Series fsm.HuntID
@@ -160,6 +162,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 		Clues:        make([]rules.Clue, len(d.Clues)),
 		Precision:    d.TimePrecision,
 		Divisions:    d.divisions(),
+		Prizes:       d.prizes(),
 
 		FinishRequired: d.FinishRequired(),
 	}
@@ -302,6 +305,7 @@ func checkDocument(v *validator, d *Document) {
 		return
 	}
 	v.stations(d)
+	v.prizes(d)
 	routesFit := v.routes()
 	if !v.accepted {
 		v.markdown()

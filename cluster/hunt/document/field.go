@@ -59,6 +59,8 @@ var limits = map[string]int64{
 	"MaxHints":         rules.MaxHints,
 	"MaxLanguages":     MaxLanguages,
 	"MaxPoints":        rules.MaxPoints,
+	"MaxPrizeCount":    rules.MaxPrizeCount,
+	"MaxPrizes":        rules.MaxPrizes,
 	"MaxRounds":        MaxRounds,
 	"MaxStops":         rules.MaxStops,
 	"MaxTeams":         MaxTeams,

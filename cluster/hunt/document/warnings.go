@@ -41,6 +41,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnLate(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
+	d.warnPrizes(&w)
 	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
 	anyone := d.Registration == RegistrationOpen && d.RegistrationCode == ""

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/prizes"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -87,6 +88,10 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 		if l.Err == nil {
 			l.Result, l.Err = command.Result[view.Submission](&results[0])
 			results = results[1:]
+		}
+		if l.Err == nil && l.Result.Prizes != nil { // pending ones are settled in the background, in the order of time
+			h := im.service.catalog.Cached(im.session.Ref())
+			l.Result.Prizes = prizes.Present(im.service.engine, h, l.Team, l.Result.Prizes)
 		}
 		if l.Err != nil && fsm.KindOf(l.Err) == fsm.NotFound {
 			if recreated := im.recreated(); recreated != nil {

@@ -4,6 +4,7 @@ package play
 import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 )
@@ -15,9 +16,13 @@ type Service struct {
 	catalog *catalog.Catalog
 	values  *standings.ValueCache
 	teams   *teams.Service
+	prizes  *prizes.Service
 }
 
 // New returns the service of a node.
-func New(e engine.Engine, catalog *catalog.Catalog, values *standings.ValueCache, teams *teams.Service) *Service {
-	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, values: values, teams: teams}
+func New(
+	e engine.Engine, catalog *catalog.Catalog, values *standings.ValueCache, teams *teams.Service,
+	prizes *prizes.Service,
+) *Service {
+	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, values: values, teams: teams, prizes: prizes}
 }

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -99,6 +100,7 @@ func (s *Service) Present(session *access.Session, t *view.Team) *view.Team {
 	shown.Clues = slices.Clone(t.Clues)
 	decryptJoinCode(s.engine, &shown)
 	redact(session, &shown, s.meta.Now())
+	shown.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
 	return &shown
 }
 
@@ -116,6 +118,7 @@ func (s *Service) get(
 		return nil, nil, err
 	}
 	redact(session, t, s.meta.Now())
+	t.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
 	return t, values, nil
 }
 

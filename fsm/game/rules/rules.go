@@ -43,6 +43,10 @@ type Hunt struct {
 	Precision      time.Duration `cbor:"18,keyasint,omitempty"` // ranked times are multiples of it; 0 means exact
 	Divisions      []Division    `cbor:"19,keyasint,omitempty"` // empty if teams may have any
 	Revoked        []fsm.ClueID  `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
+
+	Prizes []Prize `cbor:"80,keyasint,omitempty" level:"2"`
+	// Recovered comes from the catalog; see controller.Hunt.
+	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
 }
 
 // Division is a declared group of teams.
@@ -119,6 +123,8 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a division is out of range")
 	case !validDurations(r.Precision) || len(r.Revoked) > MaxClues:
 		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
+	case !r.validPrizes():
+		return fsm.Errorf(fsm.Invalid, "a prize is repeated or out of range")
 	case !r.Rewind.Valid():
 		return fsm.Errorf(fsm.Invalid, "the rewind is out of range")
 	case r.CodeCooldown.validate() != nil:

@@ -38,6 +38,8 @@ type Submission struct {
 	Needed   uint32   `cbor:"24,keyasint,omitempty"` // likewise
 	InGrace  bool     `cbor:"25,keyasint,omitempty"` // it arrived after a deadline, and met it by ClaimedAt
 	PlayedAt fsm.Time `cbor:"26,keyasint,omitempty"` // the bounded claim, if the guess counts at that time
+
+	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // of a solved clue, as they are now; only in a command's result
 }
 
 // Verdict classifies a recorded submission. Values are stored: append only.

@@ -59,6 +59,8 @@ type Team struct {
 
 	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
 
+	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // only GetTeam sets it
+
 	ClaimedSolves uint32 `cbor:"61,keyasint,omitempty"` // solves that count at a time that a phone claimed
 	// InFinishGrace means that the team has finished, but guesses that were queued still count. Only GetTeam sets it.
 	InFinishGrace bool `cbor:"62,keyasint,omitempty"`

@@ -17,7 +17,7 @@ type Entry struct {
 	At  fsm.Time `cbor:"2,keyasint,omitempty"`
 	// Type is what happened, such as submission or hint. The API lists all types in rest.Event.
 	Type       string     `cbor:"3,keyasint,omitempty"`
-	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's id or the adjustment's kind
+	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's or prize's id, or the adjustment's kind
 	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`
 	Text       string     `cbor:"6,keyasint,omitempty"`  // the abbreviated answer, or the organizer's reason
 	Player     string     `cbor:"7,keyasint,omitempty"`  // abbreviated

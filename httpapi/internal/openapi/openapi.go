@@ -266,6 +266,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Play", "", "What a player's app calls."},
 	{"Leaderboards", `.*/(leaderboard.*|stats|visits|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
+	{"Prizes", `.*/prizes.*`, "List winners, hand prizes over and take them back."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
 	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},

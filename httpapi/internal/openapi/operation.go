@@ -32,6 +32,7 @@ var sharedParams = map[string]string{
 	"node":     "A node's id, a prefix of its id, or its name.",
 	"media":    "Id of an uploaded file: the SHA-256 of its content, in hex.",
 	"item":     "Id of an inbox item.",
+	"prize":    "Id of a prize.",
 }
 
 var requestHeaders = map[string]string{

@@ -22,7 +22,7 @@ func Submission(s *view.Submission) rest.Submission {
 		NextAttemptAt: Time(s.NextAttemptAt),
 		Reply:         s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
 		ClaimedAt: Time(s.ClaimedAt), InGrace: s.InGrace, PlayedAt: Time(s.PlayedAt),
-		DistanceM: float64(s.Distance) / 1000, Parts: Parts(s.Found, s.Needed),
+		DistanceM: float64(s.Distance) / 1000, Parts: Parts(s.Found, s.Needed), Prizes: teamPrizes(s.Prizes),
 	}
 }
 

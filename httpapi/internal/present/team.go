@@ -23,6 +23,7 @@ func Team(t *view.Team) rest.Team {
 		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: Duration(t.Penalty),
 		FinishedAt: Time(t.FinishedAt), LastSolve: Time(t.LastSolve), ClaimedSolves: t.ClaimedSolves,
 		StartsAt: Time(t.StartsAt), TimeLimit: Duration(t.TimeLimit), Clock: TeamClock(t),
+		Prizes: teamPrizes(t.Prizes),
 	}
 	if t.Meta != "" {
 		out.Meta = json.RawMessage(t.Meta)
@@ -41,6 +42,16 @@ func TeamClock(t *view.Team) *rest.TeamClock {
 		State: k.State.String(), StartsAt: Time(k.Start), Deadline: Time(k.Deadline),
 		Remaining: Duration(k.Remaining), Elapsed: Elapsed(t.Elapsed, k.Finished), LatePoints: t.LatePoints,
 	}
+}
+
+func teamPrizes(list []view.TeamPrize) (out []rest.TeamPrize) {
+	for _, p := range list {
+		out = append(out, rest.TeamPrize{
+			ID: p.ID, State: p.State.String(), Title: p.Title, Clue: p.Clue, Code: p.Code, Ticket: p.Ticket,
+			Collected: p.Collected, Revoked: p.Revoked,
+		})
+	}
+	return out
 }
 
 // Elapsed returns "" for a team that has not finished.
@@ -89,6 +100,8 @@ func Event(e *view.Entry) rest.Event {
 	case "question_dismissed", "photo_rejected":
 		out.Reason = e.Text
 		out.Media = e.Media
+	case "prize_won", "prize_missed", "prize_collected", "prize_revoked":
+		out.Prize = e.Detail
 	case "rejudged":
 		out.Before = e.Before
 		out.After = e.Detail

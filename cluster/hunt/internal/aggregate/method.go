@@ -28,6 +28,9 @@ const (
 	IDAcceptedPhotos ID = 10
 	IDLatestSolves   ID = 11
 	IDCodeKeys       ID = 12
+
+	IDPrizeStatus ID = 80
+	IDSweepPrize  ID = 81
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

@@ -29,6 +29,10 @@ func (h *Hunt) Compare(other *Hunt) error {
 		return errors.New("the order of the visitors differs from the restored one")
 	}
 	other.Rescore()
+	other.rebuildPending()
+	if !slices.EqualFunc(h.pending, other.pending, pendingClaims.equal) {
+		return errors.New("the pending prizes differ from the rebuilt ones")
+	}
 	if err := h.verifyInbox(other); err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ import (
 //  2. The statistics equal a recount over the competing teams.
 //  3. The inbox has one entry for each item of each team, under its current state.
 //  4. Visitors has each visitor once, in its current group and order.
+//  5. pending has exactly the teams for which IsPending holds.
 type Hunt struct {
 	state.Ruleset
 	Teams     *btree.Map[fsm.TeamID, *state.Team]
@@ -37,6 +38,8 @@ type Hunt struct {
 
 	Visitors   visitors
 	PastVisits view.Visits // of the visitors that were deleted; stored, like Claims
+
+	pending []pendingClaims // for each prize of the rules
 }
 
 func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
@@ -116,6 +119,7 @@ func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm
 	h.InstallGates(before.Rules, now)
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
 	h.rescoreFrom(&before)
+	h.rebuildPending()
 	return nil
 }
 
@@ -164,6 +168,9 @@ func (h *Hunt) Remove(t *state.Team) {
 	h.SetJoinCode(t, "")
 	h.Inbox.remove(t)
 	h.Visitors.Remove(t)
+	for _, pending := range h.pending {
+		pending.remove(t.ID)
+	}
 	if t.Competes() {
 		h.CountTeam(t, -1)
 	}

@@ -25,6 +25,8 @@ func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
 	child.PastVisits = view.Visits{} // they belong to no slot, and must count once
 	h.recount()
 	child.recount()
+	h.rebuildPending()
+	child.rebuildPending()
 }
 
 func SplitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved *btree.Map[fsm.TeamID, V]) {

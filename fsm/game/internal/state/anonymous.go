@@ -31,6 +31,7 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 		return nil, err
 	}
 	a.Rules.Budget = 0
+	a.Rules.Prizes = nil
 	for i := range a.Rules.Clues {
 		c := &a.Rules.Clues[i]
 		for j := range c.Parts.IDs {

@@ -57,6 +57,9 @@ type Team struct {
 
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
+	outcomes  []Outcome // of prizes
+	LostSolve bool      // one of its solves was revoked
+
 	Hints       map[HintKey]struct{}
 	Charges     []Charge // except for wrong answers
 	Wrong       []WrongAnswer

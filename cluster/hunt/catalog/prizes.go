@@ -1,0 +1,90 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// winnersMemory returns the part of a hunt's budget that is set aside for the ledgers of its prizes.
+func winnersMemory(r *rules.Hunt) (bytes int) {
+	for _, p := range r.Prizes {
+		bytes += rules.WinnerMemory * int(p.Count)
+	}
+	return bytes
+}
+
+// fencePrizes returns Conflict if replacing a version's document by next would take a prize or a code from its
+// winner. The prizes that next reduces get no further winners under that version, so the check remains valid.
+func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *document.Document) error {
+	st := c.meta.State()
+	entry, _ := st.Hunt(next.ID)
+	if !entry.HasPrizes || entry.Version > version { // the controller rejects an outdated edit
+		return nil
+	}
+	if entry.Version < version {
+		return fsm.Errorf(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
+			next.ID, entry.Version, version)
+	}
+	h, err := c.Compile(st, entry)
+	if err != nil {
+		return err
+	}
+	for i := range h.Document.Prizes {
+		old := &h.Document.Prizes[i]
+		if err := c.fencePrize(ctx, h, old, cmp.Or(next.Prize(old.ID), new(document.Prize))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
+	if checkPrizeEdit(old, next, old.Rule().Count) == nil { // however many have won
+		return nil
+	}
+	// The first check spares players the fence of an edit that is rejected.
+	owner := rules.PrizeOwner(old.ID)
+	l, _, err := query.Team(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default, view.GetLedger{Prize: old.ID})
+	if err != nil {
+		return err
+	}
+	if err := checkPrizeEdit(old, next, l.Used(old.Rule())); err != nil {
+		return err
+	}
+	l, _, err = command.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Through: h.Version,
+	})
+	if err != nil {
+		return err
+	}
+	if l.Reconciled < h.Recovered {
+		return game.ErrUnreconciled
+	}
+	return checkPrizeEdit(old, next, l.Used(old.Rule()))
+}
+
+// checkPrizeEdit returns Conflict unless next keeps the part of old that is used.
+func checkPrizeEdit(old, next *document.Prize, used uint32) error {
+	issued := old.Codes[:min(int(used), len(old.Codes))]
+	switch {
+	case !slices.Equal(issued, next.Codes[:min(len(issued), len(next.Codes))]):
+		return fsm.Errorf(fsm.Conflict, "prize %s has issued its codes up to number %d; keep the prize with those "+
+			"codes in their order, and change only later ones", old.ID, len(issued))
+	case next.Count < min(int(used), old.Count):
+		return fsm.Errorf(fsm.Conflict, "prize %s has been won; keep it with a count of at least %d, or first take "+
+			"it back from its winners", old.ID, used)
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+package document
+
+import (
+	"cmp"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// maxVoucherChars is the length of the longest code of a prize.
+const maxVoucherChars = 128
+
+// Prize is something that the first teams to solve a clue win, one each. Test teams, guests and hidden or
+// disqualified teams win nothing.
+type Prize struct {
+	// Identifies the prize and its winners.
+	ID string `field:"id,required" as:"id"`
+	// What a team wins. Anyone who can see the hunt can read it. The default is the id.
+	Title string `field:"title" as:"title" use:"service"`
+	// The clue to solve.
+	Clue fsm.ClueID `field:"clue,required" as:"clue"`
+	// How many teams win. It cannot be lowered below the number of winners.
+	Count int `field:"count" min:"1" max:"MaxPrizeCount" advice:"leave it out if the prize has codes"`
+	// In place of a count: vouchers, which winners get in this order. Those that were issued cannot be changed.
+	// Runs and archives do not have them.
+	Codes []string `field:"codes" as:"voucher" items:"MaxPrizeCount"`
+}
+
+func init() { define(lineFormat("voucher", maxVoucherChars, "")) }
+
+// DisplayTitle is the title, or the id of a prize without one.
+func (p *Prize) DisplayTitle() string { return cmp.Or(p.Title, p.ID) }
+
+// Rule returns what partitions know of the prize.
+func (p *Prize) Rule() rules.Prize {
+	return rules.Prize{ID: p.ID, Clue: p.Clue, Count: uint32(p.Count + len(p.Codes)), Codes: len(p.Codes) > 0}
+}
+
+// Code returns the code of the winner with a number, from 1, or "" if there is none.
+func (p *Prize) Code(number uint32) string {
+	if number == 0 || int(number) > len(p.Codes) {
+		return ""
+	}
+	return p.Codes[number-1]
+}
+
+// Prize returns the prize with the given id, or nil.
+func (d *Document) Prize(id string) *Prize {
+	for i := range d.Prizes {
+		if d.Prizes[i].ID == id {
+			return &d.Prizes[i]
+		}
+	}
+	return nil
+}
+
+// RemovePrizeCodes must be called before the document is shared between goroutines.
+func (d *Document) RemovePrizeCodes() {
+	for i := range d.Prizes {
+		d.Prizes[i].Codes = nil
+	}
+}
+
+// prizes leaves out those that await their codes, so that no team misses them.
+func (d *Document) prizes() (list []rules.Prize) {
+	for i := range d.Prizes {
+		if p := d.Prizes[i].Rule(); p.Count > 0 {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// prizes checks that no code could go to two teams. Its problems quote no code.
+func (v *validator) prizes(d *Document) {
+	type position struct{ prize, code int }
+	seen := map[string]position{}
+	for i, p := range d.Prizes {
+		path := at("prizes", i)
+		if p.Count != 0 && len(p.Codes) > 0 {
+			v.problem(under(path, "count"), "cannot be combined with codes; there is one winner for each code")
+		}
+		for j, code := range p.Codes {
+			first, repeated := seen[code]
+			if code == "" {
+				v.problem(at(under(path, "codes"), j), "is empty")
+				break
+			}
+			if repeated {
+				v.problem(at(under(path, "codes"), j), "repeats code %d of prize %s",
+					first.code+1, quote(d.Prizes[first.prize].ID))
+				break
+			}
+			seen[code] = position{i, j}
+		}
+	}
+}
+
+func (d *Document) warnPrizes(w *Problems) {
+	for i := range d.Prizes {
+		if d.Prizes[i].Rule().Count == 0 {
+			w.add(0, at("prizes", i), "has neither a count nor codes, so no team can win it yet")
+		}
+	}
+	if len(d.Prizes) > 0 && d.OpenRegistration() && d.RegistrationCode == "" {
+		w.add(0, "prizes", "can all go to one person, because anyone can register several teams")
+	}
+}

@@ -1,0 +1,75 @@
+package prizes
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// Present returns a copy of a team's prizes with their titles, codes and tickets. If h is nil or older than a win,
+// that prize is shown as pending, because an older document may have another code in its position.
+func Present(e engine.Engine, h *catalog.Hunt, team fsm.TeamID, prizes []view.TeamPrize) []view.TeamPrize {
+	prizes = slices.Clone(prizes)
+	for i := range prizes {
+		p := &prizes[i]
+		if p.State == view.PrizeWon && (h == nil || h.Version < p.Version) {
+			*p = view.TeamPrize{ID: p.ID}
+		}
+		if h == nil || h.Document.Prize(p.ID) == nil {
+			continue
+		}
+		declared := h.Document.Prize(p.ID)
+		p.Title = declared.DisplayTitle()
+		p.Clue = declared.Clue
+		if p.State == view.PrizeWon {
+			p.Code = declared.Code(p.Number)
+			p.Ticket = ticket{p.ID, team, p.Number}.seal(e, h.Ref())
+		}
+	}
+	return prizes
+}
+
+// ticket proves a win to staff. It is encrypted, because the number would show a team how many have won.
+type ticket struct {
+	Prize  string
+	Team   fsm.TeamID
+	Number uint32
+}
+
+func (t *ticket) code(c *wire.Codec) {
+	wire.String(c, &t.Prize)
+	wire.String(c, &t.Team)
+	number := uint64(t.Number)
+	wire.Fixed64(c, &number) // so that the length does not reveal it
+	t.Number = uint32(number)
+}
+
+func ticketPurpose(hunt fsm.HuntRef) string { return fmt.Sprint("prize ticket ", hunt.Incarnation) }
+
+func (t ticket) seal(e engine.Engine, hunt fsm.HuntRef) string {
+	var c wire.Codec
+	c.StartEncoding(nil)
+	t.code(&c)
+	return base64.RawURLEncoding.EncodeToString(e.Keyring().Cipher().Seal(ticketPurpose(hunt), c.Encoded()))
+}
+
+func openTicket(e engine.Engine, hunt fsm.HuntRef, text string) (t ticket, _ error) {
+	data, err := base64.RawURLEncoding.Strict().DecodeString(text)
+	if err == nil {
+		data, err = e.Keyring().Cipher().Open(ticketPurpose(hunt), data)
+	}
+	if err != nil {
+		return t, input.Invalid("ticket", "is not a ticket for a prize of this hunt")
+	}
+	var c wire.Codec
+	c.StartDecoding(data)
+	t.code(&c)
+	return t, c.Done()
+}

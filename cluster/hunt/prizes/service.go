@@ -1,0 +1,91 @@
+// Package prizes awards prizes exactly once across partitions. DESIGN.md has the protocol.
+package prizes
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"golang.org/x/sync/singleflight"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Service holds the operations on prizes. It is safe for concurrent use.
+type Service struct {
+	engine  engine.Engine
+	catalog *catalog.Catalog
+	log     *slog.Logger
+
+	statuses  *aggregate.Shared[string, view.Ledger] // by prize
+	callSweep aggregate.Method[string, struct{}]
+	sweeps    singleflight.Group
+
+	mu      sync.Mutex
+	batches map[batchKey]*batch // the latest of each key, until its claim has returned
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, hunts *catalog.Catalog, aggregates *aggregate.Server, log *slog.Logger) *Service {
+	s := &Service{engine: e, catalog: hunts, log: log, batches: map[batchKey]*batch{}}
+	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
+	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
+		func(ctx context.Context, h *catalog.Hunt, prize string) (*view.Ledger, error) {
+			return s.owner(h.Ref(), prize).read(ctx, view.GetLedger{})
+		})
+	return s
+}
+
+// owner is a client of one prize's owner.
+type owner struct {
+	engine engine.Engine
+	hunt   fsm.HuntRef
+	prize  string
+}
+
+func (s *Service) owner(hunt fsm.HuntRef, prize string) owner { return owner{s.engine, hunt, prize} }
+
+// class lets the protocol finish the solves that were admitted before it admits more. A node sends one claim at a
+// time for each prize.
+const class = admission.Operator
+
+// propose addresses cmd to the owner, and commits it.
+func (o owner) propose(ctx context.Context, cmd game.Command) (*view.Ledger, error) {
+	e := cmd.Header()
+	e.Hunt = o.hunt.ID
+	e.Incarnation = o.hunt.Incarnation
+	e.Team = rules.PrizeOwner(o.prize)
+	l, _, err := command.Propose[view.Ledger](ctx, o.engine, class, cmd)
+	return l, err
+}
+
+func (o owner) read(ctx context.Context, q view.GetLedger) (*view.Ledger, error) {
+	q.Prize = o.prize
+	key := engine.Key{Hunt: o.hunt, Team: rules.PrizeOwner(o.prize)}
+	l, _, err := query.Read(query.Owner(ctx, o.engine, key, engine.Default), view.Scope{Hunt: o.hunt}, q)
+	return l, err
+}
+
+// record copies the owner's decisions to the teams' journals, and returns a result for each.
+func (o owner) record(ctx context.Context, version uint64, decisions []view.Winner) []partition.Result {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	cmds := make([]*partition.Command, len(decisions))
+	for i, w := range decisions {
+		cmds[i] = command.Encode(class, &game.RecordPrize{
+			Envelope: partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
+			Prize:    o.prize, DecidedUnder: version, Winner: w,
+		})
+	}
+	return o.engine.ProposeAll(ctx, cmds)
+}

@@ -1,0 +1,142 @@
+package prizes
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/hunt/command"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+const (
+	// settleTimeout bounds how long the response to a solve waits for its prizes.
+	settleTimeout = 2 * time.Second
+	// stepTimeout bounds a wait for teams' partitions, so that one without a quorum does not stop the others.
+	stepTimeout = 1500 * time.Millisecond
+)
+
+// Settle decides the pending prizes of a submission, and completes all of them as Present does. What it cannot
+// decide in time remains pending, and Maintain finishes it. It authorizes nothing.
+func (s *Service) Settle(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission) {
+	s.SettleIn(ctx, "", hunt, team, result)
+}
+
+// SettleIn is Settle with the titles that suit an Accept-Language header.
+func (s *Service) SettleIn(
+	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
+) {
+	if result == nil || len(result.Prizes) == 0 {
+		return
+	}
+	deadline := time.Now().Add(settleTimeout)
+	var version uint64
+	for i := range result.Prizes {
+		p := &result.Prizes[i]
+		if p.State == view.PrizePending && ctx.Err() == nil && time.Now().Before(deadline) {
+			claimant := view.Claimant{Team: team, Generation: p.Generation}
+			if outcome, ok := s.claim(ctx, batchKey{hunt, p.ID, p.Version}, claimant); ok {
+				*p = outcome
+			}
+		}
+		version = max(version, p.Version)
+	}
+	h, err := s.catalog.LoadVersion(ctx, hunt, version)
+	if err == nil {
+		h = h.In(language)
+	}
+	result.Prizes = Present(s.engine, h, team, result.Prizes)
+}
+
+type batchKey struct {
+	hunt    fsm.HuntRef
+	prize   string
+	version uint64
+}
+
+// batch holds the claims that arrive while the previous batch is at the owner, as in a group commit.
+type batch struct {
+	teams    []view.Claimant // guarded by Service.mu until closed is set
+	closed   bool
+	claimed  chan struct{} // closed once the next batch may be sent
+	done     chan struct{} // closed once outcomes is set
+	outcomes map[view.Claimant]view.TeamPrize
+}
+
+// claim returns a team's recorded outcome, if it gets one in time. The first caller of a batch sends it.
+func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (view.TeamPrize, bool) {
+	s.mu.Lock()
+	previous := s.batches[key]
+	b := previous
+	if b == nil || b.closed || len(b.teams) == rules.MaxPrizeBatch {
+		b = &batch{claimed: make(chan struct{}), done: make(chan struct{})}
+		s.batches[key] = b
+	}
+	b.teams = append(b.teams, team)
+	s.mu.Unlock()
+
+	if b != previous {
+		s.send(context.WithoutCancel(ctx), key, b, previous)
+	}
+	select {
+	case <-b.done:
+		outcome, ok := b.outcomes[team]
+		return outcome, ok
+	case <-ctx.Done():
+		return view.TeamPrize{}, false
+	}
+}
+
+func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
+	defer close(b.done)
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	if previous != nil {
+		<-previous.claimed // its deadline is earlier
+	}
+	s.mu.Lock()
+	b.closed = true
+	s.mu.Unlock()
+
+	o := s.owner(key.hunt, key.prize)
+	l, err := o.propose(ctx, &game.ClaimPrize{Teams: b.teams, PendingUnder: key.version})
+
+	s.mu.Lock()
+	if s.batches[key] == b {
+		delete(s.batches, key)
+	}
+	s.mu.Unlock()
+	close(b.claimed)
+	if err == nil {
+		b.outcomes = o.recordClaim(ctx, b.teams, l)
+	}
+}
+
+// recordClaim records the owner's response to a claim, and returns the outcomes that the teams then have.
+func (o owner) recordClaim(ctx context.Context, teams []view.Claimant, l *view.Ledger) map[view.Claimant]view.TeamPrize {
+	decisions := l.Winners
+	won := map[view.Claimant]bool{}
+	for _, w := range l.Winners {
+		won[w.Claimant] = true
+	}
+	for _, team := range teams {
+		if l.Gone && !won[team] {
+			decisions = append(decisions, view.Winner{Claimant: team})
+		}
+	}
+	outcomes := map[view.Claimant]view.TeamPrize{}
+	for i, res := range o.record(ctx, l.Version, decisions) {
+		list, err := command.Result[[]view.TeamPrize](&res)
+		if err != nil {
+			continue
+		}
+		for _, p := range *list {
+			if p.ID == o.prize && p.State != view.PrizePending {
+				outcomes[decisions[i].Claimant] = p
+			}
+		}
+	}
+	return outcomes
+}

@@ -1,0 +1,286 @@
+package prizes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/cespare/xxhash/v2"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// ListedWinners is the number of winners in a Prize.
+const ListedWinners = 100
+
+// Prize is a prize as the caller may see it.
+type Prize struct {
+	ID, Title string
+	Count     int
+	HasCodes  bool
+	Suspended bool
+	Left      int
+	Hidden    bool // by a freeze: Left is not set
+
+	// These are for organizers.
+	Clue           fsm.ClueID
+	Won, Collected int
+	Winners        []Winner // the first ListedWinners
+	More           bool
+}
+
+// Winner is an entry of a ledger as staff see it.
+type Winner struct {
+	view.Winner
+	Name string // empty if the team was deleted, or its partition does not respond
+	Code string // for organizers
+}
+
+// List returns the hunt's prizes. Callers other than organizers share a cached read. It needs access.Read.
+func (s *Service) List(ctx context.Context, session *access.Session) (list []Prize, _ error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	for _, p := range session.Hunt().Document.Prizes {
+		if p.Rule().Count == 0 && !session.Organizes() {
+			continue
+		}
+		shown, err := s.get(ctx, session, p.ID)
+		if query.IgnoreNotFound(err) != nil {
+			return nil, err
+		}
+		if err == nil {
+			list = append(list, *shown)
+		}
+	}
+	return list, nil
+}
+
+func (s *Service) get(ctx context.Context, session *access.Session, prize string) (*Prize, error) {
+	var l *view.Ledger
+	var err error
+	if session.Organizes() {
+		l, err = s.owner(session.Ref(), prize).read(ctx, view.GetLedger{Limit: ListedWinners + 1})
+	} else {
+		l, err = s.statuses.Get(ctx, session.Hunt(), prize)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.lookup(ctx, session, prize, l.Version)
+	if err != nil {
+		return nil, err
+	}
+	rule := p.Rule()
+	out := &Prize{
+		ID: p.ID, Title: p.DisplayTitle(), Count: int(rule.Count), HasCodes: rule.Codes,
+		Suspended: rule.Count > 0 && l.Resumed < session.Hunt().Recovered,
+		Hidden:    session.Frozen() && !session.Organizes(),
+	}
+	if !out.Hidden {
+		out.Left = int(l.Left(rule))
+	}
+	if session.Organizes() {
+		out.Clue = p.Clue
+		out.Won = int(l.Won)
+		out.Collected = int(l.Collected)
+		out.Winners = s.describe(ctx, session, p, l.Winners[:min(len(l.Winners), ListedWinners)])
+		out.More = len(l.Winners) > ListedWinners
+	}
+	return out, nil
+}
+
+// lookup returns a prize once the session has at least the given version, which may bring new codes or a freeze.
+func (s *Service) lookup(
+	ctx context.Context, session *access.Session, prize string, version uint64,
+) (*document.Prize, error) {
+	if session.Hunt() == nil || session.Version() < version {
+		h, err := s.catalog.LoadVersion(ctx, session.Ref(), version)
+		if err != nil {
+			return nil, err
+		}
+		session.SetHunt(h)
+	}
+	p := session.Hunt().Document.Prize(prize)
+	if p == nil {
+		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has no prize %.64q", session.Ref().ID, prize)
+	}
+	return p, nil
+}
+
+// authorize returns the owner of a prize that the hunt has.
+func (s *Service) authorize(ctx context.Context, session *access.Session, need access.Level, prize string) (owner, error) {
+	if err := session.Require(need); err != nil {
+		return owner{}, err
+	}
+	_, err := s.lookup(ctx, session, prize, 0)
+	return s.owner(session.Ref(), prize), err
+}
+
+// describe adds the names and codes.
+func (s *Service) describe(ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner) []Winner {
+	out := make([]Winner, len(list))
+	var q view.GetTeamNames
+	for i, w := range list {
+		out[i].Winner = w
+		q.Teams = append(q.Teams, w.Claimant)
+		if session.Organizes() {
+			out[i].Code = p.Code(w.Number)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	var parts [][]string // after an error the ids have to do
+	if len(list) == 1 {
+		names, _, _ := query.Team(ctx, s.engine, session.Scope(), list[0].Team, engine.Default, q)
+		parts = append(parts, names)
+	} else if len(list) > 1 {
+		parts, _, _ = query.All(ctx, s.engine, session.Scope(), engine.Default, q)
+	}
+	for _, names := range parts {
+		for i, name := range names {
+			out[i].Name = cmp.Or(out[i].Name, name)
+		}
+	}
+	return out
+}
+
+// Winners returns up to limit winners with numbers above after. It needs access.Organize.
+func (s *Service) Winners(
+	ctx context.Context, session *access.Session, prize string, after uint32, limit int,
+) ([]Winner, error) {
+	o, err := s.authorize(ctx, session, access.Organize, prize)
+	if err != nil {
+		return nil, err
+	}
+	l, err := o.read(ctx, view.GetLedger{After: after, Limit: min(limit, view.MaxPage)})
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.lookup(ctx, session, prize, l.Version)
+	if err != nil {
+		return nil, err
+	}
+	return s.describe(ctx, session, p, l.Winners), nil
+}
+
+// Collection is the result of marking a prize as collected.
+type Collection struct {
+	Prize, Title string
+	Winner       Winner
+	Repeated     bool // a request with another key was first
+}
+
+// Redeem marks the prize of a team's ticket as collected. It needs access.Judge.
+func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*Collection, error) {
+	if err := session.Require(access.Judge); err != nil {
+		return nil, err
+	}
+	t, err := openTicket(s.engine, session.Ref(), text)
+	if err != nil {
+		return nil, err
+	}
+	return s.collect(ctx, session, s.owner(session.Ref(), t.Prize), key, &game.MarkWinner{Winner: t.Team, Number: t.Number})
+}
+
+// Collect marks the prize of the request's team as collected. For number, see game.MarkWinner. It needs
+// access.Organize.
+func (s *Service) Collect(ctx context.Context, session *access.Session, key, prize string, number uint32) (*Collection, error) {
+	o, err := s.authorize(ctx, session, access.Organize, prize)
+	if err != nil {
+		return nil, err
+	}
+	return s.collect(ctx, session, o, key, &game.MarkWinner{Winner: session.Team(), Number: number})
+}
+
+func (s *Service) collect(
+	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
+) (*Collection, error) {
+	cmd.Collector = xxhash.Sum64String(session.Who().Token + "\x00" + key)
+	l, p, err := s.mark(ctx, session, o, "prize.collect", cmd)
+	if err != nil {
+		return nil, err
+	}
+	_ = s.deliver(ctx, o, l) // the ledger decides; Maintain updates the team's phone otherwise
+	w := s.describe(ctx, session, p, l.Winners)[0]
+	return &Collection{Prize: p.ID, Title: p.DisplayTitle(), Winner: w, Repeated: w.Collector != cmd.Collector}, nil
+}
+
+func (s *Service) mark(
+	ctx context.Context, session *access.Session, o owner, action string, cmd *game.MarkWinner,
+) (*view.Ledger, *document.Prize, error) {
+	if !fsm.ValidID(string(cmd.Winner)) {
+		return nil, nil, session.NoTeam()
+	}
+	cmd.Act = new(session.Act().Describe(action, "team/"+string(cmd.Winner), "prize "+o.prize))
+	l, err := o.propose(ctx, cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := s.lookup(ctx, session, o.prize, l.Version)
+	return l, p, incomplete(err)
+}
+
+// incomplete is applied to an error after the owner has committed a change.
+func incomplete(err error) error {
+	if command.Unconfirmed(err) {
+		return fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
+			"it completes in the background, and repeating the request waits for it")
+	}
+	return err
+}
+
+// Revoke takes a prize back from the request's team, and returns once another team can win it. For number, see
+// game.MarkWinner. It needs access.Organize.
+func (s *Service) Revoke(ctx context.Context, session *access.Session, prize string, number uint32) (*Winner, error) {
+	o, err := s.authorize(ctx, session, access.Organize, prize)
+	if err != nil {
+		return nil, err
+	}
+	l, p, err := s.mark(ctx, session, o, "prize.revoke", &game.MarkWinner{Winner: session.Team(), Number: number, Revoke: true})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.deliver(ctx, o, l); err != nil {
+		return nil, incomplete(err)
+	}
+	return &s.describe(ctx, session, p, l.Winners)[0], nil
+}
+
+// Resume ends a prize's suspension, and writes off up to skip of what is left. It needs access.Organize.
+func (s *Service) Resume(ctx context.Context, session *access.Session, prize string, skip int) (*Prize, error) {
+	o, err := s.authorize(ctx, session, access.Organize, prize)
+	if err != nil {
+		return nil, err
+	}
+	if skip < 0 || skip > rules.MaxPrizeCount {
+		return nil, input.Invalid("skip", fmt.Sprintf("must be from 0 to %d", rules.MaxPrizeCount))
+	}
+	h := session.Hunt()
+	l, err := o.read(ctx, view.GetLedger{})
+	if err == nil && l.Reconciled < h.Recovered {
+		err = s.reconcile(ctx, h, o)
+	} else if err == nil && l.Resumed < h.Recovered {
+		err = s.deliverAll(ctx, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	cmd := &game.ResumePrize{Recovered: h.Recovered, Skip: uint32(skip)}
+	cmd.Act = new(session.Act().Describe("prize.resume", "", fmt.Sprintf("prize %s, skip %d", prize, skip)))
+	if _, err := o.propose(ctx, cmd); err != nil {
+		return nil, err
+	}
+	_, _ = s.callSweep(ctx, h, prize) // so that the teams that have waited precede new solves; Maintain repeats it
+	shown, err := s.get(ctx, session, prize)
+	return shown, incomplete(err)
+}

@@ -1,0 +1,294 @@
+package game
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+var mugOwner = to(rules.PrizeOwner("mug"), "")
+
+// prizeCommands has each command of prizes, for a team that has won.
+func prizeCommands(team partition.Envelope, version uint64) []Command {
+	owner := team
+	owner.Team = mugOwner.Team
+	w := view.Winner{Claimant: view.Claimant{Team: team.Team, Generation: 1}, Number: 1, At: epoch}
+	return []Command{
+		&ReconcilePrize{Envelope: owner, Recovered: 1, Winners: []view.Winner{w}, Done: true},
+		&ResumePrize{Envelope: owner, Recovered: 1, Skip: 1},
+		&ClaimPrize{Envelope: owner, Teams: []view.Claimant{{Team: "late", Generation: 1}}, PendingUnder: version},
+		&RecordPrize{Envelope: team, Prize: "mug", DecidedUnder: version, Winner: w},
+		&AckWinners{Envelope: owner, Winners: []view.Winner{w}, ReadUnder: version},
+		&MarkWinner{Envelope: owner, Winner: team.Team, Number: 1, Revoke: true, Collector: 7},
+		&FencePrize{Envelope: owner, Through: version},
+	}
+}
+
+// prizePartition is a partition of a hunt with the prize "mug" for the clue "a".
+type prizePartition struct {
+	*machine
+	t *testing.T
+}
+
+func newPrizePartition(t *testing.T, count uint32) *prizePartition {
+	p := &prizePartition{newMachine(), t}
+	p.send(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
+	p.install(1, count, 0)
+	return p
+}
+
+func (p *prizePartition) install(version uint64, count uint32, recovered uint64) {
+	p.send(partition.InstallHunt("h", 1, version, fsm.Layout{}, uncompressed(&rules.Hunt{
+		Clues: []rules.Clue{{ID: "a"}}, Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: count}}, Recovered: recovered,
+	})))
+}
+
+func (p *prizePartition) send(op operation) partition.Result {
+	var b batch
+	b.Add(epoch, op)
+	results, err := p.Apply(b.Bytes())
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return results[0]
+}
+
+// call returns an empty ledger after a rejection.
+func (p *prizePartition) call(cmd Command) *view.Ledger {
+	*cmd.Header() = mugOwner
+	l, _ := DecodeResult[view.Ledger](p.send(cmd).Body)
+	return l
+}
+
+func (p *prizePartition) read() Reader { return NewReader(p.Machine, mugOwner.Ref()) }
+
+func (p *prizePartition) ledger(undelivered bool) *view.Ledger {
+	l, _ := p.read().GetLedger(view.GetLedger{Prize: "mug", Limit: view.MaxPage, Undelivered: undelivered})
+	return l
+}
+
+func (p *prizePartition) solve(team fsm.TeamID, key string) {
+	p.send(&CreateTeam{Envelope: to(team, "create")})
+	guess := &Submit{Envelope: to(team, key), Clue: "a", Answer: "yes", Match: Correct}
+	guess.Version = p.read().hunt.Version
+	p.send(guess)
+}
+
+func (p *prizePartition) record(version uint64, w view.Winner) *fsm.Error {
+	return p.send(&RecordPrize{Envelope: to(w.Team, ""), Prize: "mug", DecidedUnder: version, Winner: w}).Err
+}
+
+func (p *prizePartition) prize(id fsm.TeamID) view.TeamPrize {
+	if team, err := p.read().GetTeam(view.GetTeam{Team: id}); err == nil && len(team.Prizes) > 0 {
+		return team.Prizes[0]
+	}
+	return view.TeamPrize{}
+}
+
+func (p *prizePartition) restart() {
+	err := p.Check()
+	if err == nil {
+		p.machine, err = restore(bytes.NewReader(snapshot(p.t, p.Freeze())))
+	}
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// prizeNetwork runs the protocol between two partitions, one message at a time.
+type prizeNetwork struct {
+	owner, teams *prizePartition
+	version      uint64
+	count        uint32
+	inFlight     []func()
+}
+
+func (n *prizeNetwork) post(message func()) { n.inFlight = append(n.inFlight, message) }
+
+func (n *prizeNetwork) newVersion() {
+	n.version++
+	version, count := n.version, n.count
+	n.post(func() { n.owner.install(version, count, 0) })
+	n.post(func() { n.teams.install(version, count, 0) })
+}
+
+func (n *prizeNetwork) sweep() {
+	version := n.teams.read().hunt.Version
+	pending, _ := n.teams.read().ListPendingClaims(view.ListPendingClaims{Prize: "mug", Version: version})
+	for _, claim := range pending {
+		n.post(func() {
+			l := n.owner.call(&ClaimPrize{Teams: []view.Claimant{claim.Claimant}, PendingUnder: version})
+			if l.Gone {
+				l.Winners = []view.Winner{{Claimant: claim.Claimant}}
+			}
+			for _, w := range l.Winners {
+				n.post(func() { _ = n.teams.record(l.Version, w) })
+			}
+		})
+	}
+}
+
+func (n *prizeNetwork) deliver() {
+	l := n.owner.ledger(true)
+	for _, w := range l.Winners {
+		n.post(func() {
+			if n.teams.record(l.Version, w) == nil {
+				n.post(func() { n.owner.call(&AckWinners{Winners: []view.Winner{w}, ReadUnder: l.Version}) })
+			}
+		})
+	}
+}
+
+// TestPrizeProtocol delays, repeats and loses messages, and checks the promises after each.
+func TestPrizeProtocol(t *testing.T) {
+	seeds := uint64(40)
+	if os.Getenv("CAIRN_LONG") != "" {
+		seeds = 3000
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { runPrizeProtocol(t, rand.New(rand.NewPCG(seed, 0))) })
+	}
+}
+
+func runPrizeProtocol(t *testing.T, random *rand.Rand) {
+	const teams = 10
+	n := &prizeNetwork{owner: newPrizePartition(t, 2), teams: newPrizePartition(t, 2), version: 1, count: 2}
+	seen := map[fsm.TeamID]view.TeamPrize{}
+	check := func() (won uint32) {
+		holders := map[uint32]bool{}
+		for i := range teams {
+			id := benchTeam(i)
+			was, is := seen[id], n.teams.prize(id)
+			if was.State != view.PrizePending && was != is && (was.State != view.PrizeWon || !is.Revoked) {
+				t.Fatalf("%s had %+v, and has %+v", id, was, is)
+			}
+			seen[id] = is
+			if is.State == view.PrizeWon {
+				holders[is.Number] = true
+				won++
+			}
+		}
+		if won > n.count || int(won) != len(holders) {
+			t.Fatalf("%d teams hold %d numbers of %d", won, len(holders), n.count)
+		}
+		// An undelivered version or a fence must keep the owner from awarding what the teams' partition calls gone.
+		if l := n.owner.ledger(false); n.teams.read().hunt.gone.Version == l.Version && l.Fenced < l.Version &&
+			l.Left(n.owner.read().hunt.Rules.Prizes[0]) > 0 {
+			t.Fatalf("the prize is marked as gone, but the ledger is %+v", l)
+		}
+		return won
+	}
+	for step := range 250 {
+		team, key := benchTeam(random.IntN(teams)), fmt.Sprint(step)
+		switch action := random.IntN(50); {
+		case action < 6:
+			n.teams.solve(team, key)
+		case action < 10:
+			n.sweep()
+		case action < 12:
+			n.deliver()
+		case action < 14:
+			n.owner.call(&MarkWinner{Winner: team, Revoke: true})
+		case action < 15:
+			n.count += random.Uint32N(2)
+			n.newVersion()
+		case action < 17 && seen[team].State != view.PrizeMissed:
+			n.teams.send(&ResetTeam{Envelope: to(team, key)})
+		case action < 19:
+			n.teams.send(&Adjust{Envelope: to(team, key), Kind: view.AdjustUnsolve, Clue: "a", Reason: "r"})
+		case len(n.inFlight) > 0:
+			i := random.IntN(len(n.inFlight))
+			if random.IntN(5) > 0 {
+				n.inFlight[i]()
+			}
+			if random.IntN(5) > 0 {
+				n.inFlight = slices.Delete(n.inFlight, i, i+1)
+			}
+		}
+		check()
+	}
+	n.owner.restart()
+	n.teams.restart()
+	for _, heal := range []func(){n.newVersion, n.deliver, n.newVersion, n.sweep, n.deliver} {
+		for heal(); len(n.inFlight) > 0; n.inFlight = n.inFlight[1:] {
+			n.inFlight[0]()
+			check()
+		}
+	}
+	work := append(n.owner.read().PrizeWork(), n.teams.read().PrizeWork()...)
+	if l := n.owner.ledger(false); len(work) > 0 || check() != l.Won || l.Issued == 0 {
+		t.Errorf("%d teams have won; the ledger is %+v, and the work %+v", check(), l, work)
+	}
+}
+
+func TestPrizeRecovery(t *testing.T) {
+	p := newPrizePartition(t, 6)
+	claimant := func(id fsm.TeamID) view.Claimant { return view.Claimant{Team: id, Generation: 1} }
+	claim := &ClaimPrize{Teams: []view.Claimant{claimant("blue")}, PendingUnder: 2}
+	p.solve("red", "k")
+	p.solve("blue", "k")
+	_ = p.record(1, view.Winner{Claimant: claimant("red"), Number: 3}) // the owner has lost it
+	p.install(2, 6, 2)
+	if err := p.record(1, view.Winner{Claimant: claimant("blue"), Number: 4}); err != errRecovered {
+		t.Errorf("a decision of the lost history: %v", err)
+	}
+	p.call(&ResumePrize{Recovered: 2})
+	if l := p.call(claim); l.Gone || l.Issued != 0 {
+		t.Errorf("before the reconciliation: %+v", l)
+	}
+	winners, _ := p.read().ListRecordedWinners(view.ListRecordedWinners{Prize: "mug"})
+	winners = append(winners, view.Winner{Claimant: claimant("forged"), Number: 3})
+	p.call(&ReconcilePrize{Recovered: 2, Winners: winners, Done: true})
+	for range 2 {
+		p.call(&ResumePrize{Recovered: 2, Skip: 1})
+	}
+	if l := p.call(claim); l.Won != 2 || l.Winners[0].Number != 5 {
+		t.Errorf("after resuming: %+v", l)
+	}
+	p.restart()
+}
+
+// TestLedgerIsCompacted claims, acknowledges and collects in separate records.
+func TestLedgerIsCompacted(t *testing.T) {
+	count := uint32(300)
+	if os.Getenv("CAIRN_LONG") != "" {
+		count = rules.MaxPrizeCount
+	}
+	p := newPrizePartition(t, count)
+	for i := range count + 1 {
+		team := view.Claimant{Team: fsm.TeamID(fmt.Sprintf("%064d", i)), Generation: 1 << 31}
+		l := p.call(&ClaimPrize{Teams: []view.Claimant{team}, PendingUnder: 1})
+		p.call(&AckWinners{Winners: l.Winners})
+		p.call(&MarkWinner{Winner: team.Team, Collector: 1 << 63})
+	}
+	p.restart()
+	if l := p.read().hunt.ledgerOf(mugOwner.Team); l.Collected != count || l.records >= int(3*count) {
+		t.Errorf("%+v in %d records", l.PrizeStatus, l.records)
+	}
+}
+
+func TestCheckpointHidesPrizes(t *testing.T) {
+	checkpoint := func(count, number uint32) []byte {
+		p := newPrizePartition(t, count)
+		p.solve("red", "k")
+		if err := p.record(1, view.Winner{Claimant: view.Claimant{Team: "red", Generation: 1}, Number: number}); err != nil {
+			t.Fatal(err)
+		}
+		c, err := p.read().GetCheckpoint(GetCheckpoint{Team: "red"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c.State
+	}
+	if !bytes.Equal(checkpoint(5, 2), checkpoint(9, 7)) {
+		t.Error("a checkpoint reveals the winner's number or the count")
+	}
+}

@@ -1,0 +1,102 @@
+package httpapi
+
+import (
+	"cairn/cluster/hunt/prizes"
+	"cairn/httpapi/rest"
+)
+
+var prizeRoutes = []route{
+	bind(rest.ListPrizes, listPrizes),
+	bind(rest.ListPrizeWinners, listPrizeWinners),
+	bind(rest.RedeemPrizeTicket, redeemPrizeTicket),
+	bind(rest.CollectPrize, collectPrize),
+	bind(rest.RevokePrize, revokePrize),
+	bind(rest.ResumePrize, resumePrize),
+}
+
+func listPrizes(c *call, _ rest.HuntPath, _ rest.None) (*rest.Prizes, error) {
+	list, err := c.game.Prizes.List(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Prizes{Prizes: convert(list, c.restPrize)}, nil
+}
+
+func (c *call) restPrize(p *prizes.Prize) rest.Prize {
+	out := rest.Prize{
+		ID: p.ID, Title: p.Title, Clue: p.Clue, Count: p.Count, HasCodes: p.HasCodes, Suspended: p.Suspended,
+		Won: p.Won, Collected: p.Collected,
+	}
+	if !p.Hidden {
+		out.Left = &p.Left
+	}
+	if p.Winners != nil {
+		out.Winners = convert(p.Winners, restWinner)
+	}
+	if p.More {
+		out.NextPageToken = c.winnersListing(p.ID).numberToken(p.Winners[len(p.Winners)-1].Number)
+	}
+	return out
+}
+
+// winnersListing is the same on every route, because a prize has the first page of its winners.
+func (c *call) winnersListing(prize string) listing {
+	l := c.listing(prize)
+	l.route = rest.ListPrizeWinners.Path
+	return l
+}
+
+func restWinner(w *prizes.Winner) rest.Winner {
+	return rest.Winner{
+		Number: int(w.Number), Team: w.Team, TeamName: w.Name, At: w.At, Code: w.Code,
+		CollectedAt: optionalTime(w.CollectedAt), Revoked: w.Revoked,
+	}
+}
+
+func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners, error) {
+	l := c.winnersListing(p.Prize)
+	after, err := l.numberPosition(p.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	list, err := c.game.Prizes.Winners(c.Ctx, c.session, p.Prize, after, p.PageSize+1)
+	if err != nil {
+		return nil, err
+	}
+	out := rest.Winners{Winners: convert(list[:min(len(list), p.PageSize)], restWinner)}
+	if len(list) > p.PageSize {
+		out.NextPageToken = l.numberToken(list[p.PageSize-1].Number)
+	}
+	return &out, nil
+}
+
+func redeemPrizeTicket(c *call, _ rest.HuntPath, in rest.Ticket) (*rest.Collection, error) {
+	return restCollection(c.game.Prizes.Redeem(c.Ctx, c.session, c.key, in.Ticket))
+}
+
+func collectPrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Collection, error) {
+	return restCollection(c.game.Prizes.Collect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number)))
+}
+
+func restCollection(v *prizes.Collection, err error) (*rest.Collection, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Collection{Prize: v.Prize, Title: v.Title, Winner: restWinner(&v.Winner), AlreadyCollected: v.Repeated}, nil
+}
+
+func revokePrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) {
+	w, err := c.game.Prizes.Revoke(c.Ctx, c.session, p.Prize, uint32(p.Number))
+	if err != nil {
+		return nil, err
+	}
+	return new(restWinner(w)), nil
+}
+
+func resumePrize(c *call, p rest.PrizePath, in rest.Resumption) (*rest.Prize, error) {
+	prize, err := c.game.Prizes.Resume(c.Ctx, c.session, p.Prize, in.Skip)
+	if err != nil {
+		return nil, err
+	}
+	return new(c.restPrize(prize)), nil
+}
