@@ -17,7 +17,8 @@ import (
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
 	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"],
-	"photos": {"slideshow": true, "feed": true}, "clues": [
+	"photos": {"slideshow": true, "feed": true},
+	"prizes": [{"id": "mug", "title": "A mug", "clue": "gate", "count": 10}], "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
 	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
@@ -60,6 +61,9 @@ POST T/submissions {"clue": "gate", "answer": "Iron", "player": "Ada"}
 POST H/submissions:batch {"key": "paper-1", "team": "blue", "clue": "gate", "answer": "cast iron"}
 POST H/teams/blue/skips {"clue": "statue"}
 GET H/wrong_answers
+POST H/prizes:redeem {"ticket": "$TICKET"}
+GET H/prizes
+GET H/prizes/mug/winners
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
 POST H/judges {"name": "Grace", "ttl": "12h"}
 GET H/judges
@@ -135,6 +139,12 @@ POST H/erase {"photos": true, "positions": true}
 DELETE H
 POST /archives $ARCHIVE
 POST H/results $ARCHIVE
+POST H/prizes/mug/resume {"skip": 2}
+-POST /hunts {"id": "fair", "clues": [{"id": "a", "answers": ["yes"]}], "prizes": [{"id": "ride", "title": "A free ride", "clue": "a", "codes": ["RIDE-7KQ4"]}]}
+-POST /hunts/fair/teams {"id": "owls", "name": "The Owls"}
+-POST /hunts/fair/teams/owls/submissions {"clue": "a", "answer": "yes"}
+POST /hunts/fair/prizes/ride/winners/owls/collect
+POST /hunts/fair/prizes/ride/winners/owls/revoke
 GET /whoami
 GET /routing
 GET /cluster
@@ -161,6 +171,7 @@ var (
 	exampleLine = regexp.MustCompile(`^(-?)(\w+) (\S+) ?(.*?)(?: ?> (\w+))?$`)
 	firstID     = regexp.MustCompile(`"id":"([^"]+)"`)
 	joinCode    = regexp.MustCompile(`"join_code":"([^"]+)"`)
+	prizeTicket = regexp.MustCompile(`"ticket":"([^"]+)"`)
 	actID       = regexp.MustCompile(`"id":"\w{26}","at"`)
 	packID      = regexp.MustCompile(`("(?:id|pack)": ?"\d+\.\d+\.)[^"]+`)
 	packData    = regexp.MustCompile(`"data":"[^"]+"`)
@@ -188,6 +199,9 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		}
 		if code := joinCode.FindStringSubmatch(a.body); code != nil {
 			values["CODE"] = code[1]
+		}
+		if ticket := prizeTicket.FindStringSubmatch(a.body); ticket != nil {
+			values["TICKET"] = ticket[1]
 		}
 		each(s, line, theContract().find(m[2], path).ID, body, a)
 	}

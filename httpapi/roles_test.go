@@ -106,6 +106,12 @@ POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f  
 POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n     n
 POST   /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/prizes                            y    y     y    y    y        y    y      y     y
+GET    /v1/hunts/maze/prizes/mug/winners                a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/resume                 a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/winners/red/collect    a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/winners/red/revoke     a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes:redeem                     a    f     f    f    f        n    n      n     n
 GET    /v1/hunts/maze/inbox                             a    f     f    f    f        y    y      y     y
 GET    /v1/hunts/lake/inbox                             a    f     f    f    y        f    y      y     f
 GET    /v1/hunts/lake/inbox/fish.2                      a    f     f    f    n        f    n      n     f
@@ -253,6 +259,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,
 	"POST /v1/hunts/maze/inbox/blue.2/answer":   `{"text":"Left"}`,
+	"POST /v1/hunts/maze/prizes:redeem":         `{"ticket":"x"}`,
 	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
 	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,

@@ -62,6 +62,11 @@ func TestOperationsCheckRoles(t *testing.T) {
 		"ConfirmPack":  s.Offline.Confirm(ctx, session, "1"),
 		"Freeze":       errOf(s.Hunts.Freeze(ctx, session, new(fsm.Time))),
 		"Claim":        errOf(s.Inbox.Claim(ctx, session, "", game.Claim{})),
+		"Winners":      errOf(s.Prizes.Winners(ctx, session, "p", 0, 1)),
+		"Redeem":       errOf(s.Prizes.Redeem(ctx, session, "k", "")),
+		"Collect":      errOf(s.Prizes.Collect(ctx, session, "k", "p", 0)),
+		"Revoke":       errOf(s.Prizes.Revoke(ctx, session, "p", 0)),
+		"Resume":       errOf(s.Prizes.Resume(ctx, session, "p", 0)),
 		"Erase":        s.Privacy.Erase(ctx, session, nil),
 		"ImportHunt":   errOf(s.Archives.CreateHunt(ctx, session, nil, "")),
 		"Stats":        errOf(s.Standings.Stats(ctx, session, engine.Default)),
@@ -92,6 +97,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 		"Leaderboard": errOf(s.Standings.Leaderboard(ctx, session, standings.BoardQuery{})),
 		"History":     errOf(s.Standings.History(ctx, session, "")),
 		"Notices":     errOf(s.Notices.List(ctx, session)),
+		"Prizes":      errOf(s.Prizes.List(ctx, session)),
 		"Stream":      errOf(s.Live.Open(ctx, session, "")),
 	} {
 		if fsm.KindOf(err) != fsm.NotFound {

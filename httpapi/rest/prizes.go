@@ -24,7 +24,7 @@ var (
 	RedeemPrizeTicket = declare[HuntPath, Ticket, Collection](Operation{
 		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: AccessJudge,
 		Summary: "Mark the prize of a team's ticket as collected",
-		Doc: "Hand the prize over unless the response has `already_collected`. A forged ticket is invalid, and one " +
+		Doc: "Hand the prize over unless the response has `already_collected`. A forged ticket is not found, and one " +
 			"for a prize that was taken back is a conflict.",
 		Errors: []fsm.Kind{fsm.Conflict},
 		Keyed:  true,

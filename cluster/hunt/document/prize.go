@@ -22,8 +22,8 @@ type Prize struct {
 	// How many teams win. It cannot be lowered below the number of winners.
 	Count int `field:"count" min:"1" max:"MaxPrizeCount" advice:"leave it out if the prize has codes"`
 	// In place of a count: vouchers, which winners get in this order. Those that were issued cannot be changed.
-	// Runs and archives do not have them.
-	Codes []string `field:"codes" as:"voucher" items:"MaxPrizeCount"`
+	// Runs and archives do not have them. For the command line it may be the path of a file with one on each line.
+	Codes []string `field:"codes" as:"voucher" items:"MaxPrizeCount" schema:"{type: [array, string]}"`
 }
 
 func init() { define(lineFormat("voucher", maxVoucherChars, "")) }

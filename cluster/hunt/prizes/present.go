@@ -7,7 +7,6 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
@@ -66,7 +65,7 @@ func openTicket(e engine.Engine, hunt fsm.HuntRef, text string) (t ticket, _ err
 		data, err = e.Keyring().Cipher().Open(ticketPurpose(hunt), data)
 	}
 	if err != nil {
-		return t, input.Invalid("ticket", "is not a ticket for a prize of this hunt")
+		return t, fsm.Errorf(fsm.NotFound, "this is not a ticket for a prize of this hunt")
 	}
 	var c wire.Codec
 	c.StartDecoding(data)

@@ -1,8 +1,8 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -34,7 +34,7 @@ const prizeOwnerPrefix = "$"
 
 // PrizeOwner returns the id under which a prize's ledger is stored and routed. It is not a valid id of a team.
 func PrizeOwner(prize string) fsm.TeamID {
-	return fsm.TeamID(prizeOwnerPrefix + strconv.FormatUint(xxhash.Sum64String(prize), 16))
+	return fsm.TeamID(fmt.Sprintf("%s%016x", prizeOwnerPrefix, xxhash.Sum64String(prize)))
 }
 
 // IsPrizeOwner reports whether id has the form of a result of PrizeOwner.

@@ -132,6 +132,7 @@ var writes = []operation{
 }
 
 var reads = []operation{
+	read(rest.ListPrizes, "", asPlayer, (*phone).hunt),
 	leaderboard,
 	read(rest.GetLeaderboard, "screen", asScreen, leaderboardParams),
 	history,
