@@ -198,7 +198,7 @@ func TestPrizeEdits(t *testing.T) {
 	}
 	h.expect(409, "PUT", "", testDocument(`"clues":[{"id":"a","answers":["yes"]}]`))
 	for _, stock := range []string{`"codes":["SECRET-1","SECRET-1"]`, `"codes":["SECRET-1",""]`, twoVouchers + `,"count":2`} {
-		h.expect(fsm.Invalid.Status(), "PUT", "", testDocument(withPrize(stock)))
+		h.expect(400, "PUT", "", testDocument(withPrize(stock)))
 	}
 
 	// A solve between the check of an edit and its commit must not get the code that it replaces.
@@ -232,7 +232,7 @@ func TestPrizeCollection(t *testing.T) {
 	h := newPrizeHunt(t, twoVouchers)
 	h.solve("red", "won SECRET-1")
 	body := fmt.Sprintf(`{"ticket":%q}`, h.want("red", "won SECRET-1")[0].Ticket)
-	judge := h.judge(t, "h", "Ada").Token
+	judge := h.judge(t, "h", "Ada").Secret
 	for _, key := range []string{"first", "second", "first"} {
 		var c rest.Collection
 		h.must(t, &c, "POST", "/v1/hunts/h/prizes:redeem", judge, body, "Idempotency-Key", key)

@@ -256,7 +256,7 @@ func (r Reader) GetLedger(q view.GetLedger) (*view.Ledger, error) {
 // viewLedger returns a prize's status, and those of the claimants that are winners.
 func (h *hunt) viewLedger(owner fsm.TeamID, claimants ...view.Claimant) *view.Ledger {
 	l := h.ledgerOf(owner)
-	out := &view.Ledger{PrizeStatus: l.PrizeStatus, Version: h.Version}
+	out := &view.Ledger{PrizeStatus: l.PrizeStatus, Version: h.Version, Undelivered: l.undelivered.Len()}
 	for _, c := range claimants {
 		if w, ok := l.find(c); ok {
 			out.Winners = append(out.Winners, w)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -51,7 +52,8 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 }
 
 func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
-	if checkPrizeEdit(old, next, old.Rule().Count) == nil { // however many have won
+	moved := old.Rule().Count > 0 && next.Clue != old.Clue
+	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil { // however many have won
 		return nil
 	}
 	// The first check spares players the fence of an edit that is rejected.
@@ -71,6 +73,12 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	}
 	if l.Reconciled < h.Recovered {
 		return game.ErrUnreconciled
+	}
+	if moved && l.Undelivered > 0 { // such a winner could be told that it has missed the prize for the new clue
+		return &fsm.Error{
+			Kind: fsm.Unavailable, After: 2 * time.Second,
+			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
+		}
 	}
 	return checkPrizeEdit(old, next, l.Used(old.Rule()))
 }

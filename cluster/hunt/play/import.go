@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/prizes"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -89,9 +88,8 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 			l.Result, l.Err = command.Result[view.Submission](&results[0])
 			results = results[1:]
 		}
-		if l.Err == nil && l.Result.Prizes != nil { // pending ones are settled in the background, in the order of time
-			h := im.service.catalog.Cached(im.session.Ref())
-			l.Result.Prizes = prizes.Present(im.service.engine, h, l.Team, l.Result.Prizes)
+		if l.Err == nil { // pending prizes are settled in the background, in the order of time
+			l.Err = im.service.prizes.Complete(ctx, "", im.session.Ref(), l.Team, l.Result)
 		}
 		if l.Err != nil && fsm.KindOf(l.Err) == fsm.NotFound {
 			if recreated := im.recreated(); recreated != nil {

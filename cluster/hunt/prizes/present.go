@@ -12,19 +12,19 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Present returns a copy of a team's prizes with their titles, codes and tickets. If h is nil or older than a win,
-// that prize is shown as pending, because an older document may have another code in its position.
+// Present returns a copy of a team's prizes with their titles, codes and tickets. If h is older than a win, as in a
+// stale read, that prize is shown as pending, because an older document may have another code in its position.
 func Present(e engine.Engine, h *catalog.Hunt, team fsm.TeamID, prizes []view.TeamPrize) []view.TeamPrize {
 	prizes = slices.Clone(prizes)
 	for i := range prizes {
 		p := &prizes[i]
-		if p.State == view.PrizeWon && (h == nil || h.Version < p.Version) {
+		if p.State == view.PrizeWon && h.Version < p.Version {
 			*p = view.TeamPrize{ID: p.ID}
 		}
-		if h == nil || h.Document.Prize(p.ID) == nil {
+		declared := h.Document.Prize(p.ID)
+		if declared == nil {
 			continue
 		}
-		declared := h.Document.Prize(p.ID)
 		p.Title = declared.DisplayTitle()
 		p.Clue = declared.Clue
 		if p.State == view.PrizeWon {

@@ -2,6 +2,7 @@ package prizes
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"cairn/cluster/hunt/command"
@@ -18,36 +19,63 @@ const (
 	stepTimeout = 1500 * time.Millisecond
 )
 
-// Settle decides the pending prizes of a submission, and completes all of them as Present does. What it cannot
-// decide in time remains pending, and Maintain finishes it. It authorizes nothing.
-func (s *Service) Settle(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission) {
-	s.SettleIn(ctx, "", hunt, team, result)
+// Settle decides the pending prizes of a submission, and calls Complete. What it cannot decide in time remains
+// pending, and Maintain finishes it. It authorizes nothing.
+func (s *Service) Settle(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission) error {
+	return s.SettleIn(ctx, "", hunt, team, result)
 }
 
 // SettleIn is Settle with the titles that suit an Accept-Language header.
 func (s *Service) SettleIn(
 	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
-) {
-	if result == nil || len(result.Prizes) == 0 {
-		return
+) error {
+	if result == nil {
+		return nil
 	}
-	deadline := time.Now().Add(settleTimeout)
-	var version uint64
-	for i := range result.Prizes {
-		p := &result.Prizes[i]
-		if p.State == view.PrizePending && ctx.Err() == nil && time.Now().Before(deadline) {
-			claimant := view.Claimant{Team: team, Generation: p.Generation}
-			if outcome, ok := s.claim(ctx, batchKey{hunt, p.ID, p.Version}, claimant); ok {
-				*p = outcome
-			}
+	if slices.ContainsFunc(result.Prizes, func(p view.TeamPrize) bool { return p.State == view.PrizePending }) {
+		s.claimAll(ctx, hunt, team, result.Prizes)
+	}
+	return s.Complete(ctx, language, hunt, team, result)
+}
+
+func (s *Service) claimAll(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, prizes []view.TeamPrize) {
+	timeout := settleTimeout
+	if deadline, ok := ctx.Deadline(); ok { // the solve is committed, so its response must not time out
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	// Other requests may depend on this one to send their batch.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	defer cancel()
+	for i, p := range prizes {
+		if p.State != view.PrizePending || ctx.Err() != nil {
+			continue
 		}
-		version = max(version, p.Version)
+		claimant := view.Claimant{Team: team, Generation: p.Generation}
+		if outcome, ok := s.claim(ctx, batchKey{hunt, p.ID, p.Version}, claimant); ok {
+			prizes[i] = outcome
+		}
+	}
+}
+
+// Complete applies Present to a submission. It returns OutcomeUnknown if this node cannot load the code of a win.
+func (s *Service) Complete(
+	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
+) error {
+	if len(result.Prizes) == 0 {
+		return nil
+	}
+	var version uint64
+	for _, p := range result.Prizes {
+		if p.State == view.PrizeWon {
+			version = max(version, p.Version)
+		}
 	}
 	h, err := s.catalog.LoadVersion(ctx, hunt, version)
-	if err == nil {
-		h = h.In(language)
+	if err != nil {
+		return fsm.Errorf(fsm.OutcomeUnknown, "cannot load the hunt's prizes; repeat the request with the same key")
 	}
-	result.Prizes = Present(s.engine, h, team, result.Prizes)
+	result.Prizes = Present(s.engine, h.In(language), team, result.Prizes)
+	return nil
 }
 
 type batchKey struct {
@@ -78,7 +106,9 @@ func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (
 	s.mu.Unlock()
 
 	if b != previous {
-		s.send(context.WithoutCancel(ctx), key, b, previous)
+		s.send(ctx, key, b, previous)
+		outcome, ok := b.outcomes[team]
+		return outcome, ok
 	}
 	select {
 	case <-b.done:
@@ -91,10 +121,11 @@ func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (
 
 func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	defer close(b.done)
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
 	if previous != nil {
-		<-previous.claimed // its deadline is earlier
+		select {
+		case <-previous.claimed:
+		case <-ctx.Done():
+		}
 	}
 	s.mu.Lock()
 	b.closed = true

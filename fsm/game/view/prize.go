@@ -87,6 +87,7 @@ type Ledger struct {
 	Version     uint64   `cbor:"2,keyasint,omitempty"` // of the rules in the owner's partition
 	Winners     []Winner `cbor:"3,keyasint,omitempty"` // those that the request concerns
 	Gone        bool     `cbor:"4,keyasint,omitempty"` // the other teams of a claim have missed the prize
+	Undelivered int      `cbor:"5,keyasint,omitempty"` // the number of such winners
 }
 
 // GetLedger returns a prize's status, and its winners with numbers above After.

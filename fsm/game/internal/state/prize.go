@@ -22,11 +22,14 @@ type Outcome struct {
 // IsFinal reports whether o is an outcome that may be shown.
 func (o *Outcome) IsFinal() bool { return o.Prize != "" && (o.Number == 0 || o.Version != 0) }
 
-const outcomeMemory = 80
+const outcomeMemory = 128
 
 // Outcome returns the team's outcome for a prize, which is zero if it has none.
 func (t *Team) Outcome(prize string) Outcome {
-	for _, o := range t.outcomes {
+	if t.rare == nil {
+		return Outcome{}
+	}
+	for _, o := range t.rare.outcomes {
 		if o.Prize == prize {
 			return o
 		}
@@ -36,14 +39,14 @@ func (t *Team) Outcome(prize string) Outcome {
 
 // SetOutcome adds or replaces an outcome.
 func (t *Team) SetOutcome(o Outcome) {
-	t.AddWork(len(t.outcomes))
-	o.Prize = strings.Clone(o.Prize)
-	if i := slices.IndexFunc(t.outcomes, func(old Outcome) bool { return old.Prize == o.Prize }); i >= 0 {
-		t.outcomes[i] = o
-		return
+	if t.Outcome(o.Prize).Prize == "" {
+		t.Retained += int32(outcomeMemory + len(o.Prize))
 	}
-	t.outcomes = append(t.outcomes, o)
-	t.Retained += int32(outcomeMemory + len(o.Prize))
+	o.Prize = strings.Clone(o.Prize)
+	rare := t.editRare()
+	t.AddWork(len(rare.outcomes))
+	others := slices.DeleteFunc(slices.Clone(rare.outcomes), func(old Outcome) bool { return old.Prize == o.Prize })
+	rare.outcomes = append(others, o)
 }
 
 // Claimant returns the identity under which t wins prizes.

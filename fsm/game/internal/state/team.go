@@ -29,6 +29,7 @@ type Team struct {
 	work            int32 // see maxWork
 	Retained        int32 // bytes that events have added outside the lists that estimateMemory counts
 	HintWhileClosed bool  // a charge has IfSolved
+	LostSolve       bool  // one of its solves was revoked
 	Memory          int64 // the result of estimateMemory
 
 	Generation      uint32 // of the valid token, from 1
@@ -57,14 +58,11 @@ type Team struct {
 
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
-	outcomes  []Outcome // of prizes
-	LostSolve bool      // one of its solves was revoked
-
 	Hints       map[HintKey]struct{}
 	Charges     []Charge // except for wrong answers
 	Wrong       []WrongAnswer
 	Adjustments []Adjustment
-	offline     *offlinePlay // nil for most teams
+	rare        *rareState // nil for most teams
 
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds
