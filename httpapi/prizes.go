@@ -82,7 +82,9 @@ func restCollection(v *prizes.Collection, err error) (*rest.Collection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Collection{Prize: v.Prize, Title: v.Title, Winner: restWinner(&v.Winner), AlreadyCollected: v.Repeated}, nil
+	return &rest.Collection{
+		Prize: v.Prize, Title: v.Title, Winner: restWinner(&v.Winner), AlreadyCollected: v.Repeated,
+	}, nil
 }
 
 func revokePrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) {

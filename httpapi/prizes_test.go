@@ -244,7 +244,8 @@ func TestPrizeCollection(t *testing.T) {
 		t.Error("the prize is not shown as collected")
 	}
 	h.expect(404, "POST", "/prizes:redeem", body[:15]+"AAAA"+body[19:])
-	h.wantStatus(t, 404, "POST", "/v1/hunts/"+string(h.runAgain(t, "h", "{}").ID)+"/prizes:redeem", apitest.Organizer, body)
+	run := h.runAgain(t, "h", "{}")
+	h.wantStatus(t, 404, "POST", "/v1/hunts/"+string(run.ID)+"/prizes:redeem", apitest.Organizer, body)
 	h.expect(404, "POST", "/prizes/mug/winners/blue/collect", "")
 	h.expect(200, "POST", "/prizes/mug/winners/red/revoke", "")
 	h.expect(409, "POST", "/prizes:redeem", body)

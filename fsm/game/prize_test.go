@@ -47,7 +47,8 @@ func newPrizePartition(t *testing.T, count uint32) *prizePartition {
 
 func (p *prizePartition) install(version uint64, count uint32, recovered uint64) {
 	p.send(partition.InstallHunt("h", 1, version, fsm.Layout{}, uncompressed(&rules.Hunt{
-		Clues: []rules.Clue{{ID: "a"}}, Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: count}}, Recovered: recovered,
+		Clues: []rules.Clue{{ID: "a"}}, Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: count}},
+		Recovered: recovered,
 	})))
 }
 
@@ -279,7 +280,8 @@ func TestCheckpointHidesPrizes(t *testing.T) {
 	checkpoint := func(count, number uint32) []byte {
 		p := newPrizePartition(t, count)
 		p.solve("red", "k")
-		if err := p.record(1, view.Winner{Claimant: view.Claimant{Team: "red", Generation: 1}, Number: number}); err != nil {
+		w := view.Winner{Claimant: view.Claimant{Team: "red", Generation: 1}, Number: number}
+		if err := p.record(1, w); err != nil {
 			t.Fatal(err)
 		}
 		c, err := p.read().GetCheckpoint(GetCheckpoint{Team: "red"})

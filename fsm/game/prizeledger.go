@@ -240,7 +240,8 @@ func (r Reader) GetLedger(q view.GetLedger) (*view.Ledger, error) {
 	l := r.hunt.ledgerOf(owner)
 	out := r.hunt.viewLedger(owner)
 	add := func(number uint32) bool {
-		if w, _ := l.winners.Get(number); number != q.After && len(out.Winners) < q.Limit {
+		if number != q.After && len(out.Winners) < q.Limit {
+			w, _ := l.winners.Get(number)
 			out.Winners = append(out.Winners, w)
 		}
 		return len(out.Winners) < q.Limit

@@ -8,7 +8,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// partitionsBudget returns what the notices, and the bytes reserved for the document and winners, leave of a hunt's budget.
+// partitionsBudget returns what the notices, and the bytes reserved for the document and winners, leave of a
+// hunt's budget.
 func partitionsBudget(entry *controller.Hunt, reserved int) int64 {
 	return max(entry.Budget-entry.NoticeBudget()-int64(reserved), 1)
 }

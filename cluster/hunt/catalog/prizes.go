@@ -35,7 +35,8 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 		return nil
 	}
 	if entry.Version < version {
-		return fsm.Errorf(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
+		return fsm.Errorf(fsm.PreconditionFailed,
+			"hunt %s is at version %d, not %d: read it again and repeat your change",
 			next.ID, entry.Version, version)
 	}
 	h, err := c.Compile(st, entry)
@@ -58,7 +59,8 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	}
 	// The first check spares players the fence of an edit that is rejected.
 	owner := rules.PrizeOwner(old.ID)
-	l, _, err := query.Team(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default, view.GetLedger{Prize: old.ID})
+	l, _, err := query.Team(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
+		view.GetLedger{Prize: old.ID})
 	if err != nil {
 		return err
 	}

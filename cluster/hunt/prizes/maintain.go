@@ -50,7 +50,8 @@ func (s *Service) Maintain(ctx context.Context) {
 				jobs.Go(func() error {
 					err := s.finish(ctx, r, ref, work)
 					if query.IgnoreNotFound(err) != nil && !command.Unconfirmed(err) && ctx.Err() == nil {
-						s.log.Warn("failed to settle a prize; will retry", "hunt", ref.ID, "prize", work.Prize, "err", err)
+						s.log.Warn("failed to settle a prize; will retry",
+							"hunt", ref.ID, "prize", work.Prize, "err", err)
 					}
 					return nil
 				})

@@ -146,7 +146,9 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 }
 
 // recordClaim records the owner's response to a claim, and returns the outcomes that the teams then have.
-func (o owner) recordClaim(ctx context.Context, teams []view.Claimant, l *view.Ledger) map[view.Claimant]view.TeamPrize {
+func (o owner) recordClaim(
+	ctx context.Context, teams []view.Claimant, l *view.Ledger,
+) map[view.Claimant]view.TeamPrize {
 	decisions := l.Winners
 	won := map[view.Claimant]bool{}
 	for _, w := range l.Winners {

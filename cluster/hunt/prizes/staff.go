@@ -118,7 +118,9 @@ func (s *Service) lookup(
 }
 
 // authorize returns the owner of a prize that the hunt has.
-func (s *Service) authorize(ctx context.Context, session *access.Session, need access.Level, prize string) (owner, error) {
+func (s *Service) authorize(
+	ctx context.Context, session *access.Session, need access.Level, prize string,
+) (owner, error) {
 	if err := session.Require(need); err != nil {
 		return owner{}, err
 	}
@@ -127,7 +129,9 @@ func (s *Service) authorize(ctx context.Context, session *access.Session, need a
 }
 
 // describe adds the names and codes.
-func (s *Service) describe(ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner) []Winner {
+func (s *Service) describe(
+	ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner,
+) []Winner {
 	out := make([]Winner, len(list))
 	var q view.GetTeamNames
 	for i, w := range list {
@@ -189,12 +193,15 @@ func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text
 	if err != nil {
 		return nil, err
 	}
-	return s.collect(ctx, session, s.owner(session.Ref(), t.Prize), key, &game.MarkWinner{Winner: t.Team, Number: t.Number})
+	o := s.owner(session.Ref(), t.Prize)
+	return s.collect(ctx, session, o, key, &game.MarkWinner{Winner: t.Team, Number: t.Number})
 }
 
 // Collect marks the prize of the request's team as collected. For number, see game.MarkWinner. It needs
 // access.Organize.
-func (s *Service) Collect(ctx context.Context, session *access.Session, key, prize string, number uint32) (*Collection, error) {
+func (s *Service) Collect(
+	ctx context.Context, session *access.Session, key, prize string, number uint32,
+) (*Collection, error) {
 	o, err := s.authorize(ctx, session, access.Organize, prize)
 	if err != nil {
 		return nil, err
@@ -246,7 +253,8 @@ func (s *Service) Revoke(ctx context.Context, session *access.Session, prize str
 	if err != nil {
 		return nil, err
 	}
-	l, p, err := s.mark(ctx, session, o, "prize.revoke", &game.MarkWinner{Winner: session.Team(), Number: number, Revoke: true})
+	cmd := &game.MarkWinner{Winner: session.Team(), Number: number, Revoke: true}
+	l, p, err := s.mark(ctx, session, o, "prize.revoke", cmd)
 	if err != nil {
 		return nil, err
 	}
