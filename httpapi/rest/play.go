@@ -98,6 +98,7 @@ type Clue struct {
 	Tags         []string          `json:"tags,omitempty"`           // labels, such as a category
 	Meta         json.RawMessage   `json:"meta,omitempty"`           // any JSON, for the organizer's own apps
 	Finish       bool              `json:"finish,omitempty"`         // solving it ends the team's play
+	Prizes       []string          `json:"prizes,omitempty"`         // the ids of the prizes for solving it
 	UnlockedAt   *fsm.Time         `json:"unlocked_at,omitempty"`    // when the team got the clue
 	ClosesAt     *fsm.Time         `json:"closes_at,omitempty"`      // from then on, guesses get clue_closed
 	WrongAnswer  *WrongAnswerPrice `json:"wrong_answer,omitempty"`   // present if wrong answers have a price

@@ -35,6 +35,11 @@ func (d *Document) ClueContent(c *Clue) content.Clue {
 		After:    c.After,
 		Solution: c.Solution,
 	}
+	for i := range d.Prizes {
+		if d.Prizes[i].Clue == c.ID {
+			out.Prizes = append(out.Prizes, d.Prizes[i].ID)
+		}
+	}
 	for _, h := range c.Hints {
 		out.Hints = append(out.Hints, content.Hint{ID: h.ID, Text: h.Text})
 	}

@@ -32,7 +32,7 @@ func Clue(c *content.ClueView) rest.Clue {
 		UnlockedAt: Time(c.UnlockedAt), ClosesAt: Time(c.ClosesAt), Skip: restSkipOffer(c.Skip),
 		Files:         List(c.Files, restFile),
 		NextAttemptAt: Time(c.NextAttemptAt), Hints: List(c.Hints, restHint), Finish: c.Finish,
-		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
+		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves, Prizes: c.Prizes,
 		Directions: c.Directions, After: c.After, Arrive: restArrival(c),
 	}
 	if w := c.Wrong; w.Cost != 0 || w.Penalty != 0 {

@@ -48,6 +48,7 @@ type Clue struct {
 	Worth
 	After    string
 	Solution string
+	Prizes   []string // ids; packs do not have them
 }
 
 // Heading is the part of a clue that its unlock reveals.

@@ -29,6 +29,7 @@ type ClueView struct {
 	Hints       []HintView
 	Files       []File
 	Form        Form
+	Prizes      []string
 	Tags        []string
 	Meta        string // JSON; empty if the clue has none
 }
@@ -43,6 +44,7 @@ func (c *Clue) View(progress view.Clue) ClueView {
 	}
 	v.FirstSolves = c.FirstSolves
 	v.Finish = c.Finish
+	v.Prizes = c.Prizes
 	if progress.Away {
 		v.Form = c.ArrivalForm
 		v.AutoCheckIn = c.AutoArrive
