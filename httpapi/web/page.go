@@ -66,15 +66,18 @@ const defaultTileOrigin = "https://tile.openstreetmap.org"
 // setPolicies sets the security headers of a page.
 func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 	sources := "media-src 'self'; img-src 'self'"
-	camera := "()" // and the microphone, for videos
+	camera := "()"
+	microphone := "()"
 	geolocation := "()"
 	switch entry {
 	case Docs:
 		sources = "img-src 'self' data:" // the viewer's icons
 	case Admin:
 		// Uploads are previewed from blob: URLs, and a pin can be placed at the organizer's position.
-		sources = strings.TrimSpace("media-src 'self' blob:; img-src 'self' blob: data: " + defaultTileOrigin +
-			" " + tileOrigin)
+		// Staff scan the tickets of prizes with the player app's QR decoder.
+		sources = strings.TrimSpace("worker-src blob:; media-src 'self' blob:; img-src 'self' blob: data: " +
+			defaultTileOrigin + " " + tileOrigin)
+		camera = "(self)"
 		geolocation = "(self)"
 	case Player:
 		// Photos are previewed from blob: URLs, and the QR decoder starts its worker from one.
@@ -82,11 +85,12 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 			"worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin,
 		)
 		camera = "(self)"
+		microphone = "(self)" // for videos
 		geolocation = "(self)"
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
 	compass := geolocation // the three sensors of an absolute orientation
-	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+camera+
+	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+microphone+
 		", accelerometer="+compass+", gyroscope="+compass+", magnetometer="+compass+", payment=(), usb=()")
 	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
 	h.Set("Referrer-Policy", "strict-origin")

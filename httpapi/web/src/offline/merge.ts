@@ -23,7 +23,7 @@ export function lastReset(timeline: TeamEvent[]): number {
  */
 export function merge(server: GameState, local: Output): GameState {
   if (lastReset(server.timeline) > lastReset(local.timeline)) return server;
-  const team = { ...server.team, ...local.team };
+  const team = { ...server.team, ...local.team, prizes: server.team?.prizes }; // only the server awards them
   const clues = new Map(local.clues.clues.map((clue) => [clue.id, clue]));
   for (const clue of server.clues) {
     const own = clues.get(clue.id);

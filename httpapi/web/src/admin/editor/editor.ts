@@ -3,6 +3,7 @@
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
 import { Cell } from '../../data/observable';
+import { CodeLists } from './codes';
 import { equal, isObject, type JsonObject, type Value } from './json';
 import { merge, type Conflict, type Side } from './merge';
 
@@ -76,6 +77,7 @@ export function isDirty({ base, document, unparsed }: Draft): boolean {
 
 export class Editor {
   readonly state: Cell<EditorState>;
+  private readonly codes = new CodeLists();
   private timer?: ReturnType<typeof setTimeout>;
   private storeTimer?: ReturnType<typeof setTimeout>;
   private closed = false;
@@ -88,6 +90,7 @@ export class Editor {
     draft: Draft,
   ) {
     this.state = new Cell<EditorState>({ ...draft, undo: [], redo: [] });
+    this.codes.abridge(draft.base.document); // unparsed YAML may have its markers
     void this.check();
   }
 
@@ -220,7 +223,8 @@ export class Editor {
   private async check(): Promise<void> {
     clearTimeout(this.timer);
     const { document, unparsed } = this.state.get();
-    const result = await this.server.validate(unparsed ?? document).catch(() => undefined);
+    const abridged = this.codes.abridge(document);
+    const result = await this.server.validate(unparsed ?? abridged).catch(() => undefined);
     const now = this.state.get();
     if (now.document !== document || now.unparsed !== unparsed) return;
     if (!result) {
@@ -229,7 +233,7 @@ export class Editor {
     }
     const parsed = unparsed === undefined ? document : (result.document as Value);
     if (unparsed !== undefined && isObject(parsed)) {
-      this.edit(() => parsed, 'yaml');
+      this.edit(() => this.codes.restore(parsed), 'yaml');
       this.editYaml(undefined);
       clearTimeout(this.timer);
     }

@@ -155,7 +155,10 @@ export function rename(document: JsonObject, list: List, from: string, to: strin
   for (const each of ['rounds', 'clues'] as const) {
     changed = mapItems(changed, each, (item) => ({ ...item, unlock: condition(item.unlock) }));
   }
-  if (list === 'clues') return withoutRestored(changed);
+  if (list === 'clues') {
+    const prizes = changed.prizes && asList(changed.prizes).map((prize) => swap(asObject(prize), 'clue'));
+    return withoutRestored({ ...changed, prizes });
+  }
   return mapDivisionRounds(changed, (rounds) => rounds.map((round) => (round === from ? to : round)));
 }
 

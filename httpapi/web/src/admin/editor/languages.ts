@@ -24,6 +24,7 @@ export function isTextAt(document: JsonObject, path: Path): boolean {
 /** Returns a copy of a draft with each text replaced. */
 function mapTexts(document: JsonObject, change: (text: Json, path: Path) => Value): JsonObject {
   function visit(value: Value, path: Path): Value {
+    if (path.at(-1) === 'codes') return value; // there may be 100,000
     if ((typeof value === 'string' || isTranslations(value)) && isTextAt(document, path)) return change(value!, path);
     if (Array.isArray(value)) return value.map((item, i) => visit(item, [...path, i]) ?? item);
     if (!isObject(value)) return value;

@@ -1,6 +1,7 @@
 import type { Schemas, Team } from '../../data/model';
 import { api, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
+import { CodeLists } from './codes';
 import type { Server } from './editor';
 import { rehearsedTeams, type Rehearsal } from './findings';
 import type { JsonObject } from './json';
@@ -26,7 +27,7 @@ export async function readTeams(hunt: string): Promise<Team[]> {
 
 /** Plays a valid document with simulated teams, which have the starts, divisions and limits of the given ones. */
 export function rehearse(document: JsonObject, teams: Team[]): Promise<Rehearsal> {
-  const rehearsal = { document: document as never, teams: rehearsedTeams(document, teams) };
+  const rehearsal = { document: new CodeLists().abridge(document) as never, teams: rehearsedTeams(document, teams) };
   return body(api.POST('/v1/hunts:rehearse', { body: rehearsal, ...withTimeout(LONG_TIMEOUT) }));
 }
 

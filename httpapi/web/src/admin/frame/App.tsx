@@ -32,6 +32,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   live: lazy(() => import('../live/LivePage')),
   inbox: lazy(() => import('../inbox/InboxPage')),
   gallery: lazy(() => import('../inbox/GalleryPage')),
+  prizes: lazy(() => import('../prizes/PrizesPage')),
   results: lazy(() => import('../results/ResultsPage')),
 };
 

@@ -1,6 +1,7 @@
 import {
   ChartColumn,
   Compass,
+  Gift,
   Images,
   Inbox,
   PencilRuler,
@@ -23,6 +24,7 @@ export const icons = {
   live: Radio,
   inbox: Inbox,
   gallery: Images,
+  prizes: Gift,
   results: Trophy,
 };
 
@@ -30,11 +32,13 @@ export type Section = keyof typeof icons;
 
 /** Returns the sections that a user's role permits. The server enforces the permissions. */
 export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; ofHunt: Section[] } {
+  const prizes: Section[] = hunt?.has_prizes ? ['prizes'] : [];
+  const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
     global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster', 'audit'] : ['hunts', 'audit'],
     ofHunt:
       role === 'judge'
-        ? ['inbox', 'gallery']
-        : ['build', hunt?.registration === 'visitors' ? 'visits' : 'teams', 'live', 'inbox', 'gallery', 'results'],
+        ? ['inbox', 'gallery', ...prizes]
+        : ['build', teams, 'live', 'inbox', 'gallery', ...prizes, 'results'],
   };
 }

@@ -4,6 +4,7 @@ import {
   Download,
   Eraser,
   Flag,
+  Gift,
   Image,
   KeyRound,
   Lightbulb,
@@ -55,6 +56,10 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   question_answered: [MessageSquare, 'info'],
   photo_accepted: [Check, 'good'],
   photo_rejected: [X, 'bad'],
+  prize_won: [Gift, 'good'],
+  prize_missed: [Gift, 'neutral'],
+  prize_collected: [Gift, 'info'],
+  prize_revoked: [Gift, 'bad'],
   correct: [Check, 'good'],
   partial: [Check, 'info'],
   pending: [Image, 'info'],
@@ -64,11 +69,15 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   not_there: [MapPinOff, 'warn'],
 };
 
-function describe({ type, verdict, kind, value, form, after = 'solved' }: TeamEvent, clue: string): string {
+function describe(
+  { type, verdict, kind, value, form, after = 'solved' }: TeamEvent,
+  clue: string,
+  prize: string,
+): string {
   type Sentences = Partial<Record<string, string | ((_: typeof values) => string)>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
-  const values = { clue, hasClue: !!clue, amount, form: form ?? 'photo' };
+  const values = { clue, prize, hasClue: !!clue, amount, form: form ?? 'photo' };
   if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
   if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
   if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);
@@ -145,7 +154,8 @@ export function Timeline({ team }: { team: Team }) {
 function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: boolean }) {
   const hunt = useHunt();
   const [icon, tone] = looks[event.type === 'submission' ? event.verdict! : event.type] ?? [Circle, 'neutral'];
-  const title = describe(event, clueTitle(hunt, event.clue));
+  const prize = team.prizes?.find(({ id }) => id === event.prize)?.title ?? event.prize ?? '';
+  const title = describe(event, clueTitle(hunt, event.clue), prize);
   const time = parseDuration(event.penalty);
   const claim = delayedClaim(event);
   const note = (

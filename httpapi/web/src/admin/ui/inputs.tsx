@@ -1,7 +1,8 @@
 import { Check, Copy, Search } from 'lucide-preact';
-import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { useId, type ComponentProps, type ReactNode } from 'preact/compat';
 import { frame as text } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
+import { useCopy } from '../../ui/clipboard';
 
 interface Labeled<T> {
   label: string;
@@ -100,28 +101,10 @@ export function SearchBox({ label, value, onChange }: Labeled<string>) {
   );
 }
 
-/** The Clipboard API needs a secure context, which a laptop on a LAN is not. */
-async function copy(value: string, beside: Element): Promise<void> {
-  if (navigator.clipboard) return navigator.clipboard.writeText(value);
-  const area = Object.assign(document.createElement('textarea'), { value, className: 'visually-hidden' });
-  beside.after(area);
-  area.select();
-  document.execCommand('copy');
-  area.remove();
-  (beside as HTMLElement).focus();
-}
-
 /** Copies a value to the clipboard. If compact, it shows only its icon. */
 export function CopyButton({ label, value, compact }: { label: string; value: string; compact?: boolean }) {
-  const [copied, setCopied] = useState(false);
-  useEffect(() => {
-    const timer = copied ? setTimeout(setCopied, 2000, false) : undefined;
-    return () => clearTimeout(timer);
-  }, [copied]);
-  const props = {
-    icon: copied ? Check : Copy,
-    onClick: (event: Event) => void copy(value, event.currentTarget as Element).then(() => setCopied(true)),
-  };
+  const { copied, onClick } = useCopy(value);
+  const props = { icon: copied ? Check : Copy, onClick };
   if (compact) return <IconButton variant="quiet" label={copied ? text.copied : label} {...props} />;
   return (
     <Button aria-live="polite" {...props}>

@@ -8,6 +8,7 @@ import { Markdown } from '../../ui/Markdown';
 import { Progress } from '../../ui/Progress';
 import { Link } from '../../ui/router';
 import { usePosition } from '../device/position';
+import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { CodeBox } from '../guess/CodeBox';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
@@ -50,6 +51,7 @@ export function ClueList() {
       <RejectedGuesses />
       <DelayedGuesses />
       <Story />
+      <Prizes show="all" />
       <Rounds />
     </div>
   );

@@ -7,6 +7,7 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { goBack } from '../../ui/router';
 import { Boundary } from '../frame/Boundary';
+import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { Answer } from '../guess/Answer';
 import { Guesses } from '../guess/Guesses';
@@ -72,6 +73,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
   return (
     <>
       <Heading clue={clue} arrived={arrived} />
+      {isOpen(clue) && <Prizes show="all" clue={clue.id} />}
       {notices
         .filter((notice) => notice.clue === clue.id)
         .map((notice) => (

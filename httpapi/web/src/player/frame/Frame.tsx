@@ -11,6 +11,7 @@ import { Boundary } from './Boundary';
 import { ConnectionButton } from './ConnectionButton';
 import './frame.css';
 import { News } from './News';
+import { Prizes } from './Prizes';
 import { Score, TimeLeft } from './Status';
 import { Tabs } from './Tabs';
 
@@ -38,6 +39,7 @@ export function Frame({ children }: { children: ReactNode }) {
         <Banners />
         <Boundary key={section}>{children}</Boundary>
         <News />
+        <Prizes show="dialog" />
         <FinishQuestion />
         <Suspense fallback={null}>{phase === 'playing' && clues.some(placeOf) && <Arrivals />}</Suspense>
       </main>

@@ -11,6 +11,7 @@ import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
 import { describePrice, solvers } from '../clues/summary';
 import { problemMessage } from '../errors';
+import { Prizes } from '../frame/Prizes';
 import { usePlay } from '../usePlay';
 import { describeGuess, rejection, verdictStyle, type ClueEntry } from './entries';
 import './guess.css';
@@ -153,6 +154,7 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         {points > 0 && <strong className="solved-points">{format.signed(points)}</strong>}
       </div>
       {result?.reply && <Markdown text={result.reply} />}
+      <Prizes show="outcomes" clue={clue.id} />
       <Chapter text={clue.after} />
       {result && Date.parse(result.at) >= Date.parse(hunt.ends_at ?? '') && !result.ranked && (
         <p className="muted">{t.verdict.unranked}</p>

@@ -9,6 +9,7 @@ import { Thumbnail } from '../../ui/Picture';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
+import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { divisionOf, finalStatus, timesOf } from '../standing';
@@ -34,6 +35,7 @@ export function Results() {
     <div className="page">
       <Summary rank={rank} row={row} held={held} />
       <AsOf time={ranks.asOf} />
+      <Prizes show="outcomes" />
       <Story />
       <Link to="keepsake" className="button primary">
         <Medal /> {t.keepsake.open}

@@ -11,6 +11,7 @@ import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { useAction } from '../errors';
 import { Boundary } from '../frame/Boundary';
+import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { PrivacyButton } from '../join/PrivacyNotice';
@@ -45,6 +46,7 @@ export function TeamScreen() {
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
         </p>
       </div>
+      <Prizes show="outcomes" />
       <AddPhone primary />
       <section className="card stack">
         <h2>{t.team.phone}</h2>
@@ -145,6 +147,7 @@ function SignOut() {
           onClose={() => setAsking(false)}
         >
           {queued > 0 && <Callout tone="bad">{t.team.signOutQueued({ n: queued })}</Callout>}
+          <Prizes show="warning" />
           <p>{words.signOutHelp}</p>
         </Confirm>
       )}

@@ -13,6 +13,7 @@ import * as f from './fields';
 import { Languages } from './Languages';
 import { MarkdownField, UploadButton } from './media';
 import { OfflineSettings, type OfflineProps } from './Offline';
+import { Prizes } from './Prizes';
 import { GroupProblems } from './problems';
 import { Stations } from './Stations';
 import { Story } from './Story';
@@ -89,6 +90,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           </f.Columns>
         )}
       </f.Section>
+      <Prizes hunt={hunt} />
       <Languages hunt={hunt} saved={saved} />
       <Brand at={hunt.at('brand').optional} />
       <Privacy hunt={hunt} />

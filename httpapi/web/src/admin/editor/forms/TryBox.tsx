@@ -34,7 +34,12 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
     const position = located && point ? { ...point, accuracy_m: ACCURACY_M } : undefined;
     if (!answer && !position) return;
     const request = ++latest.current;
-    const guess = { document: { ...document, clues: [clue] }, clue: idOf(clue), answer: answer || undefined, position };
+    const guess = {
+      document: { ...document, prizes: undefined, clues: [clue] },
+      clue: idOf(clue),
+      answer: answer || undefined,
+      position,
+    };
     const outcome = await body(api.POST('/v1/hunts:try', { body: guess as Schemas['NewTrial'] })).then(
       (trial) => ({ trial }),
       (cause) => ({ error: asApiError(cause).code === 'invalid' ? catalog.trial.invalid : errorMessage(cause) }),

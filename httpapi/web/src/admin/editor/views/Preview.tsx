@@ -29,7 +29,11 @@ function useTeamView(document: JsonObject, clue: JsonObject, away: boolean) {
   const [result, setResult] = useState<{ view?: Clue; error?: string }>({});
   useEffect(() => {
     let current = true;
-    const request = { document: { ...document, rounds: undefined, clues: [clue] }, clue: idOf(clue), away };
+    const request = {
+      document: { ...document, rounds: undefined, prizes: undefined, clues: [clue] },
+      clue: idOf(clue),
+      away,
+    };
     const load = () =>
       body(api.POST('/v1/hunts:preview', { body: request as Schemas['NewPreview'] })).then(
         (view) => current && setResult({ view }),

@@ -3,7 +3,10 @@ import { useRef } from 'preact/compat';
 import { editor as catalog } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { saveFile } from '../../data';
+import { attempt } from '../../ui';
+import { allCodes } from '../codes';
 import { ProblemIcon } from '../forms/problems';
+import { validate } from '../server';
 import type { ViewProps } from '../Workspace';
 
 /** The draft as a hunt file. Code editors for the web inject styles, which the page's policy forbids. */
@@ -13,6 +16,12 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
   // Typing into the text of an earlier document would revert the change since.
   const outdated = unparsed === undefined && check?.document !== document;
   const lines = text.split('\n');
+
+  async function download() {
+    // The text has markers in place of long lists of codes.
+    const complete = allCodes(document).length > 0 ? (await validate(document)).yaml : undefined;
+    saveFile(`${hunt}.yaml`, new Blob([complete ?? text]));
+  }
 
   function goTo(line: number) {
     const start = lines.slice(0, line - 1).reduce((sum, { length }) => sum + length + 1, 0);
@@ -26,11 +35,7 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
     <div className="editor-yaml-view">
       <div className="editor-toolbar row">
         <p className="grow muted small">{catalog.yaml.help}</p>
-        <IconButton
-          icon={Download}
-          label={catalog.yaml.download}
-          onClick={() => saveFile(`${hunt}.yaml`, new Blob([text]))}
-        />
+        <IconButton icon={Download} label={catalog.yaml.download} onClick={() => attempt(download)} />
       </div>
       <div className="editor-yaml" dir="ltr">
         <div className="editor-yaml-sheet">

@@ -1,0 +1,98 @@
+import { ScanLine } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { frame, prizes as text } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { api, body, useHunt, useQuery, useStaff, type Schemas } from '../data';
+import { clueTitle } from '../teams/shared';
+import { FormDialog, Loaded, Page, Panel, Stat, Stats } from '../ui';
+import './prizes.css';
+import { Scanner } from './Scanner';
+import { DownloadWinners, Winners } from './Winners';
+
+type Prize = Schemas['Prize'];
+
+export default function PrizesPage() {
+  const params = { path: { hunt: useHunt().id } };
+  const read = () => body(api.GET('/v1/hunts/{hunt}/prizes', { params }));
+  const query = useQuery('', read, { on: ['hunt', 'leaderboard'], spacing: 2000, interval: 5000 });
+  const [scanning, setScanning] = useState(false);
+  return (
+    <Page
+      title={frame.sections.prizes}
+      subtitle={text.subtitle}
+      actions={
+        <Button variant="primary" icon={ScanLine} onClick={() => setScanning(true)}>
+          {text.scan.open}
+        </Button>
+      }
+    >
+      <Loaded query={query}>
+        {({ prizes }) => prizes.map((prize) => <PrizePanel key={prize.id} prize={prize} />)}
+      </Loaded>
+      {scanning && <Scanner onClose={() => setScanning(false)} />}
+    </Page>
+  );
+}
+
+function PrizePanel({ prize }: { prize: Prize }) {
+  const hunt = useHunt();
+  const { title, clue, count, left, won = 0, collected = 0, winners = [] } = prize;
+  const remaining = left !== undefined && text.leftOf({ left, count });
+  if (useStaff().role === 'judge') return <Panel title={title}>{remaining && `${text.left}: ${remaining}`}</Panel>;
+  return (
+    <Panel
+      flush
+      title={title}
+      hint={text.forClue({ clue: clueTitle(hunt, clue) })}
+      actions={winners.length > 0 && <DownloadWinners prize={prize} />}
+    >
+      <div className="prize-summary stack">
+        {prize.suspended && <Suspension prize={prize} />}
+        {count === 0 && <Callout tone="warn">{text.empty}</Callout>}
+        <Stats>
+          <Stat label={text.left}>{remaining}</Stat>
+          <Stat label={text.won}>{format.number(won)}</Stat>
+          <Stat label={text.collected}>{format.number(collected)}</Stat>
+        </Stats>
+      </div>
+      {winners.length > 0 && <Winners prize={prize} />}
+    </Panel>
+  );
+}
+
+function Suspension({ prize }: { prize: Prize }) {
+  const words = text.resume;
+  const params = { path: { hunt: useHunt().id, prize: prize.id } };
+  const [open, setOpen] = useState(false);
+  // It has no default, because zero may give one code to two teams.
+  const [skip, setSkip] = useState('');
+  const resume = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/resume', { params, body: { skip: Number(skip) } });
+  return (
+    <Callout tone="warn" title={words.suspended}>
+      <p>{words.why}</p>
+      <Button onClick={() => setOpen(true)}>{words.action}</Button>
+      {open && (
+        <FormDialog
+          title={prize.title}
+          action={words.action}
+          disabled={!/^\d+$/.test(skip)}
+          onSubmit={resume}
+          onClose={() => setOpen(false)}
+        >
+          <Field
+            type="number"
+            min={0}
+            max={prize.left}
+            label={words.skip}
+            hint={prize.has_codes ? words.codesHelp : words.countHelp}
+            value={skip}
+            onChange={setSkip}
+          />
+        </FormDialog>
+      )}
+    </Callout>
+  );
+}

@@ -1,0 +1,138 @@
+import { ChevronRight, Gift, Hourglass, type LucideIcon } from 'lucide-preact';
+import type { ReactElement, ReactNode } from 'preact/compat';
+import 'virtual:messages/prizes';
+import { huntId, type Schemas } from '../../data';
+import { api, body } from '../../data/api';
+import { NO_EVENTS, useQuery } from '../../data/live';
+import { t } from '../../i18n';
+import { Callout, type Tone } from '../../ui/Callout';
+import { Progress } from '../../ui/Progress';
+import { usePlay } from '../usePlay';
+import { openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
+import './prizes.css';
+
+type Prize = Schemas['Prize'];
+
+export interface Props {
+  /**
+   * all: the team's prizes, and those that it can still win. outcomes: those whose clues it has solved.
+   * dialog: a prize that was just won or opened. warning: that leaving the team would lose a prize.
+   */
+  show: 'all' | 'outcomes' | 'dialog' | 'warning';
+  /** Limits the list to the prizes of one clue. */
+  clue?: string;
+}
+
+/** Milliseconds between two reads of what is left. A team's own outcome is pushed. */
+const POLL_MS = 30_000;
+/** More offers than this are folded, so that the clues stay in view. */
+const MAX_UNFOLDED = 2;
+
+export default function PrizeView({ show, clue }: Props): ReactElement | null {
+  const { team } = usePlay();
+  if (show === 'dialog') return <PrizeDialog />;
+  if (show !== 'warning') return <PrizeList show={show} clue={clue} />;
+  const holds = team.prizes?.some(({ state, collected }) => state === 'won' && !collected);
+  return holds ? <Callout tone="warn">{t.prizes.leaving}</Callout> : null;
+}
+
+/** The last response, which the next screen shows until it has its own. */
+let latest: Prize[] = [];
+
+async function readPrizes(): Promise<Prize[]> {
+  latest = (await body(api.GET('/v1/hunts/{hunt}/prizes', { params: { path: { hunt: huntId } } }))).prizes;
+  return latest;
+}
+
+/** Returns the prizes for which the team has no outcome yet. */
+function useOffers(wanted: boolean): Prize[] {
+  const { team, phase } = usePlay();
+  const active = wanted && phase !== 'ended';
+  const query = { read: readPrizes, changedBy: () => false, interval: POLL_MS, spacing: 1000 };
+  const { data = latest } = useQuery(String(active), NO_EVENTS, active ? query : undefined);
+  return data.filter(({ id, count }) => active && count > 0 && !team.prizes?.some((own) => own.id === id));
+}
+
+function PrizeList({ show, clue }: Props) {
+  const { prizes = [] } = usePlay().team;
+  const isListed = (prize: Prize | TeamPrize) => !clue || prize.clue === clue;
+  const outcomes = prizes.filter(isListed).filter(({ state }) => clue || show === 'outcomes' || state !== 'missed');
+  const offers = useOffers(show === 'all')
+    .filter(isListed)
+    .map((prize) => <Offer key={prize.id} prize={prize} onClue={!!clue} />);
+  if (outcomes.length + offers.length === 0) return null;
+  return (
+    <div className="prizes" role="group" aria-label={t.prizes.title}>
+      {outcomes.map((prize) => (
+        <Outcome key={prize.id} prize={prize} />
+      ))}
+      {offers.length > MAX_UNFOLDED ? (
+        <details className="disclosure">
+          <summary>{t.prizes.offers({ n: offers.length })}</summary>
+          <div className="prizes">{offers}</div>
+        </details>
+      ) : (
+        offers
+      )}
+    </div>
+  );
+}
+
+function Offer({ prize: { title, clue, count, left }, onClue }: { prize: Prize; onClue: boolean }) {
+  const task = usePlay().clues.find(({ id }) => id === clue)?.title;
+  const rule = onClue ? t.prizes.forThisClue : task ? t.prizes.forClue({ clue: task }) : t.prizes.forLaterClue;
+  return (
+    <Card tone={left === 0 ? 'neutral' : 'accent'} title={title}>
+      <p className="muted small">{left === 0 ? t.prizes.gone : rule}</p>
+      {!!left && (
+        <div className="prize-left row small">
+          <Progress value={left} max={count} />
+          <strong>{t.prizes.left({ left, count })}</strong>
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function Outcome({ prize }: { prize: TeamPrize }) {
+  const { id, state, title = id } = prize;
+  if (state === 'won') {
+    return (
+      <button type="button" className="prize prize-won brand" onClick={() => openPrize.set(id)}>
+        <span className="stone">
+          <Gift />
+        </span>
+        <span className="grow">
+          <span className="eyebrow">{prize.collected ? t.prizes.collected : t.prizes.won}</span>
+          <strong>
+            <bdi>{title}</bdi>
+          </strong>
+        </span>
+        <ChevronRight className="directional" />
+      </button>
+    );
+  }
+  const pending = state === 'pending';
+  return (
+    <Card tone={pending ? 'info' : 'neutral'} icon={pending ? Hourglass : Gift} title={title}>
+      <p className="muted small">{pending ? t.prizes.pending : prize.revoked ? t.prizes.revoked : t.prizes.missed}</p>
+    </Card>
+  );
+}
+
+function Card(props: { tone: Tone; icon?: LucideIcon; title: string; children: ReactNode }) {
+  const { tone, icon: Icon = Gift, title, children } = props;
+  return (
+    <div className={`prize prize-card tone-${tone}`}>
+      <span className="stone">
+        <Icon />
+      </span>
+      <div className="grow">
+        <strong>
+          <bdi>{title}</bdi>
+        </strong>
+        {children}
+      </div>
+    </div>
+  );
+}
