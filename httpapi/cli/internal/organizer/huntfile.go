@@ -248,15 +248,16 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 		return nil, nil, err
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
-	parse := document.ParseYAML
+	parse := document.ParseDraftYAML
 	ext := strings.ToLower(filepath.Ext(path))
 	if ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
-		parse = document.Parse
+		parse = document.ParseDraft
 	}
 	var files *huntfiles.Set
-	doc, err := parse(data)
+	var doc *document.Document
+	draft, err := parse(context.Background(), data)
 	if err == nil {
-		files, err = huntfiles.Resolve(doc, directoryOf(path))
+		doc, files, err = huntfiles.Load(draft, directoryOf(path))
 	}
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		for _, p := range bad.Problems {

@@ -138,6 +138,7 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 	if s.NextAttemptAt != nil {
 		p.Printf("next attempt at %s\n", term.Time(s.NextAttemptAt))
 	}
+	teamPrizesText(p, s.Prizes)
 	if len(s.Unlocked) > 0 {
 		p.Printf("unlocked %s\n", joinClues(s.Unlocked))
 	}

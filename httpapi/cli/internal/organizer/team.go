@@ -109,6 +109,7 @@ func teamText(p *term.Page, t *rest.Team) {
 	if t.Pack != "" {
 		p.Printf("pack    %s\n", t.Pack)
 	}
+	teamPrizesText(p, t.Prizes)
 	p.Printf("last    solve %s\n\n", term.Time(t.LastSolve))
 	rows := term.NewTable("CLUE", "STATE", ">ATTEMPTS", ">LEFT", "SOLVED")
 	for _, c := range t.Clues {
