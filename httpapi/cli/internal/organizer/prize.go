@@ -61,6 +61,7 @@ func prizeRevoke(a *command.App) *cobra.Command {
 wins it instead, except that a voucher code is never issued again.`,
 	})
 	c.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
+	c.Flags().IntVar(&c.Params.Number, "number", 0, "the winner's number `N`, if two winners have had the team's ID")
 	c.Confirm("confirm that the team loses the prize", "team {TEAM} would lose prize {PRIZE} permanently")
 	return c.Print(func(p *term.Page, w *rest.Winner) { p.Table(winnerTable(*w)) })
 }

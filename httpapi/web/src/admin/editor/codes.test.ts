@@ -6,7 +6,7 @@ test.each([
   ['\ufeff007\r\n\r\n B \rTAKEN\n007', { codes: ['007', 'B'], repeated: 2 }],
   ['A\nB,5 EUR', { badLine: 2 }],
   ['A\tB', { badLine: 1 }],
-  ['é'.repeat(65), { badLine: 1 }],
+  ['é'.repeat(129), { badLine: 1 }],
 ])('the codes of %j are %j', (text, expected) => {
   expect(parseCodes(text, ['TAKEN'])).toEqual(expected);
 });

@@ -2,9 +2,9 @@
 
 import { asList, asObject, isObject, type Json, type JsonObject } from './json';
 
-/** The server's limits: the codes of all prizes together, and the UTF-8 bytes of one. */
+/** The server's limits: the codes of all prizes together, and the characters of one. */
 export const MAX_CODES = 100_000;
-export const MAX_CODE_BYTES = 128;
+export const MAX_CODE_LENGTH = 128;
 
 /** Longer lists are abridged. */
 const MAX_LISTED = 100;
@@ -19,16 +19,12 @@ export function parseCodes(text: string, taken: Json[]): Parsed {
   for (const [i, line] of text.split(/\r\n?|\n/).entries()) {
     const code = line.trim();
     if (!code) continue;
-    if (/[\p{Cc}\ufffd",;]/u.test(code) || isTooLong(code)) return { badLine: i + 1 };
+    if (/[\p{Cc}\ufffd",;]/u.test(code) || code.length > MAX_CODE_LENGTH) return { badLine: i + 1 };
     if (seen.has(code)) repeated++;
     else codes.push(code);
     seen.add(code);
   }
   return { codes, repeated };
-}
-
-function isTooLong(code: string): boolean {
-  return code.length * 3 > MAX_CODE_BYTES && new TextEncoder().encode(code).length > MAX_CODE_BYTES;
 }
 
 export const allCodes = (document: JsonObject) =>

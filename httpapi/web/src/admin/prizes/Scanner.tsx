@@ -33,7 +33,7 @@ async function redeem(hunt: string, ticket: string): Promise<{ collection?: Coll
 /** Reads winners' tickets, one after another, and says whether to hand the prize over. */
 export function Scanner({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
-  /** The text of the field that replaces the camera, if any. A handheld scanner types into it too. */
+  /** The text of the field that replaces the camera, if any. A handheld scanner types into it. */
   const [typed, setTyped] = useState<string>();
   const [scan, setScan] = useState<{ ticket: string; collection?: Collection; error?: ApiError }>();
 
@@ -61,7 +61,7 @@ export function Scanner({ onClose }: { onClose: () => void }) {
   if (typed === undefined) {
     return (
       <Dialog key="camera" full title={words.open} onClose={onClose}>
-        <Viewfinder onText={(ticket) => void submit(ticket)} onType={() => setTyped('')} />
+        <Viewfinder onText={(ticket) => void submit(ticket)} onType={() => setTyped('')} typeLabel={words.handheld} />
       </Dialog>
     );
   }

@@ -120,12 +120,13 @@ function Status({ revoked, collected_at }: Winner) {
 
 function Actions({ prize, winner }: { prize: Prize; winner: Winner }) {
   const path = { hunt: useHunt().id, prize: prize.id, team: winner.team };
+  const query = { number: winner.number };
   const [asking, setAsking] = useState<'collect' | 'revoke'>();
   const team = nameOf(winner);
   const close = () => setAsking(undefined);
-  const revoke = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path } });
+  const revoke = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path, query } });
   async function collect(key: string) {
-    const params = { path, header: { 'Idempotency-Key': key } };
+    const params = { path, query, header: { 'Idempotency-Key': key } };
     const result = await body(api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/collect', { params }));
     if (!result.already_collected) return;
     throw new UserError(text.scan.alreadyHelp({ time: format.exactTime(result.winner.collected_at!) }));

@@ -73,7 +73,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
   return (
     <>
       <Heading clue={clue} arrived={arrived} />
-      {isOpen(clue) && <Prizes show="all" clue={clue.id} />}
+      {clue.prizes && isOpen(clue) && <Prizes show="all" clue={clue.id} />}
       {notices
         .filter((notice) => notice.clue === clue.id)
         .map((notice) => (

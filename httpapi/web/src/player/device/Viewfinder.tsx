@@ -13,10 +13,12 @@ interface Props {
   /** Returns a message if the text is not accepted, and scanning goes on. */
   onText: (text: string) => string | undefined;
   onType: () => void;
+  /** The label of the button that calls onType. */
+  typeLabel?: string;
 }
 
 /** Reads QR codes from the camera or from a picture. It is loaded on demand. */
-export default function Viewfinder({ onText, onType }: Props) {
+export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type }: Props) {
   const video = useRef<HTMLVideoElement>(null);
   const [cameraError, setCameraError] = useState<string>();
   const [rejection, setRejection] = useState<string>();
@@ -91,7 +93,7 @@ export default function Viewfinder({ onText, onType }: Props) {
           {t.scanner.file}
         </FileButton>
         <Button icon={Keyboard} onClick={onType}>
-          {t.scanner.type}
+          {typeLabel}
         </Button>
       </div>
     </>

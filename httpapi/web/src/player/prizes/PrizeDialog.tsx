@@ -78,9 +78,6 @@ function Ticket({ ticket, folded }: { ticket: string; folded: boolean }) {
     <div className="prize-ticket stack tight center">
       <strong>{t.prizes.show}</strong>
       <QrCode text={ticket} label={t.prizes.qr} />
-      <code className="muted" dir="ltr">
-        {ticket}
-      </code>
     </div>
   );
   if (!folded) return content;

@@ -50,12 +50,14 @@ function useOffers(wanted: boolean): Prize[] {
   const active = wanted && phase !== 'ended';
   const query = { read: readPrizes, changedBy: () => false, interval: POLL_MS, spacing: 1000 };
   const { data = latest } = useQuery(String(active), NO_EVENTS, active ? query : undefined);
-  return data.filter(({ id, count }) => active && count > 0 && !team.prizes?.some((own) => own.id === id));
+  return data.filter(({ id }) => active && !team.prizes?.some((own) => own.id === id));
 }
 
 function PrizeList({ show, clue }: Props) {
-  const { prizes = [] } = usePlay().team;
-  const isListed = (prize: Prize | TeamPrize) => !clue || prize.clue === clue;
+  const { team, clues } = usePlay();
+  const { prizes = [] } = team;
+  const ofClue = clues.find(({ id }) => id === clue)?.prizes;
+  const isListed = (prize: Prize | TeamPrize) => !clue || ofClue?.includes(prize.id);
   const outcomes = prizes.filter(isListed).filter(({ state }) => clue || show === 'outcomes' || state !== 'missed');
   const offers = useOffers(show === 'all')
     .filter(isListed)
@@ -78,9 +80,9 @@ function PrizeList({ show, clue }: Props) {
   );
 }
 
-function Offer({ prize: { title, clue, count, left }, onClue }: { prize: Prize; onClue: boolean }) {
-  const task = usePlay().clues.find(({ id }) => id === clue)?.title;
-  const rule = onClue ? t.prizes.forThisClue : task ? t.prizes.forClue({ clue: task }) : t.prizes.forLaterClue;
+function Offer({ prize: { id, title, count, left }, onClue }: { prize: Prize; onClue: boolean }) {
+  const task = usePlay().clues.find(({ prizes }) => prizes?.includes(id))?.title;
+  const rule = onClue ? t.prizes.forThisClue : task ? t.prizes.forClue({ clue: task }) : t.prizes.forFastest;
   return (
     <Card tone={left === 0 ? 'neutral' : 'accent'} title={title}>
       <p className="muted small">{left === 0 ? t.prizes.gone : rule}</p>

@@ -6,7 +6,7 @@ import { Alert, Callout } from '../../../ui/Callout';
 import { FileButton } from '../../../ui/FileButton';
 import { useHunt } from '../../data';
 import { attempt, FormDialog, TextArea } from '../../ui';
-import { allCodes, MAX_CODE_BYTES, MAX_CODES, parseCodes } from '../codes';
+import { allCodes, MAX_CODE_LENGTH, MAX_CODES, parseCodes } from '../codes';
 import { newId } from '../items';
 import { asList, asObject, asText, type Cursor, type Json, type JsonObject } from '../json';
 import * as f from './fields';
@@ -99,7 +99,7 @@ function CodesDialog({ document, onAdd, onClose }: DialogProps) {
   const parsed = useMemo(() => parseCodes(typed ? `${typed}\n${loaded}` : loaded, taken), [typed, loaded, taken]);
   const { codes = [], repeated = 0 } = 'codes' in parsed ? parsed : {};
   const tooMany = taken.length + codes.length > MAX_CODES ? words.tooMany({ max: MAX_CODES }) : undefined;
-  const error = 'badLine' in parsed ? words.badLine({ n: parsed.badLine, max: MAX_CODE_BYTES }) : tooMany;
+  const error = 'badLine' in parsed ? words.badLine({ n: parsed.badLine, max: MAX_CODE_LENGTH }) : tooMany;
   function paste(event: ClipboardEvent) {
     const pasted = event.clipboardData?.getData('text') ?? '';
     if (pasted.length <= MAX_SHOWN_PASTE) return;
