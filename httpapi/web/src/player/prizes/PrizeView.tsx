@@ -57,7 +57,7 @@ function PrizeList({ show, clue }: Props) {
   const { team, clues } = usePlay();
   const { prizes = [] } = team;
   const ofClue = clues.find(({ id }) => id === clue)?.prizes;
-  const isListed = (prize: Prize | TeamPrize) => !clue || ofClue?.includes(prize.id);
+  const isListed = (prize: Prize | TeamPrize) => !clue || prize.clue === clue || ofClue?.includes(prize.id);
   const outcomes = prizes.filter(isListed).filter(({ state }) => clue || show === 'outcomes' || state !== 'missed');
   const offers = useOffers(show === 'all')
     .filter(isListed)
