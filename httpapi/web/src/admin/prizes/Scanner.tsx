@@ -30,6 +30,8 @@ async function redeem(hunt: string, ticket: string): Promise<{ collection?: Coll
   }
 }
 
+const focus = (element: HTMLElement | null) => element?.focus();
+
 /** Reads winners' tickets, one after another, and says whether to hand the prize over. */
 export function Scanner({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
@@ -51,7 +53,7 @@ export function Scanner({ onClose }: { onClose: () => void }) {
         {collection ? <Collected {...collection} /> : error ? <Failed error={error} /> : <Loading />}
         {error?.transient && <Button onClick={() => submit(ticket)}>{t.common.retry}</Button>}
         {(collection || error) && (
-          <Button variant="primary" icon={ScanLine} onClick={() => setScan(undefined)}>
+          <Button ref={focus} variant="primary" icon={ScanLine} onClick={() => setScan(undefined)}>
             {words.next}
           </Button>
         )}
@@ -97,7 +99,7 @@ function Collected({ title, winner, already_collected }: Collection) {
 }
 
 function Failed({ error }: { error: ApiError }) {
-  const reasons: Partial<Record<string, string>> = { invalid: words.invalid, conflict: words.revoked };
+  const reasons: Partial<Record<string, string>> = { not_found: words.invalid, conflict: words.revoked };
   return error.transient ? (
     <Result tone="warn" icon={CloudOff} title={words.unknown}>
       <p>{words.unknownHelp}</p>

@@ -58,7 +58,7 @@ function PrizeList({ show, clue }: Props) {
   const { prizes = [] } = team;
   const ofClue = clues.find(({ id }) => id === clue)?.prizes;
   const isListed = (prize: Prize | TeamPrize) => !clue || prize.clue === clue || ofClue?.includes(prize.id);
-  const outcomes = prizes.filter(isListed).filter(({ state }) => clue || show === 'outcomes' || state !== 'missed');
+  const outcomes = prizes.filter(isListed);
   const offers = useOffers(show === 'all')
     .filter(isListed)
     .map((prize) => <Offer key={prize.id} prize={prize} onClue={!!clue} />);

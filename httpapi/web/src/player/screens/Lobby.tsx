@@ -12,6 +12,7 @@ import { Intro } from '../clues/Story';
 import { closeCamera, openCamera } from '../device/camera';
 import { locator } from '../device/position';
 import { useAction } from '../errors';
+import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { divisionOf, placeRules } from '../standing';
 import { usePlay } from '../usePlay';
@@ -36,6 +37,7 @@ export function Lobby() {
         {rules && <p className="muted">{rules}</p>}
         {clock.state === 'ready' && <StartButton />}
       </div>
+      <Prizes show="outcomes" />
       {hunt.description && <Markdown text={hunt.description} />}
       <section className="card stack tight">
         <h2>{t.lobby.check}</h2>

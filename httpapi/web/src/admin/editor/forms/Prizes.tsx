@@ -4,7 +4,6 @@ import { frame, prizes as text } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { FileButton } from '../../../ui/FileButton';
-import { useHunt } from '../../data';
 import { attempt, FormDialog, TextArea } from '../../ui';
 import { allCodes, MAX_CODE_LENGTH, MAX_CODES, parseCodes } from '../codes';
 import { newId } from '../items';
@@ -44,10 +43,8 @@ export function Prizes({ hunt }: { hunt: Cursor }) {
 
 /** How many teams win: a number, or one for each code. */
 function Supply({ document, prize }: { document: JsonObject; prize: Cursor }) {
-  const hunt = useHunt();
   const [adding, setAdding] = useState(false);
   const codes = asList(prize.at('codes').value);
-  const saved = hunt.document?.prizes?.some(({ id, codes }) => id === prize.at('id').text && codes);
   const set = (supply: JsonObject) =>
     prize.update((old) => ({ ...asObject(old), count: undefined, codes: undefined, ...supply }));
   return (
@@ -59,8 +56,8 @@ function Supply({ document, prize }: { document: JsonObject; prize: Cursor }) {
         <Button icon={Plus} onClick={() => setAdding(true)}>
           {words.addCodes}
         </Button>
-        {codes.length > 0 && (!saved || hunt.state === 'draft') && (
-          <Button variant="quiet" onClick={() => set({ count: 1 })}>
+        {codes.length > 0 && (
+          <Button variant="quiet" onClick={() => set({})}>
             {words.removeCodes}
           </Button>
         )}
