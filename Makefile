@@ -105,7 +105,7 @@ release: vulncheck ## build archives for six platforms in bin/release; a snapsho
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
-bench: build ## run a benchmark (ARGS=crowd, the default; throughput, overload, fairness, events, scale, fanout, split, failure, soak, load or help)
+bench: build ## run a benchmark (ARGS=crowd, the default; throughput, overload, fairness, events, scale, fanout, split, failure, prizes, soak, load or help)
 	$(GO) build -trimpath -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 

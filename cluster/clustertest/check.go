@@ -26,6 +26,7 @@ var checkers = []struct {
 	{"media", plain(checkMedia)},
 	{"backups", plain(checkBackups)},
 	{"restores", plain(checkRestores)},
+	{"prizes", plain(checkPrizes)},
 	{"responses", plain(checkResponses)},
 }
 

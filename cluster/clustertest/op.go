@@ -44,6 +44,17 @@ const (
 	RestoredFile Kind = "restoredfile" // audit of a restored photo, like Download
 	RestoredHunt Kind = "restoredhunt" // audit of the restored hunt, like ReadHunt
 	RestoredLate Kind = "restoredlate" // registers a late team in a restored cluster, like Register
+
+	// The giveaway. Its operations on a restored cluster also have Backup.
+	SolvePrize   Kind = "solveprize"   // Entrant, Prize, Key -> Awards
+	ReadPrizes   Kind = "prizes"       // Entrant -> Awards
+	ReadWinners  Kind = "winners"      // Prize -> Awards
+	RaisePrize   Kind = "raiseprize"   // Prize
+	RevokePrize  Kind = "revokeprize"  // Entrant, Prize
+	ResetWinner  Kind = "resetwinner"  // Entrant, Key
+	ResumePrize  Kind = "resumeprize"  // Prize
+	FinalPrizes  Kind = "finalprizes"  // audit of a team, like ReadPrizes
+	FinalWinners Kind = "finalwinners" // audit of a prize, like ReadWinners
 )
 
 // Outcome is what a client knows after a call.
@@ -76,7 +87,9 @@ type Op struct {
 	Number      int        `json:"number,omitempty"`       // see Document
 	BaseVersion uint64     `json:"base_version,omitempty"` // the version that an Edit replaces
 	Request     *Request   `json:"request,omitempty"`
-	Backup      string     `json:"backup,omitempty"` // its id
+	Backup      string     `json:"backup,omitempty"`  // its id
+	Entrant     fsm.TeamID `json:"entrant,omitempty"` // a team of the giveaway
+	Prize       string     `json:"prize,omitempty"`
 
 	Effect   *Effect       `json:"effect,omitempty"`
 	Timeline []Entry       `json:"timeline,omitempty"` // oldest first
@@ -89,6 +102,7 @@ type Op struct {
 	Results  []Result      `json:"results,omitempty"` // oldest first
 	Hashes   []Hash        `json:"hashes,omitempty"`
 	Created  fsm.Time      `json:"created,omitempty"`
+	Awards   []Award       `json:"awards,omitempty"`
 	Holds    []string      `json:"holds,omitempty"` // keys of submissions and ids of files
 }
 

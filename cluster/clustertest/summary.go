@@ -21,6 +21,7 @@ type Summary struct {
 	AdminTasks int `json:"admin_tasks"`    // organizer tasks with the required result
 	Late       int `json:"late"`           // acknowledged submissions of teams that were registered during the run
 	Boards     int `json:"default_boards"` // successful reads
+	RanOut     int `json:"prizes_ran_out"` // prizes that ran out during a fault
 	// Submissions acknowledged before the first fault, during a fault, and at other times, with
 	// the corresponding rates per second.
 	Before, Under, Between             int
@@ -30,6 +31,7 @@ type Summary struct {
 // Summarize computes the statistics of a history.
 func Summarize(ops []Op) (s Summary) {
 	faults := spans(ops)
+	s.RanOut = countRanOut(ops, faults)
 	var first, last time.Duration
 	late := map[fsm.TeamID]bool{}
 	for i := range ops {
@@ -45,7 +47,10 @@ func Summarize(ops []Op) (s Summary) {
 			continue
 		case History, FinalBoard, Hashes, ReadTable, Restore, RestoredTeam, RestoredFile, RestoredHunt:
 			continue
-		case Register, RestoredLate:
+		case Register, RestoredLate, FinalPrizes, FinalWinners:
+			continue
+		}
+		if op.Backup != "" {
 			continue
 		}
 		s.Ops++
@@ -92,7 +97,7 @@ func Summarize(ops []Op) (s Summary) {
 // Workloads lists the kinds of client calls made during faults.
 var Workloads = []Kind{
 	Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, DefaultBoard, ReadHunt, Edit, AdminTask, Upload, Download,
-	Backup,
+	Backup, SolvePrize,
 }
 
 // Tally counts the outcomes of one kind of call.
@@ -173,6 +178,7 @@ type Minimums struct {
 	Replayed int // acknowledgements of a duplicate key
 	Late     int // submissions of late teams
 	Boards   int // default reads
+	RanOut   int // prizes, during a fault
 }
 
 // Missing describes each minimum that a run did not reach.
@@ -188,6 +194,7 @@ func (f Minimums) Missing(s Summary) (out []string) {
 		{"replayed keys", f.Replayed, s.Replayed},
 		{"submissions acknowledged after the hunt spread", f.Late, s.Late},
 		{"default boards", f.Boards, s.Boards},
+		{"prizes that ran out during a fault", f.RanOut, s.RanOut},
 	} {
 		if x.have < x.least {
 			out = append(out, fmt.Sprintf("only %d %s, want at least %d for a meaningful run", x.have, x.what, x.least))

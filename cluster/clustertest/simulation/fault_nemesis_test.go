@@ -84,6 +84,7 @@ func (w *faultWorld) awaitInFlight(ctx context.Context, rng *rand.Rand) {
 	case <-time.After(time.Until(until) / 2):
 	case <-ctx.Done():
 	}
+	w.giveaway.Rush()
 	time.Sleep(time.Duration(rng.Int64N(int64(4 * most))))
 }
 

@@ -61,19 +61,29 @@ func (w *faultWorld) backUpForRestore(rng *rand.Rand) string {
 // auditRestores restores the latest backups, each into a cluster of its own, and audits them.
 func (w *faultWorld) auditRestores(play clustertest.Workload, ops []clustertest.Op) {
 	for _, b := range w.archives[max(0, len(w.archives)-maxRestores):] {
-		r := &faultWorld{
-			churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{}),
-		}
-		r.sim.stored, r.sim.tune, r.hunt = r.stored, r.tune, w.hunt
-		r.layout = w.layout
-		r.add(0)
-		if _, err := restoreArchive(w.t, b.archive, r.nodes[0].data); err != nil || !r.start(0) {
-			w.t.Errorf("restore: backup %s yields no running node: %v", b.op.Backup, err)
-		} else {
-			ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
+		w.withRestored(b, func(ctx context.Context, r *faultWorld) {
 			play.AuditRestored(ctx, r, r, w.log, b.op, ops)
-			cancel()
-		}
-		r.close()
+			if w.giveaway != nil {
+				w.giveaway.AuditRestored(ctx, r, b.op.Backup)
+			}
+		})
 	}
+}
+
+// withRestored restores a backup onto one new node, and calls audit while that runs.
+func (w *faultWorld) withRestored(b takenBackup, audit func(context.Context, *faultWorld)) {
+	r := &faultWorld{
+		churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{}),
+	}
+	r.sim.stored, r.sim.tune, r.hunt = r.stored, r.tune, w.hunt
+	r.layout = w.layout
+	r.add(0)
+	defer r.close()
+	if _, err := restoreArchive(w.t, b.archive, r.nodes[0].data); err != nil || !r.start(0) {
+		w.t.Errorf("restore: backup %s yields no running node: %v", b.op.Backup, err)
+		return
+	}
+	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
+	defer cancel()
+	audit(ctx, r)
 }

@@ -110,6 +110,7 @@ func (s *seedSum) add(r *seedRow) {
 	s.Summary.Replayed += r.Summary.Replayed
 	s.Summary.Late += r.Summary.Late
 	s.Summary.Boards += r.Summary.Boards
+	s.Summary.RanOut += r.Summary.RanOut
 	s.Summary.Faults += r.Summary.Faults
 	s.Summary.AdminTasks += r.Summary.AdminTasks
 }

@@ -162,6 +162,9 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	w.auditKeys()
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
+	if w.giveaway != nil {
+		w.giveaway.Audit(audit, w.running())
+	}
 	s.play.Audit(audit, w, w.log, w.running())
 	w.requireSmall("after", s.play.Layout == clustertest.Small)
 	played, _ := w.log.Ops() // an error is reported below
@@ -292,6 +295,8 @@ func (w *faultWorld) injectFaults(ctx context.Context, rng *rand.Rand, from []ne
 		n := from[rng.IntN(len(from))]
 		if rng.IntN(4) > 0 {
 			w.awaitInFlight(ctx, rng)
+		} else {
+			w.giveaway.Rush()
 		}
 		since := w.log.Now()
 		if did := n.do(w, rng); did != "" {
@@ -397,6 +402,7 @@ func missingCoverage(rows []seedRow) string {
 		{"replayed keys", 5, sum.Summary.Replayed},
 		{"submissions acknowledged after a hunt spread", 5, sum.Summary.Late},
 		{"default boards", 5, sum.Summary.Boards},
+		{"prizes that ran out during a fault", 1, sum.Summary.RanOut},
 		{"organizer tasks", 1, sum.Summary.AdminTasks},
 		{"elections", 1, int(sum.Elections)},
 	} {

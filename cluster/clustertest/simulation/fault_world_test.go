@@ -49,7 +49,8 @@ type faultWorld struct {
 	caught  int           // submissions that were in flight at a crash
 	dates   bool          // correct clocks have always been a majority, so timestamps are checked
 
-	archives []takenBackup // see backUpForRestore
+	archives []takenBackup         // see backUpForRestore
+	giveaway *clustertest.Giveaway // nil if the run has none
 }
 
 // life is one run of a node's process.

@@ -49,7 +49,7 @@ func newRoot() *cobra.Command {
 	root.AddCommand(
 		crowdCommand(&o), throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
 		fanoutCommand(&o), splitCommand(&o), eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o),
-		packsCommand(&o), baselineCommand(),
+		packsCommand(&o), prizesCommand(&o), baselineCommand(),
 	)
 	return root
 }

@@ -29,6 +29,7 @@ func TestBenchmarks(t *testing.T) {
 		{"fanout --nodes 3 --for 1s --baseline=", 11, "wrong guess"},
 		{"split --teams 100 --mib 1 --for 2s", 2, "p99_ms"},
 		{"failure --nodes 3 --for 2s", 4, "p99_ms"},
+		{"prizes --teams 200 --vouchers 20 --clients 8 --rounds 1", 4, "ratio"},
 		{"soak --for 2s --repeat", 20, "p99_ms"},
 		{"load --nodes 1 --for 1s -c 8 --teams 32", 2, "p99_ms"},
 	} {

@@ -155,6 +155,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.eventually(startWithin, "the initial teams are placed", func() error {
 		return r.checkPlacement(len(r.clusterInfo.Tokens), w.Layout != clustertest.Spread)
 	})
+	r.openGiveaway(w)
 	r.logf("starting %s", w)
 	r.meter.begin()
 	until := r.log.Now() + w.Duration()
@@ -266,6 +267,9 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 		report("scripts", "%v", err)
 	}
 	r.audit(p, w, timeout)
+	if err := r.poll(auditTimeout, r.deleteGiveaway); err != nil {
+		report("scripts", "%v", err)
+	}
 	teams := len(r.clusterInfo.Tokens)
 	for n := range w.Teams() {
 		if w.Late(n) {
@@ -314,6 +318,9 @@ func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
 	c := &remote{
 		clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2,
 	}
+	if r.giveaway != nil {
+		r.giveaway.Audit(ctx, r.wanted())
+	}
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
 	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
@@ -327,6 +334,9 @@ func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
 	f := clustertest.Minimums{
 		Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4,
 		Boards: seconds / 6,
+	}
+	if !w.Baseline {
+		f.RanOut = 1
 	}
 	if p.noQuorum {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0

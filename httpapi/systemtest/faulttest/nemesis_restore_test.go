@@ -114,6 +114,9 @@ func (r *rig) auditRestore(
 	defer c.http.CloseIdleConnections()
 	c.URLs = restored.URLs()
 	w.AuditRestored(ctx, c, c, r.log, backup, ops)
+	if r.giveaway != nil {
+		r.giveaway.AuditRestored(ctx, c, backup.Backup)
+	}
 	r.count.add("restores", 1)
 	return nil
 }

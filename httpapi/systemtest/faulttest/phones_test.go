@@ -27,16 +27,24 @@ const (
 var trailPath = rest.HuntPath{Hunt: clustertest.TrailID}
 
 func (r *remote) EditTrail(ctx context.Context, node int, document []byte) error {
+	return r.replaceHunt(ctx, node, trailPath, document)
+}
+
+func (r *remote) replaceHunt(ctx context.Context, node int, path rest.HuntPath, document []byte) error {
 	var etag string
-	_, err := client.Call(ctx, r.organizer(node), rest.GetHunt, trailPath, nil, client.SaveETag(&etag))
+	_, err := client.Call(ctx, r.organizer(node), rest.GetHunt, path, nil, client.SaveETag(&etag))
 	if err == nil {
-		_, err = client.Call(ctx, r.organizer(node), rest.ReplaceHunt, trailPath, document, client.IfMatch(etag))
+		_, err = client.Call(ctx, r.organizer(node), rest.ReplaceHunt, path, document, client.IfMatch(etag))
 	}
 	return err
 }
 
 func (r *remote) JoinTrail(ctx context.Context, node int, team fsm.TeamID) error {
-	t, err := client.Call(ctx, r.organizer(node), rest.CreateTeam, trailPath,
+	return r.join(ctx, node, trailPath, team)
+}
+
+func (r *remote) join(ctx context.Context, node int, path rest.HuntPath, team fsm.TeamID) error {
+	t, err := client.Call(ctx, r.organizer(node), rest.CreateTeam, path,
 		rest.NewTeam{ID: team, Name: string(team)}, client.WithKey(string(team)))
 	if err == nil {
 		r.late.Store(team, t.Token) // the quiz has no team with its id
@@ -192,7 +200,7 @@ func screenOf(state client.State, rows []rest.Row) *clustertest.Screen {
 	return s
 }
 
-// phones plays the trail, the race and the forest, and follows the trail and some teams of the quiz.
+// phones plays the trail, the race, the forest and the giveaway, and follows the trail and some teams of the quiz.
 type phones struct {
 	r      *rig
 	list   []*clustertest.Phone
@@ -203,14 +211,16 @@ type phones struct {
 // startPhones takes the tokens of late teams from the subscribers, which register them.
 func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 	ctx, stop := context.WithCancel(r.ctx)
-	ps := &phones{r: r, stop: stop, played: make(chan error, 3)}
+	ps := &phones{r: r, stop: stop, played: make(chan error, 4)}
 	teams := r.streams.teams
 	trail := clustertest.NewTrail(teams, p.seed)
 	r.all.Go(func() { ps.played <- trail.PlayWithin(ctx, callTimeout, w.Duration()*3/4) })
 	r.all.Go(func() { ps.played <- clustertest.PlayRace(ctx, teams, callTimeout, w.Duration()*3/4) })
 	if w.Baseline {
 		ps.played <- nil
+		ps.played <- nil
 	} else {
+		r.all.Go(func() { ps.played <- r.giveaway.Play(ctx, w.Duration()-calm) })
 		r.all.Go(func() { ps.played <- clustertest.PlayForest(ctx, teams, callTimeout, w.Duration()*3/4) })
 	}
 	add := func(trail *clustertest.Trail, path rest.TeamPath) {
@@ -236,7 +246,7 @@ func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 // awaitScripts waits for the steps that faults have delayed.
 func (ps *phones) awaitScripts(within time.Duration) error {
 	defer time.AfterFunc(within, ps.stop).Stop()
-	return errors.Join(<-ps.played, <-ps.played, <-ps.played)
+	return errors.Join(<-ps.played, <-ps.played, <-ps.played, <-ps.played)
 }
 
 // check requires that every phone has behaved and equals a fresh read, and stops them.

@@ -215,6 +215,12 @@ func (r *rig) runNemesis(p *plan, end time.Duration) {
 
 // inject starts one fault and returns a function that heals it, or nil if it could not start.
 func (r *rig) inject(p *plan, rng *rand.Rand) (end func()) {
+	// A prize runs out just after one fault has begun, and while the next begins.
+	if r.count.of("faults")%2 == 0 {
+		defer r.giveaway.Rush()
+	} else {
+		r.giveaway.Rush()
+	}
 	what, heal, err := p.nemesis.inject(r, rng)
 	if err != nil {
 		r.t.Errorf("%s: %v", p.name, err)

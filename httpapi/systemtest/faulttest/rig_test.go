@@ -71,6 +71,7 @@ type rig struct {
 	links       links
 	streams     *streams
 	phones      *phones
+	giveaway    *clustertest.Giveaway // nil with Workload.Baseline
 	archives    archives
 	disks       []*disk // empty without disk faults
 

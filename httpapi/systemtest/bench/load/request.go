@@ -96,6 +96,11 @@ var errOther = [kinds]error{
 // submission formats a submission in c.req.
 func (c *conn) submission(clue fsm.ClueID, hunt fsm.HuntID, team *play.Team, k key) {
 	c.body = append(appendAnswer(append(c.body[:0], `{"clue":"`...), clue, k), '}')
+	c.post(hunt, team, k)
+}
+
+// post formats the submission of c.body in c.req.
+func (c *conn) post(hunt fsm.HuntID, team *play.Team, k key) {
 	c.head("POST /v1/hunts/", hunt, team, "/submissions")
 	c.req = append(c.req, "\r\nIdempotency-Key: "...)
 	c.req = k.append(c.req)
