@@ -21,7 +21,9 @@ const (
 	// PrizeCount is the count of every prize, until the organizer raises it by one.
 	PrizeCount = 3
 
-	giveawayTeams = 10
+	giveawayTeams = 11
+	// resetTeam plays only for the prize with ResetWinner, because a reset also discards its other solves.
+	resetTeam = giveawayTeams - 1
 	// earlyTeams are registered before the run, and the others at their first solve.
 	earlyTeams = 3
 )
@@ -37,11 +39,19 @@ var prizeSpecs = []prizeSpec{
 	{"tea", true, ""},
 	{"mug", false, RevokePrize},
 	{"pie", true, RaisePrize},
-	{"hat", false, ResetWinner},
+	{"hat", false, RevokePrize},
 	{"jam", true, RevokePrize},
 	{"pen", false, RaisePrize},
 	{"bun", true, ResetWinner},
 	{"map", false, ""},
+}
+
+// PrizeIDs returns the ids of the giveaway's prizes. Those at even positions have codes.
+func PrizeIDs() (ids []string) {
+	for _, p := range prizeSpecs {
+		ids = append(ids, p.id)
+	}
+	return ids
 }
 
 // vouchers returns the first n codes of the prize.
@@ -161,7 +171,7 @@ func (g *Giveaway) Open(ctx context.Context) error {
 	for n := range earlyTeams {
 		add(Entrant(n))
 	}
-	for n := 0; g.client.Layout == Spreading && len(hashes) < fsm.HomeTeams-1; n++ {
+	for n := 0; g.client.Layout == Spreading && len(hashes) < fsm.HomeTeams-2; n++ { // the prize's owner counts too
 		add(fsm.TeamID(fmt.Sprint("idle-", n)))
 	}
 	return steps.play(ctx, g.cluster.Nodes, g.client.Timeout, func(string) {})
@@ -198,12 +208,16 @@ func (g *Giveaway) Play(ctx context.Context, d time.Duration) error {
 	begin := time.Now()
 	part := d / time.Duration(len(prizeSpecs))
 	for i, p := range prizeSpecs {
-		teams := g.client.rng.Perm(giveawayTeams)
+		teams := g.client.rng.Perm(resetTeam)
 		if i == 0 {
 			slices.Sort(teams) // the early teams first
 		}
+		if p.change == ResetWinner {
+			teams[0] = resetTeam
+		}
 		delay.Sleep(ctx, time.Until(begin.Add(time.Duration(i)*part)))
-		all.Go(func() { g.enter(ctx, p, teams[:1]) })
+		var first sync.WaitGroup
+		first.Go(func() { g.enter(ctx, p, teams[:1]) })
 		select {
 		case <-g.rush:
 		case <-time.After(part):
@@ -212,6 +226,7 @@ func (g *Giveaway) Play(ctx context.Context, d time.Duration) error {
 		all.Go(func() {
 			g.enter(ctx, p, teams[1:6])
 			g.enter(ctx, p, teams[6:7])
+			first.Wait()
 			g.change(ctx, p)
 			g.enter(ctx, p, teams[7:])
 		})
@@ -254,8 +269,9 @@ func (g *Giveaway) change(ctx context.Context, p prizeSpec) {
 		team := g.firstWinner(ctx, p)
 		g.retry(ctx, func(node int) bool { return g.Revoke(node, team, p.id).Outcome == OK })
 	case ResetWinner:
-		team := g.firstWinner(ctx, p)
+		team := Entrant(resetTeam)
 		g.retry(ctx, func(node int) bool { return g.Reset(node, team, p.id).Outcome == OK })
+		g.Read(g.node(), team)
 		g.retry(ctx, func(node int) bool { return g.Solve(node, team, p.id, p.id+"-again").Outcome == OK })
 	}
 }

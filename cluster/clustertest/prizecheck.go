@@ -41,6 +41,7 @@ type observation struct {
 type entrant struct {
 	id            fsm.TeamID
 	solve, revoke retried
+	reset         retried
 	won, missed   time.Duration // when the team was first shown that state, or never; a revocation is not a miss
 	seen          []observation
 	final         *Award // from the audit
@@ -52,6 +53,7 @@ type prizeHistory struct {
 	entrants      []*entrant // sorted
 	raise, resume retried
 	lists         []*Op // the successful reads of its winners
+	backup        *Op   // from which the cluster was restored, or nil
 	findings      []string
 }
 
@@ -65,7 +67,7 @@ func newPrizeHistory(spec prizeSpec, ops []Op) *prizeHistory {
 		}
 		e := teams[op.Entrant]
 		if e == nil && op.Entrant != "" {
-			e = &entrant{id: op.Entrant, solve: notSent, revoke: notSent, won: never, missed: never}
+			e = &entrant{id: op.Entrant, solve: notSent, revoke: notSent, reset: notSent, won: never, missed: never}
 			teams[e.id] = e
 		}
 		switch op.Kind {
@@ -76,6 +78,8 @@ func newPrizeHistory(spec prizeSpec, ops []Op) *prizeHistory {
 			e.observe(op, p.id)
 		case RevokePrize:
 			e.revoke.add(op)
+		case ResetWinner:
+			e.reset.add(op)
 		case RaisePrize:
 			p.raise.add(op)
 		case ResumePrize:
@@ -135,8 +139,9 @@ func CheckPrizes(ops []Op) (findings []string) {
 				continue
 			}
 			restored := newPrizeHistory(spec, restoredOps(ops, &backup))
+			restored.backup = &backup
 			restored.checkPromises()
-			restored.checkSuspended(&backup)
+			restored.checkSuspended()
 			for _, f := range restored.findings {
 				findings = append(findings, fmt.Sprintf("backup %s: %s", backup.Backup, f))
 			}
@@ -255,6 +260,8 @@ func (p *prizeHistory) checkStable(e *entrant) {
 			p.report("%s still holds it at %v, after its revocation at %v", e.id, o.op.Return, e.revoke.acked)
 		case o.State != "" && o.op.Return < e.solve.sent:
 			p.report("%s is %s at %v without a solve", e.id, o.State, o.op.Return)
+		case o.op.Return >= e.reset.sent: // which discards everything but a win
+			continue
 		case o.State == "" && (o.op.Kind == SolvePrize || o.op.Call > e.solve.acked):
 			p.report("%s has solved the clue, but has no outcome at %v (%s)", e.id, o.op.Return, o.op.Kind)
 		default:
@@ -287,6 +294,9 @@ func (p *prizeHistory) additions() []retried {
 // checkOrder verifies that no solve wins that was sent after a team was told that it had missed, except for one
 // solve for each addition that the miss may have preceded.
 func (p *prizeHistory) checkOrder(loser *entrant) {
+	if p.backup != nil && loser.solve.sent <= p.backup.Return && loser.missed >= p.backup.Call {
+		return // the backup may have the miss, but not the wins that preceded it
+	}
 	var later []fsm.TeamID
 	var last time.Duration
 	for _, e := range p.entrants {
@@ -313,7 +323,13 @@ func (p *prizeHistory) checkWinners() {
 		p.report("the audit could not read the winners")
 		return
 	}
-	listed := p.lists[i].Awards
+	listed := slices.Clone(p.lists[i].Awards)
+	for _, e := range p.entrants {
+		// A backup may have a win, but not the registration of its team.
+		if p.backup != nil && e.solve.acked == never && e.final != nil && e.final.State == "" {
+			listed = slices.DeleteFunc(listed, func(a Award) bool { return a.Team == e.id })
+		}
+	}
 	winners := p.finalWinners()
 	unlisted := func(a Award) bool { return !slices.Contains(listed, a) }
 	if len(listed) != len(winners) || slices.ContainsFunc(winners, unlisted) {
@@ -350,9 +366,9 @@ func (p *prizeHistory) checkNoneLost() {
 }
 
 // checkSuspended verifies that no solve in a restored cluster wins before the prize is resumed.
-func (p *prizeHistory) checkSuspended(backup *Op) {
+func (p *prizeHistory) checkSuspended() {
 	for _, e := range p.entrants {
-		if e.solve.sent > backup.Return && e.won < p.resume.sent {
+		if e.solve.sent > p.backup.Return && e.won < p.resume.sent {
 			p.report("%s won at %v, before the prize was resumed", e.id, e.won)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func prizeOps(prize, text string) (ops []Op) {
 	kinds := map[string]Kind{
 		"solve": SolvePrize, "read": ReadPrizes, "raise": RaisePrize, "revoke": RevokePrize, "resume": ResumePrize,
-		"backup": Restore, "list": FinalWinners, "fault": Fault,
+		"backup": Restore, "list": FinalWinners, "fault": Fault, "reset": ResetWinner,
 	}
 	last := map[fsm.TeamID][]Award{}
 	backup := ""
@@ -99,6 +99,8 @@ func TestPrizeChecker(t *testing.T) {
 
 		{"mug", "solve a won, read a pending, read a won", "had won"},
 		{"mug", "solve a won, read a", "had won"},
+		{"mug", "solve a won, reset a, read a", "had won"},
+		{"mug", mugs + "solve d missed, reset d, read d", ""},
 		{"mug", mugs + "read a missed", "both won"},
 		{"mug", "solve a won, revoke! a, read a revoked", "without a revocation"},
 		{"mug", "solve a won, revoke a", "still holds"},

@@ -82,6 +82,16 @@ var (
 		"shift-new-key": {"", "TestInterruptedShift", ""},
 		"shift-partial": {"", "TestInterruptedShift", ""},
 
+		"prize-overrun":        {"", "TestPrizesRunOut", ""},
+		"prize-early-win":      {"", "TestPrizesRunOut", ""},
+		"prize-reset-forgets":  {"", "TestPrizesRunOut", ""},
+		"prize-stays-gone":     {"", "TestPrizesRunOut", ""},
+		"prize-no-fence":       {"", "TestPrizesRunOut", ""},
+		"prize-no-sweep":       {"", "TestPrizeOwnerWithoutQuorum", ""},
+		"prize-timeout-misses": {"", "TestPrizeOwnerWithoutQuorum", ""},
+		"prize-not-suspended":  {"", "TestPrizesRestoredMidRace", ""},
+		"prize-no-reconcile":   {"", "TestPrizesRestoredMidRace", ""},
+
 		"state-stale-read":  {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-old-catalog": {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-no-timer":    {"", "TestPhonesFollowEachStep", ""},
@@ -100,6 +110,8 @@ var (
 		"split-keeps-slots": "split", "split-forgets-keys": "split", "split-any-range": "split",
 		"split-by-hash": "split", "snapshot-no-pins": "power,leaders", "age-of-one-hop": "leaders",
 		"shift-new-key": "leaders",
+		"prize-overrun": "crash", "prize-no-sweep": "power", "prize-timeout-misses": "partition",
+		"prize-not-suspended": "restore",
 	}
 )
 
@@ -117,7 +129,7 @@ func TestMutants(t *testing.T) {
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
 		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
-		"|TestPhone|TestInterruptedShift"
+		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

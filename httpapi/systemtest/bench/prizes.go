@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
@@ -168,7 +169,7 @@ func (p *prizeBench) ownerNode(ctx context.Context, hunt fsm.HuntID) (int, error
 	if err != nil {
 		return 0, err
 	}
-	return slices.Index(p.bed.URLs(), leader(hunt, "OWNER")), nil
+	return slices.Index(p.bed.URLs(), leader(hunt, rules.PrizeOwner(prizeID))), nil
 }
 
 // verify compares the outcome of every solve with the list of winners, and counts them in r.

@@ -1,0 +1,76 @@
+package clustertest
+
+// prizeMutants are the mutants of the protocol in cluster/hunt/prizes/DESIGN.md.
+var prizeMutants = []Mutant{
+	{
+		"prize-overrun", "all teams of a claim win if anything is left",
+		[]Change{{
+			"fsm/game/prizeowner.go", "if len(e.winners) == int(l.Left(p)) {",
+			`if len(e.winners) == int(l.Left(p)) && (l.Left(p) == 0 || !mutant.On("prize-overrun")) {`,
+		}},
+	},
+	{
+		"prize-early-win", "a win is reported before the team's partition has recorded it",
+		[]Change{{
+			"cluster/hunt/prizes/settle.go", "	outcomes := map[view.Claimant]view.TeamPrize{}\n",
+			`	outcomes := map[view.Claimant]view.TeamPrize{}
+	if mutant.On("prize-early-win") {
+		for _, w := range l.Winners {
+			outcomes[w.Claimant] = view.TeamPrize{ID: o.prize, State: view.PrizeWon, Number: w.Number}
+		}
+		decisions = decisions[len(l.Winners):]
+	}
+`,
+		}},
+	},
+	{
+		"prize-reset-forgets", "a reset discards a team's wins",
+		[]Change{{
+			"fsm/game/prize.go", "return e != nil && e.number == 0\n",
+			"return e != nil && (e.number == 0 || mutant.On(\"prize-reset-forgets\"))\n",
+		}},
+	},
+	{
+		"prize-stays-gone", "a partition still considers a prize gone after its count was raised",
+		[]Change{{
+			"fsm/game/hunt.go", "if h.gone.Version != version {",
+			`if h.gone.Version != version && !mutant.On("prize-stays-gone") {`,
+		}},
+	},
+	{
+		"prize-no-fence", "a prize that was taken back is available under the version in which it was gone",
+		[]Change{{
+			"fsm/game/prizeowner.go", "!p.Codes && l.Left(p) == 0 {",
+			`!p.Codes && l.Left(p) == 0 && !mutant.On("prize-no-fence") {`,
+		}},
+	},
+	{
+		"prize-no-sweep", "only the request of a solve claims its prize",
+		[]Change{{
+			"cluster/hunt/prizes/maintain.go", "if work.Pending {", `if work.Pending && !mutant.On("prize-no-sweep") {`,
+		}},
+	},
+	{
+		"prize-timeout-misses", "a claim that fails is reported as missed",
+		[]Change{{
+			"cluster/hunt/prizes/settle.go", "				*p = outcome\n",
+			`				*p = outcome
+			} else if mutant.On("prize-timeout-misses") {
+				p.State = view.PrizeMissed
+`,
+		}},
+	},
+	{
+		"prize-not-suspended", "a restored cluster awards prizes before they are resumed",
+		[]Change{{
+			"fsm/game/prizeowner.go", "&& l.Resumed >= h.Rules.Recovered\n",
+			"&& (l.Resumed >= h.Rules.Recovered || mutant.On(\"prize-not-suspended\"))\n",
+		}},
+	},
+	{
+		"prize-no-reconcile", "a restored owner ignores the wins that only teams have recorded",
+		[]Change{{
+			"fsm/game/prizeowner.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
+		}},
+	},
+}
