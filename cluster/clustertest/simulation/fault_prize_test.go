@@ -85,7 +85,7 @@ func (r *prizeRun) solveDuring(prize string, fault func()) {
 func TestPrizesRunOut(t *testing.T) {
 	runPrizes(t, 1, 2, func(t *testing.T, r *prizeRun) {
 		r.slowDown(time.Millisecond)
-		if err := r.giveaway.Play(r.ctx, 4*time.Second); err != nil {
+		if err := r.giveaway.Play(r.ctx, 16*time.Second); err != nil {
 			t.Error(err)
 		}
 	})

@@ -132,15 +132,16 @@ func (b *seedResults) table() string {
 		}
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s\n",
+	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s %6s\n",
 		"nemesis", "seeds", "virtual h", "ops",
-		"acked", "under", "unknown", "unapplied", "tasks", "elections", "snapshots", "faults", "caught", "failed")
+		"acked", "under", "unknown", "unapplied", "tasks", "elections", "snapshots", "faults", "caught", "prizes",
+		"failed")
 	for _, name := range sortedKeys(sums) {
 		s := sums[name]
-		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n",
+		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d %6d\n",
 			name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
 			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.NotApplied, s.Summary.AdminTasks,
-			s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
+			s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.Summary.RanOut, s.failed)
 	}
 	return out.String()
 }
