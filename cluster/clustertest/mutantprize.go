@@ -53,10 +53,10 @@ var prizeMutants = []Mutant{
 	{
 		"prize-timeout-misses", "a claim that fails is reported as missed",
 		[]Change{{
-			"cluster/hunt/prizes/settle.go", "				*p = outcome\n",
-			`				*p = outcome
-			} else if mutant.On("prize-timeout-misses") {
-				p.State = view.PrizeMissed
+			"cluster/hunt/prizes/settle.go", "			prizes[i] = outcome\n",
+			`			prizes[i] = outcome
+		} else if mutant.On("prize-timeout-misses") {
+			prizes[i].State = view.PrizeMissed
 `,
 		}},
 	},

@@ -112,7 +112,7 @@ func Tallies(ops []Op) map[Kind]Tally {
 	by := map[Kind]Tally{}
 	for i := range ops {
 		op := &ops[i]
-		if !slices.Contains(Workloads, op.Kind) {
+		if !slices.Contains(Workloads, op.Kind) || op.Backup != "" {
 			continue
 		}
 		t := by[op.Kind]

@@ -123,7 +123,8 @@ func TestPrizesAcrossSplits(t *testing.T) {
 			r.slowDown(write)
 			r.solveDuring(prize, func() {
 				time.Sleep(write * time.Duration(i))
-				if err := r.requestSplit(0, r.partitionOf(owner), fsm.SlotOf(clustertest.GiveawayID, owner)); err != nil {
+				at := fsm.SlotOf(clustertest.GiveawayID, owner)
+				if err := r.requestSplit(0, r.partitionOf(owner), at); err != nil {
 					t.Errorf("precondition failed: split: %v", err)
 				}
 			})
