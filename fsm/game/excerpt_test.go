@@ -114,6 +114,12 @@ func TestExportAndImport(t *testing.T) {
 		if h.hunt(h.ref.ID, h.ref.Incarnation) == nil {
 			continue
 		}
+		for team := range h.hunt(h.ref.ID, h.ref.Incarnation).AllTeams() {
+			applyAt(t, h.machine, h.LogTime(), &RecordPrize{
+				Envelope: partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: team.ID},
+				Prize:    "mug", DecidedUnder: 1, Winner: view.Winner{Claimant: team.Claimant(), Number: 1},
+			})
+		}
 		m, cmds := h.emptyCopy(t), exportAll(t, h.machine, h.ref, 40)
 		for _, cmd := range slices.Concat(cmds[:len(cmds)/2], cmds) { // interrupted, then repeated
 			if o := applyAt(t, m, h.LogTime(), cmd); o.Err != nil {

@@ -1,0 +1,27 @@
+package controller
+
+import (
+	"testing"
+
+	"cairn/fsm"
+)
+
+func TestRecoverySuspendsPrizes(t *testing.T) {
+	h := newHomes(t, 1)
+	h.must(&MarkBootstrapped{Partitions: []fsm.PartitionID{0}})
+	plain := h.create("")
+	h.must(&CreateHunt{Now: 1, Hunt: "fair", Hash: plain.Hash, State: "open", HasPrizes: true})
+	row := h.m.State().Partitions()[0]
+	for _, cmd := range []Command{
+		&Recover{Partitions: []Recovery{{Epoch: row.Epoch, Survivor: row.Target[0].Replica}}},
+		&Resume{Now: 2, Node: "n1", Skip: 10},
+	} {
+		before, _ := h.m.State().Hunt("fair")
+		h.must(cmd)
+		after, _ := h.m.State().Hunt("fair")
+		other, _ := h.m.State().Hunt(plain.ID)
+		if after.Recovered <= before.Version || after.Recovered != after.Version || other.Recovered != 0 {
+			t.Errorf("after %T the hunts are %+v and %+v", cmd, after, other)
+		}
+	}
+}
