@@ -328,6 +328,26 @@ test('a finding of the rehearsal leads to its setting, and goes once that is cha
   await expect(page.getByRole('dialog')).toContainText('found nothing that would go wrong');
 });
 
+test('the start of an offline hunt says that arrival decides, unless it does not', async ({ cluster, organizer }) => {
+  const hunt = {
+    id: 'glen',
+    state: 'draft',
+    offline: 'all',
+    clues: [{ id: 'riddle', title: 'A riddle', points: 1, answers: ['echo'] }],
+  };
+  await cluster.api('POST', '/hunts', hunt);
+  const { page } = await organizer('/h/glen/live');
+  const start = page.getByRole('button', { name: /^Start/ }).first();
+  const dialog = page.getByRole('dialog');
+  await start.click();
+  await expect(dialog).toContainText('the first team to get a signal wins');
+
+  await cluster.api('POST', '/hunts', { ...hunt, id: 'moor', clock: { offline_times: 'claimed' } });
+  await page.goto(page.url().replace('/glen/', '/moor/'));
+  await start.click();
+  await expect(dialog).not.toContainText('the first team to get a signal wins');
+});
+
 test('an organizer makes a trail work without a signal, and sees downloads and reported times', async ({
   cluster,
   organizer,

@@ -134,6 +134,23 @@ test('a team plays to the end without a signal, while an answer is edited', asyn
   expect(await cached()).not.toContain(image);
 });
 
+test('play that arrives after the end counts once the hunt is reopened', async ({ cluster, device }) => {
+  const phone = await device('latecomer');
+  const main = phone.page.getByRole('main');
+  await join(phone, 'cellar', await createHunt(cluster, cellar));
+  await expectReady(cluster, phone);
+  await phone.setOnline(false);
+  await solve(phone.page, door);
+  await solve(phone.page, barrel);
+
+  await cluster.api('POST', '/hunts/cellar/state', { state: 'closed' });
+  await phone.setOnline(true);
+  await expect(main).toContainText('The barrel · wine · Not counted');
+  await cluster.api('POST', '/hunts/cellar/state', { state: 'open' });
+  await expect.poll(() => cluster.api('GET', TEAM)).toMatchObject({ score: 20 });
+  await expect(main).not.toContainText('too late');
+});
+
 test.describe('at length', () => {
   test.skip(!process.env.CAIRN_LONG, 'set CAIRN_LONG=1');
 

@@ -5,6 +5,7 @@ import { isVisible, onEnvironmentChange } from '../data/browser';
 import type { Entry, Guess, Origin } from '../data/model';
 import type { Outbox } from '../data/outbox';
 import { localMedia } from '../data/page';
+import { phaseOf } from '../data/phase';
 import type { GameStore } from '../data/store';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
@@ -34,6 +35,8 @@ export class OfflinePlay {
   private readonly checkClock: () => void;
   /** What the last checkpoint was requested for. */
   private causes: unknown[] = [];
+  /** Whether the server's last state let the team play. */
+  private playing = false;
 
   constructor(private readonly options: PlayOptions) {
     const { owner, store, outbox, changed, stopped } = options;
@@ -142,6 +145,13 @@ export class OfflinePlay {
     const changed = causes.some((cause, i) => cause !== this.causes[i]);
     if (changed && (connected || this.causes.length === 0)) this.pack.refresh();
     this.causes = causes;
+
+    // What arrived too late can count once the organizers reopen or extend the hunt.
+    const stopped = team?.clock?.state === 'finished' || team?.clock?.state === 'over';
+    const playing = !!hunt && phaseOf(hunt, serverClock.now()) === 'running' && !stopped;
+    if (playing && !this.playing)
+      void outbox.retry(({ delayed, problem }) => !!delayed && problem?.code === 'hunt_over');
+    this.playing = playing;
 
     // After the server has overruled one step, the rest of the chain counts once the team has made up for it.
     const unlocked = ({ provisional, problem, guess }: Entry) => {

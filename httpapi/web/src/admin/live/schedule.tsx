@@ -3,7 +3,7 @@
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { live } from '../../i18n/console';
+import { live, teams } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { browserZone, knownZone } from '../../i18n/zone';
 import { Callout } from '../../ui/Callout';
@@ -58,6 +58,8 @@ function useOpening(chosen?: number) {
     await shift.apply();
     if (state === 'draft') await setState(id, 'open');
   }
+  const ranksByArrival =
+    !!original?.offline && original.clock?.offline_times !== 'claimed' && original.registration !== 'visitors';
   const offers = (
     <>
       <ShiftStarts shift={shift} />
@@ -70,6 +72,7 @@ function useOpening(chosen?: number) {
         />
       )}
       {end <= to && <Callout tone="warn">{live.schedule.ended({ time: format.time(end) })}</Callout>}
+      {ranksByArrival && <Callout tone="info">{teams.packs.arrivalCounts}</Callout>}
       <RehearsalFindings hunt={id} />
     </>
   );
