@@ -97,7 +97,8 @@ var cases = []struct {
 	},
 	{
 		"a timer is no way around a typed answer on a sealed trail",
-		"offline: sealed; FINISH; clues: [{id: a, X}, {id: b, CODE}, {id: z, unlock: {any: [a, {after: 1h}]}, CODE}]", nil,
+		"offline: sealed; FINISH; clues: [{id: a, X}, {id: b, CODE}, " +
+			"{id: z, unlock: {any: [a, {after: 1h}]}, CODE}]", nil,
 		"needs_signal clues[0].answers", [2]string{"{after: 1h}", "b"},
 	},
 	{
