@@ -32,6 +32,24 @@ func TestFirstLoadBudget(t *testing.T) {
 	}
 }
 
+// TestOfflineBudget limits the code that only offline hunts load. It measures gzip, because only a release has the
+// best Brotli, which is 30 % smaller.
+func TestOfflineBudget(t *testing.T) {
+	const budget = 2_300_000
+	s := builtSite(t)
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
+	r.Header.Set("Accept-Encoding", "gzip")
+	for _, name := range s.offlineAssets() {
+		if !s.ServeAsset(w, r, path.Base(name)) {
+			t.Fatalf("%s is not served", name)
+		}
+	}
+	t.Logf("%d bytes with gzip", w.Body.Len())
+	if w.Body.Len() > budget {
+		t.Errorf("at most %d bytes are allowed: check what the engine imports", budget)
+	}
+}
+
 // firstLoad returns the bytes of the player app's page and of the files that it loads at once.
 func firstLoad(t *testing.T, s *Site, language, coding string) int {
 	t.Helper()

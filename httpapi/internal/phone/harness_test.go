@@ -37,6 +37,7 @@ type world struct {
 	token    string
 	language string
 	input    phone.Input
+	engine   phone.Engine
 }
 
 func newWorld(t *testing.T) *world {
@@ -127,7 +128,7 @@ func (w *world) evaluate() *phone.Output {
 	w.t.Helper()
 	w.input.Now = float64(w.now / 1000)
 	for {
-		out, err := phone.Evaluate(&w.input)
+		out, err := w.engine.Evaluate(&w.input)
 		if err == nil {
 			return out
 		}

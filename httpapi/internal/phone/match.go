@@ -67,6 +67,8 @@ func (c *clue) matchable() *match.Clue {
 		*m = c.task.Match.Clue
 	}
 	m.Answers = slices.Clone(m.Answers)
+	m.Codes = slices.Clone(m.Codes)
+	m.Parts = slices.Clone(m.Parts)
 	if m.Parts == nil {
 		m.Parts = make([]uint32, len(m.Answers))
 	}

@@ -1,10 +1,12 @@
 package phone
 
 import (
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/content"
@@ -24,7 +26,9 @@ type hunt struct {
 	files      map[string]payload.File
 
 	opener *seal.Opener
-	err    error // of decoding a section
+	salt   []byte
+	codes  []string // those that the opener has
+	err    error    // of decoding a section
 }
 
 // clue holds the sections of a clue. Those that are not open are nil.
@@ -50,7 +54,29 @@ func decodeData(data []byte, v any) error {
 	return wire.Unmarshal(data, v)
 }
 
-func open(in *Input) (*hunt, error) {
+// open reuses the last hunt only if the input has all of its codes, so that results do not depend on earlier calls.
+func (e *Engine) open(in *Input) (*hunt, error) {
+	same := e.hunt != nil && bytes.Equal(e.pack, in.Pack) && bytes.Equal(e.checkpoint, in.Checkpoint)
+	if !same || !hasPrefix(e.hunt.codesOf(in.Actions), e.hunt.codes) {
+		h, err := newHunt(in)
+		if err != nil {
+			return nil, err
+		}
+		*e = Engine{in.Pack, in.Checkpoint, h}
+	}
+	if err := e.hunt.addCodes(in); err != nil {
+		return nil, err
+	}
+	e.hunt.readStory()
+	e.hunt.readClues()
+	return e.hunt, e.hunt.err
+}
+
+func hasPrefix(list, prefix []string) bool {
+	return len(list) >= len(prefix) && slices.Equal(list[:len(prefix)], prefix)
+}
+
+func newHunt(in *Input) (*hunt, error) {
 	h := &hunt{byID: map[fsm.ClueID]*clue{}, files: map[string]payload.File{}}
 	var pack payload.Pack
 	if err := decodeData(in.Pack, &pack); err != nil {
@@ -68,10 +94,11 @@ func open(in *Input) (*hunt, error) {
 	h.clues = make([]clue, h.public.Clues)
 	h.opener = seal.NewOpener(pack.Sealed)
 	h.opener.AddKeys(h.checkpoint.Keys)
-	if err := h.addCodes(in, pack.Sealed.Salt); err != nil {
-		return nil, err
-	}
-	h.readClues()
+	h.salt = pack.Sealed.Salt
+	return h, nil
+}
+
+func (h *hunt) readStory() {
 	if intro := readSection[string](h, seal.Intro); intro != nil {
 		h.story.Intro = *intro
 	}
@@ -79,25 +106,31 @@ func open(in *Input) (*hunt, error) {
 	if ending := readSection[string](h, seal.Ending); ending != nil {
 		h.story.Ending = *ending
 	}
-	return h, h.err
 }
 
-// addCodes gives the opener the keys of the guesses that may be generated codes.
-func (h *hunt) addCodes(in *Input, salt []byte) error {
-	for _, a := range in.Actions {
+// codesOf returns the guesses that may be generated codes.
+func (h *hunt) codesOf(actions []Action) (codes []string) {
+	for _, a := range actions {
 		if a.Guess == nil {
 			continue
 		}
-		code := h.codeKey(a.Guess.Answer)
-		if !seal.MayBeCode(code) {
-			continue
+		if code := h.codeKey(a.Guess.Answer); seal.MayBeCode(code) {
+			codes = append(codes, code)
 		}
+	}
+	return codes
+}
+
+// addCodes gives the opener the keys of the codes that follow h.codes.
+func (h *hunt) addCodes(in *Input) error {
+	for _, code := range h.codesOf(in.Actions)[len(h.codes):] {
 		const length = len(seal.Key{})
 		key, err := hex.DecodeString(in.CodeKeys[code])
 		if err != nil || len(key) != length {
-			return &MissingKeyError{code, salt, seal.Passes, seal.MemoryKiB, 1, uint32(length)}
+			return &MissingKeyError{code, h.salt, seal.Passes, seal.MemoryKiB, 1, uint32(length)}
 		}
 		h.opener.AddCode(seal.Key(key))
+		h.codes = append(h.codes, code)
 	}
 	return nil
 }
@@ -111,24 +144,31 @@ func (h *hunt) codeKey(guess string) string {
 	return answer.CodeKey(code)
 }
 
+// readClues decodes the sections that have opened since the last call.
 func (h *hunt) readClues() {
 	for i := range h.clues {
 		c := &h.clues[i]
-		c.heading = readSection[payload.Heading](h, seal.Unlocked(i))
-		if c.heading == nil {
+		if !load(h, seal.Unlocked(i), &c.heading) {
 			continue
 		}
 		h.byID[c.heading.ID] = c
-		c.task = readSection[payload.Task](h, seal.Task(i))
-		if c.task == nil {
-			continue
+		load(h, seal.Arrival(i), &c.arrival)
+		load(h, seal.Solved(i), &c.solved)
+		if c.task == nil && load(h, seal.Task(i), &c.task) {
+			c.answers = make([]*payload.Code, len(c.task.Match.Clue.Answers))
 		}
-		c.arrival = readSection[payload.Code](h, seal.Arrival(i))
-		c.solved = readSection[payload.Solved](h, seal.Solved(i))
-		for j := range c.task.Match.Clue.Answers {
-			c.answers = append(c.answers, readSection[payload.Code](h, seal.Answer(i, j)))
+		for j := range c.answers {
+			load(h, seal.Answer(i, j), &c.answers[j])
 		}
 	}
+}
+
+// load reads a section unless it has been read, and reports whether it is open.
+func load[T any](h *hunt, node seal.Node, body **T) bool {
+	if *body == nil {
+		*body = readSection[T](h, node)
+	}
+	return *body != nil
 }
 
 // readSection returns nil if the section is not open.

@@ -88,8 +88,18 @@ func (*MissingKeyError) Error() string { return "the key of a code has not been 
 
 // Evaluate replays the actions on the checkpoint. It returns ErrBuild, ErrMismatch or a *MissingKeyError; any
 // other error means that the input is damaged.
-func Evaluate(in *Input) (*Output, error) {
-	h, err := open(in)
+func Evaluate(in *Input) (*Output, error) { return new(Engine).Evaluate(in) }
+
+// Engine caches the open sections of the last input, so that a scan does not decrypt all earlier clues again. The
+// zero value is ready for use. It is not safe for concurrent use.
+type Engine struct {
+	pack, checkpoint []byte
+	hunt             *hunt
+}
+
+// Evaluate has the results of the function Evaluate. It retains the pack and the checkpoint.
+func (e *Engine) Evaluate(in *Input) (*Output, error) {
+	h, err := e.open(in)
 	if err != nil {
 		return nil, err
 	}

@@ -92,6 +92,8 @@ func (r *run) playApart() {
 	}
 	r.wait(time.Minute)
 	out = r.evaluate()
+	r.engine = phone.Engine{}
+	r.requireEqual("the output after a restart", r.evaluate(), out)
 	for i, a := range r.input.Actions {
 		at := new(fsm.Time(a.At) * 1000)
 		switch {

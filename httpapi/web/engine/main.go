@@ -15,11 +15,17 @@ import (
 )
 
 func main() {
+	var m module
 	js.Global().Set("cairnEngine", map[string]any{
-		"evaluate":    js.FuncOf(evaluate),
+		"evaluate":    js.FuncOf(m.evaluate),
 		"decryptFile": js.FuncOf(decryptFile),
 	})
 	select {}
+}
+
+type module struct {
+	engine phone.Engine
+	pack   []byte // of the last input that had one
 }
 
 // reply has exactly one field set.
@@ -34,9 +40,9 @@ type failure struct {
 	Message string `json:"message"`
 }
 
-// evaluate takes a phone.Input and returns a reply, both in JSON.
-func evaluate(_ js.Value, args []js.Value) any {
-	out, err := run(args[0].String())
+// evaluate takes a phone.Input and returns a reply, both in JSON. The input may omit an unchanged pack.
+func (m *module) evaluate(_ js.Value, args []js.Value) any {
+	out, err := m.run(args[0].String())
 	r := reply{Result: out}
 	if err != nil && !errors.As(err, &r.Derive) {
 		r.Error = &failure{reason(err), err.Error()}
@@ -48,18 +54,20 @@ func evaluate(_ js.Value, args []js.Value) any {
 	return string(data)
 }
 
-func run(request string) (_ *phone.Output, err error) {
+func (m *module) run(request string) (_ *phone.Output, err error) {
 	// The rules panic on a state that breaks their invariants. The app must then fetch it again, not restart.
 	defer func() {
 		if cause := recover(); cause != nil {
+			m.engine = phone.Engine{}
 			err = fmt.Errorf("the offline data is damaged: %v", cause)
 		}
 	}()
-	var in phone.Input
+	in := phone.Input{Pack: m.pack}
 	if err := json.Unmarshal([]byte(request), &in); err != nil {
 		return nil, err
 	}
-	return phone.Evaluate(&in)
+	m.pack = in.Pack
+	return m.engine.Evaluate(&in)
 }
 
 func reason(err error) string {

@@ -29,11 +29,15 @@ export async function instantiate(module: BufferSource) {
   return { evaluate, decryptFile };
 }
 
+/** The pack that the module has. Passing it again would take longer than a replay. */
+let loadedPack: string | undefined;
+
 async function evaluate(input: Input): Promise<Reply<Output>> {
   const codeKeys = { ...input.codeKeys };
   for (;;) {
-    const request = JSON.stringify({ ...input, codeKeys });
+    const request = JSON.stringify({ ...input, codeKeys, pack: input.pack === loadedPack ? undefined : input.pack });
     const reply: Reply<Output> | { derive: Derivation } = JSON.parse(cairnEngine.evaluate(request));
+    loadedPack = 'error' in reply ? undefined : input.pack;
     if (!('derive' in reply)) return reply;
     const salt = Uint8Array.from(atob(reply.derive.salt), (c) => c.charCodeAt(0));
     codeKeys[reply.derive.password] = await argon2id({ ...reply.derive, salt });
