@@ -26,7 +26,8 @@ func TestPhoneAgreesWithServer(t *testing.T) {
 		"rejudge state reset adjustments "
 	for mode, expected := range map[string]string{
 		"sealed": always + "waits withheld",
-		"all":    always + "cooldown nudge pending hint skip not_there poor_fix not_arrived clue_locked hint_not_available",
+		"all": always + "cooldown nudge pending hint skip " +
+			"not_there poor_fix not_arrived clue_locked hint_not_available",
 	} {
 		for seed := range seeds() {
 			t.Run(fmt.Sprint(mode, "/", seed), func(t *testing.T) {
