@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"io"
 	"net/http"
+	"time"
 
 	"cairn/cluster/hunt/media"
 	"cairn/fsm/partition"
@@ -16,6 +17,9 @@ var offlineRoutes = []route{
 	bindWriter(rest.DownloadPackFile, downloadPackFile),
 	bind(rest.ConfirmPack, confirmPack),
 }
+
+// packTimeout is the time for sending a pack, which cannot resume. The player app waits as long.
+const packTimeout = 3 * time.Minute
 
 func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 	has := func(id string) bool { return notModified(c.R.Header.Get("If-None-Match"), `"`+id+`"`) }
@@ -32,6 +36,7 @@ func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 	for _, f := range p.Files {
 		out.Files = append(out.Files, rest.PackFile{Name: f.Name, Size: f.Size})
 	}
+	c.Extend(packTimeout)
 	return c.respond(&out)
 }
 

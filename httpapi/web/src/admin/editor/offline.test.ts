@@ -11,6 +11,12 @@ test.each<[string, JsonObject, JsonObject | undefined]>([
   expect(withOffline(document, 'sealed')).toEqual({ ...document, offline: 'sealed', clock });
 });
 
+test('only the mode that trusts players selects their times', () => {
+  const all = withOffline({ clock: { limit: '2h' } }, 'all');
+  expect(all.clock).toEqual({ limit: '2h', offline_times: 'claimed' });
+  expect(withOffline(all, 'sealed').clock).toEqual({ limit: '2h' });
+});
+
 test('turning offline play off removes only its own settings', () => {
   const clock = { grace: '30m', offline_times: 'claimed' };
   expect(withOffline({ offline: 'all', clock }, undefined)).toEqual({ clock: { grace: '30m' } });

@@ -7,13 +7,18 @@ import { asList, asObject, asText, setIn, type JsonObject, type Value } from './
 import { OUTDOOR_GRACE } from './places';
 import { namesStation, stationsOf, withOwnSheet } from './stations';
 
-/** Sets or removes the mode. Turning it on replaces the grace period of a new outdoor hunt with the longer default. */
+/**
+ * Sets or removes the mode. Turning it on replaces the grace period of a new outdoor hunt with the longer default.
+ * The mode `all` trusts players already, so it selects their times; otherwise the first team back would win.
+ */
 export function withOffline(document: JsonObject, mode: Value): JsonObject {
   const changed = asObject(setIn(document, ['offline'], mode));
+  // A new clock would make the finish end a team's play.
+  if (!document.clock && (mode !== 'all' || document.finish_clue)) return changed;
   const clock = asObject(document.clock);
-  if (!mode && clock.offline_times) return { ...changed, clock: { ...clock, offline_times: undefined } };
   const isShort = !document.offline && parseDuration(asText(clock.grace)) === parseDuration(OUTDOOR_GRACE);
-  return mode && isShort ? { ...changed, clock: { ...clock, grace: undefined } } : changed;
+  const grace = mode && isShort ? undefined : clock.grace;
+  return { ...changed, clock: { ...clock, grace, offline_times: mode === 'all' ? 'claimed' : undefined } };
 }
 
 /** Removes the codes of a clue and its stations. The server restores those that it had generated. */
