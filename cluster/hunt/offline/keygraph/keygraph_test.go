@@ -138,7 +138,8 @@ func TestGatesAreLimited(t *testing.T) {
 	const n = 140
 	ladder := clues(n, func(i int) string { return fmt.Sprintf("unlock: {at_least: %d},", i+1) })
 	g = newGraph(t, "clues: [{id: first, CODE},"+ladder+"]")
-	if gates := len(g.buildUndivided(nil).gates); gates > MaxGates+4*n || !strings.Contains(obstacles(g), "too_complex") {
+	gates := len(g.buildUndivided(nil).gates)
+	if gates > MaxGates+4*n || !strings.Contains(obstacles(g), "too_complex") {
 		t.Errorf("%d gates, obstacles %.200q", gates, obstacles(g))
 	}
 }

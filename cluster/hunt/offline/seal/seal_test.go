@@ -87,7 +87,8 @@ func FuzzOpener(f *testing.F) {
 		o := NewOpener(p)
 		var holds, hasCode [nodes]bool
 		for _, b := range inputs {
-			if n := node(b); b&nodes == 0 {
+			n := node(b)
+			if b&nodes == 0 {
 				o.AddKeys(map[Node]Key{n: n.Key(secret)})
 				holds[n] = true
 			} else {
