@@ -130,6 +130,10 @@ var (
 		Code: "skip_not_available", Status: 409, Title: "The clue cannot be skipped now",
 		Help: "The clue cannot be skipped, or not before `available_at`.",
 	})
+	NotEnoughKeys = declare(95, KindInfo{
+		Code: "not_enough_keys", Status: 409, Title: "Not enough keys",
+		Help: "The clue costs more keys than the team has. Nothing was spent.",
+	})
 	ClueClosed = declare(26, KindInfo{
 		Code: "clue_closed", Status: 409, Title: "The clue is closed",
 		Help: "The clue has closed, or the team has skipped it.",

@@ -19,8 +19,9 @@ const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking"
 	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"],
 	"photos": {"slideshow": true, "feed": true}, "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
-	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
+	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}], "gives_keys": 1},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
+	{"id": "crypt", "title": "The Crypt", "teaser": "A cipher in stone.", "key_cost": 1, "answers": ["bones"]},
 	{"id": "tower", "title": "The Tower", "points": 30, "unlock": "gate", "answers": [{"kind": "geo", "lat": 47.3717, "lon": 8.5423}]}]}`
 
 // examplePhoto is a PNG of one pixel. It is a constant, so that its id does not depend on the encoder.
@@ -59,6 +60,7 @@ POST T/hints {"clue": "gate", "hint": "rust"}
 POST T/submissions {"clue": "gate", "answer": "Iron", "player": "Ada"}
 POST H/submissions:batch {"key": "paper-1", "team": "blue", "clue": "gate", "answer": "cast iron"}
 POST H/teams/blue/skips {"clue": "statue"}
+POST T/purchases {"clue": "crypt"}
 GET H/wrong_answers
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
 POST H/judges {"name": "Grace", "ttl": "12h"}

@@ -34,7 +34,7 @@ func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustme
 	kind, ok := view.ParseAdjustmentKind(in.Kind)
 	if !ok {
 		return nil, problem.Invalid("kind",
-			"must be points, time, attempts, cooldown_reset, unlock, arrive, solve or unsolve")
+			"must be points, time, keys, attempts, cooldown_reset, unlock, arrive, solve or unsolve")
 	}
 	value, err := parseValue(kind, in.Value)
 	if err != nil {

@@ -16,6 +16,7 @@ var playRoutes = []route{
 	bind(rest.ListTeamSubmissions, listTeamSubmissions),
 	bind(rest.StartClock, startClock),
 	bind(rest.SkipClue, skipClue),
+	bind(rest.BuyClue, buyClue),
 	bind(rest.ListClues, listClues),
 }
 
@@ -79,6 +80,14 @@ func skipClue(c *call, _ rest.TeamPath, in rest.NewSkip) (*rest.Skip, error) {
 		return nil, err
 	}
 	return present.Skip(s), nil
+}
+
+func buyClue(c *call, _ rest.TeamPath, in rest.NewPurchase) (*rest.Purchase, error) {
+	p, err := c.game.Play.Buy(c.Ctx, c.session, c.key, in.Clue, in.Player)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Purchase{Clue: p.Clue, KeyCost: p.Cost, Keys: p.Balance, Replayed: p.Replayed}, nil
 }
 
 func listClues(c *call, _ rest.CluesParams, _ rest.None) (*rest.Clues, error) {

@@ -97,6 +97,7 @@ GET    /v1/hunts/maze/teams/ghost/changes               a    f     f    f    f  
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/purchases               a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y     f
@@ -249,6 +250,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
 	"PUT /v1/hunts/maze/teams/red/pack/receipt": `{"pack":"1"}`,
 	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
+	"POST /v1/hunts/maze/teams/red/purchases":   `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,

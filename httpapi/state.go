@@ -115,6 +115,9 @@ func (a *api) restChanges(c *live.Changes, clues []*content.ClueView, notices []
 		out.Intro = &c.Story.Intro
 		out.Ending = &c.Story.Ending
 	}
+	if c.Offers != nil {
+		out.Offers = convert(c.Offers, present.Offer)
+	}
 	if c.Rounds != nil {
 		out.Rounds = convert(c.Rounds, present.RoundProgress)
 	}

@@ -34,6 +34,7 @@ var adjustmentKinds = [...]struct {
 	view.AdjustSolve:         {true, 0, 0},
 	view.AdjustUnsolve:       {true, 0, 0},
 	view.AdjustArrive:        {true, 0, 0},
+	view.AdjustKeys:          {false, -rules.MaxKeys, rules.MaxKeys},
 }
 
 // checkAdjustment returns Invalid unless the kind allows the clue and the value.
@@ -67,7 +68,7 @@ func takesTime(k view.AdjustmentKind) bool { return k == view.AdjustSolve || k =
 type Adjust struct {
 	partition.Envelope `cbor:"-"`
 	Kind               view.AdjustmentKind `cbor:"1,keyasint,omitempty"`
-	// Clue is only informational for AdjustPoints and AdjustTime.
+	// Clue is only informational for AdjustPoints, AdjustTime and AdjustKeys.
 	Clue   fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Value  int64      `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team
@@ -116,6 +117,8 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 			"clue %s has no attempt limit to raise; to end a wait, reset its cooldown", cmd.Clue)
 	case cmd.Kind == view.AdjustArrive && h.Rules.Clues[i].Arrive == rules.NoArrival:
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s shows its task without a scan or a check-in", cmd.Clue)
+	case cmd.Kind == view.AdjustKeys && !h.Rules.UsesKeys():
+		return record{}, fsm.Errorf(fsm.Conflict, "the hunt has no keys")
 	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
@@ -236,6 +239,7 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			p.ForcedAt = a.At
 			h.SetProgress(t, p)
 		}
+	case view.AdjustKeys: // see Ruleset.Balance
 	case view.AdjustArrive:
 		p.Admissions++
 		h.SetProgress(t, p)

@@ -11,7 +11,7 @@ import (
 func TestEveryTextIsRedactedOrShown(t *testing.T) {
 	shown := strings.Fields(`registered.name registered.division patched.name patched.division started.player
 		submitted.reply submitted.answer submitted.player submitted.media hintTaken.hint hintTaken.player
-		skipped.player adjusted.reason undone.reason asked.text asked.player decided.text`)
+		skipped.player purchased.player adjusted.reason undone.reason asked.text asked.player decided.text`)
 	h := populated(t, 1, 1).hunt("h", 1)
 	var check func(event, field string, v reflect.Value)
 	check = func(event, field string, v reflect.Value) {

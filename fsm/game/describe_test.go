@@ -26,6 +26,8 @@ func describe(r *outcome) string {
 		return created + describeTeam(r.Team) + "\n"
 	case r.Hint != nil:
 		return describeHint(r.Hint)
+	case r.Purchase != nil:
+		return fmt.Sprintf("purchase %+v\n", *r.Purchase)
 	case r.Skip != nil:
 		return describeSkip(r.Skip)
 	case r.Adjustment != nil:
@@ -76,6 +78,11 @@ func describeTeam(t *view.Team) string {
 	option(b, t.FinishedAt != 0, " finished=%s", since(t.FinishedAt))
 	option(b, t.LastSolve != 0, " last=%s", since(t.LastSolve))
 	option(b, t.Listed, " key=%s", describeKey(t.Rank))
+	option(b, t.Keys != nil, " keys=%d", deref(t.Keys).Balance)
+	option(b, t.Keys != nil && t.Complete, " complete")
+	for _, offer := range t.Offers() {
+		fmt.Fprintf(b, " offer=%s/%d", offer.Clue, offer.Cost)
+	}
 	option(b, len(t.Route) > 0, " route=%s", t.Route)
 	option(b, t.NextChange != 0, " next_change=%s", since(t.NextChange))
 	for _, c := range t.Clues {

@@ -172,6 +172,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 		c.Kind = c.Kind % (view.AdjustUnsolve + 1)
 	}),
 	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
+	arbitrary(func(c *BuyClue) { c.Clue = "clue-1" }),
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),

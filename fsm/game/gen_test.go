@@ -24,6 +24,7 @@ type generator struct {
 	now       fsm.Time
 	states    map[fsm.HuntID]*generatedHunt
 	init      bool
+	keyed     bool // all rules have keys
 	lastRules *rules.Hunt
 	last      []*Submit // some submissions to repeat
 	pauses    fsm.Pauses
@@ -69,6 +70,8 @@ func (g *generator) next() (fsm.Time, operation) {
 		inc += fsm.Incarnation(g.pick(3)) - 1
 	}
 	switch n := g.pick(1000); {
+	case n < 5:
+		return now, g.purchase(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 200:
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 250:
@@ -299,6 +302,9 @@ func (g *generator) rules() *rules.Hunt {
 		r.Clues = append(r.Clues, c)
 	}
 	g.addRoutes(r)
+	if g.keyed || g.one(8) {
+		g.addKeys(r)
+	}
 	return r
 }
 

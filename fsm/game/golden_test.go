@@ -63,8 +63,9 @@ func goldenRules() *rules.Hunt {
 			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
 			LateMax: time.Hour,
 		},
-		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
-		Routes: []rules.Route{{Round: "two", Open: 2, Spread: true}},
+		Pauses:    fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
+		Routes:    []rules.Route{{Round: "two", Open: 2, Spread: true}},
+		StartKeys: 3,
 		Clues: []rules.Clue{
 			{
 				ID: "start", Round: "one", Points: 10, Limit: 3,
@@ -98,6 +99,7 @@ func goldenRules() *rules.Hunt {
 				}},
 			},
 			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
+			{ID: "vault", KeyCost: 2, GivesKeys: 1},
 			{ID: "oak", Arrive: rules.ArriveByStation},
 		},
 	}
@@ -198,6 +200,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &CreateTeam{Envelope: other("pink", "make"), Kind: view.Guest, Division: "south", StartsAt: later}},
 		{later, &ShiftStart{Envelope: other("pink", "shift"), By: -time.Second}},
 		{later, &scan},
+		{later, &BuyClue{Envelope: other("pink", "k1"), Clue: "vault", Player: "bo"}},
 		{later, &Adjust{
 			Envelope: other("pink", "k1"), Kind: view.AdjustSolve, Clue: "start", Reason: "r", At: later - 1,
 		}},
@@ -257,6 +260,7 @@ func goldenValues(t testing.TB, m *machine) []any {
 			ID: 1, Kind: view.AdjustTime, Clue: "start", Value: 5, Reason: "late", At: epoch, Points: -1, Score: 2,
 			Undone: true, Replayed: true, PlayedAt: epoch - 1,
 		},
+		&view.Purchase{Clue: "vault", Cost: 2, Balance: 1, Replayed: true},
 		&view.SkipResult{
 			Clue: "well", Cost: 2, Penalty: time.Minute, Score: -5, Unlocked: []fsm.ClueID{"mill"}, Replayed: true,
 		},

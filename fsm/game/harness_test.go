@@ -75,6 +75,7 @@ type outcome struct {
 	Team             *view.Team
 	Hint             *view.HintResult
 	Skip             *view.SkipResult
+	Purchase         *view.Purchase
 	Adjustment       *view.Adjustment
 	Item             *view.Item
 	Change           *view.ClueChange
@@ -102,6 +103,8 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Submission, err = DecodeResult[view.Submission](res.Body)
 		case *TakeHint:
 			o.Hint, err = DecodeResult[view.HintResult](res.Body)
+		case *BuyClue:
+			o.Purchase, err = DecodeResult[view.Purchase](res.Body)
 		case *SkipClue:
 			o.Skip, err = DecodeResult[view.SkipResult](res.Body)
 		case *Ask, *Claim, *Decide:

@@ -113,7 +113,7 @@ func (t *modelTeam) record(e view.Entry) (points int64) {
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
 	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" ||
-			e.Type == "skip") && at < e.At
+			e.Type == "skip" || e.Type == "purchase") && at < e.At
 	})
 }
 
@@ -126,6 +126,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 	c := view.Clue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
 		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
+		GivesKeys: rule.GivesKeys,
 	}
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
@@ -170,7 +171,8 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 	e := c.Header()
 	t := h.teams[e.Team]
 	_, hint := c.(*TakeHint)
-	if _, skip := c.(*SkipClue); !hint && !skip && e.Generation != 0 {
+	_, buy := c.(*BuyClue)
+	if _, skip := c.(*SkipClue); !hint && !skip && !buy && e.Generation != 0 {
 		return rejected(fsm.Forbidden)
 	}
 	if t == nil {
@@ -193,6 +195,11 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 			again := *r
 			again.Replayed = true
 			return outcome{Skip: &again}
+		}
+		if r := earlier.result.Purchase; r != nil {
+			again := *r
+			again.Replayed = true
+			return outcome{Purchase: &again}
 		}
 		if earlier.result.Shifted != nil {
 			return earlier.result
@@ -273,6 +280,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
 	case c.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0,
+		c.Kind == view.AdjustKeys && !h.rules.UsesKeys(),
 		c.Kind == view.AdjustArrive && h.rules.Clues[i].Arrive == rules.NoArrival:
 		return rejected(fsm.Conflict)
 	case c.Kind == view.AdjustSolve && solve != nil && solve.At <= c.At,

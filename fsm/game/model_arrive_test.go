@@ -60,7 +60,7 @@ func (h *modelHunt) complete(t *modelTeam, shown *view.Team) bool {
 		return shown.Clock.Finished
 	}
 	for i, rule := range h.rules.Clues {
-		if h.offers(t, rule.ID) && !h.open(t, i) {
+		if h.offers(t, rule.ID) && !h.open(t, i) && !h.cannotBuy(t, i) {
 			return false
 		}
 	}

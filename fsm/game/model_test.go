@@ -43,6 +43,7 @@ type modelTeam struct {
 	position    uint32
 	correctedAt fsm.Time
 	skips       map[fsm.ClueID]*modelSkip
+	purchases   []view.Entry
 	unlocks     modelUnlocks
 	createKey   string
 	rotations   map[string]uint32          // the generation that each key issued
@@ -107,6 +108,10 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 	case *TakeHint:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.takeHint(t, w.now, c) })
+		})
+	case *BuyClue:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.buy(t, w.now, c) })
 		})
 	case *SkipClue:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {

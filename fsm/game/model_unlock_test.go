@@ -32,6 +32,7 @@ type modelVersion struct {
 // entries and a version.
 type modelUnlocks struct {
 	at      map[fsm.ClueID]fsm.Time
+	offered map[fsm.ClueID]fsm.Time
 	entries int
 	version uint64
 }
@@ -61,9 +62,10 @@ func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, c
 func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
 	firstPlay := max(t.Created, h.opened, h.start(t))
 	if u := &t.unlocks; u.entries != len(t.timeline) || u.version != h.version {
-		*u = modelUnlocks{map[fsm.ClueID]fsm.Time{}, len(t.timeline), h.version}
+		*u = modelUnlocks{map[fsm.ClueID]fsm.Time{}, map[fsm.ClueID]fsm.Time{}, len(t.timeline), h.version}
 		for _, id := range h.seen {
-			u.at[id] = t.done(id)
+			u.at[id] = min(t.done(id), t.purchase(id).At)
+			u.offered[id] = fsm.Never
 			for _, a := range t.inEffect(view.AdjustUnlock, id) {
 				u.at[id] = min(u.at[id], cmp.Or(a.PlayedAt, a.At))
 			}
@@ -82,7 +84,11 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 	for _, v := range h.versions {
 		for i := range v.Clues {
 			id := v.Clues[i].ID
-			last := min(v.until, t.unlocks.at[id]-1, *h.now+horizon)
+			times := t.unlocks.at
+			if v.Clues[i].KeyCost > 0 {
+				times = t.unlocks.offered
+			}
+			last := min(v.until, times[id]-1, *h.now+horizon)
 			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
 			if first > last || !h.offers(t, id) {
 				continue
@@ -97,7 +103,7 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 			if !open(first) {
 				first += fsm.Time(sort.Search(int(last-first), func(n int) bool { return open(first + fsm.Time(n)) }))
 			}
-			t.unlocks.at[id], changed = first, true
+			times[id], changed = first, true
 		}
 	}
 	return changed
@@ -262,6 +268,9 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 // listClues sets the Clues, Route and NextChange of a view.
 func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	changes, taken := []fsm.Time{fsm.Never}, map[string]int{}
+	if h.rules.UsesKeys() {
+		shown.Keys = &view.Keys{Balance: h.balance(t)}
+	}
 	for i, rule := range h.rules.Clues {
 		if order := h.routeOrder(t, h.rules, rule.Round); order != nil {
 			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
@@ -271,6 +280,7 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 		}
 		changes = append(changes, h.unlockedAt(t, i))
 		if !h.open(t, i) {
+			changes = append(changes, h.listOffer(t, i, shown))
 			continue
 		}
 		c := h.clue(t, i, *h.now)
@@ -307,16 +317,21 @@ func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now f
 
 type modelSkip struct{ at fsm.Time }
 
+// moveRejection returns why t can neither skip nor buy a clue, or Internal.
+func (h *modelHunt) moveRejection(t *modelTeam, now fsm.Time) fsm.Kind {
+	if t.Status == view.Disqualified {
+		return fsm.Forbidden
+	}
+	return map[rules.State]fsm.Kind{
+		rules.Open: h.clockRejection(t, 0, now), rules.Draft: fsm.HuntNotOpen, rules.Paused: fsm.HuntPaused,
+		rules.Closed: fsm.HuntOver,
+	}[h.rules.State]
+}
+
 func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	r := h.rules
 	i := slices.IndexFunc(r.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
-	byState := map[rules.State]fsm.Kind{
-		rules.Open: h.clockRejection(t, 0, now), rules.Draft: fsm.HuntNotOpen, rules.Paused: fsm.HuntPaused,
-		rules.Closed: fsm.HuntOver,
-	}[r.State]
-	switch {
-	case t.Status == view.Disqualified:
-		return rejected(fsm.Forbidden)
+	switch byState := h.moveRejection(t, now); {
 	case byState != fsm.Internal:
 		return rejected(byState)
 	case i < 0 && c.Generation == 0:

@@ -38,10 +38,25 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ error) {
 	for _, id := range q.Teams {
 		if h, t, err := r.lookup(id, 0); err == nil {
-			rows = append(rows, reportTeam((&state.Unlocks{H: &h.Ruleset, T: t}), r.now()))
+			u := &state.Unlocks{H: &h.Ruleset, T: t}
+			row := reportTeam(u, r.now())
+			if q.WithKeys {
+				row.Team.Keys = reportKeys(u, r.now())
+			}
+			rows = append(rows, row)
 		}
 	}
 	return rows, nil
+}
+
+func reportKeys(u *state.Unlocks, now fsm.Time) *view.Keys {
+	keys := u.H.ViewKeys(u.T)
+	for i := range u.H.Numbers {
+		if offer := u.Offer(i); offer.From <= now && u.At(i) > now {
+			keys.Offers = append(keys.Offers, offer)
+		}
+	}
+	return keys
 }
 
 func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {

@@ -181,7 +181,7 @@ func (s *script) run(w words, below []string) string {
 		})
 	case "submit":
 		return s.apply(s.submit(w, inc, version))
-	case "hint", "skip", "adjust", "undo":
+	case "hint", "skip", "buy", "adjust", "undo":
 		return s.apply(s.hintOrAdjustment(w, inc))
 	case "ask", "claim", "release", "answer", "accept", "reject", "reopen":
 		return s.apply(s.inboxCommand(w, inc))
@@ -244,6 +244,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 //
 //	hint TEAM CLUE HINT KEY
 //	skip TEAM CLUE KEY
+//	buy TEAM CLUE KEY
 //	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION] [at=TIME]
 //	undo TEAM ID KEY
 func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
@@ -261,6 +262,8 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 		return &SkipClue{
 			Envelope: e, Clue: fsm.ClueID(w.get(2)), ClaimedAt: s.instant(w.opt["claimed"]), Contact: s.contact(w),
 		}
+	case "buy":
+		return &BuyClue{Envelope: e, Clue: fsm.ClueID(w.get(2))}
 	case "undo":
 		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
 	}
@@ -341,12 +344,13 @@ func (s *script) duration(v string) time.Duration {
 // rules reads the options of an install and one clue a line:
 //
 //	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER[/AT/REQUIRES],…]
-//		[unlock=COND] [parts=NEEDED/ID,…]
+//		[unlock=COND] [parts=NEEDED/ID,…] [costs=KEYS] [gives=KEYS]
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN] [wrong=COST/PENALTY[/solved]] [staff=1]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *rules.Hunt {
 	r := &rules.Hunt{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
+	r.StartKeys = uint32(s.number("0" + w.opt["keys"]))
 	r.OfflineAll = w.opt["offline"] == "all"
 	r.Registration = w.opt["registration"] == "open"
 	r.State = map[string]rules.State{
@@ -383,6 +387,8 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 			c.Limit = uint32(s.number(v))
 		}
 		c.Cooldown = s.cooldown(w.opt["cooldown"])
+		c.KeyCost = uint32(s.number("0" + w.opt["costs"]))
+		c.GivesKeys = uint32(s.number("0" + w.opt["gives"]))
 		if needed, ids, ok := strings.Cut(w.opt["parts"], "/"); ok {
 			c.Parts.Needed = uint32(s.number(needed))
 			for id := range strings.SplitSeq(ids, ",") {

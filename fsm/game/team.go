@@ -21,6 +21,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	v.ClosesAt = rule.Closes
 	v.Closed = h.Missed(rule.Closes, 0, now)
 	v.Skipped = p.Skipped
+	v.GivesKeys = rule.GivesKeys
 	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
 			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.Estimate(unlockedAt, skip.After, now),
@@ -40,10 +41,11 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	return v
 }
 
-// listClues sets the Clues, Route, NextChange and Complete of a team's view. The log time decides
+// listClues sets the Clues, Keys, Route, NextChange and Complete of a team's view. The log time decides
 // which clues are unlocked, and now how they are shown.
 func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	h := u.H
+	shown.Keys = h.ViewKeys(u.T)
 	next := fsm.Never
 	expect := func(at fsm.Time) {
 		if at > logTime {
@@ -68,7 +70,16 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		at := u.At(i)
 		expect(at)
 		if at > logTime {
-			remaining = remaining || h.Offers(u.T, uint16(h.Numbers[i]))
+			offer := u.Offer(i)
+			switch closes := h.Rules.Clues[i].Closes; {
+			case offer.From > logTime:
+				expect(offer.From)
+				remaining = remaining || h.Offers(u.T, uint16(h.Numbers[i]))
+			case !h.Missed(closes, 0, now):
+				expect(closes)
+				shown.Keys.Offers = append(shown.Keys.Offers, offer)
+				remaining = remaining || int64(offer.Cost) <= shown.Keys.Balance
+			}
 			continue
 		}
 		clue := viewClue(h, u.T, i, at, now)

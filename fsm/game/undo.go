@@ -99,7 +99,7 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 	a.Undone = true
 	switch p := t.Progress(a.Clue); a.Kind {
-	case view.AdjustSolve:
+	case view.AdjustSolve, view.AdjustKeys:
 	case view.AdjustPoints:
 		t.AdjustedPoints -= a.Value
 		t.CorrectedAt = at

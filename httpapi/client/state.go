@@ -22,6 +22,7 @@ type State struct {
 	Intro    string
 	Ending   string
 	Rounds   []rest.Round
+	Offers   []rest.Offer
 	Clues    []rest.Clue
 	Notices  []rest.Notice
 	Timeline []rest.Event
@@ -42,6 +43,9 @@ func (s State) Apply(c *rest.Changes) State {
 	}
 	if c.Ending != nil {
 		s.Ending = *c.Ending
+	}
+	if c.Offers != nil {
+		s.Offers = c.Offers
 	}
 	if c.Rounds != nil {
 		s.Rounds = c.Rounds

@@ -48,6 +48,15 @@ var (
 		},
 		Keyed: true, OptionalBody: true,
 	})
+	BuyClue = declare[TeamPath, NewPurchase, Purchase](Operation{
+		ID: "buyClue", Method: "POST", Path: teamPath + "/purchases", Access: AccessTeam,
+		Summary: "Spend keys to unlock an offered clue; the team is charged once",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.NotEnoughKeys,
+			fsm.AttemptsExhausted, fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded,
+		},
+		Keyed: true,
+	})
 	SkipClue = declare[TeamPath, NewSkip, Skip](Operation{
 		ID: "skipClue", Method: "POST", Path: teamPath + "/skips", Access: AccessTeam,
 		Summary: "Give up a clue and unlock what its solve would; the team is charged once",
@@ -79,6 +88,7 @@ type Clue struct {
 	Solved        int        `json:"solved"`                    // the number of competing teams with a ranked solve; at most 2 s old, or as of the freeze
 	Bonus         int64      `json:"bonus,omitempty"`           // what this team has earned on top of value, as one of the first to solve it
 	FirstSolves   []int64    `json:"first_solves,omitempty"`    // the bonuses of the first, second and further teams to solve it
+	GivesKeys     uint32     `json:"gives_keys,omitempty"`      // the keys that solving or skipping it gives
 	Attempts      uint32     `json:"attempts"`                  // incorrect answers so far
 	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`   // absent if attempts are unlimited
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`       // absent until the team has solved it
@@ -134,6 +144,9 @@ type Hint struct {
 type Clues struct {
 	Clues  []Clue  `json:"clues"`  // in the team's order
 	Rounds []Round `json:"rounds"` // those that the clues belong to
+
+	Keys   *int64  `json:"keys,omitempty"`   // as in Team
+	Offers []Offer `json:"offers,omitempty"` // the locked clues that the team can buy with keys, in its order
 
 	Intro  string `json:"intro,omitempty"`  // Markdown; present once the team has a clue, or may start its clock
 	Ending string `json:"ending,omitempty"` // Markdown; present after the finish, the last clue or the closing

@@ -49,6 +49,7 @@ type Changes struct {
 	Hunt      *Hunt        `json:"hunt,omitempty"`      // replaces the hunt
 	Team      *Team        `json:"team,omitempty"`      // replaces the team; it has no clues and no rank
 	Rounds    []Round      `json:"rounds,omitzero"`     // replaces the rounds
+	Offers    []Offer      `json:"offers,omitzero"`     // replaces the clues that the team can buy
 	Clues     []Clue       `json:"clues,omitempty"`     // adds or replaces these clues; solved is 0 unless the hunt is dynamic
 	Values    []ClueValue  `json:"values,omitempty"`    // replaces two fields of these clues
 	ClueIDs   []fsm.ClueID `json:"clue_ids,omitzero"`   // all clues, in the team's order; drop the others

@@ -157,6 +157,10 @@ type Team struct {
 	Clues      []TeamClue      `json:"clues,omitzero"`          // its unlocked clues; absent in lists
 	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
 
+	// Keys is what the team can spend on clues. It is negative if keys that it had spent were taken back. It is
+	// absent in a hunt without keys, in lists, and in the response to a change of the team.
+	Keys *int64 `json:"keys,omitempty"`
+
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
 	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,

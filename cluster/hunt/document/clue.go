@@ -47,6 +47,12 @@ type Clue struct {
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`
+	// The keys that a team pays for the clue. Its unlock then only offers it.
+	KeyCost int `field:"key_cost" max:"MaxKeys" level:"2"`
+	// Markdown without files. A team sees it with the title while the clue is offered for keys.
+	Teaser string `field:"teaser" as:"reply" use:"service" level:"2"`
+	// The keys that a team gets for solving or skipping the clue.
+	GivesKeys int `field:"gives_keys" max:"MaxKeys" level:"2"`
 	// Downloads.
 	Files []File `field:"files" as:"file" items:"100" use:"service"`
 	// Teams take them in any order, unless one requires another.
@@ -82,6 +88,9 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		Wrong:    d.WrongAnswer(c),
 		Staff:    c.HasKind(answer.Staff),
 		Arrive:   c.Arrive.rule(),
+
+		KeyCost:   uint32(c.KeyCost),
+		GivesKeys: uint32(c.GivesKeys),
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())

@@ -101,6 +101,8 @@ type Document struct {
 	Normalize answer.Normalization `field:"normalize" use:"matcher"`
 	// The default of all clues.
 	Attempts Attempts `field:"attempts"`
+	// Teams spend keys on the clues that have a key_cost.
+	Keys Keys `field:"keys" level:"2"`
 	// Replaces Cairn's logo and color.
 	Brand Brand `field:"brand" use:"service" level:"2"`
 	// The background of the map.
@@ -153,6 +155,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 		Visitors:     d.HasVisitors(),
 		OfflineAll:   d.Offline == OfflineAll,
 		Finish:       d.FinishClue,
+		StartKeys:    uint32(d.Keys.Start),
 		Retain:       d.Privacy.Retain.Period,
 		Clock:        d.ClockRule(),
 		CodeCooldown: Attempts{}.cooldown(d.Attempts),
@@ -310,6 +313,7 @@ func checkDocument(v *validator, d *Document) {
 		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
 	} else if routesFit {
 		d.validateReach(&v.problems)
+		v.keys(d)
 	}
 }
 

@@ -57,6 +57,7 @@ var limits = map[string]int64{
 	"MaxDivisions":     rules.MaxDivisions,
 	"MaxGrace":         int64(rules.MaxGrace),
 	"MaxHints":         rules.MaxHints,
+	"MaxKeys":          rules.MaxKeys,
 	"MaxLanguages":     MaxLanguages,
 	"MaxPoints":        rules.MaxPoints,
 	"MaxRounds":        MaxRounds,

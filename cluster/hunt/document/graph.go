@@ -159,6 +159,7 @@ type scenario struct {
 	start   fsm.Time        // of the team
 	undated bool            // every date has passed, so times are relative to the start
 	stuck   map[string]bool // rounds whose clues the team does not solve
+	keys    *keyBudget      // nil if clues cost nothing
 }
 
 // reach is the result of unlockGraph.solve.
@@ -198,6 +199,9 @@ func (g *unlockGraph) solve(s scenario) *reach {
 	solves := scheduleMet(g.solves, 0, s.start)
 	for queue.Len() > 0 {
 		next := heap.Pop(&queue).(gateAt)
+		if s.keys != nil && !s.keys.open(next.gate, func(clue int) { schedule(clue, next.at) }) {
+			continue
+		}
 		if next.gate < len(g.doc.Clues) {
 			clue := &g.doc.Clues[next.gate]
 			if s.stuck[clue.Round] {

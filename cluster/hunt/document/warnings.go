@@ -39,6 +39,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnRegistrationCode(&w)
 	d.warnStations(&w)
 	d.warnLate(&w)
+	d.warnKeys(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
 	d.warnLanguages(&w)

@@ -31,6 +31,7 @@ type Changes struct {
 	Hunt   *hunts.View
 	Team   *view.Team
 	Rounds []content.RoundProgress
+	Offers []content.Offer
 	Story  *content.Story
 	// ClueIDs are all clues that the team has, in its order. Clues are those that are new or have changed,
 	// except for Values, of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
@@ -144,6 +145,9 @@ func (s *state) diff(c *Changes, old *state, clues *content.ClueList) {
 	}
 	if old == nil || !slices.Equal(before.Rounds, clues.Rounds) {
 		c.Rounds = append([]content.RoundProgress{}, clues.Rounds...)
+	}
+	if old == nil || !slices.Equal(before.Offers, clues.Offers) {
+		c.Offers = append([]content.Offer{}, clues.Offers...)
 	}
 	if old == nil || before.Story != clues.Story {
 		c.Story = &clues.Story

@@ -60,7 +60,7 @@ func (s *Service) readTeam(
 func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content.ClueList {
 	texts := h.Document.Content()
 	texts.Closed = Closed(h, t)
-	return texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
+	list := texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
 		d := h.Document.Clue(progress.ID)
 		if d == nil { // it belongs to another version
 			return content.Clue{}, false
@@ -71,6 +71,14 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content
 		c.Bonus = values.Bonus(d, t.ID)
 		return c, true
 	})
+	for _, offer := range t.Offers() {
+		if c := h.Document.Clue(offer.Clue); c != nil {
+			list.Offers = append(list.Offers, content.Offer{
+				ID: c.ID, Title: c.DisplayTitle(), Teaser: c.Teaser, KeyCost: offer.Cost,
+			})
+		}
+	}
+	return list
 }
 
 // Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer

@@ -65,6 +65,26 @@ func (s *Service) Skip(
 	return result, err
 }
 
+// Buy unlocks an offered clue, and takes its keys from the team once. The player's name is optional. It needs
+// access.Team.
+func (s *Service) Buy(
+	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, player string,
+) (*view.Purchase, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	if err := input.CheckClue(clue); err != nil {
+		return nil, err
+	}
+	if err := session.ResolvePlayer(&player); err != nil {
+		return nil, err
+	}
+	result, _, err := command.Propose[view.Purchase](ctx, s.engine, admission.Player, &game.BuyClue{
+		Envelope: session.Envelope(key, "team.buy", audit.Labeled("clue", clue)), Clue: clue, Player: player,
+	})
+	return result, err
+}
+
 // TakenHint is the result of taking a hint.
 type TakenHint struct {
 	*view.HintResult

@@ -34,6 +34,9 @@ type course struct {
 	// What the unlock conditions use.
 	usesDate, usesScore bool
 
+	sellsClues bool // a clue costs keys
+	losesKeys  bool // a clue costs more than it gives, so the order of purchases matters
+
 	// Steps to evaluate the unlock conditions, and to install the rules.
 	unlockSteps, installSteps int
 }
@@ -102,6 +105,11 @@ func (c *course) compile() {
 			c.usesScore = c.usesScore || cond.Op == rules.MinScore
 		})
 		c.unlockSteps += conditions[i]
+		if rule.KeyCost > 0 {
+			c.unlockSteps++
+			c.sellsClues = true
+			c.losesKeys = c.losesKeys || clue.KeyLoss() > 0
+		}
 		if c.route(clue) != nil {
 			c.unlockSteps += 4
 		}
@@ -161,7 +169,8 @@ func (c *course) check() {
 	if c.usual[c.group.division] == c.group {
 		c.measure(fast, slow)
 	}
-	if ideal := c.playAlone(c.instant()); c.checkIdeal(ideal) {
+	if ideal := c.playAlone(c.instant()); !c.reportOutOfKeys(ideal) && c.checkIdeal(ideal) {
+		c.checkKeys(ideal)
 		c.checkMishaps(ideal)
 		c.checkOffline(ideal)
 	}

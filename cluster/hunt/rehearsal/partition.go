@@ -82,10 +82,14 @@ func query[Q, R any](m *machine, scope view.Scope, evaluate func(game.Reader, Q)
 	return result
 }
 
-// readUnlocks sets when each clue opens if the team does nothing more.
+// readUnlocks sets when each clue opens or is offered if the team does nothing more.
 func (m *machine) readUnlocks(t *team) {
-	q := view.ListProgress{Teams: []fsm.TeamID{t.id}}
+	q := view.ListProgress{Teams: []fsm.TeamID{t.id}, WithKeys: m.course.sellsClues}
 	for _, row := range query(m, view.Scope{Now: horizon}, game.Reader.ListProgress, q) {
+		for _, offer := range row.Team.Offers() {
+			t.clues[m.course.index[offer.Clue]].offered = offer.From
+			t.keys = row.Team.Keys.Balance
+		}
 		for _, clue := range row.Clues {
 			t.clues[m.course.index[clue.ID]].opens = clue.UnlockedAt
 		}

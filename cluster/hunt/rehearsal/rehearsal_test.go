@@ -91,6 +91,18 @@ var cases = []struct {
 		"too_long clock.limit", [2]string{"arrive: {station: s}, ", ""},
 	},
 	{
+		"the only key can be spent on a side clue",
+		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, gives_keys: 1, X}, {id: side, key_cost: 1, X}, " +
+			"{id: z, unlock: a, key_cost: 1, X}]", nil,
+		"stranded clues[1].key_cost", [2]string{"start: 1", "start: 2"},
+	},
+	{
+		"too few keys for any two of three",
+		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, X}, {id: b, key_cost: 1, X}, " +
+			"{id: c, key_cost: 1, unlock: {after: 1h}, X}, {id: z, unlock: {solves: 2}, X}]", nil,
+		"stranded clues[0].key_cost", [2]string{"start: 1", "start: 2"},
+	},
+	{
 		"a typed answer on a sealed trail",
 		"offline: sealed; FINISH; clues: [{id: extra, X}, {id: a, X}, {id: z, unlock: a, CODE}]", nil,
 		"needs_signal clues[1].answers", [2]string{"sealed", "all"},

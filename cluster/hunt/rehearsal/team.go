@@ -48,10 +48,13 @@ type strategy struct {
 }
 
 // walking returns a team that goes to the nearest open clue, and to the finish last or when its time is short.
+// It puts off the purchases that leave it with fewer keys.
 func (c *course) walking(work fsm.Time) strategy {
 	return strategy{
 		start: c.starts[0], limit: c.limit, work: work, moves: make([]move, len(c.clues)),
-		prefer: func(a, b action) int { return cmp.Compare(a.arrives, b.arrives) },
+		prefer: func(a, b action) int {
+			return cmp.Or(cmp.Compare(a.keyLoss, b.keyLoss), cmp.Compare(a.arrives, b.arrives))
+		},
 	}
 }
 
@@ -83,6 +86,8 @@ type team struct {
 	clues  []progress
 	solved []int // in order
 	visits []visit
+	keys   int64
+	bought []int // in order
 
 	next      action
 	options   []action // that next was chosen from, without the finish
@@ -96,6 +101,7 @@ type team struct {
 type progress struct {
 	opens    fsm.Time // or never
 	solvedAt fsm.Time // or never
+	offered  fsm.Time // for keys; 0 if it is not
 	cooldown fsm.Time // its end
 	tasks    int      // done
 	misses   uint32   // the wrong answers of misguess
@@ -107,12 +113,14 @@ type progress struct {
 // affected reports whether a move other than solve has had an effect.
 func (p *progress) affected() bool { return p.blocked || p.skipped || p.hints != nil || p.misses > 0 }
 
-// action is a team's next step at a clue: a skip, a hint, or else a task.
+// action is a team's next step at a clue: a purchase, a skip, a hint, or else a task.
 type action struct {
 	clue                int
 	opens               fsm.Time
 	begins, arrives, at fsm.Time // the command is sent at the last of these
 	skips               bool
+	buys                bool
+	keyLoss             int // of a purchase other than that of the finish
 	hint                string
 	task                *task
 }
@@ -195,14 +203,14 @@ func (m *machine) plan(t *team) {
 		case a.at >= t.deadline:
 			t.outOfTime = true
 		case a.at >= orNever(c.clues[i].ClosesAt):
-		case i == c.finish:
+		case i == c.finish && !a.buys:
 			finish = a
 		default:
 			t.options = append(t.options, a)
 		}
 	}
 	t.next = c.choose(t, finish)
-	t.ended = t.next.clue == none || t.moves[t.next.clue] == quit || t.stop != nil && t.stop(t)
+	t.ended = t.next.clue == none || t.moves[t.next.clue] == quit && !t.next.buys || t.stop != nil && t.stop(t)
 }
 
 // choose returns the best of the team's options, or else finish.
@@ -256,6 +264,9 @@ func (t *team) workFor(c *clue, next *task) fsm.Time {
 func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 	p := &t.clues[i]
 	clue := c.clues[i]
+	if p.offered != 0 && t.moves[i] != avoid {
+		return c.purchase(t, i), int64(clue.KeyCost) <= t.keys
+	}
 	if p.opens == fsm.Never || p.solvedAt != fsm.Never || p.skipped || t.moves[i] == avoid {
 		return a, false
 	}
@@ -308,6 +319,10 @@ func (m *machine) perform(t *team) {
 	clue := m.course.clues[a.clue]
 	t.now = a.at
 	switch {
+	case a.buys:
+		m.send(t, t.now, &game.BuyClue{Clue: clue.ID})
+		p.offered = 0
+		t.bought = append(t.bought, a.clue)
 	case a.skips:
 		m.send(t, t.now, &game.SkipClue{Clue: clue.ID})
 		p.skipped = true

@@ -15,6 +15,9 @@ func (c *course) checkLength(fast *team) {
 	if c.finish == none || c.freeStart && c.usesDate { // a team could wait for the date before it starts
 		return
 	}
+	if c.losesKeys { // a team that buys other clues than the instant one may be faster
+		return
+	}
 	for _, start := range slices.Compact([]fsm.Time{c.starts[0], c.starts[len(c.starts)-1]}) {
 		if start != fast.start {
 			s := fast.strategy

@@ -155,6 +155,9 @@ func redact(session *access.Session, t *view.Team, now fsm.Time) {
 	if !begun(session.Hunt(), t, now) || Barred(session, t) {
 		t.Clues = nil
 		t.Complete = false
+		if t.Keys != nil {
+			t.Keys = &view.Keys{Balance: t.Keys.Balance}
+		}
 		if state, _ := document.ParseState(session.Hunt().State); state != rules.Open || Barred(session, t) {
 			t.NextChange = 0
 		}

@@ -30,6 +30,10 @@ type Clue struct {
 	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
 	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
 
+	// A clue with a KeyCost is only offered once Unlock holds; see game.BuyClue.
+	KeyCost   uint32 `cbor:"95,keyasint,omitempty" level:"2"`
+	GivesKeys uint32 `cbor:"96,keyasint,omitempty" level:"2"` // while it is solved or skipped
+
 	Arrive Arrival `cbor:"20,keyasint,omitempty" level:"2"`
 }
 
@@ -59,6 +63,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("the price of a wrong answer is out of range")
 	case c.Arrive > ArriveByPosition:
 		return fmt.Errorf("the kind of arrival is unknown")
+	case max(c.KeyCost, c.GivesKeys) > MaxKeys:
+		return fmt.Errorf("the clue costs or gives more than %d keys", MaxKeys)
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:

@@ -14,6 +14,8 @@ const (
 
 	MaxBonuses = 1_000 // of one clue
 
+	MaxKeys = 10_000 // at the start, of one clue, or of one adjustment
+
 	MaxDivisions = 100
 	MaxRounds    = 500
 

@@ -31,6 +31,8 @@ type Hunt struct {
 	CodeCooldown Cooldown      `cbor:"14,keyasint,omitempty"` // of codes that belong to no unlocked clue
 	// Budget is the bytes that all partitions together may use; 0 means unlimited.
 	Budget int64 `cbor:"15,keyasint,omitempty"`
+	// StartKeys is the number of keys that each team begins with.
+	StartKeys uint32 `cbor:"95,keyasint,omitempty" level:"2"`
 	// Visitors admits teams without a name, which are deleted when they are idle.
 	Visitors bool `cbor:"50,keyasint,omitempty" level:"2"`
 	// OfflineAll means that phones hold every clue, answer and hint.
@@ -81,6 +83,11 @@ func (r *Hunt) validDivisions() bool {
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
+// UsesKeys reports whether teams get or spend keys.
+func (r *Hunt) UsesKeys() bool {
+	return r.StartKeys > 0 || slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.KeyCost+c.GivesKeys > 0 })
+}
+
 // validRoutes reports whether the routes are within their limits and have distinct rounds.
 func (r *Hunt) validRoutes() bool {
 	size := map[string]int{}
@@ -111,6 +118,8 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
 	case r.Retain < 0 || r.Retain > MaxRetain:
 		return fsm.Errorf(fsm.Invalid, "the retention period is out of range")
+	case r.StartKeys > MaxKeys:
+		return fsm.Errorf(fsm.Invalid, "teams start with more than %d keys", MaxKeys)
 	case !r.validRoutes():
 		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
 	case !r.Clock.valid() || !r.Pauses.Valid():

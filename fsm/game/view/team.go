@@ -46,11 +46,13 @@ type Team struct {
 	Clues []Clue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
 	// Route lists the clues of its division's routes in the team's order, locked ones too.
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
-	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
+	// NextChange is when a clue is offered, unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
 	// Complete means that the team has solved the finish clue. In a hunt without one, it has played, and has no
 	// clue left to unlock or to answer. A guess that awaits a judge does not count: it may be anything.
 	Complete bool `cbor:"35,keyasint,omitempty"`
+	// Keys is nil in a hunt without keys.
+	Keys *Keys `cbor:"95,keyasint,omitempty"`
 
 	PackVersion uint64 `cbor:"55,keyasint,omitempty"` // see game.ConfirmPack; zero if no phone has a pack
 
@@ -157,6 +159,8 @@ type Clue struct {
 	Closed   bool       `cbor:"14,keyasint,omitempty"` // ClosesAt has passed
 	Skipped  bool       `cbor:"15,keyasint,omitempty"`
 	Skip     *SkipOffer `cbor:"16,keyasint,omitempty"` // nil unless the clue is open and can be skipped
+
+	GivesKeys uint32 `cbor:"95,keyasint,omitempty"` // for solving or skipping it
 
 	// Away means that the team has yet to arrive. It must not see the task, nor anything about it.
 	Away bool `cbor:"20,keyasint,omitempty"`

@@ -23,7 +23,7 @@ type Entry struct {
 	Player     string     `cbor:"7,keyasint,omitempty"`  // abbreviated
 	Media      string     `cbor:"8,keyasint,omitempty"`  // the id of a submitted photo
 	Adjustment uint32     `cbor:"9,keyasint,omitempty"`  // id of the adjustment that was made or undone
-	Value      int64      `cbor:"10,keyasint,omitempty"` // of that adjustment
+	Value      int64      `cbor:"10,keyasint,omitempty"` // of that adjustment, or the keys paid for a purchase
 	Points     int64      `cbor:"11,keyasint,omitempty"` // change of the score
 	Score      int64      `cbor:"12,keyasint,omitempty"` // afterwards
 	// Penalty is the change of the team's time penalty.
@@ -105,13 +105,14 @@ const (
 	AdjustSolve                               // solves the clue, or moves its solve to an earlier time
 	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
 	AdjustArrive                              // gives the team the clue's task without a scan or a check-in
+	AdjustKeys                                // adds Value keys, which may be negative
 	AdjustmentKinds                           // the number of kinds
 )
 
 // FeatureLevel implements feature.Leveled.
 func (k AdjustmentKind) FeatureLevel() feature.Level {
 	switch k {
-	case AdjustArrive:
+	case AdjustArrive, AdjustKeys:
 		return 2
 	default:
 		return 1
@@ -120,7 +121,7 @@ func (k AdjustmentKind) FeatureLevel() feature.Level {
 
 // String returns the kind's name in the API.
 func (k AdjustmentKind) String() string {
-	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive")
+	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive", "keys")
 }
 
 // ParseAdjustmentKind is the inverse of String.

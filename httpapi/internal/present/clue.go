@@ -13,8 +13,12 @@ func Clues(list *content.ClueList) *rest.Clues {
 	return &rest.Clues{
 		Clues: List(list.Clues, Clue), Rounds: List(list.Rounds, RoundProgress),
 		NextChangeAt: Time(list.NextChange), Intro: list.Intro, Ending: list.Ending,
+		Keys: list.Keys, Offers: List(list.Offers, Offer),
 	}
 }
+
+// Offer converts a clue that a team can buy.
+func Offer(o *content.Offer) rest.Offer { return rest.Offer(*o) }
 
 // RoundProgress converts a team's progress in a round.
 func RoundProgress(r *content.RoundProgress) rest.Round {
@@ -32,7 +36,7 @@ func Clue(c *content.ClueView) rest.Clue {
 		UnlockedAt: Time(c.UnlockedAt), ClosesAt: Time(c.ClosesAt), Skip: restSkipOffer(c.Skip),
 		Files:         List(c.Files, restFile),
 		NextAttemptAt: Time(c.NextAttemptAt), Hints: List(c.Hints, restHint), Finish: c.Finish,
-		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
+		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves, GivesKeys: c.GivesKeys,
 		Directions: c.Directions, After: c.After, Arrive: restArrival(c),
 	}
 	if w := c.Wrong; w.Cost != 0 || w.Penalty != 0 {

@@ -24,6 +24,9 @@ func Team(t *view.Team) rest.Team {
 		FinishedAt: Time(t.FinishedAt), LastSolve: Time(t.LastSolve), ClaimedSolves: t.ClaimedSolves,
 		StartsAt: Time(t.StartsAt), TimeLimit: Duration(t.TimeLimit), Clock: TeamClock(t),
 	}
+	if t.Keys != nil {
+		out.Keys = &t.Keys.Balance
+	}
 	if t.Meta != "" {
 		out.Meta = json.RawMessage(t.Meta)
 	}
@@ -94,6 +97,8 @@ func Event(e *view.Entry) rest.Event {
 		out.After = e.Detail
 		out.Answer = e.Text
 		out.GuessedAt = Time(e.GuessedAt)
+	case "purchase":
+		out.KeyCost = e.Value
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":

@@ -113,6 +113,9 @@ var writes = []operation{
 	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
 		return p.TeamPath, rest.NewHint{Clue: clue("hard", n), Hint: "tip"}
 	}),
+	write(rest.BuyClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewPurchase) {
+		return p.TeamPath, rest.NewPurchase{Clue: clue("hard", n)}
+	}),
 	write(rest.SkipClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewSkip) {
 		return p.TeamPath, rest.NewSkip{Clue: clue("hard", n)}
 	}),

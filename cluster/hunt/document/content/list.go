@@ -66,11 +66,20 @@ func (c *Clue) View(progress view.Clue) ClueView {
 type ClueList struct {
 	Story
 	Clues      []ClueView
+	Keys       *int64 // the team's balance; nil in a hunt without keys
+	Offers     []Offer
 	Rounds     []RoundProgress // those with an unlocked clue
 	NextChange fsm.Time        // when a clue unlocks or closes if there is no event until then; zero if none does
 }
 
-// List adds texts and values to a team's clues. It omits those for which find returns false.
+// Offer is all that a team may see of a clue that it can buy.
+type Offer struct {
+	ID            fsm.ClueID
+	Title, Teaser string
+	KeyCost       uint32
+}
+
+// List adds texts and values to a team's clues. It omits those for which find returns false. It does not set Offers.
 func (h *Hunt) List(t *view.Team, find func(*view.Clue) (Clue, bool)) *ClueList {
 	clues := make([]ClueView, 0, len(t.Clues))
 	for i := range t.Clues {
@@ -85,7 +94,11 @@ func (h *Hunt) List(t *view.Team, find func(*view.Clue) (Clue, bool)) *ClueList 
 		}
 		clues = append(clues, v)
 	}
-	return &ClueList{Story: h.story(t), Clues: clues, Rounds: h.roundProgress(clues), NextChange: t.NextChange}
+	list := &ClueList{Story: h.story(t), Clues: clues, Rounds: h.roundProgress(clues), NextChange: t.NextChange}
+	if t.Keys != nil {
+		list.Keys = &t.Keys.Balance
+	}
+	return list
 }
 
 // RefersTo reports whether the list links to a media id.

@@ -12,7 +12,7 @@ type Story struct {
 // story shows the intro with the first clue, or once the team may start its clock, so that reading takes no time.
 // The ending may reveal an answer, so a team that has not finished gets it with the solutions, at the closing.
 func (h *Hunt) story(t *view.Team) (s Story) {
-	if len(t.Clues) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
+	if len(t.Clues)+len(t.Offers()) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
 		s.Intro = h.Intro
 	}
 	if t.Complete || h.Closed && len(t.Clues) > 0 {

@@ -29,6 +29,8 @@ type gate struct {
 	// reaches a partition shortly after it began, and must not take back what was
 	// unlocked in between.
 	Pauses uint16 `cbor:"4,keyasint,omitempty"`
+	// Priced means that the gate offers the clue for keys, instead of unlocking it.
+	Priced bool `cbor:"95,keyasint,omitempty" level:"2"`
 }
 
 // revision is a set of gates, with everything else of their version that they depend on.
@@ -95,7 +97,7 @@ func (h *Ruleset) CompileGates() *revision {
 		}
 	}
 	for i := range r.Clues {
-		g := gate{Clue: uint16(h.Numbers[i]), Cond: h.numbered(r.Clues[i].Unlock)}
+		g := gate{Clue: uint16(h.Numbers[i]), Cond: h.numbered(r.Clues[i].Unlock), Priced: r.Clues[i].KeyCost > 0}
 		if route := rev.route(r.Clues[i].Round); route != nil {
 			g.Round = route.Round
 		}

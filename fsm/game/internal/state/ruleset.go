@@ -25,6 +25,7 @@ type Ruleset struct {
 	divisions      map[string]*rules.Division
 	commonRounds   map[string]bool // whether every division has the round
 	ranksSolveTime bool
+	usesKeys       bool
 }
 
 // NewClues returns the ids that are not in the dictionary, or TooLarge if they
@@ -57,6 +58,7 @@ func (h *Ruleset) IndexRules() {
 	}
 	h.Scoring = h.newScoring()
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
+	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()
 }
 

@@ -58,7 +58,8 @@ type Team struct {
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
 	Hints       map[HintKey]struct{}
-	Charges     []Charge // except for wrong answers
+	Purchases   map[uint32]Purchase // by clue number
+	Charges     []Charge            // except for wrong answers
 	Wrong       []WrongAnswer
 	Adjustments []Adjustment
 	offline     *offlinePlay // nil for most teams

@@ -31,25 +31,34 @@ func (u *Unlocks) At(i int) fsm.Time {
 }
 
 // earliest returns the first time at which a gate of a clue was open while it applied. A
-// clue that is solved or skipped, or that an organizer unlocked, needs no gate.
+// clue that is solved, skipped or bought, or that an organizer unlocked, needs no gate.
 func (u *Unlocks) earliest(clue uint16) fsm.Time {
 	p := u.T.Progress(uint32(clue))
 	at := p.doneAt()
 	if p.Forced {
 		at = min(at, p.ForcedAt)
 	}
-	at = max(at, u.H.firstPlay(u.T))
+	if purchase, bought := u.T.Purchases[uint32(clue)]; bought {
+		at = min(at, purchase.At)
+	}
+	return min(max(at, u.H.firstPlay(u.T)), u.firstOpen(clue, false))
+}
+
+// firstOpen returns the first time at which one of a clue's free or priced gates was open while it applied, or never.
+func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
 	if !u.H.Offers(u.T, clue) {
-		return at
+		return fsm.Never
 	}
 	var from fsm.Time
 	for _, g := range u.H.Gates.history[clue] {
-		if opens := max(u.opens(g), from); opens <= g.revision.Until {
-			return min(at, opens)
+		if g.Priced == priced {
+			if opens := max(u.opens(g), from); opens <= g.revision.Until {
+				return opens
+			}
 		}
 		from = g.revision.Until
 	}
-	return at
+	return fsm.Never
 }
 
 // opens returns when a gate would open if it had always applied.

@@ -20,7 +20,7 @@ func TestExitCodes(t *testing.T) {
 		fsm.HuntNotOpen: 4, fsm.HuntPaused: 4, fsm.HuntOver: 4, fsm.AttemptsExhausted: 4,
 		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, fsm.HintNotAvailable: 4,
 		fsm.RateLimited: 4,
-		fsm.PoorFix:     4, fsm.NotThere: 4, fsm.NotArrived: 4,
+		fsm.PoorFix:     4, fsm.NotThere: 4, fsm.NotArrived: 4, fsm.NotEnoughKeys: 4,
 		fsm.SkipNotAvailable: 4, fsm.ClueClosed: 4, fsm.WouldFinish: 4, fsm.BudgetExceeded: 4,
 		fsm.Overloaded: 5, fsm.Unavailable: 5,
 		fsm.OutcomeUnknown: 6,

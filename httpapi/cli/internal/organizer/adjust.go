@@ -23,6 +23,7 @@ undo" reverses it. KIND is one of:
 
   points          add VALUE points, which may be negative
   time            add VALUE, a duration that may be negative, to the time penalty
+  keys            add VALUE keys, which may be negative
   attempts        grant VALUE more attempts at --clue
   cooldown_reset  reset the cooldown of --clue, or of all clues
   unlock          unlock --clue
@@ -121,6 +122,8 @@ func timelineTable(events []rest.Event) *term.Table {
 		switch {
 		case e.Verdict != "":
 			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claim + ": " + guessText(e.Answer, e.Media, nil)
+		case e.KeyCost != 0:
+			detail = term.Count(e.KeyCost, "key")
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
 		case e.Item != "":

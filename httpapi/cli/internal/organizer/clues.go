@@ -63,6 +63,7 @@ func cluesText(p *term.Page, list *rest.Clues) {
 		p.Printf("%s\n\n", strings.TrimSpace(list.Intro))
 	}
 	p.Table(t)
+	offersText(p, list)
 	paragraph(p, list.Ending)
 	if list.NextChangeAt != nil {
 		p.Printf("\nthe list changes at %s\n", term.Time(list.NextChangeAt))
@@ -97,6 +98,9 @@ func clueText(p *term.Page, c *rest.Clue) {
 		c.ID, c.Title, term.Count(c.Points, "point"), term.Count(c.Attempts, "wrong answer"), clueState(c))
 	if c.ClosesAt != nil && c.State == "open" {
 		p.Printf("closes at %s\n", term.Time(c.ClosesAt))
+	}
+	if c.GivesKeys > 0 {
+		p.Printf("gives %s\n", term.Count(c.GivesKeys, "key"))
 	}
 	if c.Skip != nil {
 		p.Printf("can be skipped from %s for %s\n", term.Time(c.Skip.AvailableAt), price(c.Skip.Cost, c.Skip.Penalty))

@@ -12,6 +12,6 @@ func Commands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
 		huntCommand(a), mediaCommand(a), teamCommand(a), replayCommand(a), leaderboardCommand(a),
 		noticeCommand(a), inboxCommand(a), colleagueCommand(a), webhookCommand(a), eventsCommand(a),
-		cluesCommand(a), submitCommand(a), hintCommand(a), skipCommand(a),
+		cluesCommand(a), submitCommand(a), hintCommand(a), skipCommand(a), buyCommand(a),
 	}
 }

@@ -97,6 +97,9 @@ func teamText(p *term.Page, t *rest.Team) {
 	if t.Clock != nil {
 		p.Printf("clock   %s\n", teamClockText(t.Clock))
 	}
+	if t.Keys != nil {
+		p.Printf("keys    %s\n", term.Thousands(*t.Keys))
+	}
 	if t.Penalty != "" {
 		p.Printf("time    penalty %s\n", t.Penalty)
 	}

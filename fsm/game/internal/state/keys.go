@@ -1,0 +1,50 @@
+package state
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Purchase is a clue that a team has unlocked with keys.
+type Purchase struct {
+	At   fsm.Time
+	Paid uint32
+}
+
+// Balance returns t's keys under the installed rules. A purchase costs the lower of what was paid and the current
+// price, and a removed clue neither costs nor gives any. The result is negative if keys that t has spent were
+// taken back.
+func (h *Ruleset) Balance(t *Team) int64 {
+	keys := int64(h.Rules.StartKeys)
+	for i, n := range h.Numbers {
+		rule := &h.Rules.Clues[i]
+		keys -= int64(min(t.Purchases[n].Paid, rule.KeyCost))
+		if rule.GivesKeys > 0 && t.Progress(n).doneAt() != fsm.Never {
+			keys += int64(rule.GivesKeys)
+		}
+	}
+	for i := range t.Adjustments {
+		if a := &t.Adjustments[i]; !a.Undone {
+			keys += a.ValueIf(view.AdjustKeys)
+		}
+	}
+	return keys
+}
+
+// ViewKeys returns t's balance without any offers, or nil if the hunt has no keys.
+func (h *Ruleset) ViewKeys(t *Team) *view.Keys {
+	if !h.usesKeys {
+		return nil
+	}
+	return &view.Keys{Balance: h.Balance(t)}
+}
+
+// Offer returns the terms on which the team can buy clue i of the rules, unless that is unlocked or has closed.
+func (u *Unlocks) Offer(i int) view.Offer {
+	rule := &u.H.Rules.Clues[i]
+	offer := view.Offer{Clue: rule.ID, Cost: rule.KeyCost, From: fsm.Never}
+	if rule.KeyCost > 0 {
+		offer.From = max(u.firstOpen(uint16(u.H.Numbers[i]), true), u.H.firstPlay(u.T))
+	}
+	return offer
+}

@@ -1,0 +1,129 @@
+package game
+
+import (
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// purchase returns the entry of a clue's purchase, whose time is never if there was none.
+func (t *modelTeam) purchase(clue fsm.ClueID) view.Entry {
+	for _, e := range t.purchases {
+		if e.Clue == clue {
+			return e
+		}
+	}
+	return view.Entry{At: fsm.Never}
+}
+
+func (h *modelHunt) balance(t *modelTeam) int64 {
+	keys := int64(h.rules.StartKeys) + t.sum(view.AdjustKeys, "")
+	for _, rule := range h.rules.Clues {
+		keys -= min(t.purchase(rule.ID).Value, int64(rule.KeyCost))
+		if t.done(rule.ID) != fsm.Never {
+			keys += int64(rule.GivesKeys)
+		}
+	}
+	return keys
+}
+
+func (h *modelHunt) offeredAt(t *modelTeam, i int) fsm.Time {
+	if h.open(t, i) || h.rules.Clues[i].KeyCost == 0 {
+		return fsm.Never
+	}
+	return max(t.unlocks.offered[h.rules.Clues[i].ID], t.Created, h.opened, h.start(t))
+}
+
+// cannotBuy reports whether an offered clue has closed or is too expensive.
+func (h *modelHunt) cannotBuy(t *modelTeam, i int) bool {
+	rule := h.rules.Clues[i]
+	return h.offeredAt(t, i) <= *h.now && (!h.meets(rule.Closes, 0, *h.now) || h.balance(t) < int64(rule.KeyCost))
+}
+
+// listOffer adds a locked clue to a view if it is offered, and returns when that changes.
+func (h *modelHunt) listOffer(t *modelTeam, i int, shown *view.Team) fsm.Time {
+	rule := h.rules.Clues[i]
+	from := h.offeredAt(t, i)
+	if from > *h.now || !h.meets(rule.Closes, 0, *h.now) {
+		return from
+	}
+	shown.Keys.Offers = append(shown.Keys.Offers, view.Offer{Clue: rule.ID, Cost: rule.KeyCost, From: from})
+	return rule.Closes
+}
+
+func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
+	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
+	result := view.Purchase{Clue: c.Clue}
+	switch byState := h.moveRejection(t, now); {
+	case byState != fsm.Internal:
+		return rejected(byState)
+	case i < 0 && c.Generation == 0:
+		return rejected(fsm.NotFound)
+	case i >= 0 && h.open(t, i):
+	case i < 0 || h.offeredAt(t, i) > now:
+		return rejected(fsm.ClueLocked)
+	case !h.meets(h.rules.Clues[i].Closes, 0, now):
+		return rejected(fsm.ClueClosed)
+	case h.cannotBuy(t, i):
+		return rejected(fsm.NotEnoughKeys)
+	default:
+		result.Cost = h.rules.Clues[i].KeyCost
+		entry := view.Entry{At: now, Type: "purchase", Clue: c.Clue, Value: int64(result.Cost)}
+		t.purchases = append(t.purchases, entry)
+		t.record(entry)
+	}
+	result.Balance = h.balance(t)
+	return outcome{Purchase: &result}
+}
+
+func (g *generator) purchase(e partition.Envelope) Command {
+	e.Generation = uint32(g.pick(2))
+	return &BuyClue{Envelope: e, Clue: g.clue()}
+}
+
+func (g *generator) addKeys(r *rules.Hunt) {
+	r.StartKeys = uint32(g.pick(5))
+	for i := range r.Clues {
+		r.Clues[i].KeyCost = uint32(g.pick(3))
+		r.Clues[i].GivesKeys = uint32(g.pick(3))
+	}
+}
+
+// TestModelKeys compares histories with many purchases and edits of prices after every command.
+func TestModelKeys(t *testing.T) {
+	var bought, unaffordable int
+	for seed := range uint64(40) {
+		gen := newGenerator(seeded(seed), 1, 2, 100, 1_000)
+		gen.keyed = true
+		m := newMachine()
+		naive := &model{}
+		for range 120 {
+			now, op := gen.next()
+			if e := *op.Header(); e.Team != "" && gen.one(3) {
+				e.Version = 0
+				e.Key = gen.key()
+				op = gen.purchase(e)
+			}
+			got := applyAt(t, m, now, op)
+			if want := naive.apply(now, op); !same(got, want) {
+				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
+			}
+			if deref(got.Purchase).Cost > 0 {
+				bought++
+			} else if deref(got.Err).Kind == fsm.NotEnoughKeys {
+				unaffordable++
+			}
+			compareQueries(t, m, naive)
+		}
+		if err := m.Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+	if min(bought, unaffordable) < 20 {
+		t.Errorf("the histories have only %d purchases, and %d without enough keys", bought, unaffordable)
+	}
+}

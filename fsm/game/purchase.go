@@ -1,0 +1,127 @@
+package game
+
+import (
+	"errors"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[BuyClue](commandKind{number: 95, player: true})
+	registerEvent[purchased](eventKind{number: 95, name: "purchased", command: new(BuyClue)})
+}
+
+// BuyClue spends keys to unlock an offered clue; its result is a Purchase. Buying a clue that the team already
+// has costs nothing and has no effect.
+//
+// The command fails with ClueLocked if the clue is not offered, with ClueClosed if it has closed, and with
+// NotEnoughKeys.
+type BuyClue struct {
+	partition.Envelope `cbor:"-"`
+	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Player             string     `cbor:"2,keyasint,omitempty"`
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*BuyClue) FeatureLevel() feature.Level { return 2 }
+
+func (cmd *BuyClue) validate() *fsm.Error {
+	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
+}
+
+func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if err := h.CheckPlay(t, now, now); err != nil {
+		return record{}, err
+	}
+	_, locked := h.Playable(t, cmd.Clue, cmd.Generation, now)
+	if locked == nil {
+		return newRecord(now), nil
+	}
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	i, exists := h.Index[cmd.Clue]
+	if !exists || unlocks.Offer(i).From > now {
+		return record{}, locked
+	}
+	rule := &h.Rules.Clues[i]
+	if h.Missed(rule.Closes, 0, now) {
+		return record{}, fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", rule.ID, rule.Closes)
+	}
+	if err := t.CheckQuota(cmd.Generation); err != nil {
+		return record{}, err
+	}
+	balance := h.Balance(t)
+	left := balance - int64(rule.KeyCost)
+	if left < 0 {
+		return record{}, fsm.Errorf(fsm.NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
+			rule.ID, rule.KeyCost, balance)
+	}
+	return newRecord(now, &purchased{clue: h.Numbers[i], cost: rule.KeyCost, balance: left, player: cmd.Player}), nil
+}
+
+func (cmd *BuyClue) matches(h *hunt, rec *record) bool {
+	return h.ClueID(find[*purchased](rec).clue) == cmd.Clue
+}
+
+func (cmd *BuyClue) result(h *hunt, t *state.Team, rec *record) any {
+	if e := find[*purchased](rec); e != nil {
+		return &view.Purchase{Clue: cmd.Clue, Cost: e.cost, Balance: e.balance, Replayed: rec.replayed}
+	}
+	return &view.Purchase{Clue: cmd.Clue, Balance: h.Balance(t)}
+}
+
+type purchased struct {
+	clue    uint32
+	cost    uint32 // keys
+	balance int64  // afterwards; only for retries
+	player  string
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*purchased) FeatureLevel() feature.Level { return 2 }
+
+func (e *purchased) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.Unsigned(c, &e.cost)
+	wire.Signed(c, &e.balance)
+	wire.String(c, &e.player)
+}
+
+func (e *purchased) points() int64 { return 0 }
+
+func (e *purchased) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if err := h.CheckClues(e.clue); err != nil {
+		return err
+	}
+	if _, bought := t.Purchases[e.clue]; bought {
+		return errors.New("the clue is already bought")
+	}
+	if t.Purchases == nil {
+		t.Purchases = map[uint32]state.Purchase{}
+	}
+	t.Purchases[e.clue] = state.Purchase{At: at, Paid: e.cost}
+	t.Retention.Play(at)
+	return t.Advance(at)
+}
+
+func (e *purchased) describe(h *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = "purchase"
+	entry.Clue = h.ClueID(e.clue)
+	entry.Value = int64(e.cost)
+	entry.Player = abbreviate(e.player)
+}
+
+func (e *purchased) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	field.Ranged(f, "key_cost", &e.cost, 1, rules.MaxKeys)
+	f.Visit("keys", &e.balance)
+	f.Label("player", &e.player, rules.MaxName)
+}
+
+func (e *purchased) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }
