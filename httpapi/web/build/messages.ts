@@ -83,15 +83,32 @@ export function compile(english: Source, translated: Source = {}): Compiled {
   return Object.fromEntries(entries);
 }
 
+/**
+ * Groups of the player's catalog that few hunts need. They are not in a page's script: a module that is loaded on demand
+ * imports "virtual:messages/GROUP", which has all languages and adds the page's to `t`.
+ */
+const LAZY_GROUPS = ['prizes'];
+const LAZY_MODULE = /^virtual:messages\//;
+
+function lazyModule(group: string): string {
+  const english = { [group]: read('player', 'en')[group]! };
+  const compiled = languagesOf('player').map((language) => [language, compile(english, read('player', language))]);
+  return `import { addMessages } from ${JSON.stringify(join(directory, 'index.ts'))};
+    addMessages(${JSON.stringify(Object.fromEntries(compiled))});`;
+}
+
 /** Emits a script for each message file. The server finds it in the manifest, under the file's path. */
 export function messages(): Plugin {
   return {
     name: 'messages',
     apply: 'build',
+    resolveId: { filter: { id: LAZY_MODULE }, handler: (id) => id },
+    load: { filter: { id: LAZY_MODULE }, handler: (id) => lazyModule(id.replace(LAZY_MODULE, '')) },
     buildStart() {
       for (const catalog of CATALOGS) {
         // Only the server uses these two groups.
         const { shell, sheets, ...english } = read(catalog, 'en');
+        if (catalog === 'player') for (const group of LAZY_GROUPS) delete english[group];
         for (const language of languagesOf(catalog)) {
           const compiled = JSON.stringify(compile(english, read(catalog, language)));
           this.emitFile({

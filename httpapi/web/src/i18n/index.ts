@@ -35,3 +35,8 @@ export function messages<Name extends keyof Catalogs>(name: Name): Catalogs[Name
 
 export const t = messages('player');
 export const format = formats(locale);
+
+/** Adds messages that were loaded on demand to `t`. Only the modules that build/messages.ts generates call it. */
+export function addMessages(byLanguage: Record<string, Compiled>): void {
+  Object.assign(t, bind(byLanguage[language]!, locale, document.dir === 'rtl'));
+}

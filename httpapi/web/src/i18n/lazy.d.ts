@@ -1,0 +1,2 @@
+/** See LAZY_GROUPS in build/messages.ts. */
+declare module 'virtual:messages/*';
