@@ -201,7 +201,7 @@ func (p *pipeServer) freshState(f *phone) (want client.State) {
 	want.Rounds = clues.Rounds
 	want.Intro = clues.Intro
 	want.Ending = clues.Ending
-	want.Offers = append([]rest.Offer{}, clues.Offers...)
+	want.Offers = clues.Offers
 	var notices rest.Notices
 	p.must(p.t, &notices, "GET", hunt+"/notices", token, "")
 	want.Notices = notices.Notices

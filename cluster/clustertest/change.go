@@ -14,6 +14,7 @@ import (
 const (
 	TakeHint = "hint"
 	Skip     = "skip"
+	Buy      = "purchase"
 	Adjust   = "adjustment"
 	Undo     = "undo"
 )
@@ -24,7 +25,7 @@ type Request struct {
 	Key    string     `json:"key"`              // also the reason of an adjustment, which identifies it in the timeline
 	Detail string     `json:"detail,omitempty"` // the hint's id or the adjustment's kind
 	Clue   fsm.ClueID `json:"clue,omitempty"`
-	Value  int64      `json:"value,omitempty"` // points or attempts
+	Value  int64      `json:"value,omitempty"` // points, keys or attempts
 	ID     int        `json:"id,omitempty"`    // of the adjustment to undo
 	At     fsm.Time   `json:"at,omitempty"`    // the past time of a solve
 }
@@ -32,11 +33,12 @@ type Request struct {
 // Effect is the response to a Request. It is zero for an undo.
 type Effect struct {
 	ID    int   `json:"id,omitempty"`   // of an adjustment
-	Cost  int64 `json:"cost,omitempty"` // of a hint or a skip
+	Cost  int64 `json:"cost,omitempty"` // of a hint, a skip or a purchase
+	Keys  int64 `json:"keys,omitempty"` // after a purchase, which reports no score
 	Score int64 `json:"score"`
 }
 
-// Entry is a submission, hint, skip, adjustment or undo in a team's timeline.
+// Entry is a submission, hint, skip, purchase, adjustment or undo in a team's timeline.
 type Entry struct {
 	Type   string     `json:"type"`
 	Detail string     `json:"detail"` // as in Request, or a submission's verdict
@@ -57,6 +59,8 @@ func (e Entry) identity() string {
 		return fmt.Sprintf("the hint of %s", e.Clue)
 	case Skip:
 		return fmt.Sprintf("the skip of %s", e.Clue)
+	case Buy:
+		return fmt.Sprintf("the purchase of %s", e.Clue)
 	case Adjust:
 		return "adjustment " + e.Reason
 	case Undo:
@@ -116,6 +120,9 @@ func (c *client) request(adjustments int) *Request {
 	if c.rng.IntN(3) == 0 {
 		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.randomClue()]}
 	}
+	if !c.Baseline && c.rng.IntN(5) == 0 {
+		return &Request{Type: Buy, Clue: vaults[c.rng.IntN(len(vaults))]}
+	}
 	solvable := clueIDs[c.rng.IntN(paired)]
 	choices := []Request{
 		{Detail: "points", Value: int64(1 + c.rng.IntN(9))},
@@ -127,7 +134,7 @@ func (c *client) request(adjustments int) *Request {
 		{Detail: "unsolve", Clue: solvable},
 	}
 	if !c.Baseline {
-		choices = append(choices, Request{Detail: "arrive", Clue: clueIDs[distant]})
+		choices = append(choices, Request{Detail: "arrive", Clue: clueIDs[distant]}, Request{Detail: "keys", Value: 1})
 	}
 	r := choices[c.rng.IntN(len(choices))]
 	r.Type = Adjust
@@ -154,6 +161,8 @@ func (s teamState) change(r *Request, at fsm.Time) (teamState, Effect, string) {
 		return s.takeHint(r, at)
 	case Skip:
 		return s.skip(r, at)
+	case Buy:
+		return s.buy(r)
 	case Undo:
 		return s.undo(r.ID)
 	}
@@ -261,6 +270,8 @@ func (s *teamState) add(a *adjustment, sign int) bool {
 	switch a.Detail {
 	case "points":
 		s.score += int64(sign) * a.Value
+	case "keys":
+		s.grantedKeys += int64(sign) * a.Value
 	case "attempts":
 		s.clues[clueIndex(a.Clue)].granted += sign * int(a.Value)
 	case "arrive":

@@ -20,7 +20,7 @@ func TestDocumentIsAHunt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if NumberOf(doc.Title) != number || doc.ID != HuntID || len(doc.Clues) != clues {
+		if NumberOf(doc.Title) != number || doc.ID != HuntID || len(doc.Clues) != clues+len(vaults) {
 			t.Errorf("document %d: %q, %s, %d clues", number, doc.Title, doc.ID, len(doc.Clues))
 		}
 		m := document.NewMatcher(doc)

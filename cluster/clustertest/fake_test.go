@@ -172,6 +172,9 @@ func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request)
 			before.adjustments[i].Key = ""
 		}
 	}
+	if r.Type == Buy && t.bug == "spends a key twice" && before.balance() == 0 {
+		before.grantedKeys++
+	}
 	if t.bug == "refunds nothing" {
 		before.mistakes = nil
 	}
@@ -238,6 +241,7 @@ func (s teamState) view() State {
 			out.Clues = append(out.Clues, ClueState{c, s.clues[i].attempts, s.clues[i].solved})
 		}
 	}
+	out.Clues = append(out.Clues, s.bought()...)
 	return out
 }
 
@@ -383,6 +387,7 @@ func TestCheckersDetectBugs(t *testing.T) {
 		"counts scans twice":             {"durable", "once"},
 		"charges no wrong answer":        {"linear"},
 		"refunds nothing":                {"linear"},
+		"spends a key twice":             {"linear"},
 		"ignores the time of a solve":    {"durable", "linear"},
 		"loses undos":                    {"durable", "linear"},
 		"applies failed changes":         {"durable", "linear"},

@@ -38,6 +38,9 @@ type totals struct {
 	score    int64
 	solves   int
 	clues    [clues]clueModel
+
+	purchases   [len(vaults)]purchase
+	grantedKeys int64 // by adjustments
 }
 
 // clueModel is a team's state for one clue. wrong holds the wrong answers so far, each followed by
@@ -232,7 +235,7 @@ func (s teamState) shows(read *State) bool {
 		}
 		n++
 	}
-	return n == len(read.Clues)
+	return slices.Equal(read.Clues[n:], s.bought())
 }
 
 func (s teamState) String() string {

@@ -164,7 +164,8 @@ func OutcomeOf(err error) (o Outcome, code string) {
 		o = Unknown
 	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited, fsm.NotLeader:
 		o = NotApplied
-	case fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, fsm.AttemptsExhausted, fsm.PreconditionFailed:
+	case fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, fsm.NotEnoughKeys, fsm.AttemptsExhausted,
+		fsm.PreconditionFailed:
 		o = Rejected
 	default:
 		o = Unexpected

@@ -111,10 +111,14 @@ func Document(number int, baseline bool) []byte {
 		}
 		list = append(list, c)
 	}
-	doc, err := json.Marshal(clue{
+	hunt := clue{
 		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"},
 		"stations": []clue{{"id": "bridge", "code": stationCode}, {"id": "mill", "code": millCode}}, "clues": list,
-	})
+	}
+	if !baseline {
+		addKeys(hunt, list)
+	}
+	doc, err := json.Marshal(hunt)
 	if err != nil {
 		panic(err) // unreachable for maps and strings
 	}

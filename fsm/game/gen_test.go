@@ -70,7 +70,7 @@ func (g *generator) next() (fsm.Time, operation) {
 		inc += fsm.Incarnation(g.pick(3)) - 1
 	}
 	switch n := g.pick(1000); {
-	case n < 5:
+	case n < 2, n < 80 && g.lastRules != nil && g.lastRules.UsesKeys():
 		return now, g.purchase(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 200:
 		return now, g.hintOrAdjustment(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})

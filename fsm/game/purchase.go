@@ -99,13 +99,10 @@ func (e *purchased) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
-	if _, bought := t.Purchases[e.clue]; bought {
+	if _, bought := t.Purchases()[e.clue]; bought {
 		return errors.New("the clue is already bought")
 	}
-	if t.Purchases == nil {
-		t.Purchases = map[uint32]state.Purchase{}
-	}
-	t.Purchases[e.clue] = state.Purchase{At: at, Paid: e.cost}
+	t.AddPurchase(e.clue, state.Purchase{At: at, Paid: e.cost})
 	t.Retention.Play(at)
 	return t.Advance(at)
 }

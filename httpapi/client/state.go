@@ -45,7 +45,7 @@ func (s State) Apply(c *rest.Changes) State {
 		s.Ending = *c.Ending
 	}
 	if c.Offers != nil {
-		s.Offers = c.Offers
+		s.Offers = slices.Concat(c.Offers) // nil if there are none, as in rest.Clues
 	}
 	if c.Rounds != nil {
 		s.Rounds = c.Rounds

@@ -34,6 +34,13 @@ func (w *faultWorld) Change(
 				out = clustertest.Effect{Cost: skip.Cost, Score: skip.Score}
 			}
 			return err
+		case clustertest.Buy:
+			p, _, err := command.Propose[view.Purchase](ctx, n.engine(), admission.Player,
+				&game.BuyClue{Envelope: e, Clue: r.Clue})
+			if err == nil {
+				out = clustertest.Effect{Cost: int64(p.Cost), Keys: p.Balance}
+			}
+			return err
 		case clustertest.Undo:
 			_, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator,
 				&game.Undo{Envelope: e, ID: uint32(r.ID)})
@@ -63,7 +70,7 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 			if e.Type == clustertest.Adjust {
 				entry.Reason = e.Text
 			}
-			if e.Detail != "" || e.Type == clustertest.Skip { // not a registration or a profile change
+			if e.Detail != "" || e.Type == clustertest.Skip || e.Type == clustertest.Buy { // not of the profile
 				out = append(out, entry)
 			}
 		}

@@ -32,6 +32,14 @@ func (r *remote) Change(
 			return clustertest.Effect{}, err
 		}
 		return clustertest.Effect{Cost: skip.Cost, Score: skip.Score}, nil
+	case clustertest.Buy:
+		p, err := client.Call(ctx, r.at(node, r.token(team)), rest.BuyClue,
+			rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
+			rest.NewPurchase{Clue: req.Clue}, client.WithKey(req.Key))
+		if err != nil {
+			return clustertest.Effect{}, err
+		}
+		return clustertest.Effect{Cost: int64(p.KeyCost), Keys: p.Keys}, nil
 	case clustertest.Undo:
 		_, err := client.Call(ctx, r.at(node, r.Admin), rest.UndoAdjustment,
 			rest.UndoAdjustmentParams{Hunt: clustertest.HuntID, Team: team, Adjustment: strconv.Itoa(req.ID)},
@@ -63,7 +71,8 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 		}
 		for _, e := range page.Events {
 			id, _ := strconv.Atoi(e.Adjustment) // 0 for other types of event
-			if detail := cmp.Or(e.Verdict, e.Hint, e.Kind); detail != "" || e.Type == clustertest.Skip {
+			detail := cmp.Or(e.Verdict, e.Hint, e.Kind)
+			if detail != "" || e.Type == clustertest.Skip || e.Type == clustertest.Buy {
 				entry := clustertest.Entry{
 					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points,
 					Score: e.Score,

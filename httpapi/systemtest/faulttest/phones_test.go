@@ -167,7 +167,7 @@ func (d *device) Fresh(ctx context.Context, node int) (*clustertest.Screen, erro
 		}
 	}
 	return screenOf(client.State{
-		Hunt: *hunt, Team: *team, Rounds: clues.Rounds, Clues: clues.Clues,
+		Hunt: *hunt, Team: *team, Rounds: clues.Rounds, Clues: clues.Clues, Offers: clues.Offers,
 		Notices: notices.Notices, Timeline: timeline,
 	}, board.Leaderboard), nil
 }

@@ -11,6 +11,22 @@ type Purchase struct {
 	Paid uint32
 }
 
+// Purchases returns t's purchases by clue number. The map must not be modified.
+func (t *Team) Purchases() map[uint32]Purchase {
+	if t.rare == nil {
+		return nil
+	}
+	return t.rare.purchases
+}
+
+// AddPurchase records that t has bought a clue.
+func (t *Team) AddPurchase(clue uint32, p Purchase) {
+	if t.Purchases() == nil {
+		t.editRare().purchases = map[uint32]Purchase{}
+	}
+	t.rare.purchases[clue] = p
+}
+
 // Balance returns t's keys under the installed rules. A purchase costs the lower of what was paid and the current
 // price, and a removed clue neither costs nor gives any. The result is negative if keys that t has spent were
 // taken back.
@@ -18,7 +34,7 @@ func (h *Ruleset) Balance(t *Team) int64 {
 	keys := int64(h.Rules.StartKeys)
 	for i, n := range h.Numbers {
 		rule := &h.Rules.Clues[i]
-		keys -= int64(min(t.Purchases[n].Paid, rule.KeyCost))
+		keys -= int64(min(t.Purchases()[n].Paid, rule.KeyCost))
 		if rule.GivesKeys > 0 && t.Progress(n).doneAt() != fsm.Never {
 			keys += int64(rule.GivesKeys)
 		}

@@ -40,33 +40,27 @@ type QueuedRecord struct {
 	StruckAt fsm.Time // the start of the cooldown, if it is a strike
 }
 
-// offlinePlay is the state that only offline hunts need. It is immutable, because copies of a team share it.
-type offlinePlay struct {
-	queued      []QueuedRecord
-	packVersion uint64
-}
-
 // PackVersion returns the version that game.ConfirmPack has recorded, or 0.
 func (t *Team) PackVersion() uint64 {
-	if t.offline == nil {
+	if t.rare == nil {
 		return 0
 	}
-	return t.offline.packVersion
+	return t.rare.packVersion
 }
 
 // SetPackVersion replaces the result of PackVersion.
-func (t *Team) SetPackVersion(version uint64) { t.offline = &offlinePlay{t.Queued(), version} }
+func (t *Team) SetPackVersion(version uint64) { t.editRare().packVersion = version }
 
 // Queued returns the team's queued actions, oldest first.
 func (t *Team) Queued() []QueuedRecord {
-	if t.offline == nil {
+	if t.rare == nil {
 		return nil
 	}
-	return t.offline.queued
+	return t.rare.queued
 }
 
 // SetQueued replaces the list. It does not affect copies of t.
-func (t *Team) SetQueued(list []QueuedRecord) { t.offline = &offlinePlay{list, t.PackVersion()} }
+func (t *Team) SetQueued(list []QueuedRecord) { t.editRare().queued = list }
 
 // queuedAt returns zero unless the record at a journal position was queued.
 func (t *Team) queuedAt(seq uint32) QueuedRecord {

@@ -58,11 +58,10 @@ type Team struct {
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
 	Hints       map[HintKey]struct{}
-	Purchases   map[uint32]Purchase // by clue number
-	Charges     []Charge            // except for wrong answers
+	Charges     []Charge // except for wrong answers
 	Wrong       []WrongAnswer
 	Adjustments []Adjustment
-	offline     *offlinePlay // nil for most teams
+	rare        *rareState // nil for most teams
 
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds

@@ -38,7 +38,7 @@ func (u *Unlocks) earliest(clue uint16) fsm.Time {
 	if p.Forced {
 		at = min(at, p.ForcedAt)
 	}
-	if purchase, bought := u.T.Purchases[uint32(clue)]; bought {
+	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought {
 		at = min(at, purchase.At)
 	}
 	return min(max(at, u.H.firstPlay(u.T)), u.firstOpen(clue, false))

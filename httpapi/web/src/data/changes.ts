@@ -19,6 +19,7 @@ export function applyChanges(old: GameState, changes: Changes): GameState {
     hunt,
     team,
     rounds,
+    offers: changes.offers ?? old.offers,
     intro: changes.intro ?? old.intro,
     ending: changes.ending ?? old.ending,
     clues: values ? clues.map((clue) => ({ ...clue, ...values.find(({ id }) => id === clue.id) })) : clues,

@@ -154,6 +154,11 @@ export class Game {
     );
   };
 
+  buy = (clue: string) =>
+    this.act((params, player) =>
+      body(api.POST('/v1/hunts/{hunt}/teams/{team}/purchases', { params, body: { clue, player } })),
+    );
+
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {
     const question = JSON.stringify([text, clue]);

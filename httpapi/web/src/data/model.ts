@@ -28,7 +28,7 @@ export interface Standings extends Omit<Schemas['LeaderboardChanges'], 'watch' |
 export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
 
 /** What this browser knows of a hunt and its team. It is available offline, and never returns to an older state. */
-export interface GameState extends Omit<Schemas['Clues'], 'next_change_at'> {
+export interface GameState extends Omit<Schemas['Clues'], 'next_change_at' | 'keys'> {
   /**
    * loading: nothing is stored and the server has not responded yet; see Game.connection.
    * anonymous: no team has joined. Then hunt is absent if the hunt is private or does not exist.

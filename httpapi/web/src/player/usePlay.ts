@@ -18,7 +18,8 @@ const phases = {
 export function usePlay() {
   const state = useGameState();
   const clock: Clock = state.team?.clock ?? { state: 'running' };
-  const idle = !state.clues.some(isOpen);
+  const canBuy = !!state.offers?.some((offer) => offer.key_cost <= (state.team?.keys ?? 0));
+  const idle = !state.clues.some(isOpen) && !canBuy;
   // A permanent trail never ends, so its visitors need no finish to get their results.
   const visited = !!state.team?.visitor && state.team.solves > 0 && idle;
   // Once the hunt is closed, teams that have not finished have the ending too.
@@ -28,7 +29,7 @@ export function usePlay() {
   const done = finished && clock.state === 'running' && idle;
   const phase = done ? 'ended' : phases[clock.state];
   const awaitsJudge = idle && !state.ending && state.clues.some((clue) => clue.state === 'pending');
-  return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, awaitsJudge, phase };
+  return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, awaitsJudge, canBuy, phase };
 }
 
 /** Returns a function that gives a clue's title, or its id if the team no longer has the clue. */

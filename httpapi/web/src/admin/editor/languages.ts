@@ -5,7 +5,9 @@ import type { Json, JsonObject, Path, Value } from './json';
 
 /** The fields that hold texts, apart from answers. A test compares them with the schema. */
 export const TEXT_FIELDS =
-  'after attribution description directions ending intro notice prompt reply solution tags text title'.split(' ');
+  'after attribution description directions ending intro notice prompt reply solution tags teaser text title'.split(
+    ' ',
+  );
 
 export const languagesOf = (document: JsonObject) => asList(document.languages).map(asText);
 

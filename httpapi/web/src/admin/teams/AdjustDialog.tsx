@@ -87,7 +87,9 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
       <Select
         label={text.adjust.kind}
         hint={text.adjust.hints[kind]}
-        options={kinds.map((value) => ({ value, label: text.adjust.kinds[value] }))}
+        options={kinds
+          .filter((value) => value !== 'keys' || team.keys !== undefined)
+          .map((value) => ({ value, label: text.adjust.kinds[value] }))}
         value={kind}
         onChange={(to) => (setTarget({ kind: to }), setAt(undefined))}
       />

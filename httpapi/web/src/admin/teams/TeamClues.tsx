@@ -30,7 +30,8 @@ export function TeamClues({ team, onAdjust }: Props) {
   );
   return (
     <Loaded query={query}>
-      {({ clues }) => {
+      {({ clues, offers }) => {
+        const prices = new Map(offers?.map((offer) => [offer.id, offer.key_cost]));
         const unlocked = new Set(clues.map(({ id }) => id));
         const locked = (hunt.document?.clues ?? []).filter(({ id }) => !unlocked.has(id));
         return (
@@ -51,6 +52,7 @@ export function TeamClues({ team, onAdjust }: Props) {
                   <div key={id} className="row team-locked">
                     <Lock className="muted" />
                     <bdi className="grow">{textOf(title) || id}</bdi>
+                    {prices.has(id) && <Chip tone="warn">{text.clues.offered({ n: prices.get(id)! })}</Chip>}
                     <Button
                       aria-label={text.clues.unlock({ clue: textOf(title) || id })}
                       onClick={() => onAdjust({ kind: 'unlock', clue: id })}

@@ -159,6 +159,7 @@ function Details({ team }: { team: Team }) {
     [text.fields.start, start && format.time(start)],
     [text.fields.limit, limit && format.duration(parseDuration(limit))],
     [text.fields.penalty, team.penalty && format.signedDuration(parseDuration(team.penalty))],
+    [text.adjust.units.keys, team.keys !== undefined && format.number(team.keys)],
     [text.fields.route, team.route?.map((clue) => clueTitle(hunt, clue)).join(' → ')],
     [text.fields.registered, format.time(team.created_at)],
   ];

@@ -48,6 +48,7 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   pack_stored: [Download, 'neutral'],
   hint: [Lightbulb, 'warn'],
   skip: [SkipForward, 'warn'],
+  purchase: [KeyRound, 'warn'],
   adjustment: [SlidersHorizontal, 'accent'],
   undo: [Undo2, 'accent'],
   rejudged: [Scale, 'accent'],
@@ -64,11 +65,14 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   not_there: [MapPinOff, 'warn'],
 };
 
-function describe({ type, verdict, kind, value, form, after = 'solved' }: TeamEvent, clue: string): string {
+function describe(
+  { type, verdict, kind, value, key_cost = 0, form, after = 'solved' }: TeamEvent,
+  clue: string,
+): string {
   type Sentences = Partial<Record<string, string | ((_: typeof values) => string)>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
-  const values = { clue, hasClue: !!clue, amount, form: form ?? 'photo' };
+  const values = { clue, hasClue: !!clue, amount, n: key_cost, form: form ?? 'photo' };
   if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
   if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
   if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);

@@ -110,6 +110,7 @@ export function ClueCards({ clues, position, numbers }: Props) {
                     declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
                   <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
                   {hunt.dynamic && <span>{t.clues.solveCount({ n: clue.solved })}</span>}
+                  {isOpen(clue) && !!clue.gives_keys && <span>{t.clues.givesKeys({ n: clue.gives_keys })}</span>}
                   <Bonus clue={clue} />
                 </span>
               </span>

@@ -1,5 +1,5 @@
 import { Compass, Lock, QrCode, SearchX } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { lazy, useState } from 'preact/compat';
 import type { Position } from '../../data';
 import { t } from '../../i18n';
 import { Empty } from '../../ui/Empty';
@@ -8,6 +8,7 @@ import { Markdown } from '../../ui/Markdown';
 import { Progress } from '../../ui/Progress';
 import { Link } from '../../ui/router';
 import { usePosition } from '../device/position';
+import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { CodeBox } from '../guess/CodeBox';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
@@ -17,6 +18,8 @@ import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
 import { Story } from './Story';
 import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
+
+const Offers = lazy(() => import('./Offers'));
 
 /** Longer lists get a search field. */
 const SEARCH_FROM = 15;
@@ -50,6 +53,11 @@ export function ClueList() {
       <RejectedGuesses />
       <DelayedGuesses />
       <Story />
+      {team.keys !== undefined && (
+        <Boundary>
+          <Offers keys={team.keys} />
+        </Boundary>
+      )}
       <Rounds />
     </div>
   );
@@ -57,7 +65,7 @@ export function ClueList() {
 
 /** The team's clues by round. The compact form, beside an open clue, has no descriptions. */
 export function Rounds({ compact = false }) {
-  const { clues, rounds } = usePlay();
+  const { clues, rounds, offers } = usePlay();
   const [query, setQuery] = useState('');
   const { fix } = usePosition(clues.some((clue) => isOpen(clue) && placeOf(clue)));
   const groups = groupByRound(
@@ -65,6 +73,7 @@ export function Rounds({ compact = false }) {
     rounds,
   );
   if (clues.length === 0) {
+    if (offers?.length) return null;
     return (
       <Empty icon={Compass} title={t.clues.none}>
         {t.clues.noneHelp}

@@ -139,6 +139,7 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
       <Title>{clue.title}</Title>
       <p className="row wrap">
         {clue.value > 0 && <Chip tone="accent">{t.common.points({ n: clue.value })}</Chip>}
+        {!!clue.gives_keys && <Chip tone="warn">{t.clues.givesKeys({ n: clue.gives_keys })}</Chip>}
         <Bonus clue={clue} />
         {hunt.dynamic && <Chip>{t.clues.solveCount({ n: clue.solved })}</Chip>}
         <Chip>{kindLabel(clue)}</Chip>

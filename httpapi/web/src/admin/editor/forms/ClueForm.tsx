@@ -10,6 +10,7 @@ import { placedStation, stationsOf } from '../stations';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
+import { ClueKeys } from './Keys';
 import { MarkdownField, UploadButton } from './media';
 import { OfflineSection, type OfflineProps } from './Offline';
 import { PointField } from './place';
@@ -67,6 +68,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
         <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
       </f.Section>
       <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
+      {!!document.keys && <ClueKeys clue={clue} />}
       <f.Advanced>
         <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
           <Nudges clue={clue} />
@@ -76,6 +78,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           at={clue.at('unlock')}
           always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
         />
+        {!document.keys && <ClueKeys clue={clue} />}
         <Scoring clue={clue} />
         <f.Section
           title={catalog.skip.title}

@@ -10,6 +10,7 @@ import { Attempts } from './Attempts';
 import { Brand } from './Brand';
 import { Divisions } from './Divisions';
 import * as f from './fields';
+import { KeySettings } from './Keys';
 import { Languages } from './Languages';
 import { MarkdownField, UploadButton } from './media';
 import { OfflineSettings, type OfflineProps } from './Offline';
@@ -96,6 +97,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       <f.Advanced>
         <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
         <Attempts at={hunt.at('attempts')} />
+        <KeySettings at={hunt.at('keys')} />
         <f.Section title={catalog.matching.title} of={of('normalize')}>
           <f.SelectField
             at={hunt.at('normalize').view(
