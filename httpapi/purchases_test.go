@@ -13,9 +13,9 @@ import (
 )
 
 // manor has "secret" in everything that a team must not see of a clue that it has not bought.
-var manor = `{"id":"out","keys":{"start":1},"intro":"Welcome.","languages":["en","de"],"rounds":[{"id":"secret"}],
-	"clues":[
-	{"id":"hall","title":"Hall","teaser":{"en":"Echoes.","de":"Hallt."},"key_cost":1,"gives_keys":2,"round":"secret",
+var manor = `{"id":"out","keys":{"start":1},"intro":"Welcome.","languages":["en","de"],
+	"rounds":[{"id":"wing","description":"secret"}],"clues":[
+	{"id":"hall","title":"Hall","teaser":{"en":"Echoes.","de":"Hallt."},"key_cost":1,"gives_keys":2,"round":"wing",
 	 "prompt":"[secret](media:` + mediaID("plan") + `)","directions":"secret","tags":["secret"],"solution":"secret",
 	 "hints":[{"id":"secret","text":"secret"}],"answers":["a",{"kind":"code","value":"GREAT-HALL-77"}]},
 	{"id":"attic","key_cost":1,"answers":["a"]},

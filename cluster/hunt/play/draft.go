@@ -63,6 +63,7 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*con
 	if away && clue.Arrive != nil {
 		progress = view.Clue{ID: id, UnlockedAt: now, ClosesAt: clue.ClosesAt, Away: true}
 	}
+	progress.GivesKeys = uint32(max(clue.GivesKeys, 0))
 	if s := clue.Skip; s != nil {
 		progress.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),

@@ -99,7 +99,7 @@ var cases = []struct {
 	{
 		"too few keys for any two of three",
 		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, X}, {id: b, key_cost: 1, X}, " +
-			"{id: c, key_cost: 1, unlock: {after: 1h}, X}, {id: z, unlock: {solves: 2}, X}]", nil,
+			"{id: c, key_cost: 1, unlock: {after: 1h}, X}, {id: z, unlock: {at_least: 2}, X}]", nil,
 		"stranded clues[0].key_cost", [2]string{"start: 1", "start: 2"},
 	},
 	{

@@ -30,7 +30,6 @@ test('an organizer prices a clue, and a team chooses what to spend its keys on',
   await editor.getByLabel('Teaser').fill('A word puzzle among dusty books.');
   await button(editor, 'Save').click();
   await expect(button(editor, 'Saved')).toBeVisible();
-  await editor.screenshot({ path: '/tmp/keys/1.png' }); // SHOT
   await cluster.api('POST', '/hunts/manor/state', { state: 'open' });
 
   const phone = await device('manor');
@@ -40,16 +39,12 @@ test('an organizer prices a clue, and a team chooses what to spend its keys on',
   await expect(main).toContainText('A word puzzle among dusty books.');
   await expect(button(page, 'Unlock “The Vault”')).toBeDisabled();
   await phone.audit('offers');
-  await page.screenshot({ path: '/tmp/keys/2.png' }); // SHOT
   await button(page, 'Unlock “The Library”').click();
-  await page.screenshot({ path: '/tmp/keys/3.png', animations: 'disabled' }); // SHOT
   await button(page, 'Spend 1 key').click();
   await expect(main).toContainText('Which book is missing?');
   await expect(main).toContainText('Gives 2 keys');
-  await page.screenshot({ path: '/tmp/keys/4.png', animations: 'disabled' }); // SHOT
   await button(page, 'Back').click();
   await expect(main).toContainText('0 keys');
-  await page.screenshot({ path: '/tmp/keys/5.png', animations: 'disabled' }); // SHOT
 
   // A teammate earns two keys, and spends one while this phone is about to spend both.
   await cluster.api('POST', '/hunts/manor/teams/otters/submissions', { clue: 'library', answer: 'atlas' });
@@ -57,10 +52,4 @@ test('an organizer prices a clue, and a team chooses what to spend its keys on',
   await cluster.api('POST', '/hunts/manor/teams/otters/purchases', { clue: 'attic' });
   await button(page, 'Spend 2 keys').click();
   await expect(main).toContainText('Your team no longer has enough keys.');
-  await page.setViewportSize({ width: 1280, height: 800 }); // SHOT
-  await page.screenshot({ path: '/tmp/keys/6.png', animations: 'disabled' }); // SHOT
-  await editor.goto(editor.url().replace(/build.*/, 'teams/otters')); // SHOT
-  await button(editor, 'Adjust').click(); // SHOT
-  await editor.getByLabel('Adjustment').selectOption('keys'); // SHOT
-  await editor.screenshot({ path: '/tmp/keys/7.png', animations: 'disabled' }); // SHOT
 });
