@@ -96,7 +96,9 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position)})
+	trial, err := play.Try(doc, in.Team, play.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -62,6 +62,7 @@ POST H/submissions:batch {"key": "paper-1", "team": "blue", "clue": "gate", "ans
 POST H/teams/blue/skips {"clue": "statue"}
 POST T/purchases {"clue": "crypt"}
 GET H/wrong_answers
+GET H/shared_answers
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
 POST H/judges {"name": "Grace", "ttl": "12h"}
 GET H/judges

@@ -51,11 +51,14 @@ func deleteMedia(c *call, p rest.MediaPath, _ rest.None) (*rest.None, error) {
 	return nil, c.game.Media.Delete(c.Ctx, c.session, p.Media)
 }
 
-func downloadMedia(c *call, p rest.MediaPath, _ rest.None) error {
+func downloadMedia(c *call, p rest.DownloadMediaParams, _ rest.None) error {
 	id := p.Media
 	f, err := c.game.Media.Find(c.Ctx, c.session, id)
 	if err != nil {
 		return err
+	}
+	if media.VariesByTeam(c.session, id, f) {
+		return c.servePersonalized(p, f)
 	}
 	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) {
 		file, err := c.openFile(f)
@@ -88,9 +91,9 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 	}
 	h := c.W.Header()
 	h.Set("ETag", etag)
-	if f.Owner == "" {
+	if f.Owner == "" && !f.NoStore {
 		h.Set("Cache-Control", immutableFile)
-	} else { // a team's photo must not outlast a sign-out or an erasure
+	} else { // a team's photo or answer must not outlast a sign-out or an erasure
 		h.Set("Cache-Control", "private, no-store, no-transform")
 	}
 	setContentHeaders(h, f)

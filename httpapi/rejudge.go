@@ -17,6 +17,7 @@ var rejudgeRoutes = []route{
 	bind(rest.RejudgeHunt, rejudgeHunt).after(rejectDryRunInURL),
 	bind(rest.ListHuntSubmissions, listHuntSubmissions),
 	bind(rest.ListWrongAnswers, listWrongAnswers),
+	bind(rest.ListSharedAnswers, listSharedAnswers),
 }
 
 func rejectDryRunInURL(c *call) error {

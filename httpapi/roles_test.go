@@ -76,6 +76,7 @@ GET    /v1/hunts/maze/progress                          a    f     f    f    f  
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/shared_answers                    a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y     y
 POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y     f

@@ -114,6 +114,7 @@ func chooseGuess(
 	case view.ScanGains:
 		return g, !p.Solved || at < p.SolvedAt
 	case view.ScanWrong:
+		g.At = at
 		wrong := e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate ||
 			e.verdict == view.VerdictNudge
 		return g, wrong && g.AcceptedFor == nil && e.answer != ""

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -26,7 +27,7 @@ func transferTimeout(size int64) time.Duration {
 
 // HasMedia reports whether a hunt has a file that is visible to the token.
 func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
-	k := newCall(rest.DownloadMedia, rest.MediaPath{Hunt: hunt, Media: id}, nil)
+	k := newCall(rest.DownloadMedia, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
 	k.method = http.MethodHead
 	r, err := c.do(ctx, k)
 	if r.status == http.StatusNotFound {
@@ -35,13 +36,17 @@ func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool
 	return err == nil, err
 }
 
-// DownloadMedia writes a file to w and verifies it against its id. After a lost connection it resumes
-// where it stopped. After an error, w may have received part of the file, or wrong bytes.
+// DownloadMedia writes a file to w and verifies it against its id, or against its Repr-Digest if it varies by team.
+// After a lost connection it resumes where it stopped.
+// After an error, w may have received part of the file, or wrong bytes.
 func (c *Client) DownloadMedia(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
 	sum := sha256.New()
-	k := newCall(rest.DownloadMedia, rest.MediaPath{Hunt: hunt, Media: id}, nil)
+	k := newCall(rest.DownloadMedia, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
 	k.download = &download{w: io.MultiWriter(w, sum)}
 	_, err := c.do(ctx, k)
+	if k.download.digest == "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":" {
+		return err
+	}
 	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != id {
 		return fmt.Errorf("client: the downloaded file has the SHA-256 %s, not %s", got, id)
 	}
@@ -52,7 +57,8 @@ func (c *Client) DownloadMedia(ctx context.Context, hunt fsm.HuntID, id string, 
 type download struct {
 	w        io.Writer
 	received int64
-	err      error // of w
+	err      error  // of w
+	digest   string // the Repr-Digest of the last response
 	// generated is set if another attempt may get other bytes, so that the download cannot be resumed.
 	generated bool
 }
@@ -65,6 +71,7 @@ func (d *download) Write(p []byte) (n int, _ error) {
 
 // receive copies the part of a successful response that earlier attempts have not delivered.
 func (d *download) receive(addr string, resp *http.Response) (err error) {
+	d.digest = resp.Header.Get("Repr-Digest")
 	if resp.StatusCode != http.StatusPartialContent { // a proxy may ignore Range
 		_, err = io.CopyN(io.Discard, resp.Body, d.received)
 	}

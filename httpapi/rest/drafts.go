@@ -152,6 +152,8 @@ type NewTrial struct {
 	Clue fsm.ClueID `json:"clue"`
 	// Answer is the text of the guess. Leave it out to try a check-in.
 	Answer string `json:"answer,omitempty"`
+	// Team is the id of the team, for an answer of kind per_team. The default is "example", as in a preview.
+	Team fsm.TeamID `json:"team,omitempty"`
 	// Position is where the team would be.
 	Position *Position `json:"position,omitempty"`
 }
@@ -164,6 +166,8 @@ type Trial struct {
 	Reply string `json:"reply,omitempty"`
 	// DistanceM is the distance in meters from a missed check-in to a visible pin.
 	DistanceM float64 `json:"distance_m,omitempty"`
+	// TeamAnswer is the team's answer, if the clue has one of kind per_team. It is final once the clue has a secret.
+	TeamAnswer string `json:"team_answer,omitempty"`
 }
 
 // NewPreview selects a clue of a document that need not be stored.

@@ -20,10 +20,12 @@ var (
 		},
 		Statuses: created, Idempotent: true,
 	})
-	DownloadMedia = declare[MediaPath, None, Raw](Operation{
+	DownloadMedia = declare[DownloadMediaParams, None, Raw](Operation{
 		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: AccessRead,
-		Summary:  "Download a file that is visible to the caller",
-		Doc:      "A file of a locked clue and another team's photo are not found.",
+		Summary: "Download a file that is visible to the caller",
+		Doc: "A file of a locked clue and another team's photo are not found. In a text file of a clue with a " +
+			"`per_team` answer, a team gets the placeholders replaced. The SHA-256 of the content is then not the " +
+			"id, but is in `Repr-Digest` (RFC 9530).",
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
 		CookieOnly: true,
 	})
@@ -56,4 +58,13 @@ type Media struct {
 	ID   string `json:"id"`   // the SHA-256 of the stored bytes, in hex
 	Type string `json:"type"` // the media type, determined from the content
 	Size int64  `json:"size"` // bytes
+}
+
+// DownloadMediaParams are the parameters of DownloadMedia.
+type DownloadMediaParams struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Media string     `path:"media"`
+	// If several of the team's clues have this file: the one whose answer replaces its placeholders.
+	// The default is the first unsolved one.
+	Clue fsm.ClueID `query:"clue"`
 }

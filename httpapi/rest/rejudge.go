@@ -34,6 +34,14 @@ var (
 			"for a second, or in a large hunt for twenty times as long as counting took.",
 		Fresh: true,
 	})
+	ListSharedAnswers = declare[WrongAnswersParams, None, SharedAnswers](Operation{
+		ID: "listSharedAnswers", Method: "GET", Path: huntPath + "/shared_answers", Access: AccessOrganize,
+		Summary: "List the teams that sent another team's answer",
+		Doc: "Wrong guesses are compared with all teams' answers of kind `per_team`, by the clues' current secrets. " +
+			"Unless `consistency` is `strong`, a node reuses its report for a second, or in a large hunt for twenty " +
+			"times as long as it took.",
+		Fresh: true,
+	})
 )
 
 // HuntSubmissionsParams are the parameters of ListHuntSubmissions.
@@ -53,7 +61,7 @@ type HuntSubmissionsParams struct {
 	Consistency Consistency `query:"consistency"`
 }
 
-// WrongAnswersParams are the parameters of ListWrongAnswers.
+// WrongAnswersParams are the parameters of ListWrongAnswers and ListSharedAnswers.
 type WrongAnswersParams struct {
 	Hunt        fsm.HuntID  `path:"hunt"`
 	Clue        fsm.ClueID  `query:"clue"`
@@ -149,4 +157,22 @@ type WrongAnswers struct {
 	// Approximate is true if there were too many different answers to count them all.
 	// The counts are then lower bounds, and rare answers may be missing.
 	Approximate bool `json:"approximate,omitempty"`
+}
+
+// SharedAnswer reports that a team sent another team's answer.
+type SharedAnswer struct {
+	Clue      fsm.ClueID `json:"clue"`       // The clue's id.
+	At        fsm.Time   `json:"at"`         // When the team first sent it.
+	Team      fsm.TeamID `json:"team"`       // The team that sent the answer.
+	TeamName  string     `json:"team_name"`  // Its current name.
+	Owner     fsm.TeamID `json:"owner"`      // The team whose answer it is.
+	OwnerName string     `json:"owner_name"` // Its current name.
+}
+
+// SharedAnswers lists the teams that sent another team's answer.
+type SharedAnswers struct {
+	// One for each clue, team and owner, newest first.
+	SharedAnswers []SharedAnswer `json:"shared_answers"`
+	// Total also counts those beyond the page size.
+	Total int `json:"total"`
 }

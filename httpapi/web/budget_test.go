@@ -92,6 +92,9 @@ func TestBuild(t *testing.T) {
 	if slices.ContainsFunc(s.assets(Player, true), isEngine) || !slices.ContainsFunc(s.offlineAssets(), isEngine) {
 		t.Errorf("the engine must be listed for offline play only: %v", s.offlineAssets())
 	}
+	if math := s.chunks[mathModule].File; math == "" || slices.Contains(s.assets(Player, true), math) {
+		t.Errorf("formulas must have a chunk that is loaded only on demand: %q", math)
+	}
 	if worker := s.chunks["src/worker/sw.ts"]; worker.File != "sw.js" || len(worker.Imports) > 0 {
 		t.Errorf("the service worker is not one classic script: %+v", worker)
 	}

@@ -57,6 +57,9 @@ func New(files fs.FS, prefix string) *Site {
 // offlineModule is the source of the chunk that the player app loads for a hunt with offline play.
 const offlineModule = "src/offline/index.ts"
 
+// mathModule is the source of the chunk that renders formulas. Only hunts with offline play load it in advance.
+const mathModule = "src/ui/math.ts"
+
 // assets returns the sorted files that an entry loads at once and, if lazy is set, on demand,
 // except for offlineAssets.
 func (s *Site) assets(entry Entry, lazy bool) []string {
@@ -66,8 +69,10 @@ func (s *Site) assets(entry Entry, lazy bool) []string {
 // offlineAssets returns the sorted files that only hunts with offline play need.
 func (s *Site) offlineAssets() []string {
 	common := s.assets(Player, true)
-	return slices.DeleteFunc(s.filesOf(offlineModule, true), func(name string) bool {
-		return slices.Contains(common, name)
+	files := slices.Concat(s.filesOf(offlineModule, true), s.filesOf(mathModule, true))
+	slices.Sort(files)
+	return slices.DeleteFunc(slices.Compact(files), func(name string) bool {
+		return name == "" || slices.Contains(common, name)
 	})
 }
 
@@ -81,7 +86,7 @@ func (s *Site) filesOf(source string, lazy bool) []string {
 			next = slices.Concat(next, c.DynamicImports)
 		}
 		for _, name := range next {
-			if name != offlineModule && !slices.Contains(names, name) {
+			if name != offlineModule && name != mathModule && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

@@ -34,6 +34,8 @@ const (
 type MediaUse struct {
 	Audience Audience // the widest
 	Name     string   // from a clue's files; may be empty
+
+	Personalized bool // see document.Document.PersonalizedMedia
 }
 
 // indexMedia returns the uses of each media id in a document.
@@ -48,7 +50,12 @@ func indexMedia(d *document.Document) map[string]MediaUse {
 		} else if field == "map" {
 			a = AudienceTeams
 		}
-		index[ref.ID] = MediaUse{max(use.Audience, a), cmp.Or(use.Name, ref.Name)}
+		index[ref.ID] = MediaUse{Audience: max(use.Audience, a), Name: cmp.Or(use.Name, ref.Name)}
+	}
+	for _, id := range d.PersonalizedMedia() {
+		use := index[id]
+		use.Personalized = true
+		index[id] = use
 	}
 	return index
 }

@@ -40,7 +40,7 @@ type Choice struct {
 func (d *Document) Guessable(c *Clue) *answer.Clue {
 	out := &answer.Clue{
 		ID: string(c.ID), Hunt: string(d.ID), Series: string(d.Series),
-		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges,
+		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 	}
 	for _, choice := range c.Choices {
@@ -307,6 +307,8 @@ func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 		v.problem(under(path, "kind"), "this kind of near miss needs an answer of the same kind")
 	case a.Kind == answer.Continue:
 		v.problem(under(path, "kind"), "a near miss cannot be a step to continue")
+	case a.Kind == answer.PerTeam:
+		v.problem(under(path, "kind"), "a near miss cannot differ by team")
 	case a.Typos != 0:
 		v.problem(under(path, "typos"), "a near miss must match without typos")
 	case a.Station != "":

@@ -43,6 +43,8 @@ type Clue struct {
 	Require int `field:"require" as:"require" use:"matcher"` // 0 for any, RequireAll, or at least 2
 	// The guesses that are correct.
 	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
+	// The key from which answers of kind per_team are computed. It is generated if this is absent.
+	Secret string `field:"secret" as:"name" use:"matcher" level:"2"`
 	// Near misses, which get their reply and spend no attempt.
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
@@ -194,6 +196,7 @@ func writeClue(w *writer, c *Clue) node {
 func checkClue(v *validator, path string, c *Clue) {
 	v.scoring(path, c)
 	v.answers(path, c)
+	v.perTeam(path, c)
 	v.hints(path, c.Hints)
 	v.arrival(path, c)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {

@@ -14,7 +14,7 @@ import (
 	"cairn/fsm/feature"
 )
 
-// Generate fills in what the author may leave to the server: the values of codes, the centers of
+// Generate fills in what the author may leave to the server: the values of codes, secrets, the centers of
 // search areas, and the identities of edited parts. It must be called before the document is shared
 // between goroutines.
 //
@@ -37,6 +37,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		g.codes[answer.CodeKey(s.Code)] = true
 	}
 	g.fillStations(d, before)
+	g.fillSecrets(d, before)
 	for i := range d.Clues {
 		if ctx.Err() != nil {
 			return errInterrupted

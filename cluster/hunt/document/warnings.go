@@ -10,7 +10,7 @@ import (
 // strayField is a field at the start of a line of text. Indented too far in YAML,
 // it becomes part of the text above it, where teams can read it.
 var strayField = regexp.MustCompile(`(?m)^(retain|solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
-	`ending|arrive|after|` +
+	`ending|arrive|after|secret|` +
 	`location|choices|require|registration|after_end|starts_at|ends_at|finish_clue|normalize|ranking|rounds|clues): `)
 
 // Warnings returns up to 100 likely mistakes in a valid document, without line numbers. Warnings
@@ -38,6 +38,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	}
 	d.warnRegistrationCode(&w)
 	d.warnStations(&w)
+	d.warnPerTeam(&w)
 	d.warnLate(&w)
 	d.warnKeys(&w)
 	d.warnPlaces(ctx, &w)

@@ -22,18 +22,19 @@ const (
 	maxCounts = 64
 )
 
-// countCache caches counts of wrong answers. It is safe for concurrent use.
-type countCache struct {
+// countCache caches the results of a scan of all wrong answers. It is safe for concurrent use.
+type countCache[T any] struct {
+	compute countFunc[T]
 	running *admission.Pool
 
 	mu     sync.Mutex
-	cached map[countKey]*count
+	cached map[countKey]*count[T]
 }
 
-// newCountCache returns an empty cache. For rejected, see admission.PoolConfig.
-func newCountCache(rejected func(reason string)) *countCache {
-	conf := admission.PoolConfig{Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected}
-	return &countCache{running: admission.NewPool(conf), cached: map[countKey]*count{}}
+type countFunc[T any] = func(source, context.Context, fsm.ClueID) (*T, error)
+
+func newCountCache[T any](running *admission.Pool, compute countFunc[T]) *countCache[T] {
+	return &countCache[T]{running: running, compute: compute, cached: map[countKey]*count[T]{}}
 }
 
 type countKey struct {
@@ -42,17 +43,17 @@ type countKey struct {
 	clue    fsm.ClueID
 }
 
-type count struct {
+type count[T any] struct {
 	done    chan struct{} // closed when answers and err are set
-	answers *WrongAnswers
+	answers *T
 	err     error
 }
 
-// Get returns a recent result of s.CountWrongAnswers, which must not be modified. If fresh is
+// Get returns a recent result of compute, which must not be modified. If fresh is
 // set, the count begins after the call.
-func (c *countCache) Get(
+func (c *countCache[T]) Get(
 	ctx context.Context, holder admission.Holder, s source, clue fsm.ClueID, fresh bool,
-) (*WrongAnswers, error) {
+) (*T, error) {
 	key := countKey{s.Hunt, s.Version, clue}
 	c.mu.Lock()
 	result := c.cached[key]
@@ -62,7 +63,7 @@ func (c *countCache) Get(
 			c.mu.Unlock()
 			return nil, err
 		}
-		result = &count{done: make(chan struct{})}
+		result = &count[T]{done: make(chan struct{})}
 		if c.cached[key] != nil || len(c.cached) < maxCounts {
 			c.cached[key] = result
 		}
@@ -83,11 +84,11 @@ func (c *countCache) Get(
 	}
 }
 
-func (c *countCache) run(ctx context.Context, s source, key countKey, result *count) {
+func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result *count[T]) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	began := time.Now()
-	result.answers, result.err = s.CountWrongAnswers(ctx, key.clue)
+	result.answers, result.err = c.compute(s, ctx, key.clue)
 	expire := func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()

@@ -1,5 +1,5 @@
 // Package guesses works on the recorded guesses of all teams of a hunt: it judges them
-// again, lists them by time, and counts the common wrong ones.
+// again, lists them by time, counts the common wrong ones, and finds those that are another team's answer.
 //
 // Partitions only return bounded pages of guesses. Matching runs on the node that received
 // the request, so it never holds the lock of a state machine. Every cursor consists of team
@@ -11,6 +11,7 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -26,6 +27,8 @@ type source struct {
 	Version uint64
 	Matcher *match.Matcher
 	Act     *audit.Act // that the changes of a rejudge are recorded as
+
+	Document *document.Document // only for FindSharedAnswers
 }
 
 // Limits of a batch, over all partitions.
@@ -112,8 +115,9 @@ func (s source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []
 func (s source) scope() view.Scope { return view.Scope{Hunt: s.Hunt} }
 
 // match returns the outcome of a recorded guess under the source's version.
-func (s source) match(g *view.RecordedGuess) game.Submit {
+func (s source) match(team fsm.TeamID, g *view.RecordedGuess) game.Submit {
 	outcome := game.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position}
+	outcome.Team = team
 	s.Matcher.Match(&outcome)
 	return outcome
 }

@@ -152,7 +152,7 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 				continue
 			}
 		}
-		outcome := s.match(g)
+		outcome := s.match(t.Team, g)
 		rightFor := rightTargets(g, &outcome)
 		for _, target := range rightFor {
 			cmd := command(target.Clue)

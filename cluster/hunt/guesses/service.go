@@ -3,6 +3,7 @@ package guesses
 import (
 	"context"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
@@ -23,14 +24,19 @@ type Service struct {
 	engine  engine.Engine
 	catalog *catalog.Catalog
 
-	wrongAnswers *countCache
+	wrongAnswers  *countCache[WrongAnswers]
+	sharedAnswers *countCache[SharedAnswers]
 }
 
 // New returns the service of a node. For rejected, see admission.PoolConfig.
 func New(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Service {
+	running := admission.NewPool(admission.PoolConfig{
+		Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected,
+	})
 	return &Service{
 		engine: e, catalog: catalog,
-		wrongAnswers: newCountCache(rejected),
+		wrongAnswers:  newCountCache(running, source.CountWrongAnswers),
+		sharedAnswers: newCountCache(running, source.FindSharedAnswers),
 	}
 }
 

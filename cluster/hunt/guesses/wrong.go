@@ -47,7 +47,7 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 		for _, t := range teams {
 			c.team++
 			for _, g := range t.Guesses {
-				if digest, wrong := s.Matcher.WrongAnswer(g.Clue, g.Answer); wrong {
+				if digest, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer); wrong {
 					c.add(groupKey{g.Clue, digest}, g.Answer)
 				}
 			}

@@ -178,7 +178,7 @@ func (s *Service) Get(ctx context.Context, session *access.Session, id string) (
 	}
 	detail := &ItemDetail{Item: viewOf(session, &v.Item), Guesses: v.Guesses}
 	for _, hint := range v.Hints {
-		detail.Hints = append(detail.Hints, play.HintText(detail.Definition, hint))
+		detail.Hints = append(detail.Hints, play.HintText(detail.Definition, hint, team))
 	}
 	return detail, nil
 }

@@ -29,6 +29,8 @@ type huntFile struct {
 type File struct {
 	partition.Blob
 	Name string // suggested for saving it; may be empty
+
+	NoStore bool // its content depends on the caller
 }
 
 // ErrNoFile is the error for a file that is missing or hidden from the caller.
@@ -81,7 +83,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 	case len(found) == 0:
 		return s.noticeFile(ctx, session, id, hash)
 	}
-	return &File{found[0], session.Hunt().Media()[id].Name}, nil
+	return &File{Blob: found[0], Name: session.Hunt().Media()[id].Name}, nil
 }
 
 // noticeFile returns a file of the hunt if a notice that the caller can see refers to it.

@@ -65,7 +65,7 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content
 		if d == nil { // it belongs to another version
 			return content.Clue{}, false
 		}
-		c := h.Document.ClueContent(d)
+		c := h.Document.TeamContent(d, t.ID)
 		c.Solved = values.Solves(d.ID)
 		c.Value = d.Value(c.Solved)
 		c.Bonus = values.Bonus(d, t.ID)
@@ -88,12 +88,12 @@ func Closed(h *catalog.Hunt, t *view.Team) bool {
 	return state == rules.Closed && t.Version >= h.Version
 }
 
-// HintText returns the text of a clue's hint, or "" if the clue is nil or lacks the hint.
-func HintText(clue *document.Clue, id string) string {
+// HintText returns a team's text of a clue's hint, or "" if the clue is nil or lacks the hint.
+func HintText(clue *document.Clue, id string, team fsm.TeamID) string {
 	if clue != nil {
 		for i := range clue.Hints {
 			if clue.Hints[i].ID == id {
-				return clue.Hints[i].Text
+				return clue.Personalize(clue.Hints[i].Text, team)
 			}
 		}
 	}

@@ -1,8 +1,11 @@
 package play
 
 import (
+	"cmp"
+
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -15,7 +18,15 @@ type Trial struct {
 	Verdict   string // correct, partial, incorrect, nudge, pending, invalid, poor_fix, not_there or arrived
 	Reply     string // of the answer or nudge, or why the guess could not be judged
 	DistanceM float64
+
+	TeamAnswer string // what the clue's answer by team accepts, if it has one
 }
+
+// Trials and previews use these if they have no team, or if a clue's secret has yet to be generated.
+const (
+	exampleTeam   = "example"
+	exampleSecret = "example"
+)
 
 var trialVerdicts = map[game.Match]string{
 	game.Wrong: "incorrect", game.Correct: "correct", game.Nudged: "nudge", game.Pending: "pending",
@@ -24,8 +35,8 @@ var trialVerdicts = map[game.Match]string{
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
-// of real submissions, and needs no cluster.
-func Try(doc *document.Document, g Guess) (Trial, error) {
+// of real submissions, and needs no cluster. team may be empty.
+func Try(doc *document.Document, team fsm.TeamID, g Guess) (Trial, error) {
 	if err := input.CheckClue(g.Clue); err != nil {
 		return Trial{}, err
 	}
@@ -35,11 +46,24 @@ func Try(doc *document.Document, g Guess) (Trial, error) {
 	if doc.Clue(g.Clue) == nil {
 		return Trial{}, fsm.Errorf(fsm.NotFound, "the document has no clue %s", g.Clue)
 	}
-	s := g.command(partition.Envelope{})
-	document.NewMatcher(doc).Match(&s)
+	team = cmp.Or(team, exampleTeam)
+	if !fsm.ValidID(string(team)) {
+		return Trial{}, input.Invalid("team", "must be the id of a team")
+	}
+	clue := *doc.Clue(g.Clue)
+	clue.Secret = cmp.Or(clue.Secret, exampleSecret)
+	hunt, clues := doc.Matchable()
+	for _, c := range clues {
+		c.Secret = cmp.Or(c.Secret, exampleSecret)
+	}
+	s := g.command(partition.Envelope{Team: team})
+	match.New(hunt, clues).Match(&s)
 	t := Trial{Verdict: trialVerdicts[s.Match], Reply: s.Reply, DistanceM: float64(s.Distance) / 1000}
 	if s.Part != 0 {
 		t.Verdict = "partial"
+	}
+	if a := clue.PerTeam(); a != nil {
+		t.TeamAnswer = a.ForTeam(clue.Secret, string(team))
 	}
 	return t, nil
 }
@@ -69,8 +93,9 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*con
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
 		}
 	}
-	texts := doc.ClueContent(clue)
+	clue.Secret = cmp.Or(clue.Secret, exampleSecret)
+	texts := doc.TeamContent(clue, exampleTeam)
 	shown := texts.View(progress)
-	shown.After = clue.After
+	shown.After = texts.After
 	return &shown, nil
 }

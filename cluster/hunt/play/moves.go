@@ -124,7 +124,7 @@ func (s *Service) TakeHint(
 	if err != nil {
 		return nil, err
 	}
-	text := HintText(session.Hunt().Document.Clue(clue), hint)
+	text := HintText(session.Hunt().Document.Clue(clue), hint, session.Team())
 	if text == "" { // this node's catalog may lag behind the partition
 		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
 		if err != nil { // the team has been charged, so no error may claim otherwise
@@ -132,7 +132,7 @@ func (s *Service) TakeHint(
 				"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
 		}
 		if h.Ref() == session.Ref() {
-			text = HintText(h.In(session.Language()).Document.Clue(clue), hint)
+			text = HintText(h.In(session.Language()).Document.Clue(clue), hint, session.Team())
 		}
 	}
 	return &TakenHint{res, text}, nil

@@ -63,6 +63,8 @@ type RecordedGuess struct {
 	AcceptedFor []fsm.ClueID `cbor:"5,keyasint,omitempty"`
 	// Free marks an answer that missed its place, and so escaped the clue's limit or price of attempts.
 	Free bool `cbor:"6,keyasint,omitempty"`
+	// At is set only for ScanWrong.
+	At fsm.Time `cbor:"7,keyasint,omitempty"`
 }
 
 // ClueChange is the effect of a Rejudge.

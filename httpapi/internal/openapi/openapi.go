@@ -267,7 +267,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Leaderboards", `.*/(leaderboard.*|stats|visits|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
-	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
+	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},
 	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
 	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, tokens, keys, backups and the audit log."},

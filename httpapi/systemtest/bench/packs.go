@@ -77,7 +77,7 @@ func (p *packs) run(ctx context.Context) (*table, error) {
 		}
 		progress("The %s pack took %v.", which, time.Since(began).Round(time.Millisecond))
 	}
-	media := rest.MediaPath{Hunt: trail.ID, Media: fmt.Sprintf("%x", sha256.Sum256(p.file))}
+	media := rest.DownloadMediaParams{Hunt: trail.ID, Media: fmt.Sprintf("%x", sha256.Sum256(p.file))}
 	downloadMedia := func(ctx context.Context, c *client.Client, _ rest.TeamPath) error {
 		return client.Download(ctx, c, rest.DownloadMedia, media, io.Discard)
 	}

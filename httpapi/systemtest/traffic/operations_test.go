@@ -155,10 +155,12 @@ var reads = []operation{
 	read(rest.GetBrandPicture, "", asPlayer, func(p *phone) rest.BrandPictureParams {
 		return rest.BrandPictureParams{Hunt: p.Hunt, Picture: p.logo}
 	}),
-	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.MediaPath {
-		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
+	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.DownloadMediaParams {
+		return rest.DownloadMediaParams{Hunt: p.Hunt, Media: clueFileID}
 	}),
-	read(rest.DownloadMedia, "photo", asPlayer, lastPhoto),
+	read(rest.DownloadMedia, "photo", asPlayer, func(p *phone) rest.DownloadMediaParams {
+		return rest.DownloadMediaParams{Hunt: p.Hunt, Media: lastPhoto(p).Media}
+	}),
 	read(rest.GetCheckpoint, "", asPlayer, func(p *phone) rest.TeamPath { return p.TeamPath }),
 	read(rest.DownloadPackFile, "", asPlayer, func(p *phone) rest.PackFilePath {
 		return rest.PackFilePath{Hunt: p.Hunt, Team: p.Team, File: p.pack.Files[0].Name}

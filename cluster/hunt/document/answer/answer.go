@@ -30,12 +30,13 @@ const (
 	Continue
 	Video
 	Open
+	PerTeam
 )
 
 // FeatureLevel implements feature.Leveled.
 func (k Kind) FeatureLevel() feature.Level {
 	switch k {
-	case Continue, Video, Open:
+	case Continue, Video, Open, PerTeam:
 		return 2
 	default:
 		return 1
@@ -56,7 +57,7 @@ type kind struct {
 }
 
 // kinds is the registry. It is filled by init, because some rows refer to it.
-var kinds [Open + 1]kind
+var kinds [PerTeam + 1]kind
 
 func init() {
 	kinds = [...]kind{
@@ -72,6 +73,7 @@ func init() {
 		Continue:    {"continue", typed, checkContinue, nil, newContinueMatcher},
 		Video:       {"video", clip, checkJudged, nil, newJudgedMatcher},
 		Open:        {"open", typed, checkOpen, nil, newJudgedMatcher},
+		PerTeam:     {"per_team", typed, checkPerTeam, nil, newPerTeamMatcher},
 	}
 }
 
@@ -93,7 +95,7 @@ type Answer struct {
 	// `text` is the default. `geo` is a check-in with the phone's position, and `coordinates` are typed.
 	//
 	// `code` is scanned or typed. Only an organizer can award a `staff` answer.
-	// `continue` is a step with one button.
+	// `continue` is a step with one button. `per_team` is a text that differs by team.
 	// A judge decides a `photo`, a `video` of up to 30 seconds, and an `open` answer, which is free text.
 	Kind Kind `field:"kind"`
 	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
@@ -107,6 +109,8 @@ type Answer struct {
 	Typos int `field:"typos" max:"1" kinds:"text" level:"2"`
 	// For text: whole words that do not count in the answer or in a guess, such as articles.
 	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text" level:"2"`
+	// For per_team: the answer, in which %s stands for 16 hex digits that depend on the team and the clue's secret.
+	Template string `field:"template" as:"name" kinds:"per_team" level:"2"`
 	// For regex.
 	IgnoreCase bool `field:"ignore_case" kinds:"regex"`
 	// For number: how far a correct guess may be from the value.
@@ -155,6 +159,7 @@ type Clue struct {
 	Limited bool     // attempts are limited, or a limit would be of no use
 
 	Series string // the id of the hunt's first run, or empty
+	Secret string `json:"-"` // of a PerTeam answer; never sent to phones
 }
 
 // Has reports whether the clue has an accepted answer of the kind.
@@ -169,12 +174,12 @@ func (c *Clue) count(k Kind) (n int) {
 	return n
 }
 
-// Kinds returns the kinds of guess that teams may send. A pattern counts as text, so that the
-// result reveals nothing about the answers.
+// Kinds returns the kinds of guess that teams may send. A pattern or an answer by team counts as text, so that
+// the result reveals nothing about the answers.
 func (c *Clue) Kinds() (list []Kind) {
 	for i := range c.Answers {
 		k := c.Answers[i].Kind
-		if k == Regex {
+		if k == Regex || k == PerTeam {
 			k = Text
 		}
 		if !slices.Contains(list, k) {

@@ -17,7 +17,8 @@ import (
 type Guess struct {
 	Text  string
 	Media string
-	Video bool // Media is a video
+	Video bool   // Media is a video
+	Team  string // the id; without it, no PerTeam answer matches
 
 	Located   bool // Position and AccuracyM are set
 	Position  geo.Point
@@ -102,7 +103,7 @@ type kindMatcher struct {
 
 // bySyntax orders the kinds for a clue that has several. The first that can parse a guess defines
 // its duplicates, so those that parse any text come last.
-var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, Code, Geo, Photo, Continue, Video, Open}
+var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, PerTeam, Code, Geo, Photo, Continue, Video, Open}
 
 // NewMatcher prepares a clue whose answers are valid. It retains c.
 func NewMatcher(c *Clue) *Matcher {

@@ -106,11 +106,15 @@ func (l *ClueList) RefersTo(id string) bool {
 	links := func(markdown string) bool { return strings.Contains(markdown, "media:"+id) }
 	return links(l.Intro) || links(l.Ending) ||
 		slices.ContainsFunc(l.Rounds, func(r RoundProgress) bool { return links(r.Description) }) ||
-		slices.ContainsFunc(l.Clues, func(c ClueView) bool {
-			return links(c.Directions) || links(c.Prompt) || links(c.After) || links(c.Solution) ||
-				slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
-				slices.ContainsFunc(c.Files, func(f File) bool { return f.Media == id })
-		})
+		slices.ContainsFunc(l.Clues, func(c ClueView) bool { return c.RefersTo(id) })
+}
+
+// RefersTo reports whether the clue links to a media id.
+func (c *ClueView) RefersTo(id string) bool {
+	links := func(markdown string) bool { return strings.Contains(markdown, "media:"+id) }
+	return links(c.Directions) || links(c.Prompt) || links(c.After) || links(c.Solution) ||
+		slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
+		slices.ContainsFunc(c.Files, func(f File) bool { return f.Media == id })
 }
 
 // HintView is a hint as a team may see it.

@@ -139,12 +139,12 @@ func (m *Matcher) targets(code string) []fsm.ClueID {
 
 // WrongAnswer reports whether a text is neither accepted nor nudged by a clue, wherever it was
 // sent from. The digest is equal for texts that are duplicates.
-func (m *Matcher) WrongAnswer(clue fsm.ClueID, text string) (digest uint64, wrong bool) {
+func (m *Matcher) WrongAnswer(clue fsm.ClueID, team fsm.TeamID, text string) (digest uint64, wrong bool) {
 	c := m.clues[clue]
 	if c == nil {
 		return 0, false
 	}
-	r := c.answers.Match(answer.Guess{Text: text})
+	r := c.answers.Match(answer.Guess{Text: text, Team: string(team)})
 	return r.Digest, r.Match == game.Wrong
 }
 
@@ -164,7 +164,7 @@ func (c *clueMatcher) match(s *game.Submit) {
 	if c.Open && s.Answer != "" {
 		s.Form = view.FormText
 	}
-	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo}
+	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo, Team: string(s.Team)}
 	if p := s.Position; p.Valid {
 		g.Located = true
 		g.AccuracyM = float64(p.Accuracy) / 1000

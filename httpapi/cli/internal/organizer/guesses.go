@@ -132,12 +132,7 @@ apart are one row. If one should count, accept it with "cairn hunt rejudge --acc
 	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
 	c.Flags().IntVar(&c.Params.PageSize, "limit", 20, "at most `N` answers")
 	c.Params.Consistency = rest.Strong
-	c.Before = func([]string) error {
-		if c.Params.PageSize < 1 || c.Params.PageSize > rest.MaxPage {
-			return command.Usagef("--limit must be from 1 to %d", rest.MaxPage)
-		}
-		return nil
-	}
+	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
 	return c.Print(func(p *term.Page, list *rest.WrongAnswers) {
 		t := term.NewTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
 		for _, w := range list.WrongAnswers {
@@ -148,4 +143,38 @@ apart are one row. If one should count, accept it with "cairn hunt rejudge --acc
 			p.Printf("There are too many different answers to count them all; the numbers are lower bounds.\n")
 		}
 	})
+}
+
+func huntSharedAnswers(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListSharedAnswers, &cobra.Command{
+		Use:   "shared-answers HUNT",
+		Short: "List the teams that sent another team's answer",
+		Long: `List the wrong guesses that are another team's answer of kind per_team, newest first.
+Neither team is notified or penalized.`,
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
+	c.Flags().IntVar(&c.Params.PageSize, "limit", 100, "at most `N` answers")
+	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
+	return c.Print(func(p *term.Page, list *rest.SharedAnswers) {
+		if list.Total == 0 {
+			p.Printf("No team has sent another team's answer.\n")
+			return
+		}
+		t := term.NewTable("AT", "=CLUE", "=SENT BY", "NAME", "=ANSWER OF", "NAME")
+		for _, s := range list.SharedAnswers {
+			t.Add(&s.At, s.Clue, s.Team, s.TeamName, s.Owner, s.OwnerName)
+		}
+		p.Table(t)
+		if list.Total > len(list.SharedAnswers) {
+			p.Printf("These are the newest of %s; see --limit and --clue.\n", term.Thousands(list.Total))
+		}
+	})
+}
+
+func checkAnswerLimit(limit int) error {
+	if limit < 1 || limit > rest.MaxPage {
+		return command.Usagef("--limit must be from 1 to %d", rest.MaxPage)
+	}
+	return nil
 }

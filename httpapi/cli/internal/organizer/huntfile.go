@@ -358,6 +358,7 @@ func huntInit(a *command.App) *cobra.Command {
 func huntTry(a *command.App) *cobra.Command {
 	var file string
 	var guess guessFlags
+	var team fsm.TeamID
 	cmd := &cobra.Command{
 		Use:   "try -f FILE CLUE [ANSWER]",
 		Short: "Judge a guess against a hunt file",
@@ -377,7 +378,7 @@ after "--". A code without a value matches nothing, because the server generates
 			if err != nil {
 				return err
 			}
-			trial, err := play.Try(doc, play.Guess{
+			trial, err := play.Try(doc, team, play.Guess{
 				Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
 			})
 			if err != nil {
@@ -389,6 +390,9 @@ after "--". A code without a value matches nothing, because the server generates
 					p.Printf(": %s m away", term.Thousands(int(math.Round(trial.DistanceM))))
 				}
 				p.Printf("\n")
+				if trial.TeamAnswer != "" {
+					p.Printf("The answer of team %s is %s\n", team, trial.TeamAnswer)
+				}
 				if trial.Reply != "" {
 					p.Printf("%s\n", trial.Reply)
 				}
@@ -396,6 +400,7 @@ after "--". A code without a value matches nothing, because the server generates
 		},
 	}
 	fileFlag(cmd, &file)
+	cmd.Flags().StringVar((*string)(&team), "team", "example", "the team's `ID`, for an answer that differs by team")
 	cmd.Flags().StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	cmd.Flags().Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
 	return cmd

@@ -11,7 +11,13 @@ export function Markdown({ text }: { text: string }) {
   const ref = useRef<HTMLDivElement>(null);
   const mediaUrl = use(MediaUrl);
   const [enlarged, setEnlarged] = useState<Source>();
-  useLayoutEffect(() => ref.current?.replaceChildren(renderMarkdown(text, mediaUrl)), [text, mediaUrl]);
+  useLayoutEffect(() => {
+    const fragment = renderMarkdown(text, mediaUrl);
+    const formulas = fragment.querySelectorAll<HTMLElement>('[data-math]');
+    ref.current?.replaceChildren(fragment);
+    // If the module cannot be loaded, formulas stay as they were written.
+    if (formulas.length > 0) import('./math').then(({ renderMath }) => formulas.forEach(renderMath)).catch(() => {});
+  }, [text, mediaUrl]);
 
   function enlarge({ target }: MouseEvent) {
     const image = (target as Element).closest('button')?.querySelector('img');

@@ -1,10 +1,13 @@
 import DOMPurify from 'dompurify';
 import { marked } from 'marked';
 import { t } from '../i18n';
+import { mathSyntax } from './math-syntax';
+
+marked.use({ extensions: mathSyntax });
 
 const tags = `a abbr b blockquote br caption code dd del details div dl dt em figcaption figure h1 h2 h3 h4 h5 h6 hr i img
   ins kbd li mark ol p pre q rp rt ruby s small span strong sub summary sup table tbody td tfoot th thead tr u ul`;
-const attributes = 'align alt colspan dir href lang rowspan src start title';
+const attributes = 'align alt colspan data-math dir href lang rowspan src start title';
 
 const mediaReference = /^media:([0-9a-f]{64})$/;
 const recordingReference = /^media:([0-9a-f]{64})#(audio|video)/;

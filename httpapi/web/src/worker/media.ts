@@ -24,7 +24,8 @@ async function hasHash(response: Response, id: string): Promise<boolean> {
 
 /** Answers a request for a file from the cache, from the pack of the app at a URL, or from the network. */
 export async function serveMedia(request: Request, app: string): Promise<Response> {
-  const find = (cacheName: string) => caches.match(request.url, { cacheName, ignoreVary: true }).catch(() => undefined);
+  const find = (cacheName: string) =>
+    caches.match(request.url, { cacheName, ignoreVary: true, ignoreSearch: true }).catch(() => undefined);
   const stored = (await find(cacheName(new URL('.', request.url).href))) ?? (await find(packCache(app)));
   return stored ? withRange(stored, request.headers.get('Range')) : fetch(request);
 }

@@ -126,7 +126,7 @@ export function removeHint(hints: Value, index: number): Json[] {
     .map((hint) => (isObject(hint) && hint.requires === id ? { ...hint, requires } : hint));
 }
 
-/** Returns a copy of a clue without what the server generated for the original: its codes and the ids of its parts. */
+/** Returns a copy of a clue without what the server generated for the original: its codes, secret and part ids. */
 export function copyOf(clue: JsonObject, id: string, title: Value): JsonObject {
   const fresh = (list: Value) =>
     list &&
@@ -135,7 +135,7 @@ export function copyOf(clue: JsonObject, id: string, title: Value): JsonObject {
         ? { ...answer, part_id: undefined, ...(answer.kind === 'code' && { value: undefined }) }
         : answer,
     );
-  return { ...clue, id, title, answers: fresh(clue.answers), nudges: fresh(clue.nudges) };
+  return { ...clue, id, title, secret: undefined, answers: fresh(clue.answers), nudges: fresh(clue.nudges) };
 }
 
 /** Changes an id, and every reference to it. */

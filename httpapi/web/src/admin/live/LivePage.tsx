@@ -18,6 +18,7 @@ import { AnnounceDialog, Notices } from './Notices';
 import { ProgressView } from './ProgressView';
 import { useProgress } from './progress';
 import { ScreensDialog } from './ScreensDialog';
+import { SharedAnswers } from './SharedAnswers';
 import { WrongAnswers } from './WrongAnswers';
 
 const Whereabouts = lazy(() => import('./Whereabouts'));
@@ -74,7 +75,10 @@ export default function LivePage() {
       {view === 'grid' && <ProgressView {...{ progress, division, setDivision, rows, setRows }} />}
       {view === 'guesses' && (
         <div className="live-split">
-          <WrongAnswers />
+          <div className="stack">
+            <SharedAnswers />
+            <WrongAnswers />
+          </div>
           <Feed />
         </div>
       )}

@@ -9,6 +9,8 @@ export interface ClueSummary {
   typed: boolean;
   /** Whether any one answer solves it, so that a typed one can be accepted. */
   single: boolean;
+  /** Whether its answer differs by team. */
+  perTeam: boolean;
   /** In the coordinates of the hunt's map, which may be a plan. */
   location?: { lat: number; lon: number };
 }
@@ -34,6 +36,7 @@ export function useClues() {
         title: textOf(title) || id,
         typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
         single: require === 'any' || require === 1,
+        perTeam: answers.some((answer) => typeof answer === 'object' && answer.kind === 'per_team'),
         location: location && placeOf(location, [{ station: arrive?.station }, ...answers]),
       }),
     );

@@ -85,7 +85,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
         <ul className="plain row wrap" aria-label={t.clue.files}>
           {clue.files.map(({ name, media }) => (
             <li key={name + media}>
-              <a className="button secondary file" href={mediaUrl(media)} download={name}>
+              <a className="button secondary file" href={fileUrl(mediaUrl(media), clue.id)} download={name}>
                 <Download /> {name}
               </a>
             </li>
@@ -173,4 +173,9 @@ function ClosesIn({ at }: { at: string }) {
       {t.clue.closesIn({ time: format.clock(Date.parse(at) - useNow(1000)) })}
     </Chip>
   );
+}
+
+/** Names the clue, because clues with the same file may each put another answer into it. */
+function fileUrl(url: string, clue: string): string {
+  return url.startsWith('blob:') ? url : `${url}?clue=${clue}`;
 }

@@ -4,7 +4,7 @@ import { Plus, X } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
-import { Checkbox } from '../../ui';
+import { Checkbox, CopyButton } from '../../ui';
 import {
   asList,
   asObject,
@@ -52,7 +52,8 @@ const hasChoice = (clue: JsonObject) => asList(clue.answers).some((answer) => ki
 function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, kind: string): JsonObject {
   const { reply, part } = asObject(asList(clue[list])[index]);
   const point = kind === 'geo' || kind === 'coordinates' ? places.pointsOf(clue)[0] : undefined;
-  const answer = { kind: kind === 'text' ? undefined : kind, ...point, reply, part };
+  const template = kind === 'per_team' ? 'flag{%s}' : undefined;
+  const answer = { kind: kind === 'text' ? undefined : kind, ...point, template, reply, part };
   return withChoices({ ...clue, [list]: asList(clue[list]).map((old, i) => (i === index ? answer : old)) });
 }
 
@@ -212,9 +213,28 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
       </>
     ),
   },
+  per_team: { Form: PerTeam },
   continue: { Form: () => <p className="muted small">{catalog.answers.continueHelp}</p> },
   staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
 };
+
+function PerTeam({ clue, answer }: Props) {
+  const t = catalog.answers.perTeam;
+  const secret = clue.at('secret');
+  return (
+    <>
+      <TextField
+        verbatim
+        at={answer.at('template')}
+        label={t.template}
+        hint={t.templateHelp({ placeholder: '{{answer}}' })}
+      />
+      <TextField verbatim at={secret} label={t.secret} hint={t.secretHelp} placeholder={catalog.answers.generated}>
+        {secret.text && <CopyButton compact label={t.copy} value={secret.text} />}
+      </TextField>
+    </>
+  );
+}
 
 function Review({ answer }: Props) {
   return <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />;

@@ -63,6 +63,7 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
             title={catalog.trial.verdicts[trial.verdict]}
           >
             {trial.distance_m !== undefined && catalog.trial.distance({ distance: format.distance(trial.distance_m) })}
+            {trial.team_answer && catalog.answers.perTeam.example({ answer: trial.team_answer })}
             {trial.reply && <Markdown text={trial.reply} />}
           </Callout>
         )}
