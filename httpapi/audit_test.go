@@ -23,6 +23,8 @@ var unaudited = map[string]string{
 	"importHunt":       "it only converts a file",
 	"checkConsistency": "it only compares replicas",
 	"signIn":           "it grants nothing beyond its token",
+	"startSignIn":      "it stores nothing",
+	"finishSignIn":     "its actor is the person; TestSingleSignOn checks its record",
 	"signOut":          "it only ends a session",
 	"acceptInvitation": "its actor is the colleague; TestInvitedOrganizer checks its record",
 	"findRun":          "it only reads",

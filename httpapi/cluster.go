@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
@@ -59,6 +60,10 @@ type Tokens interface {
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 	// CreateSession returns the secret of a new session of the token with the given id.
 	CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error)
+	// SignIn returns the secret of a new session of an account, and the hunts that it was invited to.
+	SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error)
+	// DeriveKey returns a secret for a purpose, which is the same on all nodes.
+	DeriveKey(purpose string) []byte
 	// RevokeSession ends a session on all nodes. It ignores any other secret.
 	RevokeSession(ctx context.Context, secret string) error
 }

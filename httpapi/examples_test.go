@@ -199,7 +199,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 // TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
 // -update too, because the document embeds them.
 func TestExamples(t *testing.T) {
-	examples := map[string]openapi.Example{}
+	examples := signInExamples(t)
 	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {
 		if _, recorded := examples[id]; !recorded && line[0] != '-' {
 			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}

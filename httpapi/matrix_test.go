@@ -28,8 +28,9 @@ func (r row) reads() bool    { return r.method == "GET" || r.method == "HEAD" }
 
 // open reports whether the row's route is served without the usual check of a token.
 func (r row) open() bool {
-	return !strings.HasPrefix(r.path, "/v1/") || r.path == "/v1/session" || r.path == "/v1/invitations:accept" ||
-		strings.HasSuffix(r.path, "/join") || strings.HasSuffix(r.path, "/runs:find")
+	return !strings.HasPrefix(r.path, "/v1/") || strings.HasPrefix(r.path, "/v1/session") ||
+		r.path == "/v1/invitations:accept" || strings.HasSuffix(r.path, "/join") ||
+		strings.HasSuffix(r.path, "/runs:find")
 }
 
 func parseMatrix(t *testing.T) (columns []string, rows []row) {

@@ -83,6 +83,14 @@ func (n Node) CreateSession(ctx context.Context, token string, keyHash [32]byte)
 	return n.Auth().CreateSession(ctx, token, keyHash)
 }
 
+// SignIn implements Tokens.
+func (n Node) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error) {
+	return n.Auth().SignIn(ctx, in)
+}
+
+// DeriveKey implements Tokens.
+func (n Node) DeriveKey(purpose string) []byte { return n.Auth().DeriveKey(purpose) }
+
 // RevokeSession implements Tokens.
 func (n Node) RevokeSession(ctx context.Context, secret string) error {
 	return n.Auth().RevokeSession(ctx, secret)

@@ -52,7 +52,7 @@ func routes(a *api) []route {
 		archiveRoutes, auditRoutes, backupRoutes, batchRoutes, draftRoutes, erasureRoutes, eventRoutes,
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
-		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, webhookRoutes, pageRoutes(a),
+		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, pageRoutes(a),
 	)
 	return slices.DeleteFunc(table, func(rt route) bool {
 		return a.HideMetrics && rt.Operation == rest.GetMetrics.Operation

@@ -20,6 +20,7 @@ import (
 	"cairn/httpapi/internal/metrics"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/site"
+	"cairn/httpapi/internal/sso"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
@@ -61,6 +62,8 @@ type Config struct {
 	Site site.Config
 	// Geocoder is the service that finds addresses for the editor. Default: there is none.
 	Geocoder geocoder.URL
+	// OIDC is the identity provider through which staff sign in, if any.
+	OIDC sso.Config
 	// Rejected is called for each request that exceeds a rate limit or a bound, with
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
@@ -140,6 +143,7 @@ type api struct {
 	events    *eventStreams
 	site      *site.Site
 	geocoder  *geocoder.Client
+	sso       *sso.Client
 	openAPI   func() []byte                  // generates the document on first use
 	scrape    http.Handler                   // serves /metrics
 	templates func() (rest.Templates, error) // reads them on first use
@@ -170,6 +174,7 @@ func New(cfg Config) *Handler {
 		game:      cfg.Cluster.Game(),
 		site:      site.New(cfg.Site, cfg.Limits.Proxies),
 		geocoder:  geocoder.New(cfg.Geocoder, cfg.Version),
+		sso:       sso.New(cfg.OIDC, cfg.Logger),
 		scrape:    metrics.Handler(cfg.Registry),
 		metrics:   newMetrics(cfg.Registry),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
@@ -189,6 +194,7 @@ func New(cfg Config) *Handler {
 	h.SetLimits(cfg.Limits)
 	if cfg.SeparateAdmin {
 		h.Handler = a.serve(p, withoutAdmin(table))
+		h.Admin = markAdminPort(all)
 	}
 	return h
 }

@@ -21,6 +21,9 @@ var sessionRoutes = []route{
 	bind(rest.GetWhoAmI, getWhoAmI),
 }
 
+var errShortSessionKey = problem.Invalid(rest.SessionKeyHeader,
+	fmt.Sprintf("must have at least %d random characters", minSessionKey))
+
 func checkOrigin(c *call) error { return c.api.site.CheckOrigin(c.R) }
 
 // checkJoinOrigin lets any page obtain a token under --cors '*'. Such a page does not sign the browser in.
@@ -93,8 +96,7 @@ func (a *api) replaceSession(c *call, who *access.Principal) (secret string, err
 		return "", fsm.Errorf(fsm.Forbidden, "this token cannot sign a browser in; use it to create an admin token")
 	}
 	if key := c.R.Header.Get(rest.SessionKeyHeader); key != "" && len(key) < minSessionKey {
-		return "", problem.Invalid(rest.SessionKeyHeader, fmt.Sprintf("must have at least %d random characters",
-			minSessionKey))
+		return "", errShortSessionKey
 	}
 	if err := c.ChargeSignIn(who.Token); err != nil {
 		return "", err

@@ -90,7 +90,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", strings.Join(roles, " or "), id)
 	}
 	who := c.session.Who()
-	invited := who.Name != "" // other organizers have no name
+	invited := who.Name != "" && who.Hunt.ID != "" // other organizers of one hunt have no name
 	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer cannot revoke another; ask the person who invited you")
 	}
@@ -166,6 +166,7 @@ func restToken(t *controller.Token) rest.Token {
 		FromKey: t.FromKey,
 	}
 	out.CreatedBy = t.Creator
+	out.Account = t.Account
 	out.AcceptedAt = optionalTime(t.Accepted)
 	if t.Pending() {
 		out.AcceptBy = optionalTime(t.AcceptBy)

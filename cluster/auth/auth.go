@@ -4,6 +4,7 @@
 //   - Admin, organizer, judge, display and join tokens are random. The controller stores their SHA-256.
 //   - A session stands for one of those in a browser's cookie, and is stored in the same way.
 //   - An invitation authenticates nothing. It is exchanged once for an organizer or judge token.
+//   - The token of an account at an identity provider has no secret, only sessions.
 //   - Key tokens are signed with the cluster key, and prove access to a node's data directory.
 //
 // The application builds its own tokens on [Service.Sign], which any node verifies locally.
@@ -49,7 +50,7 @@ const (
 type Principal struct {
 	Role    string      // any but RoleJoin
 	Token   string      // id of the stored token; empty for a key token
-	Name    string      // of a judge, display or invited organizer
+	Name    string      // of a judge, display, invited organizer or account
 	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never

@@ -18,6 +18,12 @@ import (
 // The secret of an invitation is invitationPrefix, the id of its token, a period and 128 random bits.
 const invitationPrefix = "cairn_i_"
 
+// invitedToken returns the id of the token that an invitation's secret names.
+func invitedToken(secret string) string {
+	id, _, _ := strings.Cut(strings.TrimPrefix(secret, invitationPrefix), ".")
+	return id
+}
+
 // Invite stores an invitation for an organizer or judge of a hunt, and returns its secret, which can be
 // accepted once within ttl. The resulting token ends with that of the actor.
 func (s *Service) Invite(
@@ -44,8 +50,7 @@ func (s *Service) AcceptInvitation(
 		return t, "", err
 	}
 	state := s.meta.State()
-	id, _, _ := strings.Cut(strings.TrimPrefix(secret, invitationPrefix), ".")
-	named, _ := state.Token(id)
+	named, _ := state.Token(invitedToken(secret))
 	mac := hmac.New(sha256.New, []byte(secret))
 	mac.Write([]byte(nonce))
 	text = rolePrefix[named.Role] + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
@@ -62,9 +67,7 @@ func (s *Service) AcceptInvitation(
 	case !t.Pending():
 		return t, text, nil
 	}
-	act := NewAct(cmd.Now, audit.Actor{Role: t.Role, Token: t.ID, Name: t.Name})
-	_, err = s.meta.Propose(ctx, &controller.Audited{Act: tokenAct(act, "token.accept", t), Command: cmd})
-	if err != nil {
+	if err := s.proposeAs(ctx, t, "token.accept", cmd); err != nil {
 		return t, "", err
 	}
 	t.Accepted = cmd.Now

@@ -51,10 +51,17 @@ func (c credential) checkExpiry(now time.Time) error {
 	if c.token.Expired(fsm.TimeOf(now)) {
 		return fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", c.token.Expires)
 	}
-	if c.session != nil && now.Sub(c.session.Renewed.Std()) >= SessionLifetime {
+	if c.session != nil && !now.Before(sessionEnd(c.session)) {
 		return fsm.Errorf(fsm.Unauthenticated, "the session has expired; sign in again")
 	}
 	return nil
+}
+
+func sessionEnd(s *controller.Session) time.Time {
+	if s.Expires != 0 {
+		return s.Expires.Std()
+	}
+	return s.Renewed.Std().Add(SessionLifetime)
 }
 
 // principal returns the holder of the credential, without its hunt.
@@ -62,6 +69,9 @@ func (c credential) principal() *Principal {
 	p := &Principal{Role: c.token.Role, Token: c.token.ID, Name: c.token.Name, Expires: c.token.Expires}
 	if c.session != nil {
 		p.KeyHash = c.session.KeyHash
+		if end := c.session.Expires; end != 0 && !c.token.Expired(end) {
+			p.Expires = end
+		}
 	}
 	return p
 }
@@ -69,12 +79,16 @@ func (c credential) principal() *Principal {
 // CreateSession stores a session of the token with the given id, and returns its secret. Authenticate
 // reports keyHash with each use. The error is Unauthenticated if the token has been revoked.
 func (s *Service) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
-	secret := sessionPrefix + token + "." + rand.Text()
-	session := controller.Session{Hash: transport.HashToken(secret), KeyHash: keyHash, Renewed: s.clock.Time()}
+	secret, session := s.newSession(token, keyHash)
 	if _, err := s.meta.Propose(ctx, &controller.CreateSession{Token: token, Session: session}); err != nil {
 		return "", err
 	}
 	return secret, nil
+}
+
+func (s *Service) newSession(token string, keyHash [32]byte) (string, controller.Session) {
+	secret := sessionPrefix + token + "." + rand.Text()
+	return secret, controller.Session{Hash: transport.HashToken(secret), KeyHash: keyHash, Renewed: s.clock.Time()}
 }
 
 // renew extends a session that is due. If that fails, the next use tries again.

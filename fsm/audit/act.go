@@ -24,6 +24,9 @@ const (
 	RoleOffline = "offline"
 )
 
+// AccountPrefix begins the id of a token whose role comes from an identity provider.
+const AccountPrefix = "oidc-"
+
 // Limits in bytes. A Log truncates longer fields, so that no act fails because of its record.
 const (
 	MaxField  = 100

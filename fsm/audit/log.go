@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"math"
+	"strings"
 
 	"github.com/tidwall/btree"
 
@@ -14,7 +15,7 @@ import (
 const (
 	// MaxStream limits the records of one stream: the acts of one token on one hunt, or on the
 	// cluster. A hunt's judges share a stream, because its organizer can create any number of them.
-	// So do its invited organizers, which are the organizers that have a name.
+	// So do its invited organizers, which are the organizers that have a name and no AccountPrefix.
 	MaxStream = 5_000
 	// MaxPool limits the records of organizers and judges together, and separately those of all
 	// other roles. The pool's longest stream loses a record.
@@ -30,7 +31,8 @@ type streamID struct {
 }
 
 func (a *Act) stream() streamID {
-	if a.Actor.Role == "judge" || a.Actor.Role == "organizer" && a.Actor.Name != "" {
+	invited := a.Actor.Name != "" && !strings.HasPrefix(a.Actor.Token, AccountPrefix)
+	if a.Actor.Role == "judge" || a.Actor.Role == "organizer" && invited {
 		return streamID{role: a.Actor.Role, hunt: a.Hunt}
 	}
 	return streamID{a.Actor.Role, a.Actor.Token, a.Hunt}

@@ -94,6 +94,9 @@ func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 		act(1, "admin", "a", 1), act(2, "organizer", "colleague", 1), act(3, "organizer", "flood", 2),
 		act(4, "judge", "j", 2),
 	}
+	account := act(5, "organizer", AccountPrefix+"bo", 1)
+	account.Actor.Name = "Bo"
+	others = append(others, account)
 	for _, a := range others {
 		l.Add(a, a.At)
 	}

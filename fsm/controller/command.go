@@ -82,6 +82,7 @@ var commands = [...]Command{
 	44: (*SpreadHunt)(nil),
 	45: (*EditPauses)(nil),
 	46: (*AcceptInvitation)(nil),
+	47: (*SignIn)(nil),
 }
 
 // logEntry is the stored form of a command.

@@ -43,6 +43,9 @@ type AcceptInvitation struct {
 	Now        fsm.Time `cbor:"1,keyasint,omitempty"`
 	Invitation [32]byte `cbor:"2,keyasint,omitzero"` // SHA-256 of the invitation's secret
 	Hash       [32]byte `cbor:"3,keyasint,omitzero"` // SHA-256 of the token, which must be derived from that secret
+	// Account, if set, binds the token to a person, whose Name replaces the invitation's. Hash is then random.
+	Account string `cbor:"4,keyasint,omitempty"`
+	Name    string `cbor:"5,keyasint,omitempty"`
 }
 
 // FeatureLevel returns the level that introduced the command.
@@ -73,6 +76,10 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 	}
 	k.Hash = c.Hash
 	k.Accepted = c.Now
+	if c.Account != "" {
+		k.Account = c.Account
+		k.Name = c.Name
+	}
 	if err := k.validate(); err != nil {
 		return rejected(err)
 	}

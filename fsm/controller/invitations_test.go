@@ -34,7 +34,8 @@ func TestInvitationsAreBoundedAndExpire(t *testing.T) {
 		{"too late", 9, "i1", "bo", false, false},
 	} {
 		invitation := sha256.Sum256([]byte(tt.invitation))
-		res := apply(t, m, &AcceptInvitation{tt.now, invitation, sha256.Sum256([]byte(tt.token))})
+		hash := sha256.Sum256([]byte(tt.token))
+		res := apply(t, m, &AcceptInvitation{Now: tt.now, Invitation: invitation, Hash: hash})
 		if (res.Err == nil) != tt.ok || res.Changed != tt.changed {
 			t.Errorf("%s: %s", tt.name, describe(res))
 		}

@@ -17,6 +17,8 @@ type Session struct {
 	// KeyHash is the SHA-256 of the key that must accompany the cookie; zero if there is none.
 	KeyHash [32]byte `cbor:"2,keyasint,omitzero"`
 	Renewed fsm.Time `cbor:"3,keyasint,omitempty"`
+	// Expires is when the session of an account ends, even if it is used; zero for other sessions.
+	Expires fsm.Time `cbor:"4,keyasint,omitempty" level:"2"`
 }
 
 // sessionList holds the sessions of one token, least recently renewed first.

@@ -158,7 +158,7 @@ type Token struct {
 	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
 	// Hunt is the scope of an organizer, judge or display token; empty means all hunts.
 	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
-	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge, display or invited organizer
+	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge, display, invited organizer or account
 	Hash    [32]byte   `cbor:"5,keyasint,omitzero"`  // SHA-256 of the whole token string
 	Created fsm.Time   `cbor:"6,keyasint,omitempty"`
 	Expires fsm.Time   `cbor:"7,keyasint,omitempty"`  // zero means never
@@ -170,6 +170,8 @@ type Token struct {
 	// AcceptBy is when the token's invitation expires; zero if it had none.
 	AcceptBy fsm.Time `cbor:"12,keyasint,omitempty" level:"2"`
 	Accepted fsm.Time `cbor:"13,keyasint,omitempty" level:"2"` // zero until the invitation is accepted
+	// Account identifies a person at an identity provider. Such a token has no secret, only sessions.
+	Account string `cbor:"14,keyasint,omitempty" level:"2"`
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that

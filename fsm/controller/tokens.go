@@ -136,8 +136,8 @@ func (t *tx) dropTokens(h fsm.HuntID) {
 	}
 }
 
-// permanentAdmin reports whether k is an admin token that never expires.
-func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 }
+// permanentAdmin reports whether k is an admin token that never expires, and needs no identity provider.
+func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
 
 func (t *tx) otherAdmin(id string) bool {
 	for other, k := range t.tokens.all() {

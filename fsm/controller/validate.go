@@ -77,6 +77,8 @@ func (k *Token) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "an invitation must name an organizer or judge of one hunt")
 	case k.Creator != "" && !k.Dependent():
 		return fsm.Errorf(fsm.Invalid, "only a judge, display or invited token can have a creator")
+	case k.Account != "" && !validName(k.Account):
+		return fsm.Errorf(fsm.Invalid, "account %.80q is not a valid id", k.Account)
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
 	case k.Hunt != "" && (k.Role != "organizer" && !Delegated(k.Role) || !fsm.ValidID(string(k.Hunt))):

@@ -39,6 +39,9 @@ func (c *ServeConfig) readSecrets(getenv func(string) string) (err error) {
 			"--admin-token-file receives a generated token, so it cannot be used with an initial admin token",
 		)
 	}
+	if err := c.readOIDC(getenv); err != nil {
+		return err
+	}
 	return server.ValidateBootstrap(c.Config)
 }
 

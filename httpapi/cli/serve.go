@@ -64,6 +64,8 @@ type ServeConfig struct {
 	AdminTokenFile, JoinTokenFile string
 	// SecretFile and InitialAdminTokenFile are read into Secret and InitialAdminToken.
 	SecretFile, InitialAdminTokenFile string
+	// OIDCSecretFile is read into OIDC.ClientSecret.
+	OIDCSecretFile string
 	// ReadyFile, if set, receives the bound addresses once the node is serving.
 	ReadyFile string
 }
@@ -247,6 +249,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
 	f.SetAnnotation("token", command.SettingName, []string{"join-token"})
 	secretFlags(f, cfg)
+	oidcFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster,
 		"expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
 	f.IntVar(&cfg.Partitions, "partitions", 1,

@@ -52,7 +52,7 @@ type WhoAmI struct {
 	Player    string     `json:"player,omitempty"`                               // the name given when joining
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                           // absent if the token does not expire
 
-	Name    string `json:"name,omitempty"`     // the name of a judge, display or invited organizer
+	Name    string `json:"name,omitempty"`     // the name of a judge, display, invited organizer or account
 	TokenID string `json:"token_id,omitempty"` // the id under which the token is listed; absent for a team
 	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
 	// that header in a link to a download. It grants nothing without the session's cookie.

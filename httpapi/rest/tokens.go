@@ -96,8 +96,9 @@ type Token struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
 
-	Name    string `json:"name,omitempty"`     // the name of a judge, display or invited organizer
+	Name    string `json:"name,omitempty"`     // the name of a judge, display, invited organizer or account
 	FromKey bool   `json:"from_key,omitempty"` // created with a node's data directory, directly or through other tokens
+	Account string `json:"account,omitempty"`  // identifies a person who signs in through the identity provider
 
 	CreatedBy  string      `json:"created_by,omitempty"` // the id of the token that it ends with, if any
 	Dependents *Dependents `json:"dependents,omitempty"` // in the list of all tokens; absent if there are none

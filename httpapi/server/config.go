@@ -9,6 +9,7 @@ import (
 
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/site"
+	"cairn/httpapi/internal/sso"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
 	"cairn/store/blob/s3"
@@ -73,6 +74,8 @@ type Config struct {
 	Site site.Config
 	// Geocoder is the service that finds addresses for the editor, if any.
 	Geocoder geocoder.URL
+	// OIDC is the identity provider through which staff sign in, if any.
+	OIDC sso.Config
 	// Proxies are the networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
 	Proxies []netip.Prefix
 

@@ -163,6 +163,7 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.Version = p.conf.Version
 	api.Site = p.conf.Site
 	api.Geocoder = p.conf.Geocoder
+	api.OIDC = p.conf.OIDC
 	api.Templates = p.conf.Templates
 	api.HideMetrics = p.conf.Metrics != ""
 	api.SeparateAdmin = p.conf.Admin != ""

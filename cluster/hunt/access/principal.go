@@ -27,7 +27,7 @@ type Principal struct {
 	Player     string     // the name that a team's player joined with, if any
 	Expires    fsm.Time   // 0 means never
 	Token      string     // id of a stored token
-	Name       string     // of a judge, display or invited organizer
+	Name       string     // of a judge, display, invited organizer or account
 	Node       fsm.NodeID // of a key token: the node whose data directory it was made from
 	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
 }

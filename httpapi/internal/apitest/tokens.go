@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
@@ -175,6 +176,19 @@ func (c *Cluster) CreateSession(_ context.Context, id string, keyHash [32]byte) 
 	}
 	return "", errToken
 }
+
+// SignIn implements httpapi.Tokens, without invitations, and with a new token each time.
+func (c *Cluster) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error) {
+	t, _, err := c.CreateDelegated(ctx, audit.Act{}, in.Role, "", in.Name, auth.AccountSessionLifetime)
+	if err != nil {
+		return "", nil, err
+	}
+	secret, err := c.CreateSession(ctx, t.ID, in.KeyHash)
+	return secret, nil, err
+}
+
+// DeriveKey implements httpapi.Tokens.
+func (c *Cluster) DeriveKey(purpose string) []byte { return []byte(purpose) }
 
 // RevokeSession implements httpapi.Tokens.
 func (c *Cluster) RevokeSession(_ context.Context, secret string) error {

@@ -262,7 +262,7 @@ func headerRefs(names ...string) map[string]*huma.Header {
 var tags = []struct{ name, paths, description string }{
 	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/texts|/budget|/runs)?|templates.*|addresses)`, "Create and edit hunts."},
 	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
-	{"Sessions", `.*/(join|runs:find|session|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
+	{"Sessions", `.*/(join|runs:find|session|session/oidc.*|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
 	{"Play", "", "What a player's app calls."},
 	{"Leaderboards", `.*/(leaderboard.*|stats|visits|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},

@@ -20,6 +20,8 @@ import (
 // hunt, token, clue or file does not exist.
 var exceptions = map[*rest.Operation]string{
 	rest.AcceptInvitation.Operation: "only staff use it, once each",
+	rest.StartSignIn.Operation:      "only staff use it",
+	rest.FinishSignIn.Operation:     "only staff use it",
 	rest.JoinTeam.Operation:         "it reads the controller, for the hunt's current version",
 	rest.CreateTeam.Operation:       "it reads the controller, for the current state of the registration",
 	rest.GetHunt.Operation:          "with a token it reads the controller, to show every acknowledged edit",
@@ -176,6 +178,7 @@ var reads = []operation{
 var general = []operation{
 	read(rest.GetWhoAmI, "", asPlayer, zero),
 	read(rest.GetWhoAmI, "screen", asScreen, zero),
+	read(rest.GetIdentityProvider, "", asPlayer, zero),
 	write(rest.SignIn, "", func(p *phone, _ int) (rest.None, rest.NewSession) {
 		return nil, rest.NewSession{Token: p.player.Token}
 	}),

@@ -25,11 +25,13 @@ export class Cluster {
   /** The public URL, without a trailing slash. */
   url = '';
   adminToken = '';
+  env = process.env;
   private readonly nodes: Node[] = [];
 
-  /** With `single`, there is only one node. */
-  async start(single = false): Promise<void> {
+  /** With `single`, there is only one node. `configure` returns variables for the nodes, once the URL is known. */
+  async start(single = false, configure?: () => Promise<NodeJS.ProcessEnv>): Promise<void> {
     this.url = `http://127.0.0.1:${await this.proxy.listen()}/games`;
+    this.env = { ...process.env, ...(await configure?.()) };
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([
       'serve',
@@ -124,7 +126,7 @@ export class Cluster {
   private spawn(name: string, args: string[]): ChildProcess {
     const log = openSync(join(this.dir, `${name}.log`), 'a');
     const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${this.url}`];
-    return spawn(binary, [...args, ...common], { stdio: ['ignore', log, log] });
+    return spawn(binary, [...args, ...common], { stdio: ['ignore', log, log], env: this.env });
   }
 
   private async toleratesFailure(): Promise<boolean> {

@@ -72,7 +72,7 @@ export class Device {
     this.context.on('weberror', (error) => this.problems.push(error.error().stack ?? error.error().message));
     this.context.on('request', (request) => {
       const { protocol, port, origin } = new URL(request.url());
-      if (origin === this.tileOrigin) return;
+      if (origin === this.tileOrigin || origin === this.cluster.env.CAIRN_OIDC_ISSUER) return;
       if (protocol.startsWith('http') && port !== new URL(this.cluster.url).port) this.problems.push(request.url());
     });
     await this.context.exposeFunction('reportViolation', (what: string) => this.problems.push(what));

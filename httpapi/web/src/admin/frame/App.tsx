@@ -6,7 +6,7 @@ import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
 import { MediaUrl } from '../../ui/MediaUrl';
-import { Link, Redirect } from '../../ui/router';
+import { Link, Redirect, usePath } from '../../ui/router';
 import { Toasts } from '../../ui/Toasts';
 import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, useHuntSource } from '../data/hunt';
@@ -17,6 +17,7 @@ import { useRoute, type Route } from '../route';
 import { Loaded } from '../ui';
 import { Frame } from './Frame';
 import { InvitationPage } from './InvitationPage';
+import { ProviderCallback } from './ProviderSignIn';
 import { sectionsOf, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
@@ -38,6 +39,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
 export function App() {
   const { state, staff } = useObservable(session);
   const secret = useObservable(invitation);
+  if (usePath() === 'signin') return <ProviderCallback />;
   if (state === 'loading') return <Loading />;
   if (secret) return <InvitationPage key={secret} secret={secret} />;
   if (!staff) return <SignInPage />;

@@ -17,8 +17,9 @@ function statusOf({ accept_by, accepted_at, created_at }: Schemas['Token']): str
 
 export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
   const path = { hunt: useHunt().id };
-  // An organizer who has a name was invited, and can neither pass that role on nor revoke it.
-  const roles: Role[] = useStaff().name ? ['judge'] : ['organizer', 'judge'];
+  const staff = useStaff();
+  // An organizer of one hunt who has a name was invited, and can neither pass that role on nor revoke it.
+  const roles: Role[] = staff.name && staff.hunt ? ['judge'] : ['organizer', 'judge'];
   const [role, setRole] = useState(roles[0]!);
   return (
     <AccessDialog

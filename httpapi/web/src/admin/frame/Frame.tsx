@@ -115,7 +115,13 @@ export function Frame({ hunt, connection, children }: Props) {
         >
           <CircleUser />
           <span className="on-desktop grow">
-            {staff.name ?? text.roles[staff.role]}
+            {staff.name ? (
+              <span className="console-account-name" title={staff.name}>
+                {staff.name}
+              </span>
+            ) : (
+              text.roles[staff.role]
+            )}
             {connection && <span className={`console-connection ${connection}`}>{text.connection[connection]}</span>}
           </span>
         </button>

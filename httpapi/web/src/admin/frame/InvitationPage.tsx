@@ -9,7 +9,9 @@ import { href } from '../../ui/router';
 import { useAction, useQuery, type Schemas } from '../data';
 import { acceptInvitation, closeInvitation, forgetNonce } from '../data/invitation';
 import { session, signIn } from '../data/session';
+import { useProvider } from '../data/sso';
 import { CopyButton, Loaded } from '../ui';
+import { ProviderButton } from './ProviderSignIn';
 
 const text = frame.invitation;
 
@@ -45,6 +47,7 @@ interface OfferProps {
 
 function Offer({ secret, signedIn, onAccepted }: OfferProps) {
   const offer = useQuery(secret, () => acceptInvitation(secret, true));
+  const provider = useProvider();
   const { busy, error, run } = useAction();
   async function accept() {
     const invited = await acceptInvitation(secret, false);
@@ -56,21 +59,22 @@ function Offer({ secret, signedIn, onAccepted }: OfferProps) {
     return (
       <>
         <h1>{text.spent}</h1>
-        <p>{text.spentHelp}</p>
+        <p>{provider ? frame.sso.errors.not_found : text.spentHelp}</p>
         <Button onClick={closeInvitation}>{text.continue}</Button>
       </>
     );
   }
   return (
-    <Loaded query={offer}>
+    <Loaded query={provider === undefined ? {} : offer}>
       {({ name = '', role, title }) => (
         <>
           <h1>{text.title({ name })}</h1>
           <p>{text.intro({ role, hunt: title })}</p>
           {signedIn && <Callout tone="warn">{text.signedIn}</Callout>}
           <Alert>{error}</Alert>
-          <Button variant="primary" busy={busy} onClick={() => run(accept)}>
-            {text.accept}
+          {provider && <ProviderButton invitation={secret} />}
+          <Button variant={provider ? 'secondary' : 'primary'} busy={busy} onClick={() => run(accept)}>
+            {provider ? frame.sso.acceptWithout : text.accept}
           </Button>
           {signedIn && <Button onClick={closeInvitation}>{t.common.cancel}</Button>}
         </>

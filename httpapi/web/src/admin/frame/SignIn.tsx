@@ -11,9 +11,12 @@ import { Form } from '../../ui/Form';
 import { Mark } from '../../ui/Mark';
 import { useAction, useStaff } from '../data';
 import { offeredLink, session, signIn, tokenIn, type Staff } from '../data/session';
+import { useProvider } from '../data/sso';
 import { ConfirmAction } from '../ui';
+import { ProviderButton } from './ProviderSignIn';
 
-function SignInForm() {
+/** The form is secondary if it stands below the identity provider's button. */
+function SignInForm({ secondary }: { secondary?: boolean }) {
   const [pasted, setPasted] = useState('');
   const { busy, error, run } = useAction();
   const { state, error: linkError } = useObservable(session);
@@ -25,7 +28,7 @@ function SignInForm() {
   return (
     <Form onSubmit={() => run(submit)}>
       <Field
-        ref={focusOnMount}
+        ref={secondary ? undefined : focusOnMount}
         label={text.signIn.token}
         type="password"
         required
@@ -34,7 +37,7 @@ function SignInForm() {
         onChange={setPasted}
       />
       <Alert>{error ?? linkError ?? (state === 'unreachable' ? text.signIn.unreachable : undefined)}</Alert>
-      <Button type="submit" variant="primary" busy={busy}>
+      <Button type="submit" variant={secondary ? 'secondary' : 'primary'} busy={busy}>
         {text.signIn.action}
       </Button>
     </Form>
@@ -42,6 +45,8 @@ function SignInForm() {
 }
 
 export function SignInPage() {
+  const { state } = useObservable(session);
+  const provider = useProvider();
   useEffect(() => void (document.title = t.common.pageTitle({ screen: text.signIn.action, hunt: text.product })), []);
   return (
     <main className="console-sign-in brand">
@@ -51,7 +56,13 @@ export function SignInPage() {
           <h1>{text.signIn.title}</h1>
           <p className="muted">{text.signIn.intro}</p>
         </div>
-        <SignInForm />
+        {provider && (
+          <>
+            <ProviderButton />
+            <p className="console-sign-in-or muted small">{text.sso.or}</p>
+          </>
+        )}
+        {(provider !== undefined || state === 'unreachable') && <SignInForm secondary={provider} />}
         <details className="disclosure">
           <summary>{text.signIn.where}</summary>
           <div className="stack tight small">
@@ -67,6 +78,7 @@ export function SignInPage() {
 
 /** Covers the page after the session has ended. It can be closed, so that unsaved work can be copied. */
 export function SignInAgain() {
+  const provider = useProvider();
   const [open, setOpen] = useState(true);
   if (!open) {
     return (
@@ -83,7 +95,15 @@ export function SignInAgain() {
   return (
     <Dialog persistent title={text.signIn.expired} onClose={() => setOpen(false)}>
       <p>{text.signIn.expiredHelp}</p>
-      <SignInForm />
+      {provider && (
+        <>
+          <a className="button primary" href={location.href} target="_blank">
+            {text.sso.newTab}
+          </a>
+          <p className="console-sign-in-or muted small">{text.sso.or}</p>
+        </>
+      )}
+      <SignInForm secondary={provider} />
     </Dialog>
   );
 }

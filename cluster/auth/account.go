@@ -1,0 +1,114 @@
+package auth
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// AccountSessionLifetime is how long the session of an account lasts, however much it is used. It bounds
+// the time for which a person whom the identity provider has removed keeps access.
+const AccountSessionLifetime = 12 * time.Hour
+
+// SignIn is the request of a person whom an identity provider has authenticated.
+type SignIn struct {
+	Account    string     // see controller.Token.Account
+	Name       string     // for other staff and the audit log
+	Role       string     // in all hunts, from the provider's claims; may be empty
+	Invitation string     // the secret of an invitation to accept; may be empty
+	Hunt       fsm.HuntID // preferred among the account's invitations; may be empty
+	KeyHash    [32]byte   // see controller.Session
+}
+
+// SignIn returns the secret of a new session. Without a Role, that is for one of the returned hunts, whose
+// invitations the account has accepted. If there is none, the error is Forbidden, and nothing is proposed.
+// It is NotFound for an invitation that is not valid.
+func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts []fsm.HuntID, err error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return "", nil, err
+	}
+	if in.Invitation != "" {
+		if in.Hunt, err = s.acceptAsAccount(ctx, in); err != nil {
+			return "", nil, err
+		}
+	}
+	t := controller.Token{ID: controller.AccountToken(in.Account), Role: in.Role}
+	if in.Role == "" {
+		t, hunts = chooseInvitation(s.meta.State().Tokens(), in, s.clock.Time())
+		if len(hunts) == 0 {
+			return "", nil, fsm.Errorf(fsm.Forbidden, "%s has no role here; ask for an invitation", in.Name)
+		}
+	}
+	t.Name = in.Name
+	secret, session := s.newSession(t.ID, in.KeyHash)
+	session.Expires = fsm.TimeOf(session.Renewed.Std().Add(AccountSessionLifetime))
+	var cmd controller.Command = &controller.CreateSession{Token: t.ID, Session: session}
+	if in.Role != "" {
+		cmd = &controller.SignIn{
+			Account: in.Account, Name: in.Name, Role: in.Role, Hash: randomHash(), Session: session,
+		}
+	}
+	if err := s.proposeAs(ctx, t, "token.sign_in", cmd); err != nil {
+		return "", nil, err
+	}
+	return secret, hunts, nil
+}
+
+// acceptAsAccount binds an invitation to the account, unless it is bound to it already, and returns its hunt.
+func (s *Service) acceptAsAccount(ctx context.Context, in SignIn) (fsm.HuntID, error) {
+	state := s.meta.State()
+	if t, ok := state.Token(invitedToken(in.Invitation)); ok && t.Account == in.Account {
+		return t.Hunt, nil
+	}
+	cmd := &controller.AcceptInvitation{
+		Now: s.clock.Time(), Invitation: transport.HashToken(in.Invitation), Hash: randomHash(),
+		Account: in.Account, Name: in.Name,
+	}
+	t, rejection := cmd.Find(state)
+	if rejection != nil {
+		return "", rejection
+	}
+	t.Name = in.Name
+	return t.Hunt, s.proposeAs(ctx, t, "token.accept", cmd)
+}
+
+// chooseInvitation returns the hunts of the account's invitations, newest first, and its token with the
+// higher role in the preferred hunt, or else in the first. The tokens must be in order of ID.
+func chooseInvitation(tokens []controller.Token, in SignIn, now fsm.Time) (_ controller.Token, hunts []fsm.HuntID) {
+	best := map[fsm.HuntID]controller.Token{}
+	for _, t := range slices.Backward(tokens) {
+		if t.Account != in.Account || !t.Invited() || t.Expired(now) {
+			continue
+		}
+		other, seen := best[t.Hunt]
+		if !seen {
+			hunts = append(hunts, t.Hunt)
+		}
+		if !seen || other.Role == RoleJudge && t.Role == RoleOrganizer {
+			best[t.Hunt] = t
+		}
+	}
+	if t, ok := best[in.Hunt]; ok || len(hunts) == 0 {
+		return t, hunts
+	}
+	return best[hunts[0]], hunts
+}
+
+// proposeAs proposes a command that concerns a token, as an act of its holder.
+func (s *Service) proposeAs(ctx context.Context, t controller.Token, action string, cmd controller.Command) error {
+	act := NewAct(s.clock.Time(), audit.Actor{Role: t.Role, Token: t.ID, Name: t.Name})
+	_, err := s.meta.Propose(ctx, &controller.Audited{Act: tokenAct(act, action, t), Command: cmd})
+	return err
+}
+
+// randomHash returns a hash that no bearer token matches.
+func randomHash() (hash [32]byte) {
+	rand.Read(hash[:])
+	return hash
+}

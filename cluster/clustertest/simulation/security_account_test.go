@@ -1,0 +1,51 @@
+package simulation
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+func TestAccountSessions(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		n := s.nodes[1].node
+		before := len(n.Meta.State().Tokens())
+		_, _, err := n.Auth().SignIn(ctx, auth.SignIn{Account: "stranger", Name: "Mallory"})
+		if fsm.KindOf(err) != fsm.Forbidden || len(n.Meta.State().Tokens()) != before {
+			t.Errorf("a stranger got a token, or the error %v", err)
+		}
+
+		secret, _, err := s.nodes[0].node.Auth().SignIn(ctx, auth.SignIn{Account: "ada", Role: auth.RoleAdmin})
+		if err != nil {
+			t.Fatal(err)
+		}
+		who, err := n.Auth().Authenticate(ctx, secret)
+		if err != nil || time.Until(who.Expires.Std()).Round(time.Hour) != auth.AccountSessionLifetime {
+			t.Fatalf("got %+v, %v", who, err)
+		}
+
+		// A session that was just renewed ends at its expiry.
+		secret += "2"
+		now := fsm.TimeOf(time.Now())
+		session := controller.Session{
+			Hash: transport.HashToken(secret), Renewed: now, Expires: fsm.TimeOf(time.Now().Add(5 * time.Second)),
+		}
+		if _, err := n.Meta.Propose(ctx, &controller.CreateSession{Token: who.Token, Session: session}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Auth().Authenticate(ctx, secret); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(6 * time.Second)
+		if _, err := n.Auth().Authenticate(ctx, secret); fsm.KindOf(err) != fsm.Unauthenticated {
+			t.Errorf("an expired session: %v", err)
+		}
+	})
+}

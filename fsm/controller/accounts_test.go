@@ -1,0 +1,64 @@
+package controller
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"testing"
+
+	"cairn/fsm"
+)
+
+func signInAs(account, role, session string) *SignIn {
+	hash := sha256.Sum256([]byte(session))
+	return &SignIn{Account: account, Name: session, Role: role, Hash: hash, Session: Session{
+		Hash: hash, Renewed: 1, Expires: 9,
+	}}
+}
+
+func TestSignIn(t *testing.T) {
+	m, err := Restore(bytes.NewReader(snapshotOf(t, goldenState(t))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	id := AccountToken("ada")
+	for _, step := range []struct {
+		role, session string
+		changed       bool
+		sessions      int
+	}{
+		{"organizer", "laptop", true, 1},
+		{"organizer", "laptop", false, 1},
+		{"organizer", "phone", true, 2},
+		{"admin", "tablet", true, 1},
+	} {
+		res := apply(t, m, signInAs("ada", step.role, step.session))
+		k, _ := m.State().Token(id)
+		sessions := len(m.State().otherSessions(id, [32]byte{}))
+		if res.Err != nil || res.Changed != step.changed || k.Role != step.role || sessions != step.sessions {
+			t.Errorf("%v: %s, role %s, %d sessions", step, describe(res), k.Role, sessions)
+		}
+	}
+	wantKind(t, apply(t, m, signInAs("ada", "join", "node")), fsm.Invalid)
+
+	// The provider may fail, so an account does not count as the last admin token.
+	createToken(t, m, Token{ID: "last", Role: "admin"})
+	for _, k := range m.State().Tokens() {
+		if k.ID != id && k.ID != "last" {
+			apply(t, m, &RevokeToken{ID: k.ID})
+		}
+	}
+	wantKind(t, apply(t, m, &RevokeToken{ID: "last"}), fsm.Conflict)
+}
+
+func TestAccountsAreBounded(t *testing.T) {
+	var full tx
+	for i := range MaxAccounts {
+		account := fmt.Sprint(i)
+		full.putToken(&Token{ID: AccountToken(account), Account: account})
+	}
+	wantKind(t, signInAs("new", "organizer", "a").apply(&full), fsm.TooLarge)
+	if res := signInAs("0", "organizer", "b").apply(&full); res.Err != nil {
+		t.Errorf("an existing account: %v", res.Err)
+	}
+}

@@ -1,0 +1,90 @@
+package sso
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Person is a user whom the provider has authenticated.
+type Person struct {
+	// Account is a digest of the issuer and the subject, the only claims that are stable and unique
+	// (OpenID Connect Core 1.0, section 5.7).
+	Account string
+	// Name is the verified email address. Users may choose any other name, so that is followed by the
+	// beginning of Account.
+	Name string
+	// Role is admin, organizer or empty.
+	Role string
+}
+
+// claims are those of an ID token or of the UserInfo endpoint.
+type claims map[string]any
+
+func (c Config) person(subject string, all claims) Person {
+	sum := sha256.Sum256([]byte(c.Issuer + "\x00" + subject))
+	p := Person{Account: hex.EncodeToString(sum[:16]), Name: all.name("email")}
+	if p.Name == "" {
+		name := cmp.Or(all.name("preferred_username"), all.name("name"), "account")
+		p.Name = fmt.Sprintf("%s (%.8s)", name, p.Account)
+	}
+	switch {
+	case slices.ContainsFunc(c.Admins, all.matches):
+		p.Role = "admin"
+	case slices.ContainsFunc(c.Organizers, all.matches):
+		p.Role = "organizer"
+	}
+	return p
+}
+
+// maxName leaves room for the account within controller.MaxTokenName, in bytes.
+const maxName = 88
+
+// name returns a claim if it is fit to be shown, and otherwise "". It is not shortened or cleaned,
+// because the result could be another person's address.
+func (c claims) name(claim string) string {
+	s, _ := c[claim].(string)
+	if len(s) > maxName || strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsGraphic(r) }) {
+		return ""
+	}
+	return s
+}
+
+// dropUnverifiedEmail removes an address that the user may only have typed in.
+func (c claims) dropUnverifiedEmail() {
+	if !c.matches("email_verified=true") {
+		delete(c, "email")
+	}
+}
+
+// matches reports whether the claim of a rule is its value, or has it as an element or a key.
+func (c claims) matches(rule string) bool {
+	name, want, _ := strings.Cut(rule, "=")
+	switch value := c.lookup(name).(type) {
+	case string:
+		return value == want
+	case bool:
+		return strconv.FormatBool(value) == want
+	case []any:
+		return slices.Contains(value, any(want))
+	case map[string]any:
+		return value[want] != nil && value[want] != false
+	}
+	return false
+}
+
+// lookup returns the claim with a name, which may be a URL, or else at a path with periods.
+func (c claims) lookup(name string) any {
+	if value, ok := c[name]; ok {
+		return value
+	}
+	first, rest, _ := strings.Cut(name, ".")
+	if inner, ok := c[first].(map[string]any); ok {
+		return claims(inner).lookup(rest)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package sso
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// Config names a provider, and says whom it gives a role. The zero value disables sign-in.
+type Config struct {
+	// Issuer is the provider's URL, exactly as its tokens state it.
+	Issuer string
+	// ClientID and ClientSecret identify Cairn to the provider.
+	ClientID     string
+	ClientSecret string `json:"-"`
+	// Scopes are requested in addition to openid, email and profile.
+	Scopes []string
+	// Admins and Organizers are rules of the form CLAIM=VALUE. Any one that matches gives the role.
+	Admins, Organizers []string
+}
+
+// Validate returns an error, which names the flag, if c is not usable at the given public URL.
+func (c Config) Validate(publicURL string) error {
+	rules := slices.Concat(c.Admins, c.Organizers)
+	if c.Issuer == "" {
+		if c.ClientID != "" || c.ClientSecret != "" || len(rules)+len(c.Scopes) > 0 {
+			return errors.New("the other --oidc flags need --oidc-issuer")
+		}
+		return nil
+	}
+	switch {
+	case !secureURL(c.Issuer) || strings.ContainsAny(c.Issuer, "?#"):
+		return errors.New("--oidc-issuer must be an https URL without credentials or a query; http is for localhost")
+	case c.ClientID == "":
+		return errors.New("--oidc-issuer needs --oidc-client-id")
+	case c.ClientSecret == "":
+		return errors.New("--oidc-issuer needs --oidc-client-secret-file or CAIRN_OIDC_CLIENT_SECRET")
+	case publicURL == "":
+		return errors.New("--oidc-issuer needs --public-url, to which the provider sends browsers back")
+	}
+	for _, rule := range rules {
+		if claim, value, _ := strings.Cut(rule, "="); claim == "" || value == "" {
+			return fmt.Errorf("--oidc-admins and --oidc-organizers take CLAIM=VALUE, such as groups=ops, not %q", rule)
+		}
+	}
+	return nil
+}
+
+// secureURL reports whether a URL has HTTPS or stays on this machine, and has no credentials.
+func secureURL(raw string) bool {
+	u, err := url.Parse(raw)
+	if err != nil || u.Host == "" || u.User != nil {
+		return false
+	}
+	addr, _ := netip.ParseAddr(u.Hostname())
+	return u.Scheme == "https" || u.Scheme == "http" && (u.Hostname() == "localhost" || addr.IsLoopback())
+}

@@ -1,0 +1,196 @@
+// Package sso authenticates staff at an OpenID Connect provider, by the authorization code flow
+// (OpenID Connect Core 1.0, section 3.1) with PKCE (RFC 7636).
+//
+// Nothing is stored between [Client.Start] and [Client.Finish], so they may run on different nodes, and a
+// stranger can fill no table. The state is an expiry, a random value and a MAC. That MAC, the nonce and
+// the PKCE verifier are derived from the first two under a key that is specific to one browser and known
+// only to nodes. A code and its state are therefore useless in another browser, whether they were stolen
+// or planted. The provider redeems a code only once.
+//
+// The provider is contacted only during a sign-in, and its tokens are then discarded.
+package sso
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+	"golang.org/x/time/rate"
+
+	"cairn/fsm"
+)
+
+const (
+	// stateLifetime is how long a person may take at the provider.
+	stateLifetime = 15 * time.Minute
+	// discoveryLifetime is how long the provider's endpoints and keys are cached.
+	discoveryLifetime = time.Minute
+	// requestTimeout bounds a request to the provider, including its wait for one of maxConnections.
+	requestTimeout = 8 * time.Second
+	maxConnections = 16
+	// maxResponse bounds a response of the provider, in bytes. A longer one fails the sign-in.
+	maxResponse = 1 << 20
+)
+
+// The errors are fixed texts, because any client can cause them.
+var (
+	errState = fsm.Errorf(fsm.Unauthenticated, "this sign-in has expired, or began in another browser; start again")
+
+	errRejected = fsm.Errorf(fsm.Unauthenticated,
+		"the identity provider did not confirm this sign-in; start again, or see the node's log")
+	errUnavailable = fsm.Errorf(fsm.Unavailable,
+		"the identity provider is unreachable or misconfigured; sign in with a token, or see the node's log")
+)
+
+// Client is a relying party. It is safe for concurrent use.
+type Client struct {
+	conf     Config
+	http     *http.Client
+	log      *slog.Logger
+	warnings *rate.Limiter
+	now      func() time.Time
+	cached   atomic.Pointer[provider]
+}
+
+// New returns the client of a valid Config. It sends no request.
+func New(conf Config, log *slog.Logger) *Client {
+	return &Client{
+		conf: conf, log: log, warnings: rate.NewLimiter(rate.Every(10*time.Second), 10), now: time.Now,
+		http: &http.Client{Timeout: requestTimeout, Transport: transport{&http.Transport{
+			Proxy: http.ProxyFromEnvironment, MaxConnsPerHost: maxConnections, DisableKeepAlives: true,
+			TLSHandshakeTimeout: requestTimeout,
+		}}},
+	}
+}
+
+// Browser describes the client of a sign-in. It must be the same for Start and Finish.
+type Browser struct {
+	Key         []byte // derived from a secret of the cluster and a secret of the browser
+	RedirectURL string // as registered at the provider
+}
+
+// derive returns 43 characters, the length that RFC 7636 recommends for a verifier.
+func (b Browser) derive(purpose, attempt string) string {
+	mac := hmac.New(sha256.New, b.Key)
+	mac.Write([]byte(purpose + "/" + attempt))
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
+}
+
+// Start returns the provider's URL to which the browser must go, and the state with which it will return.
+// With prompt, the provider asks for credentials even if it has a session. The error is Unavailable.
+func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state string, err error) {
+	p, err := c.discover(oidc.ClientContext(ctx, c.http))
+	if err != nil {
+		return "", "", c.fail(errUnavailable, "discovery", err)
+	}
+	attempt := fmt.Sprintf("%d-%s", c.now().Add(stateLifetime).Unix(), rand.Text())
+	state = attempt + "." + b.derive("state", attempt)
+	options := []oauth2.AuthCodeOption{
+		oidc.Nonce(b.derive("nonce", attempt)), oauth2.S256ChallengeOption(b.derive("verifier", attempt)),
+	}
+	if prompt {
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+	}
+	return c.oauth(p, b).AuthCodeURL(state, options...), state, nil
+}
+
+// Finish redeems the code with which the browser has returned. The error is Unauthenticated or Unavailable.
+func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Person, error) {
+	attempt, mac, _ := strings.Cut(state, ".")
+	seconds, _, _ := strings.Cut(attempt, "-")
+	expires, err := strconv.ParseInt(seconds, 10, 64)
+	if err != nil || !hmac.Equal([]byte(mac), []byte(b.derive("state", attempt))) || c.now().Unix() >= expires {
+		return Person{}, errState
+	}
+	ctx = oidc.ClientContext(ctx, c.http)
+	p, err := c.discover(ctx)
+	if err != nil {
+		return Person{}, c.fail(errUnavailable, "discovery", err)
+	}
+	token, err := c.oauth(p, b).Exchange(ctx, code, oauth2.VerifierOption(b.derive("verifier", attempt)))
+	if err != nil {
+		return Person{}, c.failExchange(err)
+	}
+	subject, signed, err := c.verify(ctx, p, token, b.derive("nonce", attempt))
+	if err != nil {
+		return Person{}, c.fail(errRejected, "ID token", err)
+	}
+	all, err := p.userInfo(ctx, token, subject)
+	if err != nil {
+		return Person{}, c.fail(errUnavailable, "UserInfo", err)
+	}
+	// Before they are merged, so that one source cannot vouch for the other's address.
+	signed.dropUnverifiedEmail()
+	all.dropUnverifiedEmail()
+	maps.Copy(all, signed)
+	person := c.conf.person(subject, all)
+	c.log.Debug("the identity provider confirmed a sign-in",
+		"account", person.Account, "role", person.Role, "claims", slices.Sorted(maps.Keys(all)))
+	return person, nil
+}
+
+func (c *Client) oauth(p *provider, b Browser) *oauth2.Config {
+	return &oauth2.Config{
+		ClientID: c.conf.ClientID, ClientSecret: c.conf.ClientSecret, Endpoint: p.endpoint, RedirectURL: b.RedirectURL,
+		Scopes: append([]string{oidc.ScopeOpenID, "email", "profile"}, c.conf.Scopes...),
+	}
+}
+
+// verify returns the subject and the claims of a valid ID token. The library checks its signature, issuer,
+// audience and expiry.
+func (c *Client) verify(ctx context.Context, p *provider, token *oauth2.Token, nonce string) (string, claims, error) {
+	raw, _ := token.Extra("id_token").(string)
+	id, err := p.Verifier(&oidc.Config{ClientID: c.conf.ClientID, Now: c.now}).Verify(ctx, raw)
+	if err != nil {
+		return "", nil, err
+	}
+	var signed claims
+	if err := id.Claims(&signed); err != nil {
+		return "", nil, err
+	}
+	party, hasParty := signed["azp"]
+	switch {
+	case id.Nonce != nonce:
+		return "", nil, errors.New("the nonce belongs to another sign-in")
+	case id.Subject == "":
+		return "", nil, errors.New("the subject is missing")
+	case (hasParty || len(id.Audience) > 1) && party != c.conf.ClientID:
+		return "", nil, errors.New("the authorized party is another client")
+	}
+	return id.Subject, signed, nil
+}
+
+// failExchange is fail for the token endpoint. It omits the response's body, which may quote the request
+// with its secret.
+func (c *Client) failExchange(err error) error {
+	public := errUnavailable
+	if response, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		err = fmt.Errorf("status %d, error %.32q", response.Response.StatusCode, response.ErrorCode)
+		if response.ErrorCode == "invalid_grant" {
+			public = errRejected
+		}
+	}
+	return c.fail(public, "code exchange", err)
+}
+
+// fail logs the cause of an error, at a limited rate, and returns the error.
+func (c *Client) fail(public error, step string, cause error) error {
+	if c.warnings.Allow() {
+		c.log.Warn("sign-in through the identity provider failed", "step", step, "err", fmt.Sprintf("%.300s", cause))
+	}
+	return public
+}
