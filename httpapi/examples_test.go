@@ -20,8 +20,9 @@ const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking"
 	"photos": {"slideshow": true, "feed": true},
 	"prizes": [{"id": "mug", "title": "A mug", "clue": "gate", "count": 10}], "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
-	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
+	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}], "gives_keys": 1},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
+	{"id": "crypt", "title": "The Crypt", "teaser": "A cipher in stone.", "key_cost": 1, "answers": ["bones"]},
 	{"id": "tower", "title": "The Tower", "points": 30, "unlock": "gate", "answers": [{"kind": "geo", "lat": 47.3717, "lon": 8.5423}]}]}`
 
 // examplePhoto is a PNG of one pixel. It is a constant, so that its id does not depend on the encoder.
@@ -60,7 +61,9 @@ POST T/hints {"clue": "gate", "hint": "rust"}
 POST T/submissions {"clue": "gate", "answer": "Iron", "player": "Ada"}
 POST H/submissions:batch {"key": "paper-1", "team": "blue", "clue": "gate", "answer": "cast iron"}
 POST H/teams/blue/skips {"clue": "statue"}
+POST T/purchases {"clue": "crypt"}
 GET H/wrong_answers
+GET H/shared_answers
 POST H/prizes:redeem {"ticket": "$TICKET"}
 GET H/prizes
 GET H/prizes/mug/winners
@@ -210,7 +213,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 // TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
 // -update too, because the document embeds them.
 func TestExamples(t *testing.T) {
-	examples := map[string]openapi.Example{}
+	examples := signInExamples(t)
 	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {
 		if _, recorded := examples[id]; !recorded && line[0] != '-' {
 			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}

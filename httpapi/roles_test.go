@@ -76,6 +76,7 @@ GET    /v1/hunts/maze/progress                          a    f     f    f    f  
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/shared_answers                    a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams                             y    y     y    y    y        y    y      y     y
 POST   /v1/hunts/lake/teams                             a    f     f    f    y        f    y      y     f
@@ -97,6 +98,7 @@ GET    /v1/hunts/maze/teams/ghost/changes               a    f     f    f    f  
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/purchases               a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y     f
@@ -143,6 +145,9 @@ GET    /v1/hunts/maze/colleagues                        a    f     f    f    f  
 DELETE /v1/hunts/maze/colleagues/tk-0004                a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/colleagues/tk-maze                a    f     f    f    f        n    n      n     f
 POST   /v1/invitations:accept                           n    n     n    n    n        n    n      n     n
+GET    /v1/session/oidc                                 y    y     y    y    y        y    y      y     y
+POST   /v1/session/oidc:start                           n    n     n    n    n        n    n      n     n
+POST   /v1/session/oidc:finish                          n    n     n    n    n        n    n      n     n
 POST   /v1/imports                                      a    f     f    f    y        y    y      y     f
 POST   /v1/session                                      y    y     y    y    y        y    y      y     y
 DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
@@ -255,6 +260,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
 	"PUT /v1/hunts/maze/teams/red/pack/receipt": `{"pack":"1"}`,
 	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
+	"POST /v1/hunts/maze/teams/red/purchases":   `{"clue":"door"}`,
 	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
 	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
 	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,

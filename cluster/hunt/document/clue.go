@@ -43,10 +43,18 @@ type Clue struct {
 	Require int `field:"require" as:"require" use:"matcher"` // 0 for any, RequireAll, or at least 2
 	// The guesses that are correct.
 	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
+	// The key from which answers of kind per_team are computed. It is generated if this is absent.
+	Secret string `field:"secret" as:"name" use:"matcher" level:"2"`
 	// Near misses, which get their reply and spend no attempt.
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`
+	// The keys that a team pays for the clue. Its unlock then only offers it.
+	KeyCost int `field:"key_cost" max:"MaxKeys" level:"2"`
+	// Markdown without files. A team sees it with the title while the clue is offered for keys.
+	Teaser string `field:"teaser" as:"reply" use:"service" level:"2"`
+	// The keys that a team gets for solving or skipping the clue.
+	GivesKeys int `field:"gives_keys" max:"MaxKeys" level:"2"`
 	// Downloads.
 	Files []File `field:"files" as:"file" items:"100" use:"service"`
 	// Teams take them in any order, unless one requires another.
@@ -82,6 +90,9 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		Wrong:    d.WrongAnswer(c),
 		Staff:    c.HasKind(answer.Staff),
 		Arrive:   c.Arrive.rule(),
+
+		KeyCost:   uint32(c.KeyCost),
+		GivesKeys: uint32(c.GivesKeys),
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())
@@ -185,6 +196,7 @@ func writeClue(w *writer, c *Clue) node {
 func checkClue(v *validator, path string, c *Clue) {
 	v.scoring(path, c)
 	v.answers(path, c)
+	v.perTeam(path, c)
 	v.hints(path, c.Hints)
 	v.arrival(path, c)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {

@@ -60,17 +60,25 @@ func (s *Service) readTeam(
 func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content.ClueList {
 	texts := h.Document.Content()
 	texts.Closed = Closed(h, t)
-	return texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
+	list := texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
 		d := h.Document.Clue(progress.ID)
 		if d == nil { // it belongs to another version
 			return content.Clue{}, false
 		}
-		c := h.Document.ClueContent(d)
+		c := h.Document.TeamContent(d, t.ID)
 		c.Solved = values.Solves(d.ID)
 		c.Value = d.Value(c.Solved)
 		c.Bonus = values.Bonus(d, t.ID)
 		return c, true
 	})
+	for _, offer := range t.Offers() {
+		if c := h.Document.Clue(offer.Clue); c != nil {
+			list.Offers = append(list.Offers, content.Offer{
+				ID: c.ID, Title: c.DisplayTitle(), Teaser: c.Teaser, KeyCost: offer.Cost,
+			})
+		}
+	}
+	return list
 }
 
 // Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer
@@ -80,12 +88,12 @@ func Closed(h *catalog.Hunt, t *view.Team) bool {
 	return state == rules.Closed && t.Version >= h.Version
 }
 
-// HintText returns the text of a clue's hint, or "" if the clue is nil or lacks the hint.
-func HintText(clue *document.Clue, id string) string {
+// HintText returns a team's text of a clue's hint, or "" if the clue is nil or lacks the hint.
+func HintText(clue *document.Clue, id string, team fsm.TeamID) string {
 	if clue != nil {
 		for i := range clue.Hints {
 			if clue.Hints[i].ID == id {
-				return clue.Hints[i].Text
+				return clue.Personalize(clue.Hints[i].Text, team)
 			}
 		}
 	}

@@ -26,7 +26,8 @@ func TestPhoneAgreesWithServer(t *testing.T) {
 		"rejudge state reset adjustments "
 	for mode, expected := range map[string]string{
 		"sealed": always + "waits withheld",
-		"all":    always + "cooldown nudge pending hint skip not_there poor_fix not_arrived clue_locked hint_not_available",
+		"all": always + "cooldown nudge pending hint skip " +
+			"not_there poor_fix not_arrived clue_locked hint_not_available",
 	} {
 		for seed := range seeds() {
 			t.Run(fmt.Sprint(mode, "/", seed), func(t *testing.T) {
@@ -92,6 +93,8 @@ func (r *run) playApart() {
 	}
 	r.wait(time.Minute)
 	out = r.evaluate()
+	r.engine = phone.Engine{}
+	r.requireEqual("the output after a restart", r.evaluate(), out)
 	for i, a := range r.input.Actions {
 		at := new(fsm.Time(a.At) * 1000)
 		switch {

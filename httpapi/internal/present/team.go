@@ -25,6 +25,9 @@ func Team(t *view.Team) rest.Team {
 		StartsAt: Time(t.StartsAt), TimeLimit: Duration(t.TimeLimit), Clock: TeamClock(t),
 		Prizes: teamPrizes(t.Prizes),
 	}
+	if t.Keys != nil {
+		out.Keys = &t.Keys.Balance
+	}
 	if t.Meta != "" {
 		out.Meta = json.RawMessage(t.Meta)
 	}
@@ -107,6 +110,8 @@ func Event(e *view.Entry) rest.Event {
 		out.After = e.Detail
 		out.Answer = e.Text
 		out.GuessedAt = Time(e.GuessedAt)
+	case "purchase":
+		out.KeyCost = e.Value
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":

@@ -20,6 +20,8 @@ import (
 // hunt, token, clue or file does not exist.
 var exceptions = map[*rest.Operation]string{
 	rest.AcceptInvitation.Operation: "only staff use it, once each",
+	rest.StartSignIn.Operation:      "only staff use it",
+	rest.FinishSignIn.Operation:     "only staff use it",
 	rest.JoinTeam.Operation:         "it reads the controller, for the hunt's current version",
 	rest.CreateTeam.Operation:       "it reads the controller, for the current state of the registration",
 	rest.GetHunt.Operation:          "with a token it reads the controller, to show every acknowledged edit",
@@ -113,6 +115,9 @@ var writes = []operation{
 	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
 		return p.TeamPath, rest.NewHint{Clue: clue("hard", n), Hint: "tip"}
 	}),
+	write(rest.BuyClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewPurchase) {
+		return p.TeamPath, rest.NewPurchase{Clue: clue("hard", n)}
+	}),
 	write(rest.SkipClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewSkip) {
 		return p.TeamPath, rest.NewSkip{Clue: clue("hard", n)}
 	}),
@@ -153,10 +158,12 @@ var reads = []operation{
 	read(rest.GetBrandPicture, "", asPlayer, func(p *phone) rest.BrandPictureParams {
 		return rest.BrandPictureParams{Hunt: p.Hunt, Picture: p.logo}
 	}),
-	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.MediaPath {
-		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
+	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.DownloadMediaParams {
+		return rest.DownloadMediaParams{Hunt: p.Hunt, Media: clueFileID}
 	}),
-	read(rest.DownloadMedia, "photo", asPlayer, lastPhoto),
+	read(rest.DownloadMedia, "photo", asPlayer, func(p *phone) rest.DownloadMediaParams {
+		return rest.DownloadMediaParams{Hunt: p.Hunt, Media: lastPhoto(p).Media}
+	}),
 	read(rest.GetCheckpoint, "", asPlayer, func(p *phone) rest.TeamPath { return p.TeamPath }),
 	read(rest.DownloadPackFile, "", asPlayer, func(p *phone) rest.PackFilePath {
 		return rest.PackFilePath{Hunt: p.Hunt, Team: p.Team, File: p.pack.Files[0].Name}
@@ -172,6 +179,7 @@ var reads = []operation{
 var general = []operation{
 	read(rest.GetWhoAmI, "", asPlayer, zero),
 	read(rest.GetWhoAmI, "screen", asScreen, zero),
+	read(rest.GetIdentityProvider, "", asPlayer, zero),
 	write(rest.SignIn, "", func(p *phone, _ int) (rest.None, rest.NewSession) {
 		return nil, rest.NewSession{Token: p.player.Token}
 	}),

@@ -68,11 +68,20 @@ func (c *Clue) View(progress view.Clue) ClueView {
 type ClueList struct {
 	Story
 	Clues      []ClueView
+	Keys       *int64 // the team's balance; nil in a hunt without keys
+	Offers     []Offer
 	Rounds     []RoundProgress // those with an unlocked clue
 	NextChange fsm.Time        // when a clue unlocks or closes if there is no event until then; zero if none does
 }
 
-// List adds texts and values to a team's clues. It omits those for which find returns false.
+// Offer is all that a team may see of a clue that it can buy.
+type Offer struct {
+	ID            fsm.ClueID
+	Title, Teaser string
+	KeyCost       uint32
+}
+
+// List adds texts and values to a team's clues. It omits those for which find returns false. It does not set Offers.
 func (h *Hunt) List(t *view.Team, find func(*view.Clue) (Clue, bool)) *ClueList {
 	clues := make([]ClueView, 0, len(t.Clues))
 	for i := range t.Clues {
@@ -87,7 +96,11 @@ func (h *Hunt) List(t *view.Team, find func(*view.Clue) (Clue, bool)) *ClueList 
 		}
 		clues = append(clues, v)
 	}
-	return &ClueList{Story: h.story(t), Clues: clues, Rounds: h.roundProgress(clues), NextChange: t.NextChange}
+	list := &ClueList{Story: h.story(t), Clues: clues, Rounds: h.roundProgress(clues), NextChange: t.NextChange}
+	if t.Keys != nil {
+		list.Keys = &t.Keys.Balance
+	}
+	return list
 }
 
 // RefersTo reports whether the list links to a media id.
@@ -95,11 +108,15 @@ func (l *ClueList) RefersTo(id string) bool {
 	links := func(markdown string) bool { return strings.Contains(markdown, "media:"+id) }
 	return links(l.Intro) || links(l.Ending) ||
 		slices.ContainsFunc(l.Rounds, func(r RoundProgress) bool { return links(r.Description) }) ||
-		slices.ContainsFunc(l.Clues, func(c ClueView) bool {
-			return links(c.Directions) || links(c.Prompt) || links(c.After) || links(c.Solution) ||
-				slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
-				slices.ContainsFunc(c.Files, func(f File) bool { return f.Media == id })
-		})
+		slices.ContainsFunc(l.Clues, func(c ClueView) bool { return c.RefersTo(id) })
+}
+
+// RefersTo reports whether the clue links to a media id.
+func (c *ClueView) RefersTo(id string) bool {
+	links := func(markdown string) bool { return strings.Contains(markdown, "media:"+id) }
+	return links(c.Directions) || links(c.Prompt) || links(c.After) || links(c.Solution) ||
+		slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
+		slices.ContainsFunc(c.Files, func(f File) bool { return f.Media == id })
 }
 
 // HintView is a hint as a team may see it.

@@ -4,7 +4,8 @@ package state
 type rareState struct {
 	queued      []QueuedRecord
 	packVersion uint64
-	outcomes    []Outcome // of prizes
+	purchases   map[uint32]Purchase // by clue number
+	outcomes    []Outcome           // of prizes
 }
 
 // editRare replaces t.rare with a copy, which it returns, because copies of t share the original.

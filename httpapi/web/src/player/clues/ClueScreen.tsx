@@ -87,7 +87,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
         <ul className="plain row wrap" aria-label={t.clue.files}>
           {clue.files.map(({ name, media }) => (
             <li key={name + media}>
-              <a className="button secondary file" href={mediaUrl(media)} download={name}>
+              <a className="button secondary file" href={fileUrl(mediaUrl(media), clue.id)} download={name}>
                 <Download /> {name}
               </a>
             </li>
@@ -141,6 +141,7 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
       <Title>{clue.title}</Title>
       <p className="row wrap">
         {clue.value > 0 && <Chip tone="accent">{t.common.points({ n: clue.value })}</Chip>}
+        {!!clue.gives_keys && <Chip tone="warn">{t.clues.givesKeys({ n: clue.gives_keys })}</Chip>}
         <Bonus clue={clue} />
         {hunt.dynamic && <Chip>{t.clues.solveCount({ n: clue.solved })}</Chip>}
         <Chip>{kindLabel(clue)}</Chip>
@@ -174,4 +175,9 @@ function ClosesIn({ at }: { at: string }) {
       {t.clue.closesIn({ time: format.clock(Date.parse(at) - useNow(1000)) })}
     </Chip>
   );
+}
+
+/** Names the clue, because clues with the same file may each put another answer into it. */
+function fileUrl(url: string, clue: string): string {
+  return url.startsWith('blob:') ? url : `${url}?clue=${clue}`;
 }
