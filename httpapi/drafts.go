@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/bundle"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/httpapi/internal/present"
@@ -147,8 +148,12 @@ func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
 	if err != nil {
 		return t, err
 	}
-	err = doc.ResolveMedia(func(name string, _ document.Use) (string, error) {
-		data, err := fs.ReadFile(dir, path.Join(t.Name, name))
+	err = doc.ResolveMedia(func(name string, use document.Use) (string, error) {
+		read := fs.ReadFile
+		if use == document.UsePage {
+			read = bundle.Load
+		}
+		data, err := read(dir, path.Join(t.Name, name))
 		id := fmt.Sprintf("%x", sha256.Sum256(data))
 		if !slices.ContainsFunc(t.Files, func(f rest.ImportFile) bool { return f.ID == id }) {
 			t.Files = append(t.Files, rest.ImportFile{Path: name, ID: id, Data: data})

@@ -131,6 +131,11 @@ GET /hunts/museum/visits
 GET /hunts/forest/teams/owls/pack > PACK
 GET /hunts/forest/teams/owls/checkpoint
 PUT /hunts/forest/teams/owls/pack/receipt {"pack": "$PACK"}
+-POST /hunts/forest/media the bundle > BUNDLE
+GET /hunts/forest/media/$BUNDLE/page
+-PUT /hunts/forest {"id": "forest", "clues": [{"id": "dial", "page": "$BUNDLE", "answers": ["north"]}]}
+PUT /hunts/forest/teams/owls/clues/dial/page/state {"version": 0, "state": {"angle": 90}}
+GET /hunts/forest/teams/owls/clues/dial/page
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 GET H/retention
@@ -167,7 +172,7 @@ var (
 	actID       = regexp.MustCompile(`"id":"\w{26}","at"`)
 	packID      = regexp.MustCompile(`("(?:id|pack)": ?"\d+\.\d+\.)[^"]+`)
 	packData    = regexp.MustCompile(`"data":"[^"]+"`)
-	secrets     = regexp.MustCompile(`(whsec_|cairn_[a-z]_)[^"]+`) // random, or too long to read
+	secrets     = regexp.MustCompile(`(whsec_|/sandbox/|cairn_[a-z]_)[^"]+`) // random, or too long to read
 )
 
 // runScript runs a script like exampleScript on a new server, and calls each after every line, with

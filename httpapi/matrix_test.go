@@ -240,7 +240,8 @@ func (t *trial) checkLooksMissing(r row, column string, via carrier, a response)
 func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
-		file := strings.Contains(r.path, "/media/") || strings.Contains(r.path, "/photos/")
+		file := strings.Contains(r.path, "/media/") && !strings.HasSuffix(r.path, "/page") ||
+			strings.Contains(r.path, "/photos/")
 		switch cookieOnly := r.path == "/v1/whoami" || file; {
 		case strings.Contains(r.path, "/brand/"): // it needs no token
 			want = r.want["none"]

@@ -18,6 +18,9 @@ const pageLookupTimeout = 2 * time.Second
 
 func pageRoutes(a *api) []route {
 	p := pages{a, web.New(a.Pages, a.site.Prefix)}
+	p.site.FrameSources = func(r *http.Request) []string {
+		return a.site.Sources(r, a.site.Prefix+rest.PageFilesPrefix)
+	}
 	get := func(path string, handle func(*call) error) route {
 		return route{
 			Operation: &rest.Operation{

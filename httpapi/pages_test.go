@@ -84,6 +84,11 @@ func TestPagePolicies(t *testing.T) {
 	for path, thirdParties := range map[string]int{"/": 0, "/h/city/board": 0, "/h/city": 1} {
 		a := s.must(t, nil, "GET", path, "", "")
 		csp := a.header.Get("Content-Security-Policy")
+		const frames = "frame-src http://example.com/sandbox/ https://example.com/sandbox/; "
+		if strings.Contains(csp, frames) != (path == "/h/city") {
+			t.Errorf("%s allows the wrong frames: %s", path, csp)
+		}
+		csp = strings.Replace(csp, frames, "", 1)
 		if !strings.Contains(csp, "default-src 'none'; script-src 'self';") ||
 			!strings.Contains(csp, "frame-ancestors 'none'") ||
 			strings.Contains(csp, "unsafe") || strings.Contains(csp, "*") ||

@@ -101,6 +101,8 @@ POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f  
 POST   /v1/hunts/maze/teams/red/purchases               a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/hints                   a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/start                   a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/clues/gate/page         a    f     n    f    f        n    n      n     f
+PUT    /v1/hunts/maze/teams/red/clues/gate/page/state   a    f     n    f    f        n    n      n     f
 POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y     f
@@ -153,6 +155,7 @@ GET    /v1/hunts/maze/media/HINT                        n    n     n    n    n  
 GET    /v1/hunts/maze/media/SOLUTION                    n    n     n    n    n        y    y      y     n
 GET    /v1/hunts/maze/media/LOCKED                      n    n     n    n    n        y    y      y     n
 GET    /v1/hunts/maze/media/UNUSED                      n    n     n    n    n        y    y      y     n
+GET    /v1/hunts/maze/media/UNUSED/page                 a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/lake/media/PHOTO                       n    n     n    n    n        n    n      n     n
 GET    /v1/hunts/maze/media/PHOTO                       n    n     y    n    n        y    y      y     y
 DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f        y    y      y     f
@@ -208,6 +211,7 @@ GET    /admin/cluster                                   y    y     y    y    y  
 GET    /admin/h/maze/teams                              y    y     y    y    y        y    y      y     y
 GET    /docs                                            y    y     y    y    y        y    y      y     y
 GET    /sw.js                                           y    y     y    y    y        y    y      y     y
+GET    /sandbox/forged/index.html                       n    n     n    n    n        n    n      n     n
 GET    /assets/player-1.js                              y    y     y    y    y        y    y      y     y
 GET    /icons/64.png                                    y    y     y    y    y        y    y      y     y
 `
@@ -272,6 +276,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/tokens":                           `{"role":"admin"}`,
 	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
 	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
+
+	"PUT /v1/hunts/maze/teams/red/clues/gate/page/state": `{"version":0,"state":1}`,
 }
 
 // TestRevokedTokens checks that a rotated or forged token, or one of a deleted incarnation, is

@@ -48,7 +48,7 @@ func openAPI(table []route, version, prefix string) []byte {
 // routes returns the route table.
 func routes(a *api) []route {
 	table := slices.Concat(
-		brandRoutes, offlineRoutes, photoRoutes, textRoutes,
+		brandRoutes, interactiveRoutes, offlineRoutes, photoRoutes, textRoutes,
 		archiveRoutes, auditRoutes, backupRoutes, batchRoutes, draftRoutes, erasureRoutes, eventRoutes,
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,

@@ -46,6 +46,7 @@ import (
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/offline"
+	"cairn/cluster/hunt/pages"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/privacy"
 	"cairn/cluster/hunt/standings"
@@ -79,6 +80,7 @@ type Service struct {
 	Notices   *notices.Service
 	Live      *live.Hub
 	Media     *media.Service
+	Pages     *pages.Service
 	Offline   *offline.Service
 	Inbox     *inbox.Service
 	Privacy   *privacy.Service
@@ -115,6 +117,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Notices = notices.New(e, s.Teams)
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
+	s.Pages = pages.New(e, s.Teams, s.Media)
 	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
 	s.Inbox = inbox.New(e, s.Teams)
 	s.Highlights = highlights.New(e, s.Teams, s.aggregates)

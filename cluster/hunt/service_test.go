@@ -60,6 +60,7 @@ func TestOperationsCheckRoles(t *testing.T) {
 		"Checkpoint":   errOf(s.Offline.Checkpoint(ctx, session)),
 		"PackFile":     errOf(s.Offline.FindFile(ctx, session, "")),
 		"ConfirmPack":  s.Offline.Confirm(ctx, session, "1"),
+		"PreviewPage":  errOf(s.Pages.Preview(ctx, session, "")),
 		"Freeze":       errOf(s.Hunts.Freeze(ctx, session, new(fsm.Time))),
 		"Claim":        errOf(s.Inbox.Claim(ctx, session, "", game.Claim{})),
 		"Erase":        s.Privacy.Erase(ctx, session, nil),

@@ -36,7 +36,7 @@ var errLargeTeam = fsm.Errorf(fsm.BudgetExceeded, "the hunt's storage budget is 
 func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fsm.Error {
 	if rec.rewrite != nil {
 		u.Used += rec.rewrite.growth
-	} else if len(rec.events) == 0 {
+	} else if len(rec.events) == 0 && rec.cellGrowth(t) <= 0 {
 		return nil
 	}
 	percent := u.Percent()
@@ -67,6 +67,12 @@ func (h *hunt) Memory() (used, budget int64) { return h.teamsMemory + h.RulesMem
 // estimateMemory counts the requests twice, because the journal has them too.
 func (e *deleted) estimateMemory() int64 {
 	return int64(state.TombstoneMemory + 2*state.RequestMemory*len(e.Retired))
+}
+
+func (h *hunt) updateMemory(t *state.Team) {
+	h.teamsMemory -= t.Memory
+	t.Memory = t.EstimateMemory()
+	h.teamsMemory += t.Memory
 }
 
 func sumTeamsMemory(h *hunt) (sum int64) {

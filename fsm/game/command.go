@@ -86,6 +86,10 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 			tx.Notify(tags)
 		}
 	}
+	if rec.cell != nil {
+		tx.SetCell(*rec.cell, TagPage)
+		h.chargeCells(tx)
+	}
 	if len(rec.events) == 0 {
 		return nil
 	}

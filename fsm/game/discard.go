@@ -108,7 +108,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 		requests = append(requests, newRequest(kindOf(cmd).number, cmd.Key, ""))
 	}
 	rec := newRecord(now, &deleted{t.Generation, state.Lineage{Epoch: t.Epoch}.Next(requests)})
-	rec.rewrite = &rewrite{removeFiles: true}
+	rec.rewrite = &rewrite{removeFiles: true, removePages: true}
 	return rec, nil
 }
 
@@ -143,7 +143,7 @@ type ResetTeam struct {
 func (*ResetTeam) validate() *fsm.Error { return nil }
 
 func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	w := &rewrite{removeFiles: true}
+	w := &rewrite{removeFiles: true, removePages: true}
 	var discarded []state.Request
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)

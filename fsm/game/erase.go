@@ -57,7 +57,8 @@ func (cmd *Erase) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 
 // rewriteJournal returns a copy of t's journal without the data.
 func (cmd *Erase) rewriteJournal(h *hunt, t *state.Team) (*rewrite, *fsm.Error) {
-	w := &rewrite{removeFiles: cmd.Photos}
+	// A page's state may hold any text that players have typed.
+	w := &rewrite{removeFiles: cmd.Photos, removePages: cmd.Nicknames || cmd.Questions}
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)
 		rec := mustDecode(stored)

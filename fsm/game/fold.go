@@ -59,9 +59,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		t.Stored += int32(len(stored.Key) + len(stored.Data) + state.BytesPerRecord)
 	}
 	indexMilestone(t, rec)
-	h.teamsMemory -= t.Memory
-	t.Memory = t.EstimateMemory()
-	h.teamsMemory += t.Memory
+	h.updateMemory(t)
 	h.Visitors.Add(t)
 	switch {
 	case incomplete:

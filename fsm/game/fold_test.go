@@ -159,6 +159,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(*ImportVisits) {}),
+	arbitrary(func(*SetPageState) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
 	arbitrary(func(*ConfirmPack) {}),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
@@ -221,6 +222,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 	// these leave no record
 	kinds := map[partition.Kind]bool{kindOf(new(Tick)).number: true, kindOf(new(Claim)).number: true}
 	kinds[kindOf(new(ImportVisits)).number] = true
+	kinds[kindOf(new(SetPageState)).number] = true
 	tags := map[uint8]bool{}
 	h := goldenMachine(t).hunt("h", 300)
 	for _, team := range h.Teams.Values() {
@@ -248,7 +250,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commandsByType))
 	}
 	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
-	for range 2_000 {
+	for range 10_000 {
 		if _, op := gen.nextOfAnyKind(); encode(op).ForTeam() {
 			generated[encode(op).Kind] = true
 		}

@@ -199,6 +199,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &CreateTeam{Envelope: other("gray", "make"), Name: "Gray", Division: "south"}},
 		{later, &CreateTeam{Envelope: other("pink", "make"), Kind: view.Guest, Division: "south", StartsAt: later}},
 		{later, &ShiftStart{Envelope: other("pink", "shift"), By: -time.Second}},
+		{later, &SetPageState{Envelope: other("pink", "page"), Clue: "start", Data: []byte("[1]")}},
 		{later, &scan},
 		{later, &BuyClue{Envelope: other("pink", "k1"), Clue: "vault", Player: "bo"}},
 		{later, &Adjust{

@@ -23,6 +23,7 @@ func init() {
 	registerQuery(Reader.GetVisits)
 	registerQuery(Reader.ListInbox)
 	registerQuery(Reader.ListQuestions)
+	registerQuery(Reader.GetPageState)
 	registerQuery(Reader.GetItem)
 	registerQuery(Reader.ListGallery)
 	registerQuery(Reader.ListAcceptedPhotos)

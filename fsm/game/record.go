@@ -17,8 +17,9 @@ type record struct {
 	score  int64 // after the events, under the rules of that time; set by Execute for retries
 	events []event
 
-	replayed bool     // read from the journal for a retry; not stored
-	rewrite  *rewrite // set by a command that replaces the journal; not stored
+	replayed bool            // read from the journal for a retry; not stored
+	rewrite  *rewrite        // set by a command that replaces the journal; not stored
+	cell     *partition.Cell // set by a command that overwrites one; not stored
 }
 
 func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
@@ -160,6 +161,8 @@ const (
 	TagRewritten
 	// TagInbox marks a change that may affect the inbox. Alone, it reports a claim, which has no record.
 	TagInbox
+	// TagPage reports a change of the state of an interactive clue. It has no record and no other tag.
+	TagPage
 )
 
 func (h *hunt) tags(rec *record) partition.Tags {

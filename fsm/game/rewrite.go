@@ -17,6 +17,7 @@ type rewrite struct {
 	journal     partition.Journal
 	rules       *state.Ruleset // replaces the hunt's if it is set; see withClues
 	removeFiles bool           // of the team
+	removePages bool           // the states of its interactive clues
 	useReserve  bool           // for the command's record; see partition.Journal.AppendReserved
 	visitor     *state.Team    // if it is set, the only effect is to delete it
 
@@ -59,6 +60,10 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		}
 	}
 	tx.Discard() // even if the journal is unchanged, because rejected guesses are only in the log
+	if w.removePages {
+		tx.RemoveCells(TagPage)
+		h.chargeCells(tx)
+	}
 	if w.removeFiles {
 		w.removed = tx.RemoveBlobs()
 	}

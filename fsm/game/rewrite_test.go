@@ -42,11 +42,14 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	return now, erase
 }
 
-// nextOfAnyKind adds the command whose effect belongs to no team.
+// nextOfAnyKind adds the commands whose effects are in no journal.
 func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	now, op := g.nextOrRewrite()
 	if encode(op).ForTeam() && g.one(100) {
 		return now, &ImportVisits{Envelope: *op.Header(), Visits: someVisits}
+	}
+	if encode(op).ForTeam() && g.one(20) {
+		return now, &SetPageState{Envelope: *op.Header(), Clue: g.clue(), Data: []byte(g.key())}
 	}
 	return now, op
 }

@@ -33,6 +33,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		return v
 	}
 	viewGuesses(t, &v, rule, p)
+	v.PageVersion = t.Journal.Cell(string(rule.ID)).Version
 	for j := range rule.Hints {
 		hint := h.OfferHint(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
 		hint.Taken = t.HasHint(p.Clue, hint.ID)

@@ -36,6 +36,7 @@ type Journal struct {
 	team  fsm.TeamID // empty if the game has created the journal
 	log   []byte     // a snapshot shares the array up to the length it had
 	index []indexEntry
+	cells *cells
 
 	incomplete bool
 }

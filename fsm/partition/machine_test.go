@@ -267,7 +267,9 @@ func TestRestoreRejects(t *testing.T) {
 		{"out of order", func(f *Frozen, _ *frozenHunt) { slices.Reverse(f.hunts) }},
 		{"out of order", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, h.teams[0]) }},
 		{"no records", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, frozenTeam{id: "z"}) }},
-		{"of kind 1", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, frozenTeam{"z", []byte{1, 0, 0}}) }},
+		{"of kind 1", func(_ *Frozen, h *frozenHunt) {
+			h.teams = append(h.teams, frozenTeam{id: "z", log: []byte{1, 0, 0}})
+		}},
 		{"was deleted", func(_ *Frozen, h *frozenHunt) { h.deleted = 1 }},
 		{"neither", func(f *Frozen, _ *frozenHunt) { f.hunts[1].deleted = 0 }},
 		{"no rules", func(_ *Frozen, h *frozenHunt) { h.rules = nil }},

@@ -246,6 +246,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	}
 	j := &Journal{team: fsm.TeamID(r.String(fsm.MaxID))}
 	log := r.Bytes(MaxJournal)
+	j.cells = readCells(r, s.m.level)
 	switch {
 	case len(h.teams) > 0 && j.team <= s.lastTeam:
 		r.Fail("team %q is out of order after %q", j.team, s.lastTeam)
@@ -269,7 +270,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	if err := j.refold(log, records, func() error { return h.state.Fold(h.now, j.team, j) }); err != nil {
 		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
 	}
-	h.bytes += int64(len(log))
+	h.bytes += j.bytes()
 	h.teams[j.team] = j
 	s.lastTeam = j.team
 	return nil

@@ -22,7 +22,7 @@ import (
 //
 //	header  feature level u8 (0 before Init), tagged snapshotHeader
 //	hunt    tagged huntHeader
-//	team    id string, journal bytes
+//	team    id string, journal bytes, a tagged Cell for each of its cells
 //	blob    tagged Blob
 //	audit   see audit.Log.Append
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
@@ -59,7 +59,7 @@ const (
 	maxHeaderFrame = 1 << 10
 	maxHuntFrame   = MaxRules + MaxState + 4<<10
 	maxBlobFrame   = MaxBlobLocation + 1<<10
-	maxTeamFrame   = MaxJournal + 1<<10
+	maxTeamFrame   = MaxJournal + MaxCells + 1<<10
 )
 
 // Frozen is an immutable copy of a machine's durable state. It is safe for
@@ -88,8 +88,9 @@ type frozenHunt struct {
 }
 
 type frozenTeam struct {
-	id  fsm.TeamID
-	log []byte
+	id    fsm.TeamID
+	log   []byte
+	cells *cells
 }
 
 // Freeze returns the current state. It copies no journal, but notes the length of each.
@@ -122,7 +123,7 @@ func (m *Machine) view() *Frozen {
 			fh.blobs = h.blobs.refs
 			fh.teams = make([]frozenTeam, 0, len(h.teams))
 			for id, j := range h.teams {
-				fh.teams = append(fh.teams, frozenTeam{id, j.log})
+				fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})
 			}
 		}
 		f.hunts = append(f.hunts, fh)
@@ -230,13 +231,25 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	teams := slices.Clone(h.teams)
 	slices.SortFunc(teams, func(a, b frozenTeam) int { return cmp.Compare(a.id, b.id) })
 	for _, t := range teams {
-		s.w.String(string(t.id))
-		s.w.Uvarint(uint64(len(t.log)))
-		s.frame(t.log)
+		s.team(t)
 	}
 	h.blobs.Scan(func(b Blob) bool {
 		s.w.Tagged(b)
 		s.frame(nil)
 		return s.err == nil
 	})
+}
+
+func (s *snapshotWriter) team(t frozenTeam) {
+	s.w.String(string(t.id))
+	if t.cells == nil {
+		s.w.Uvarint(uint64(len(t.log)))
+		s.frame(t.log)
+		return
+	}
+	s.w.Bytes(t.log)
+	for _, c := range t.cells.list {
+		s.w.Tagged(c)
+	}
+	s.frame(nil)
 }

@@ -104,7 +104,7 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 		if moves(id) {
 			delete(h.teams, id)
 			child.teams[id] = j
-			child.bytes += int64(len(j.log))
+			child.bytes += j.bytes()
 		}
 	}
 	h.bytes -= child.bytes
@@ -169,7 +169,7 @@ func (f *Frozen) As(p fsm.PartitionID) *Frozen {
 // Size is the amount of state in a partition, without Outgoing.
 type Size struct {
 	Teams int   // including deleted ones
-	Bytes int64 // of their journals
+	Bytes int64 // of their journals and cells
 }
 
 // Size takes constant time per hunt.
@@ -191,7 +191,7 @@ func (m *Machine) SizeBySlot() []Size {
 		for team, j := range h.teams {
 			s := &sizes[h.slotOf(id, team)-first]
 			s.Teams++
-			s.Bytes += int64(len(j.log))
+			s.Bytes += j.bytes()
 		}
 		return true
 	})

@@ -67,7 +67,7 @@ func (m *Machine) rewind(h *hunt, r fsm.Rewind) error {
 	slices.Sort(ids)
 	for _, id := range ids {
 		old := h.teams[id]
-		j := &Journal{team: id}
+		j := &Journal{team: id, cells: old.cells}
 		for i := range old.Len() {
 			rec := old.At(i)
 			j.append(rec.Kind, string(rec.Key), h.state.RetimeRecord(rec, move))

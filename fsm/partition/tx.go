@@ -47,7 +47,7 @@ func (tx *Tx) Append(data []byte, tags Tags) *fsm.Error {
 // Replace makes a copy of j the team's journal: it calls Hunt.Forget, and then Hunt.Fold for each
 // record, which must accept them all. Later snapshots contain nothing of the old journal, and its
 // keys are unknown again. The error is Invalid if j is empty or repeats a key, and TooLarge if the
-// hunt has too many teams.
+// hunt has too many teams. The team keeps its cells.
 func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if old.Len() > 0 {
 		tx.hunt.state.Forget(old.team)
 	}
-	tx.journal = &Journal{team: old.team} // a snapshot may be reading the old one
+	tx.journal = &Journal{team: old.team, cells: old.cells} // a snapshot may be reading the old one
 	tx.mustFold(tx.journal.refold(j.log, j.Len(), tx.fold))
 	tx.hunt.teams[old.team] = tx.journal
 	tx.hunt.bytes += int64(len(j.log) - len(old.log))
@@ -72,7 +72,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
 	h := tx.hunt
 	h.state.Forget(team)
-	h.bytes -= int64(len(h.teams[team].log))
+	h.bytes -= h.teams[team].bytes()
 	delete(h.teams, team)
 	owned := h.blobs.ownedBy(team)
 	for _, b := range owned {

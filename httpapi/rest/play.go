@@ -105,6 +105,7 @@ type Clue struct {
 	MaxAccuracyM float64           `json:"max_accuracy_m,omitempty"` // a position that is less accurate, in meters, gets poor_fix
 	Parts        *Parts            `json:"parts,omitempty"`          // present if the clue needs several answers
 	Files        []File            `json:"files,omitempty"`          // downloads
+	Page         *PageRef          `json:"page,omitempty"`           // present if the clue is interactive
 	Tags         []string          `json:"tags,omitempty"`           // labels, such as a category
 	Meta         json.RawMessage   `json:"meta,omitempty"`           // any JSON, for the organizer's own apps
 	Finish       bool              `json:"finish,omitempty"`         // solving it ends the team's play

@@ -64,7 +64,7 @@ const basePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; fon
 const defaultTileOrigin = "https://tile.openstreetmap.org"
 
 // setPolicies sets the security headers of a page.
-func setPolicies(h http.Header, entry Entry, tileOrigin string) {
+func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string) {
 	sources := "media-src 'self'; img-src 'self'"
 	camera := "()" // and the microphone, for videos
 	geolocation := "()"
@@ -83,6 +83,9 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string) {
 		)
 		camera = "(self)"
 		geolocation = "(self)"
+	}
+	if len(frames) > 0 && (entry == Player || entry == Admin) { // it also limits where a frame can navigate itself
+		sources = "frame-src " + strings.Join(frames, " ") + "; " + sources
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
 	compass := geolocation // the three sensors of an absolute orientation
@@ -174,7 +177,11 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 		"<!--placeholder-->", placeholder(messages),
 		`"./assets/`, `"`+template.HTMLEscapeString(s.prefix)+"/assets/",
 	).Replace(string(source))
-	setPolicies(w.Header(), entry, data.Tiles)
+	var frames []string
+	if s.FrameSources != nil {
+		frames = s.FrameSources(r)
+	}
+	setPolicies(w.Header(), entry, data.Tiles, frames)
 	write(w, r, htmlType, pageCaching, strings.NewReader(page))
 	return nil
 }

@@ -30,6 +30,9 @@ func Embedded() fs.FS {
 
 // Site serves one build of the pages. It is safe for concurrent use.
 type Site struct {
+	// FrameSources, if set, returns the URLs under which the player app and the console may load frames.
+	FrameSources func(*http.Request) []string
+
 	files  fs.FS
 	prefix string
 	chunks map[string]chunk // by source file; empty if the pages are not built

@@ -25,6 +25,8 @@ type Clue struct {
 	Arrive *Arrive `field:"arrive" use:"matcher" level:"2"`
 	// Markdown. The task. A team sees it once it has unlocked the clue and, with arrive, has arrived.
 	Prompt string `field:"prompt" as:"markdown" use:"service"`
+	// An interactive page below the prompt: a directory with index.html, or the id of an uploaded zip archive of one.
+	Page string `field:"page" as:"page" use:"service" level:"2"`
 	// Markdown. A team sees it once it has solved the clue.
 	After string `field:"after" as:"markdown" use:"service" level:"2"`
 	// Markdown. Teams see it once the hunt is closed, or earlier if the hunt sets solutions.

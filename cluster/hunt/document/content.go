@@ -29,7 +29,7 @@ func (d *Document) ClueContent(c *Clue) content.Clue {
 		},
 		Task: content.Task{
 			Prompt: c.Prompt, Form: c.Form(), AutoCheckIn: d.AllowsAutoCheckIn(c, false), Wrong: d.WrongAnswer(c),
-			Tags: c.Tags, Meta: c.Meta,
+			Tags: c.Tags, Meta: c.Meta, Page: c.Page,
 		},
 		Worth:    content.Worth{Value: c.Points},
 		After:    c.After,

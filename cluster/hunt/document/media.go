@@ -21,6 +21,7 @@ type File struct {
 func init() {
 	define(format[string]{name: "image"})
 	define(format[string]{name: "pmtiles"})
+	define(format[string]{name: "page"})
 	define(format[File]{
 		name:   "file",
 		read:   readFile,
@@ -79,11 +80,13 @@ const (
 	UseDownload Use = iota // an entry of files, or a Markdown link
 	UseImage               // a Markdown image, or the map's image
 	UsePMTiles             // the map's archive
+	UsePage                // an interactive clue's directory; see package bundle
 )
 
 // eachFile calls f for the fields that hold a media id or a path, unless they are empty.
 func (d *Document) eachFile(f func(path, name string, media *string, use Use)) {
 	each(d, "pmtiles", func(path string, media *string) { f(path, "", media, UsePMTiles) })
+	each(d, "page", func(path string, media *string) { f(path, "", media, UsePage) })
 	each(d, "image", func(path string, media *string) { f(path, "", media, UseImage) })
 	each(d, "file", func(path string, file *File) { f(path, file.Name, &file.Media, UseDownload) })
 }

@@ -45,6 +45,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPrivacy(&w)
 	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
+	d.warnPages(ctx, &w)
 	anyone := d.Registration == RegistrationOpen && d.RegistrationCode == ""
 	if anyone && slices.ContainsFunc(d.Clues, func(c Clue) bool {
 		return d.attemptLimit(&c) > 0

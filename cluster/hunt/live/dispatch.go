@@ -62,6 +62,10 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 			}
 		}
 		team := w.teams[change.Team]
+		if change.Tags == game.TagPage { // it is in no timeline
+			team.invalidateStates()
+			continue
+		}
 		if change.Tags&game.TagProgress != 0 && team != nil {
 			team.clues.invalidate()
 		}
@@ -88,6 +92,18 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 		requests[w][i].WithTeam = team != nil && team.states.Load() > 0
 	}
 	return requests
+}
+
+// invalidateStates makes the state streams of t, which may be nil, read the team. It requires Hub.mu.
+func (t *watchedTeam) invalidateStates() {
+	if t == nil {
+		return
+	}
+	for s := range t.streams {
+		if s.mailbox.wantsTeam {
+			s.mailbox.update(func(d *delivery) { d.verify = true })
+		}
+	}
 }
 
 // planResync handles gaps or an error, after which anything in their topics may

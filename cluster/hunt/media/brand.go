@@ -19,7 +19,7 @@ func (s *Service) FindBrand(ctx context.Context, session *access.Session, key st
 		}
 		h := session.Hunt()
 		if hash, ok := catalog.ParseMediaID(catalog.BrandOf(&h.Hunt, h.Summary).Picture(key)); ok {
-			found, err := s.huntFile(ctx, session, hash)
+			found, err := s.HuntFile(ctx, session.Ref(), hash)
 			if err != nil {
 				return nil, err
 			}

@@ -58,7 +58,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 			found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
 		}
 	case visible:
-		found, err = s.huntFile(ctx, session, hash)
+		found, err = s.HuntFile(ctx, session.Ref(), hash)
 	case session.Judges():
 		found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
 		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Owner != "" }); err == nil && i >= 0 {
@@ -102,7 +102,7 @@ func (s *Service) noticeFile(
 	if !slices.ContainsFunc(list, func(n notices.Notice) bool { return strings.Contains(n.Text, string(link)) }) {
 		return nil, ErrNoFile
 	}
-	found, err := s.huntFile(ctx, session, hash)
+	found, err := s.HuntFile(ctx, session.Ref(), hash)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (s *Service) newlyReferenced(
 	if visible, err := s.referenced(ctx, session, id); err != nil || !visible {
 		return nil, err
 	}
-	return s.huntFile(ctx, session, hash)
+	return s.HuntFile(ctx, session.Ref(), hash)
 }
 
 // referenced reports whether a part of the document that the caller can see refers to a file.
@@ -148,12 +148,9 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 	return shown, err
 }
 
-// huntFile returns the hunt's own reference to a file that its document names. All such references
-// are in one partition, so each node reads one at most once in cache.MaxAge.
-func (s *Service) huntFile(
-	ctx context.Context, session *access.Session, hash catalog.MediaHash,
-) ([]partition.Blob, error) {
-	ref := session.Ref()
+// HuntFile returns the hunt's own reference to a file that its document names. All such references
+// are in one partition, so each node reads one at most once in cache.MaxAge. It authorizes nothing.
+func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
 	key := huntFile{ref.Incarnation, hash}
 	holder := s.catalog.Holder(ref.ID)
 	f, _, err := s.files.Get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {

@@ -155,6 +155,8 @@ type Clue struct {
 	Needed   uint32  `cbor:"11,keyasint,omitempty"` // likewise
 	Accepted []Guess `cbor:"12,keyasint,omitempty"`
 
+	PageVersion uint64 `cbor:"105,keyasint,omitempty"` // of its PageState
+
 	ClosesAt fsm.Time   `cbor:"13,keyasint,omitempty"` // zero if the clue never closes
 	Closed   bool       `cbor:"14,keyasint,omitempty"` // ClosesAt has passed
 	Skipped  bool       `cbor:"15,keyasint,omitempty"`

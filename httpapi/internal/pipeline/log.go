@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"regexp"
 	"sync/atomic"
 	"time"
+
+	"cairn/httpapi/rest"
 )
 
 // Log returns a logger with the request's id, route and trace id.
@@ -17,6 +20,9 @@ func (c *Call) Log() *slog.Logger {
 	return l
 }
 
+// pageLink matches the only secret that a path can have, also in a request that matches no route.
+var pageLink = regexp.MustCompile(rest.PageFilesPrefix + `[\w-]{65,}`) // longer than any id
+
 // logAccess logs the request at debug level. It omits the query, headers and body, which
 // may contain tokens, keys and answers.
 func (c *Call) logAccess(took time.Duration) {
@@ -27,7 +33,7 @@ func (c *Call) logAccess(took time.Duration) {
 	if c.Principal != nil {
 		role = c.Principal.Role
 	}
-	c.Log().Debug("request", "path", c.R.URL.Path,
+	c.Log().Debug("request", "path", pageLink.ReplaceAllString(c.R.URL.Path, rest.PageFilesPrefix+"-"),
 		"status", c.W.status, "bytes", c.W.bytes, "took", took, "role", role, "remote", c.R.RemoteAddr)
 }
 

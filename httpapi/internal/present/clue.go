@@ -44,6 +44,9 @@ func Clue(c *content.ClueView) rest.Clue {
 			Cost: w.Cost, Penalty: Duration(w.Penalty), OnlyIfSolved: w.IfSolved,
 		}
 	}
+	if c.Page != "" {
+		out.Page = &rest.PageRef{Bundle: c.Page, Version: c.PageVersion}
+	}
 	describeGuesses(&out, c)
 	return out
 }

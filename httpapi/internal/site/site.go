@@ -215,6 +215,20 @@ func (s *Site) Foreign(r *http.Request) bool {
 	return s.CheckOrigin(asWrite) != nil
 }
 
+// policyOrigin matches the origins that a Content-Security-Policy can name.
+var policyOrigin = regexp.MustCompile(`^https?://[\w.-]+(:\d+)?$`)
+
+// Sources returns a path, for a Content-Security-Policy, under each origin to which a browser may have sent r. A
+// proxy that is not configured may have changed the scheme.
+func (s *Site) Sources(r *http.Request, path string) (sources []string) {
+	for _, origin := range []string{"http://" + r.Host, "https://" + r.Host, strings.TrimSuffix(s.url, s.Prefix)} {
+		if policyOrigin.MatchString(origin) && !slices.Contains(sources, origin+path) {
+			sources = append(sources, origin+path)
+		}
+	}
+	return sources
+}
+
 // LoopbackHost reports whether a request is addressed to localhost or a loopback address.
 func LoopbackHost(r *http.Request) bool {
 	host := (&url.URL{Host: r.Host}).Hostname()

@@ -70,6 +70,7 @@ func document(id fsm.HuntID, public bool) rest.Document {
 		scoring = ", scoring: {curve: linear, minimum: 1, decay: 1}, first_solves: [3]"
 	}
 	for n := range perNode {
+		fmt.Fprintf(&doc, "- {id: %s, answers: [right], page: '%s'}\n", clue("page", n), clueFileID)
 		fmt.Fprintf(&doc, "- {id: %s, answers: [right], skip: {cost: 1}, hints: [{id: tip, text: Think., cost: 1}]}\n",
 			clue("hard", n))
 		for _, group := range []string{"easy", "streams", "sockets"} {

@@ -110,6 +110,10 @@ var writes = []operation{
 	write(rest.ConfirmPack, "", func(p *phone, _ int) (rest.TeamPath, rest.PackReceipt) {
 		return p.TeamPath, rest.PackReceipt{Pack: p.pack.ID}
 	}),
+	write(rest.SetPageState, "", func(p *phone, n int) (rest.CluePagePath, rest.PageState) {
+		return pagePath(p, n), rest.PageState{State: []byte("1")}
+	}),
+	read(rest.GetCluePage, "", asPlayer, func(p *phone) rest.CluePagePath { return pagePath(p, 0) }),
 	wrongGuess,
 	solve("easy"),
 	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
@@ -187,6 +191,10 @@ var general = []operation{
 }
 
 func leaderboardParams(p *phone) rest.LeaderboardParams { return rest.LeaderboardParams{Hunt: p.Hunt} }
+
+func pagePath(p *phone, n int) rest.CluePagePath {
+	return rest.CluePagePath{Hunt: p.Hunt, Team: p.Team, Clue: clue("page", n)}
+}
 
 func lastPhoto(p *phone) rest.MediaPath {
 	return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}

@@ -99,6 +99,8 @@ export class Proxy {
     res.on('close', () => this.open.delete(res));
     if (this.stalled.has(agent)) return;
     const body = await buffer(req);
+    // Browsers send Fetch Metadata to loopback, but not to other hosts without HTTPS.
+    if (req.url?.endsWith('?plain-http')) delete req.headers['sec-fetch-dest'];
     for (const upstream of this.upstreams) {
       const out = request(upstream + req.url, { method: req.method, headers: req.headers, agent: false }).end(body);
       res.on('close', () => out.destroy());

@@ -70,6 +70,7 @@ type Task struct {
 	Wrong       rules.WrongAnswer
 	Hints       []Hint
 	Files       []File
+	Page        string `json:",omitempty"` // a media id; teams cannot download it, and packs omit the file
 	Tags        []string
 	Meta        string
 }

@@ -28,6 +28,7 @@ type ClueView struct {
 	Wrong       rules.WrongAnswer
 	Hints       []HintView
 	Files       []File
+	Page        string
 	Form        Form
 	Tags        []string
 	Meta        string // JSON; empty if the clue has none
@@ -52,6 +53,7 @@ func (c *Clue) View(progress view.Clue) ClueView {
 	v.Hints = hintViews(c, progress.Hints)
 	v.Wrong = c.Wrong
 	v.Files = c.Files
+	v.Page = c.Page
 	v.Form = c.Form
 	v.AutoCheckIn = c.AutoCheckIn
 	v.Tags = c.Tags

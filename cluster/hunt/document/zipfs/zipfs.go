@@ -49,7 +49,7 @@ func HasSignature(start []byte) bool {
 //
 // The error is TooLarge if the archive exceeds a limit. It is Invalid if the archive is malformed or
 // encrypted, or has a link, a path outside its root, or two files of one name.
-func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
+func Open(r io.ReaderAt, size int64, limits Limits) (*zip.Reader, error) {
 	limits = Limits{
 		Files: cmp.Or(limits.Files, 10_000), Depth: cmp.Or(limits.Depth, 16),
 		FileBytes: cmp.Or(limits.FileBytes, 256<<20), Bytes: cmp.Or(limits.Bytes, 1<<30),

@@ -112,6 +112,7 @@ const (
 // EstimateMemory takes constant time.
 func (t *Team) EstimateMemory() int64 {
 	n := teamMemory + int(t.Retained) + max(0, int(t.work)-freeWork)
+	n += t.Journal.CellsSize() * 9 / 8                                      // allocations are rounded up
 	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta)) * 5 / 4 // see partition.Grow
 	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
 	n += wrongMemory*len(t.Wrong) + queuedMemory*len(t.Queued()) + purchaseMemory*len(t.Purchases())

@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/bundle"
 	"cairn/cluster/hunt/document/secrets"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/picture"
@@ -136,6 +137,10 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 		)
 	case err != nil:
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
+	case f.use == document.UsePage:
+		data, err := bundle.Load(s.dir, f.path)
+		content = io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))
+		return content, Type(content), io.NopCloser(content), err
 	case !info.Mode().IsRegular() || info.Size() == 0:
 		return nil, "", nil, errors.New("is empty or not a regular file")
 	case info.Size() > media.MaxFile:

@@ -332,6 +332,7 @@ func huntInit(a *command.App) *cobra.Command {
   city-trail     stations with QR codes, check-ins, pictures, a photo task and a map
   score-event    stations in any order against a time limit, on a street map
   puzzle-hunt    puzzles that feed a final one; teams register themselves
+  interactive    a puzzle with a page of its own, which a team's phones solve together
   ctf            flags, a download, and a round that opens by score`,
 		Example: "  cairn hunt init spring --example score-event",
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -219,7 +219,7 @@ export class Game {
   }
 
   /** Repeats an idempotent request through a short outage, such as a failover. */
-  private async persistently<T>(request: () => Promise<T>): Promise<T> {
+  async persistently<T>(request: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await request();

@@ -1,4 +1,14 @@
-import { FileUp, Flag, Footprints, ListChecks, MapPinned, Puzzle, Timer, type LucideIcon } from 'lucide-preact';
+import {
+  FileUp,
+  Flag,
+  Footprints,
+  Gamepad2,
+  ListChecks,
+  MapPinned,
+  Puzzle,
+  Timer,
+  type LucideIcon,
+} from 'lucide-preact';
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
@@ -40,7 +50,12 @@ interface Source {
   courses?: { file: File; names: string[]; chosen: string };
 }
 
-const icons: Record<string, LucideIcon | undefined> = { 'city-trail': Footprints, 'score-event': Timer, ctf: Flag };
+const icons: Record<string, LucideIcon | undefined> = {
+  'city-trail': Footprints,
+  'score-event': Timer,
+  ctf: Flag,
+  interactive: Gamepad2,
+};
 
 export default function NewPage() {
   const [source, setSource] = useState<Source>();

@@ -1,5 +1,5 @@
 import { ArrowLeft, Download, Flag, Lock, MapPinCheck, Megaphone, Timer } from 'lucide-preact';
-import { lazy, useEffect, useSyncExternalStore } from 'preact/compat';
+import { lazy, useEffect, useSyncExternalStore, type ReactNode } from 'preact/compat';
 import { mediaUrl, useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -21,6 +21,7 @@ import { VisitorIntro } from './Story';
 import { hasPin, isOpen, placeOf } from './summary';
 
 const PhotoFeed = lazy(() => import('./PhotoFeed'));
+const CluePage = lazy(() => import('../page/CluePage'));
 
 const wideScreen = matchMedia('(min-width: 64rem)');
 
@@ -63,7 +64,8 @@ export function ClueScreen({ id }: { id: string }) {
   );
 }
 
-export function ClueBody({ clue }: { clue: Clue }) {
+/** A preview passes its own `page` for an interactive clue. */
+export function ClueBody({ clue, page }: { clue: Clue; page?: ReactNode }) {
   const { notices, phase, timeline } = usePlay();
   const [seen, setSeen] = useSeenClues();
   useEffect(() => void (seen.includes(clue.id) || setSeen([...seen, clue.id])));
@@ -81,6 +83,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
         ))}
       <Directions clue={clue} arrived={arrived} />
       {clue.prompt && <Markdown text={clue.prompt} />}
+      {clue.page && <Boundary>{page ?? <CluePage clue={clue} />}</Boundary>}
       {clue.files && (
         <ul className="plain row wrap" aria-label={t.clue.files}>
           {clue.files.map(({ name, media }) => (

@@ -13,6 +13,7 @@ import * as f from './fields';
 import { ClueKeys } from './Keys';
 import { MarkdownField, UploadButton } from './media';
 import { OfflineSection, type OfflineProps } from './Offline';
+import { PageSection } from './Page';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 import { Arrival } from './Story';
@@ -93,6 +94,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
         <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
           <Files at={clue.at('files').optional} />
         </f.Section>
+        <PageSection at={clue.at('page')} />
         <f.Section title={catalog.clue.more} of={of('tags', 'id', 'meta')}>
           <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
           {idField}

@@ -19,6 +19,7 @@ import { idOf, itemsOf, titleOf } from '../items';
 import { EditedLanguage } from '../forms/translation';
 import { localized } from '../languages';
 import type { ViewProps } from '../Workspace';
+import { PagePreview } from './PagePreview';
 
 const DELAY_MS = 150;
 
@@ -96,6 +97,16 @@ function PreviewStory({ document }: { document: JsonObject }) {
   );
 }
 
+/** Makes all parts of a clue inert except for its interactive page, which could not opt out of an inert parent. */
+function disableControls(clue: HTMLElement | null) {
+  if (!clue) return;
+  const apply = () => {
+    for (const part of clue.children) part.toggleAttribute('inert', !part.hasAttribute('data-interactive'));
+  };
+  apply();
+  new MutationObserver(apply).observe(clue, { childList: true });
+}
+
 function PreviewClue({ document, clue, stage }: { document: JsonObject; clue: JsonObject; stage: Stage }) {
   const hunt = useHunt();
   const { view, error } = useTeamView(document, clue, stage === 'away');
@@ -119,9 +130,14 @@ function PreviewClue({ document, clue, stage }: { document: JsonObject; clue: Js
   if (!view) return <Alert>{error}</Alert>;
   return (
     <PreviewGame value={game}>
-      <article className="stack loose" inert>
+      <article className="stack loose" ref={disableControls}>
         <ClueBody
           key={view.id}
+          page={
+            !!clue.page && (
+              <PagePreview key={asText(clue.page)} document={document} clue={clue} solved={stage === 'solved'} />
+            )
+          }
           clue={stage === 'solved' ? { ...view, state: 'solved', skip: undefined, hints: [] } : view}
         />
       </article>

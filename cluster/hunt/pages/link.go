@@ -1,0 +1,123 @@
+package pages
+
+import (
+	"context"
+	"crypto/hmac"
+	"encoding/base64"
+	"io"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// A link's token is the base64url encoding of:
+//
+//	16 bytes  keyed hash of macLabel and the rest
+//	uvarint   hunt incarnation
+//	uvarint   expiry, in Unix seconds
+//	bytes     the bundle's SHA-256
+//	string    the team whose share pays for the downloads; empty for a preview
+//
+// Any node verifies it without reading the team, so it cannot be revoked. It gives only what the team has seen.
+const (
+	macLabel = "\x00page link\x00"
+	macSize  = 16
+
+	// A team gets the same link throughout one linkPeriod, so that browsers can cache the files. The link
+	// expires at the end of the next period.
+	linkPeriod = 3 * time.Hour
+)
+
+var errLink = fsm.Errorf(fsm.NotFound, "this link has expired or is not valid; open the clue again")
+
+func (s *Service) mac(ctx context.Context, payload []byte) ([]byte, error) {
+	return s.engine.Keyring().KeyedHash(ctx, append([]byte(macLabel), payload...))
+}
+
+func (s *Service) sign(ctx context.Context, session *access.Session, id string) (*Link, error) {
+	hash, _ := catalog.ParseMediaID(id) // the callers have found the file
+	expires := s.meta.Now().Std().Truncate(linkPeriod).Add(2 * linkPeriod)
+	var w wire.Writer
+	w.Uvarint(uint64(session.Ref().Incarnation))
+	w.Uvarint(uint64(expires.Unix()))
+	w.Bytes(hash[:])
+	w.String(string(session.Team()))
+	mac, err := s.mac(ctx, w.B)
+	if err != nil {
+		return nil, err
+	}
+	return &Link{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}, nil
+}
+
+// Grant is a verified Link.
+type Grant struct {
+	Holder    admission.Holder // without an address
+	Remaining time.Duration    // until it expires
+
+	hunt fsm.HuntRef
+	blob partition.Blob
+}
+
+// Verify returns NotFound if a token is forged or expired, or its hunt or its bundle has been deleted.
+func (s *Service) Verify(ctx context.Context, token string) (*Grant, error) {
+	signed, err := base64.RawURLEncoding.Strict().DecodeString(token)
+	if err != nil || len(signed) < macSize {
+		return nil, errLink
+	}
+	mac, err := s.mac(ctx, signed[macSize:])
+	if err != nil {
+		return nil, err
+	}
+	if !hmac.Equal(mac, signed[:macSize]) {
+		return nil, errLink
+	}
+	r := wire.NewReader(signed[macSize:])
+	incarnation := fsm.Incarnation(r.Uvarint())
+	remaining := time.Unix(int64(r.Uvarint()), 0).Sub(s.meta.Now().Std())
+	var hash catalog.MediaHash
+	copy(hash[:], r.Bytes(len(hash)))
+	team := r.String(fsm.MaxID)
+	if r.Done() != nil || remaining <= 0 {
+		return nil, errLink
+	}
+	if _, known := s.meta.State().HuntByIncarnation(incarnation); !known { // this node may lag
+		if err := s.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+	h, known := s.meta.State().HuntByIncarnation(incarnation)
+	if !known {
+		return nil, errLink
+	}
+	ref := fsm.HuntRef{ID: h.ID, Incarnation: incarnation}
+	found, err := s.media.HuntFile(ctx, ref, hash)
+	if err != nil {
+		return nil, err
+	}
+	return &Grant{admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team}, remaining, ref, found[0]}, nil
+}
+
+// Bundle is the content of a bundle. It is not safe for concurrent use.
+type Bundle struct {
+	io.ReadSeekCloser
+	Size int64
+}
+
+// ReadAt implements io.ReaderAt.
+func (b Bundle) ReadAt(p []byte, offset int64) (int, error) {
+	if _, err := b.Seek(offset, io.SeekStart); err != nil {
+		return 0, err
+	}
+	return io.ReadFull(b, p)
+}
+
+// Open returns the bundle of a grant. ctx bounds only the call.
+func (s *Service) Open(ctx context.Context, g *Grant) (Bundle, error) {
+	content, err := s.engine.Blobs().Open(ctx, g.hunt, g.blob)
+	return Bundle{content, g.blob.Size}, err
+}

@@ -1,0 +1,121 @@
+// Package pages serves interactive clues: the links under which their files can be read, and the state that a
+// team's phones share. docs/interactive.md describes the sandbox.
+package pages
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// Service is safe for concurrent use.
+type Service struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	teams  *teams.Service
+	media  *media.Service
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, teams *teams.Service, media *media.Service) *Service {
+	return &Service{engine: e, meta: e.Metadata(), teams: teams, media: media}
+}
+
+// Link allows reading the files of one bundle, and nothing else.
+type Link struct {
+	Token   string
+	Expires time.Time
+}
+
+var errNoPage = fsm.Errorf(fsm.NotFound, "the team has no such clue, or the clue has no page")
+
+// visibleBundle returns the media id of a clue's page, or errNoPage unless the team may see the clue's task.
+func (s *Service) visibleBundle(ctx context.Context, session *access.Session, clue fsm.ClueID) (string, error) {
+	t, _, err := s.teams.Get(ctx, session, engine.Default)
+	if err != nil {
+		return "", err
+	}
+	id := bundleOf(session, clue)
+	if id == "" || !t.HasTask(clue) || teams.Barred(session, t) {
+		return "", errNoPage
+	}
+	return id, nil
+}
+
+func bundleOf(session *access.Session, clue fsm.ClueID) string {
+	if c := session.Hunt().Document.Clue(clue); c != nil {
+		return c.Page
+	}
+	return ""
+}
+
+// Get returns the link to a clue's page, and the team's state of it. It is NotFound unless the team has the
+// clue's task. It needs access.Team.
+func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.ClueID) (*Link, *view.PageState, error) {
+	id, err := s.visibleBundle(ctx, session, clue)
+	if err != nil {
+		return nil, nil, err
+	}
+	state, _, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
+		view.GetPageState{Team: session.Team(), Clue: clue})
+	if err != nil {
+		return nil, nil, err
+	}
+	link, err := s.sign(ctx, session, id)
+	return link, &state, err
+}
+
+// Preview returns the link to an uploaded bundle, which the hunt need not refer to. It needs access.Organize.
+func (s *Service) Preview(ctx context.Context, session *access.Session, id string) (*Link, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if _, err := s.media.Find(ctx, session, id); err != nil {
+		return nil, err
+	}
+	return s.sign(ctx, session, id)
+}
+
+// SetState stores next.Data if the team's state of a clue still has next.Version; see game.SetPageState. It is
+// NotFound unless the team has the clue's task. It needs access.Team.
+func (s *Service) SetState(
+	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, next view.PageState,
+) (*view.PageState, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	if len(next.Data) > game.MaxPageState {
+		return nil, fsm.Errorf(fsm.TooLarge, "the state has %d bytes; at most %d are allowed",
+			len(next.Data), game.MaxPageState)
+	}
+	if err := session.Load(ctx); err != nil {
+		return nil, err
+	}
+	if bundleOf(session, clue) == "" { // this node's catalog may lag
+		if _, err := s.visibleBundle(ctx, session, clue); err != nil {
+			return nil, err
+		}
+	}
+	state, _, err := command.Propose[view.PageState](ctx, s.engine, admission.Player, &game.SetPageState{
+		Envelope: session.Envelope(key, "team.set_page_state", audit.Labeled("clue", clue)),
+		Clue:     clue, IfVersion: next.Version, Data: next.Data,
+	})
+	if err != nil && fsm.KindOf(err) != fsm.Conflict && !command.Unconfirmed(err) {
+		// The rejection must not reveal that a hidden clue has a page.
+		if _, hidden := s.visibleBundle(ctx, session, clue); hidden != nil {
+			return nil, hidden
+		}
+	}
+	return state, err
+}

@@ -1,0 +1,118 @@
+package partition
+
+import (
+	"slices"
+	"strings"
+
+	"cairn/fsm/feature"
+	"cairn/fsm/wire"
+)
+
+// MaxCells limits the sum of Cell.Size over a team's cells. The game must enforce it.
+const MaxCells = 1 << 20
+
+// MaxCellWrites limits Cell.Writes.
+const MaxCellWrites = 16
+
+// cellOverhead bounds the bytes of a cell without its name and data, both encoded and in memory.
+const cellOverhead = 256
+
+// Cell is durable state of a team that is overwritten, and so has no history. It is stored beside the
+// team's journal, and moves with it. Its slices must not be modified.
+type Cell struct {
+	Name    string   `cbor:"1,keyasint,omitempty"`
+	Version uint64   `cbor:"2,keyasint,omitempty"`
+	Data    []byte   `cbor:"3,keyasint,omitempty"`
+	Writes  []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the keys of the latest writes, oldest first
+}
+
+// FeatureLevel returns the level from which a team may have cells.
+func (Cell) FeatureLevel() feature.Level { return 2 }
+
+// Size returns the bytes that c is charged, which are 0 for an absent cell.
+func (c Cell) Size() int {
+	if c.Name == "" {
+		return 0
+	}
+	return cellOverhead + len(c.Name) + len(c.Data)
+}
+
+// cells is immutable, so snapshots share it. It is nil if a team has none.
+type cells struct {
+	list []Cell // ordered by name
+	size int
+}
+
+func (s *cells) find(name string) (int, bool) {
+	return slices.BinarySearchFunc(s.list, name, func(c Cell, name string) int { return strings.Compare(c.Name, name) })
+}
+
+// Cell returns the team's cell with that name, or the zero value.
+func (j *Journal) Cell(name string) Cell {
+	if j.cells != nil {
+		if i, found := j.cells.find(name); found {
+			return j.cells.list[i]
+		}
+	}
+	return Cell{}
+}
+
+// CellsSize returns the sum of Cell.Size over the team's cells, in constant time.
+func (j *Journal) CellsSize() int {
+	if j.cells == nil {
+		return 0
+	}
+	return j.cells.size
+}
+
+// bytes returns the team's part of Size.Bytes.
+func (j *Journal) bytes() int64 { return int64(len(j.log) + j.CellsSize()) }
+
+// SetCell stores a copy of c, which must have a name, for a team that exists.
+func (tx *Tx) SetCell(c Cell, tags Tags) {
+	j := tx.journal
+	c = Cell{strings.Clone(c.Name), c.Version, slices.Clone(c.Data), slices.Clone(c.Writes)}
+	next := &cells{size: j.CellsSize() - j.Cell(c.Name).Size() + c.Size()}
+	if j.cells != nil {
+		next.list = slices.Clone(j.cells.list)
+	}
+	if i, found := next.find(c.Name); found {
+		next.list[i] = c
+	} else {
+		next.list = slices.Insert(next.list, i, c)
+	}
+	tx.setCells(next, tags)
+}
+
+// RemoveCells removes all cells of the team.
+func (tx *Tx) RemoveCells(tags Tags) {
+	if tx.journal.cells != nil {
+		tx.setCells(nil, tags)
+	}
+}
+
+func (tx *Tx) setCells(next *cells, tags Tags) {
+	tx.hunt.bytes -= tx.journal.bytes()
+	tx.journal.cells = next
+	tx.hunt.bytes += tx.journal.bytes()
+	tx.Notify(tags)
+}
+
+// readCells reads the rest of a team's frame in a snapshot.
+func readCells(r *wire.Reader, level feature.Level) *cells {
+	if len(r.B) == 0 {
+		return nil
+	}
+	s := new(cells)
+	for last := ""; len(r.B) > 0; {
+		var c Cell
+		r.Tagged(&c)
+		s.list = append(s.list, c)
+		s.size += c.Size()
+		if c.Name <= last || s.size > MaxCells || len(c.Writes) > MaxCellWrites || level < c.FeatureLevel() {
+			r.Fail("cell %.64q is out of order or exceeds a limit", c.Name)
+		}
+		last = c.Name
+	}
+	return s
+}

@@ -1,0 +1,108 @@
+// Package sandbox serves the files of interactive clues. They are an organizer's code on the host of the console and
+// of every other hunt, so each response confines itself, whatever frames it.
+package sandbox
+
+import (
+	"archive/zip"
+	"cmp"
+	_ "embed"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/cluster/hunt/document/bundle"
+	"cairn/fsm"
+)
+
+// library is served under libraryName in every bundle that has no such file.
+//
+//go:embed cairn.js
+var library string
+
+const libraryName = "cairn.js"
+
+// CheckRequest rejects two uses of a file that a browser's Fetch Metadata reveals. Isolation does not depend on
+// it, because browsers send that only to secure origins.
+func CheckRequest(r *http.Request) error {
+	switch r.Header.Get("Sec-Fetch-Dest") {
+	case "document": // it could imitate the console under the console's host name
+		return fsm.Errorf(fsm.Forbidden, "this page works only inside its clue; open the hunt")
+	case "script", "worker", "sharedworker", "serviceworker": // the app's script-src 'self' must not include it
+		if r.Header.Get("Sec-Fetch-Site") == "same-origin" && r.Header.Get("Origin") != "null" {
+			return fsm.Errorf(fsm.Forbidden, "only the clue's page may run this script")
+		}
+	}
+	return nil
+}
+
+// SetHeaders gives a document an opaque origin. It can load only from the sources own, and be framed only by origins.
+func SetHeaders(h http.Header, own, origins []string) {
+	// Without allow-forms a form has no submit event. form-action keeps it from being sent.
+	h.Set("Content-Security-Policy", "sandbox allow-scripts allow-forms; "+
+		"default-src "+strings.Join(own, " ")+" data: blob: 'unsafe-inline' 'unsafe-eval'; "+
+		"frame-src 'none'; object-src 'none'; form-action 'none'; "+
+		"frame-ancestors "+cmp.Or(strings.Join(origins, " "), "'none'"))
+	h.Set("Referrer-Policy", "no-referrer")
+	// For an opaque origin, its own modules, fonts and fetches are cross-origin.
+	h.Set("Access-Control-Allow-Origin", "*")
+}
+
+// mediaTypes does not use package mime, whose table differs between machines.
+var mediaTypes = map[string]string{
+	".html": "text/html; charset=utf-8", ".htm": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8",
+	".js": "text/javascript; charset=utf-8", ".mjs": "text/javascript; charset=utf-8",
+	".txt": "text/plain; charset=utf-8", ".vtt": "text/vtt",
+	".json": "application/json", ".wasm": "application/wasm", ".xml": "application/xml",
+	".svg": "image/svg+xml", ".png": "image/png", ".jpg": "image/jpeg", ".jpeg": "image/jpeg",
+	".gif": "image/gif", ".webp": "image/webp", ".avif": "image/avif",
+	".mp3": "audio/mpeg", ".m4a": "audio/mp4", ".ogg": "audio/ogg", ".opus": "audio/ogg", ".wav": "audio/wav",
+	".flac": "audio/flac", ".mp4": "video/mp4", ".webm": "video/webm",
+	".woff": "font/woff", ".woff2": "font/woff2", ".ttf": "font/ttf", ".otf": "font/otf",
+}
+
+// ServeFile responds with a file of a bundle, or returns NotFound. A name that is empty or ends with a slash
+// means that directory's index. A compressed file is served whole, because a range would cost as much.
+func ServeFile(w http.ResponseWriter, r *http.Request, files *zip.Reader, name string, maxAge time.Duration) error {
+	if name == "" || strings.HasSuffix(name, "/") {
+		name += bundle.Index
+	}
+	content, size, err := open(files, name)
+	if err != nil {
+		return fsm.Errorf(fsm.NotFound, "the page has no readable file %.100q", name)
+	}
+	h := w.Header()
+	h.Set("Content-Type", cmp.Or(mediaTypes[strings.ToLower(path.Ext(name))], "application/octet-stream"))
+	h.Set("Cache-Control", fmt.Sprintf("private, max-age=%d, immutable", maxAge/time.Second))
+	h.Set("Vary", "Sec-Fetch-Dest, Sec-Fetch-Site") // see CheckRequest
+	if seeker, ok := content.(io.ReadSeeker); ok && !strings.Contains(r.Header.Get("Range"), ",") {
+		http.ServeContent(w, r, "", time.Time{}, seeker)
+		return nil
+	}
+	h.Set("Content-Length", strconv.FormatInt(size, 10))
+	w.WriteHeader(http.StatusOK)
+	if r.Method != http.MethodHead {
+		_, _ = io.CopyN(w, content, size) // the client notices a short body
+	}
+	return nil
+}
+
+func open(files *zip.Reader, name string) (content io.Reader, size int64, err error) {
+	f := bundle.Find(files, name)
+	switch {
+	case f == nil && path.Base(name) == libraryName:
+		return strings.NewReader(library), int64(len(library)), nil
+	case f == nil:
+		return nil, 0, zip.ErrFormat
+	case f.CompressedSize64 > 2*f.UncompressedSize64+1024: // padding would make a small response expensive
+		return nil, 0, zip.ErrFormat
+	case f.Method == zip.Store:
+		content, err = f.OpenRaw()
+	default:
+		content, err = f.Open()
+	}
+	return content, int64(f.UncompressedSize64), err
+}
