@@ -27,6 +27,7 @@ func init() {
 	registerQuery(Reader.GetTeamNames)
 	registerQuery(Reader.ListInbox)
 	registerQuery(Reader.ListQuestions)
+	registerQuery(Reader.GetPageState)
 	registerQuery(Reader.GetItem)
 	registerQuery(Reader.ListGallery)
 	registerQuery(Reader.ListAcceptedPhotos)

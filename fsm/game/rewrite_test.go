@@ -42,7 +42,7 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	return now, erase
 }
 
-// nextOfAnyKind adds the commands whose effect belongs to no team.
+// nextOfAnyKind adds the commands that the model of a team does not know.
 func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	now, op := g.nextOrRewrite()
 	if encode(op).ForTeam() && g.one(100) {
@@ -51,6 +51,9 @@ func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	if encode(op).ForTeam() && g.one(20) { // TestPrizeProtocol is their model
 		cmds := prizeCommands(*op.Header(), 1)
 		return now, cmds[g.pick(len(cmds))]
+	}
+	if encode(op).ForTeam() && g.one(20) {
+		return now, &SetPageState{Envelope: *op.Header(), Clue: g.clue(), Data: []byte(g.key())}
 	}
 	return now, op
 }
