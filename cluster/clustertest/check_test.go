@@ -172,3 +172,19 @@ func TestOldKeysAreSentAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyStaleReadsMayMissLateTeams(t *testing.T) {
+	for _, tt := range []struct {
+		kind     Kind
+		team     fsm.TeamID
+		findings int
+	}{{StaleRead, "late", 0}, {ReadTeam, "late", 1}, {StaleRead, "initial", 1}} {
+		got := checkResponses(newHistory([]Op{
+			{Kind: Register, Team: "late", Outcome: OK},
+			{Kind: tt.kind, Team: tt.team, Outcome: Unexpected, Code: "not_found", Call: 1, Return: 2},
+		}))
+		if len(got) != tt.findings {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}
