@@ -49,7 +49,7 @@ var trials = []struct{ mutant, nemesis string }{
 	{"early-ack", "isolate-leader"},
 	{"new-key", "lost-responses"},
 	{"no-fsync", "powercut-all"},
-	{"prize-overrun", "kill-leader"},
+	{"prize-early-win", "kill-leader"},
 	{"split-forgets-keys", "split"},
 	{"stale-as-strong", "delay"},
 	{"time-back", "clock-skew"},
