@@ -1,5 +1,6 @@
 // @vitest-environment jsdom
-import { expect, test } from 'vitest';
+import temml from 'temml';
+import { expect, test, vi } from 'vitest';
 import { renderMath } from './math';
 import { renderMarkdown } from './sanitize';
 
@@ -47,3 +48,21 @@ test.each(['$\\frac{$', '$\\def\\a{x}\\a$', '$\\href{javascript:alert(1)}{x}$', 
     expect(element!.innerHTML).toBe(text);
   },
 );
+
+test.each([
+  ['\\begin{alignat*}{2}a&b\\end{alignat*}', true],
+  ['\\begin{aligned}a&b\\end{aligned}', true],
+  ['\\begin {Bmatrix}a\\end{Bmatrix}', true],
+  ['\\cancelto{0}{x} + \\cancelto{1}{y}', true],
+  ['\\begin{alignat}{100}a\\end{alignat}', false],
+  ['\\begin{alignedat}{1e3}a\\end{alignedat}', false],
+  ['\\begin{align%\nat}{100}a\\end{alignat}', false],
+  ['\\cancelto{0}{'.repeat(5) + 'x}}}}}', false],
+  ['\\mathllap{'.repeat(5) + 'x}}}}}', false],
+])('%j is within the limits: %s', (tex, want) => {
+  const [element] = formulas(`$$${tex}$$`);
+  // In jsdom, MathML elements have no style, so a displayed formula cannot be inserted.
+  const render = vi.spyOn(temml, '__renderToMathMLTree').mockClear();
+  renderMath(element!);
+  expect(render.mock.results.map(({ type }) => type)).toEqual(want ? ['return'] : []);
+});

@@ -7,6 +7,17 @@ import './math.css';
 /** Macros can expand exponentially. */
 const definition = /\\([gex]?def|(future)?let|(new|renew|provide)command)(?![a-zA-Z])/;
 
+/** Temml allocates as many columns as alignat asks for. A name that is not plain could expand to that one. */
+const unboundedEnvironment = /\\begin(?![a-z]|\s*\{((?!align(ed)?at)[a-z]+\*?|align(ed)?at\*?\}\s*\{\d\d?)\})/i;
+
+/** These render an argument up to three times, so nesting them is exponential. The arrows are those of \ce. */
+const repeating = /\\(cancelto|(math)?llap|equilibrium)|<=>>|<<=>/g;
+const maxRepeating = 4;
+
+function isTooCostly(tex: string): boolean {
+  return definition.test(tex) || unboundedEnvironment.test(tex) || (tex.match(repeating) ?? []).length > maxRepeating;
+}
+
 /** The largest size that a formula can ask for, in em and in pt. */
 const maxSize: [number, number] = [10, 100];
 
@@ -27,7 +38,7 @@ function restrict(node: TreeNode): void {
 /** Renders the formula in an element. One that is not valid stays as it was written. */
 export function renderMath(element: HTMLElement): void {
   const [, signs, tex] = /^(\$\$?)([^]{1,4000})\1$/.exec(element.textContent) ?? [];
-  if (!tex || definition.test(tex)) return;
+  if (!tex || isTooCostly(tex)) return;
   const displayMode = signs === '$$';
   try {
     const tree = temml.__renderToMathMLTree(tex, { displayMode, maxSize, throwOnError: true, trust: false });
