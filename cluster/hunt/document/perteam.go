@@ -3,6 +3,7 @@ package document
 import (
 	"cmp"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
@@ -19,6 +20,9 @@ const (
 
 	secretBytes = 16 // the entropy of a generated secret
 	minSecret   = 16 // a secret of fewer characters gets a warning
+
+	// maxPlaceholders bounds the growth of a team's list of clues to about 1 MiB.
+	maxPlaceholders = 10_000
 )
 
 // PerTeam returns the clue's answer that differs by team, or nil. It is nil until the clue has a secret.
@@ -123,6 +127,20 @@ func (v *validator) perTeam(path string, c *Clue) {
 	if v.doc.Offline != "" && c.HasKind(answer.PerTeam) {
 		v.problem(under(path, "answers"), "an answer that differs by team needs a connection; "+
 			"use another kind of answer, or turn off play without a signal")
+	}
+}
+
+// placeholders counts those of all languages together.
+func (v *validator) placeholders(d *Document) {
+	if v.stopped() || !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.HasKind(answer.PerTeam) }) {
+		return
+	}
+	n := 0
+	each(d, "markdown", func(_ string, text *string) {
+		n += strings.Count(*text, answerPlaceholder) + strings.Count(*text, teamPlaceholder)
+	})
+	if n > maxPlaceholders {
+		v.problem("clues", "have %d placeholders in their texts; at most %d are allowed", n, maxPlaceholders)
 	}
 }
 

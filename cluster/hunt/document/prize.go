@@ -102,7 +102,7 @@ func (d *Document) warnPrizes(w *Problems) {
 			w.add(0, at("prizes", i), "has neither a count nor codes, so no team can win it yet")
 		}
 	}
-	if len(d.Prizes) > 0 && d.OpenRegistration() && d.RegistrationCode == "" {
-		w.add(0, "prizes", "can all go to one person, because anyone can register several teams")
+	if len(d.Prizes) > 0 && d.OpenRegistration() {
+		w.add(0, "prizes", "can all go to one person, because a player can register several teams")
 	}
 }

@@ -33,6 +33,7 @@ func (d *Document) validate(ctx context.Context, accepted bool) Problems {
 	}
 	v.object("", reflect.ValueOf(d).Elem())
 	checkDocument(v, d)
+	v.placeholders(d)
 	return v.problems
 }
 
