@@ -13,7 +13,8 @@ type Level uint8
 // levels says what each level adds. A level is closed once testdata/compat has fixtures of it.
 var levels = [...]string{
 	1: "the first release",
-	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations and offline play",
+	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations, offline play, " +
+		"prizes, keys, answers by team, interactive clues and single sign-on",
 }
 
 // Latest is the highest level that this build supports.
