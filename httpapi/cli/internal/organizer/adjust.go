@@ -122,6 +122,8 @@ func timelineTable(events []rest.Event) *term.Table {
 		switch {
 		case e.Verdict != "":
 			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claim + ": " + guessText(e.Answer, e.Media, nil)
+		case e.Prize != "":
+			detail = e.Prize
 		case e.KeyCost != 0:
 			detail = term.Count(e.KeyCost, "key")
 		case e.After != "":
