@@ -122,7 +122,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 			return nil, err
 		}
 		h.scratch.level = f.level
-		rec, err := cmd.decide(h, t, f.now)
+		rec, err := f.decide(cmd)
 		if err != nil {
 			return nil, err
 		}
@@ -136,6 +136,19 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 		return nil, result.Err
 	}
 	return result.Body, err
+}
+
+// decide avoids a call through the interface, which would link the rules of all commands into the build for phones.
+func (f *Fork) decide(cmd Command) (record, *fsm.Error) {
+	switch cmd := cmd.(type) {
+	case *Submit:
+		return cmd.decide(f.hunt, f.team, f.now)
+	case *TakeHint:
+		return cmd.decide(f.hunt, f.team, f.now)
+	case *SkipClue:
+		return cmd.decide(f.hunt, f.team, f.now)
+	}
+	return record{}, fsm.Errorf(fsm.Invalid, "%T needs a connection", cmd)
 }
 
 func (f *Fork) append(c *partition.Command, rec *record) *fsm.Error {
