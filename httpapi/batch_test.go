@@ -515,7 +515,20 @@ func TestBatchMany(t *testing.T) {
 		return int64(m.HeapAlloc)
 	}
 	before := live()
+	// The batch waits for each measurement, because what is allocated during a collection counts as live.
+	var mu sync.Mutex
 	var peak int64
+	var commands int
+	respond := s.cluster.Intercept
+	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
+		mu.Lock()
+		defer mu.Unlock()
+		commands++
+		if commands%(n/20) == 0 || commands == n-1 {
+			peak = max(peak, live()-before)
+		}
+		return respond(cmd)
+	}
 	i := 0
 	post(t, listen(t, s), "/v1/hunts/maze/submissions:batch", &endless{n: n, bad: n / 2}, func(b []byte) {
 		bad := strings.Contains(string(b), `"error"`)
@@ -523,15 +536,14 @@ func TestBatchMany(t *testing.T) {
 			t.Fatalf("answer %d: %s", i, b)
 		}
 		i++
-		if i%(n/20) == 0 {
-			peak = max(peak, live()-before)
-		}
 	})
+	mu.Lock()
+	defer mu.Unlock()
 	if i != n {
 		t.Errorf("%d answers to %d lines", i, n)
 	}
-	// The body is buffered. The window takes 4 to 10 MiB, depending on timing but not on n.
-	if body := rest.MaxBatch * int64(n) / 250_000; peak > body+16<<20 {
+	// The body is buffered. The size of the window does not depend on n.
+	if body := rest.MaxBatch * int64(n) / 250_000; peak <= 0 || peak > body+16<<20 {
 		t.Errorf("the live heap grew by %d MiB", peak>>20)
 	}
 }
