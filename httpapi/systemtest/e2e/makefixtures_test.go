@@ -223,7 +223,7 @@ func (r foldRecorder) Fold(now fsm.Time, team fsm.TeamID, j *partition.Journal) 
 func (c *cluster) trySend(node int, method, path, body string) (int, string) {
 	c.t.Helper()
 	status, _, resp := c.send(node, method, path, c.AdminToken(), strings.NewReader(body),
-		"Idempotency-Key", rand.Text())
+		"Idempotency-Key", rand.Text(), "If-Match", "*")
 	return status, string(resp)
 }
 
