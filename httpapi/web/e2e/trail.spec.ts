@@ -110,6 +110,8 @@ for (const { id, times, together } of variants) {
       if (restartsAfter) {
         await phone.restart();
         await phone.open(`/h/${hunt}`);
+        // The status appears above the list, and would move a clue away from a click.
+        await phone.see('Ready for offline');
         await walk(phone, branch.slice(restartsAfter), codes);
       }
       return phone;
