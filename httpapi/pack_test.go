@@ -202,7 +202,8 @@ func TestSmallDocumentCannotMakeAHugePack(t *testing.T) {
 	}
 	h.organize("PUT", "", fmt.Sprintf(
 		`{"id": "wood", "offline": "sealed", "rounds": [{"id": "r", "description": %q}], "clues": [%s]}`,
-		strings.Repeat("a", 60_000), strings.Join(clues, ",")))
+		strings.Repeat("a", 60_000), strings.Join(clues, ","),
+	))
 	h.expect(413, "GET", "/pack", "")
 }
 
@@ -214,7 +215,8 @@ func TestCheckpointDoesNotCopyHugeRules(t *testing.T) {
 			{"id": "b%d", "unlock": {"at_least": 2, "round": "r"}, "answers": ["oak"]}`, i, i))
 	}
 	h.organize("PUT", "", fmt.Sprintf(
-		`{"id": "wood", "offline": "sealed", "rounds": [{"id": "r"}], "clues": [%s]}`, strings.Join(clues, ",")))
+		`{"id": "wood", "offline": "sealed", "rounds": [{"id": "r"}], "clues": [%s]}`, strings.Join(clues, ","),
+	))
 	h.expect(413, "GET", "/checkpoint", "")
 }
 

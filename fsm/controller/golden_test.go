@@ -180,7 +180,8 @@ func goldenResults() []Result {
 				"token/a", DefaultBudget, true,
 				fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
 				3,
-				Run{"first", 2, "key"}, true, 2,
+				Run{"first", 2, "key"},
+				true, 2,
 			}, Created: true, Changed: true,
 		},
 	}

@@ -85,7 +85,8 @@ func drawRules(t *rapid.T, ranking []rules.Criterion, dates bool) func(fsm.Time)
 		c.Closes = date("closing", time.Hour)
 		if i > 0 && flip("gated") {
 			c.Unlock = rapid.SampledFrom([]rules.Cond{
-				{Op: rules.Solved, Clue: uint16(i - 1)}, {Op: rules.MinScore, K: 40},
+				{Op: rules.Solved, Clue: uint16(i - 1)},
+				{Op: rules.MinScore, K: 40},
 				{Op: rules.SinceStart, Delay: 10 * time.Minute},
 			}).Draw(t, "unlock")
 		}

@@ -106,7 +106,8 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 997:
 		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
 			return now, partition.InstallHunt(
-				hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, uncompressed(g.rules()))
+				hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, uncompressed(g.rules()),
+			)
 		}
 		state.version++
 		return now, partition.InstallHunt(hunt, state.inc, state.version, fsm.Layout{}, uncompressed(g.rules()))

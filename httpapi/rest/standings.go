@@ -131,7 +131,6 @@ type Row struct {
 	TimeToLastScore string `json:"time_to_last_score,omitempty"` // if last_score ranks: the duration from the team's start to its last solve that earned points
 	TimeToLastSolve string `json:"time_to_last_solve,omitempty"` // if last_solve ranks: the duration from its start to its last solve
 	SolveTime       string `json:"solve_time,omitempty"`         // if solve_time ranks: the sum of the times from its start to each solve, plus its time penalties
-
 }
 
 // Freeze is the body of a request to freeze a hunt's leaderboard.

@@ -49,8 +49,10 @@ func TestProblemsOfPlacesPricesAndCourses(t *testing.T) {
 		{post + answers("{kind: code, station: s, value: x}"), "cannot be combined with a shared station"},
 		{post + answers("{value: x, station: s}"), `unknown field "station"`},
 		{post + answers("{kind: code, station: s}, {kind: code, station: s}"), "answers[1].station: is named twice"},
-		{post + "clues: [{id: a, answers: [x], nudges: [{kind: code, station: s}]}]",
-			"a near miss cannot name a station"},
+		{
+			post + "clues: [{id: a, answers: [x], nudges: [{kind: code, station: s}]}]",
+			"a near miss cannot name a station",
+		},
 		{post + "clues: [{id: a, location: {}, answers: [{kind: code, station: s}]}]", "needs coordinates"},
 		{
 			post + "clues: [" + many(rules.MaxTargets+1, "{id: c%d, answers: [{kind: code, station: s}]}") + "]",

@@ -88,255 +88,301 @@ var cases = []struct {
 		"FINISH; clock: {limit: 30m}; stations: [{id: s, lat: 47.05, lon: 8}]; clues: [" +
 			"{id: a, arrive: {station: s}, hints: [{id: h, text: t}], X}, {id: z, unlock: a, attempts: {limit: 1}, " +
 			"location: {lat: 47, lon: 8}, arrive: {within_m: 30}, answers: [{kind: continue}]}]", nil,
-		"too_long clock.limit", [2]string{"arrive: {station: s}, ", ""},
+		"too_long clock.limit",
+		[2]string{"arrive: {station: s}, ", ""},
 	},
 	{
 		"the only key can be spent on a side clue",
 		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, gives_keys: 1, X}, {id: side, key_cost: 1, X}, " +
 			"{id: z, unlock: a, key_cost: 1, X}]", nil,
-		"stranded clues[1].key_cost", [2]string{"start: 1", "start: 2"},
+		"stranded clues[1].key_cost",
+		[2]string{"start: 1", "start: 2"},
 	},
 	{
 		"too few keys for any two of three",
 		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, X}, {id: b, key_cost: 1, X}, " +
 			"{id: c, key_cost: 1, unlock: {after: 1h}, X}, {id: z, unlock: {at_least: 2}, X}]", nil,
-		"stranded clues[0].key_cost", [2]string{"start: 1", "start: 2"},
+		"stranded clues[0].key_cost",
+		[2]string{"start: 1", "start: 2"},
 	},
 	{
 		"a typed answer on a sealed trail",
 		"offline: sealed; FINISH; clues: [{id: extra, X}, {id: a, X}, {id: z, unlock: a, CODE}]", nil,
-		"needs_signal clues[1].answers", [2]string{"sealed", "all"},
+		"needs_signal clues[1].answers",
+		[2]string{"sealed", "all"},
 	},
 	{
 		"a timer is no way around a typed answer on a sealed trail",
 		"offline: sealed; FINISH; clues: [{id: a, X}, {id: b, CODE}, " +
 			"{id: z, unlock: {any: [a, {after: 1h}]}, CODE}]", nil,
-		"needs_signal clues[0].answers", [2]string{"{after: 1h}", "b"},
+		"needs_signal clues[0].answers",
+		[2]string{"{after: 1h}", "b"},
 	},
 	{
 		"a score condition in a sealed hunt without a finish",
 		"offline: sealed; clues: [{id: a, points: 1, CODE}, {id: b, unlock: {score: 1}, X}]", nil,
-		"needs_signal clues[1].unlock", [2]string{"{score: 1}", "a"},
+		"needs_signal clues[1].unlock",
+		[2]string{"{score: 1}", "a"},
 	},
 	{
 		"a photo whose points an offline team needs",
 		"offline: all; ranking: [points]; FINISH; clues: [{id: a, points: 1, PHOTO}, " +
 			"{id: z, points: 1, unlock: {score: 1}, X}]", nil,
-		"needs_signal clues[0].answers", [2]string{"PHOTO", "X"},
+		"needs_signal clues[0].answers",
+		[2]string{"PHOTO", "X"},
 	},
 	{
 		"a typed answer on the sealed course of one division",
 		"offline: sealed; FINISH; rounds: [{id: r}, {id: s}]; " +
 			"divisions: [{id: d, rounds: [r]}, {id: e, rounds: [s]}]; " +
 			"clues: [{id: a, round: r, CODE}, {id: b, round: s, X}, {id: z, unlock: {any: [a, b]}, CODE}]", nil,
-		"needs_signal clues[1].answers", [2]string{"s, X", "s, CODE"},
+		"needs_signal clues[1].answers",
+		[2]string{"s, X", "s, CODE"},
 	},
 	{
 		"attempts on the way to the finish",
 		"FINISH; clues: [{id: a, points: 1, attempts: {limit: 3}, X}, {id: z, points: 1, unlock: a, X}]", nil,
-		"stranded clues[0].attempts", [2]string{"limit: 3}", "limit: 3}, skip: {}"},
+		"stranded clues[0].attempts",
+		[2]string{"limit: 3}", "limit: 3}, skip: {}"},
 	},
 	{
 		"attempts with a cooldown, and a way on that comes too late",
 		"FINISH; clock: {start: team, limit: 1h}; attempts: {cooldown: {after: 1, base: 1m}}; clues: [" +
 			"{id: a, points: 1, attempts: {limit: 5}, X}, {id: z, points: 1, unlock: {any: [a, {after: 2h}]}, X}]", nil,
-		"stranded clues[0].attempts", [2]string{"after: 2h", "after: 30m"},
+		"stranded clues[0].attempts",
+		[2]string{"after: 2h", "after: 30m"},
 	},
 	{
 		"attempts at both alternatives",
 		"FINISH; clues: [{id: a, attempts: {limit: 1}, X}, {id: b, attempts: {limit: 2}, X}, " +
 			"{id: z, unlock: {any: [a, b]}, X}]", nil,
-		"stranded clues[0].attempts", [2]string{"limit: 2", "limit: none"},
+		"stranded clues[0].attempts",
+		[2]string{"limit: 2", "limit: none"},
 	},
 	{
 		"attempts in a chain without a finish",
 		"clues: [{id: a, X}, {id: b, unlock: a, attempts: {limit: 3}, X}, {id: c, unlock: b, X}]", nil,
-		"stranded clues[1].attempts", [2]string{"clues: [", "clues: [{id: other, X}, "},
+		"stranded clues[1].attempts",
+		[2]string{"clues: [", "clues: [{id: other, X}, "},
 	},
 	{
 		"many attempts, which the cooldown can make last until the end",
 		"FINISH; clock: {limit: 24h}; attempts: {limit: 200}; clues: [{id: a, X}, {id: z, unlock: a, X}]", nil,
-		"stranded clues[0].attempts, stranded clues[1].attempts", [2]string{"24h", "12h"},
+		"stranded clues[0].attempts, stranded clues[1].attempts",
+		[2]string{"24h", "12h"},
 	},
 	{
 		"wrong answers before a score",
 		"FINISH; attempts: {cost: 5}; clues: [{id: a, points: 100, X}, {id: z, unlock: {score: 51}, X}]", nil,
-		"stranded clues[0].attempts", [2]string{"score: 51", "score: 50"},
+		"stranded clues[0].attempts",
+		[2]string{"score: 51", "score: 50"},
 	},
 	{
 		"a wrong answer before a score, where a long cooldown would end the play first",
 		"FINISH; clock: {limit: 1h}; attempts: {cost: 5, cooldown: {after: 1, base: 30m}}; " +
 			"clues: [{id: a, points: 10, X}, {id: z, unlock: {score: 10}, X}]", nil,
-		"stranded clues[0].attempts", [2]string{"30m", "2h"},
+		"stranded clues[0].attempts",
+		[2]string{"30m", "2h"},
 	},
 	{
 		"a closing time",
 		"FINISH; clock: {start: team, limit: 1h}; clues: [{id: a, closes_at: DAY11:00:00Z, X}, {id: z, unlock: a, X}]",
-		nil, "stranded clues[0].closes_at", [2]string{"FINISH", "FINISH; ends_at: DAY11:00:00Z"},
+		nil, "stranded clues[0].closes_at",
+		[2]string{"FINISH", "FINISH; ends_at: DAY11:00:00Z"},
 	},
 	{
 		"a closing time that is not on a route",
 		"FINISH; starts_at: DAY10:00:00Z; FIXED; clues: [{id: a, round: r, closes_at: DAY11:00:00Z, X}, " +
 			"{id: z, round: r, unlock: a, X}]", nil,
-		"stranded clues[0].closes_at", [2]string{"unlock: a, ", ""},
+		"stranded clues[0].closes_at",
+		[2]string{"unlock: a, ", ""},
 	},
 	{
 		"a hint before a score",
 		"clues: [{id: a, points: 10, hints: [{id: h, text: t}, {id: i, text: t, cost: 5, after: 1m, requires: h}], X}, " +
 			"{id: b, unlock: {score: 10}, X}]", nil,
-		"stranded clues[0].hints", [2]string{"score: 10", "score: 5"},
+		"stranded clues[0].hints",
+		[2]string{"score: 10", "score: 5"},
 	},
 	{
 		"a division without the way to the finish",
 		"FINISH; divisions: [{id: long}, {id: short, rounds: [s]}]; rounds: [{id: l}, {id: s}]; " +
 			"clues: [{id: a, round: l, X}, {id: b, round: s, X}, {id: z, unlock: {all: [a, b]}, X}]", nil,
-		"stranded divisions[1].rounds", [2]string{"all:", "any:"},
+		"stranded divisions[1].rounds",
+		[2]string{"all:", "any:"},
 	},
 	{
 		"a photo in a chain",
 		"clock: {start: team}; clues: [{id: a, PHOTO}, {id: b, unlock: a, X}]", nil,
-		"waits_for_staff clues[0].answers", [2]string{"PHOTO", "answers: [{kind: photo, review: after}]"},
+		"waits_for_staff clues[0].answers",
+		[2]string{"PHOTO", "answers: [{kind: photo, review: after}]"},
 	},
 	{
 		"a staff clue on a route, where a photo would not wait",
 		"FINISH; clock: {start: team}; FIXED; clues: [{id: a, round: r, answers: [{kind: staff}]}, {id: z, round: r, X}]",
-		nil, "waits_for_staff clues[0].answers", [2]string{"kind: staff", "kind: photo"},
+		nil, "waits_for_staff clues[0].answers",
+		[2]string{"kind: staff", "kind: photo"},
 	},
 	{
 		"a photo in a chain beside an open finish",
 		"FINISH; clock: {}; clues: [{id: a, PHOTO}, {id: b, unlock: a, X}, {id: z, X}]", nil,
-		"waits_for_staff clues[0].answers", [2]string{"{id: z", "{id: other, X}, {id: z"},
+		"waits_for_staff clues[0].answers",
+		[2]string{"{id: z", "{id: other, X}, {id: z"},
 	},
 	{
 		"a photo as the finish",
 		"FINISH; clock: {}; clues: [{id: z, PHOTO}]", nil,
-		"waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
+		"waits_for_staff clues[0].answers",
+		[2]string{"clock: {}; ", ""},
 	},
 	{
 		"a staff clue before the hunt's end",
 		"FINISH; ends_at: DAY11:00:00Z; clues: [{id: a, answers: [{kind: staff}]}, {id: z, unlock: a, X}]", nil,
-		"waits_for_staff clues[0].answers", [2]string{"ends_at", "starts_at"},
+		"waits_for_staff clues[0].answers",
+		[2]string{"ends_at", "starts_at"},
 	},
 	{
 		"the time of day with a start list",
 		"FINISH; ranking: [points, finish]; clues: [{id: a, points: 1, X}, {id: z, X}]", starting(3, 5),
-		"late_start_loses ranking", [2]string{"points, finish", "points, elapsed, finish"},
+		"late_start_loses ranking",
+		[2]string{"points, finish", "points, elapsed, finish"},
 	},
 	{
 		"the time of day with team clocks",
 		"FINISH; ranking: [points, finish]; time_precision: 1m; clock: {start: team}; clues: [{id: z, points: 1, X}]",
-		nil, "late_start_loses ranking", [2]string{"start: team", "start: hunt"},
+		nil, "late_start_loses ranking",
+		[2]string{"start: team", "start: hunt"},
 	},
 	{
 		"a bonus with a start list",
 		"clues: [{id: a, points: 9, scoring: {values: [9, 5]}, first_solves: [3], X}]", starting(2, 30),
-		"late_start_loses clues[0].first_solves", [2]string{"first_solves: [3], ", ""},
+		"late_start_loses clues[0].first_solves",
+		[2]string{"first_solves: [3], ", ""},
 	},
 	{
 		"a skip whose cost the ranking ignores",
 		"FINISH; ranking: [elapsed]; FIXED; clues: [{id: a, round: r, skip: {cost: 50}, X}, {id: z, round: r, X}]", nil,
-		"no_effect clues[0].skip.cost, shortcut_wins clues[0].skip", [2]string{"[elapsed]", "[points, elapsed]"},
+		"no_effect clues[0].skip.cost, shortcut_wins clues[0].skip",
+		[2]string{"[elapsed]", "[points, elapsed]"},
 	},
 	{
 		"a skip whose penalty is shorter than the walk",
 		"FINISH; ranking: [elapsed]; FIXED; clues: [{id: a, round: r, AT(00)}, " +
 			"{id: b, round: r, skip: {penalty: 20m}, AT(01)}, {id: z, round: r, AT(00)}]", nil,
-		"shortcut_wins clues[1].skip", [2]string{"20m", "45m"},
+		"shortcut_wins clues[1].skip",
+		[2]string{"20m", "45m"},
 	},
 	{
 		"a finish that is open at once",
 		"FINISH; ranking: [elapsed]; clock: {start: team}; clues: [{id: a, points: 9, X}, {id: z, X}]", nil,
-		"shortcut_wins ranking", [2]string{"[elapsed]", "[points, elapsed]"},
+		"shortcut_wins ranking",
+		[2]string{"[elapsed]", "[points, elapsed]"},
 	},
 	{
 		"a clue that the finish does not need, and that is no alternative",
 		"FINISH; ranking: [solve_time]; place_requires: finish; clues: [{id: a, X}, {id: b, X}, {id: z, unlock: a, X}]",
-		nil, "shortcut_wins ranking", [2]string{"unlock: a", "unlock: {any: [a, b]}"},
+		nil, "shortcut_wins ranking",
+		[2]string{"unlock: a", "unlock: {any: [a, b]}"},
 	},
 	{
 		"a rejected photo on a route",
 		"FINISH; ranking: [elapsed]; rounds: [{id: r, open: 1}]; clues: [{id: a, round: r, PHOTO}, {id: z, round: r, X}]",
-		nil, "shortcut_wins ranking", [2]string{"[elapsed]", "[solves, elapsed]"},
+		nil, "shortcut_wins ranking",
+		[2]string{"[elapsed]", "[solves, elapsed]"},
 	},
 	{
 		"the sum of times without a finish",
 		"ranking: [solve_time]; clues: [{id: a, X}, {id: b, X}]", nil,
-		"shortcut_wins ranking", [2]string{"[solve_time]", "[solves, solve_time]"},
+		"shortcut_wins ranking",
+		[2]string{"[solve_time]", "[solves, solve_time]"},
 	},
 	{
 		"a late penalty that needs no finish",
 		"FINISH; place_requires: nothing; ranking: [points, elapsed]; clues: [{id: a, points: 100, X}, {id: z, X}]; " +
 			"clock: {start: team, limit: 60m, late_penalty: {points: 2, per: 1m}}", nil,
-		"shortcut_wins place_requires", [2]string{"place_requires: nothing; ", ""},
+		"shortcut_wins place_requires",
+		[2]string{"place_requires: nothing; ", ""},
 	},
 	{
 		"a finish that only adds time",
 		"FINISH; ranking: [points, last_solve]; clues: [{id: a, points: 100, X}, {id: z, points: 0, X}]", nil,
-		"shortcut_wins place_requires", [2]string{"points: 0", "points: 1"},
+		"shortcut_wins place_requires",
+		[2]string{"points: 0", "points: 1"},
 	},
 	{
 		"waiting for the second bonus",
 		"clues: [{id: a, points: 9, first_solves: [1, 5], hints: [{id: h, text: t, after: 5m}], X}]", nil,
-		"shortcut_wins clues[0].first_solves", [2]string{"1, 5", "5, 1"},
+		"shortcut_wins clues[0].first_solves",
+		[2]string{"1, 5", "5, 1"},
 	},
 	{
 		"waiting with the start",
 		"FINISH; starts_at: DAY10:00:00Z; ranking: [elapsed]; clock: {start: team, limit: 2h}; " +
 			"clues: [{id: z, unlock: {at: DAY11:00:00Z}, X}]", nil,
-		"shortcut_wins clock.start", [2]string{"at: DAY11:00:00Z", "after: 1h"},
+		"shortcut_wins clock.start",
+		[2]string{"at: DAY11:00:00Z", "after: 1h"},
 	},
 	{
 		"penalties without elapsed",
 		"FINISH; ranking: [points, last_score]; attempts: {penalty: 1m}; " +
 			"clues: [{id: a, points: 1, hints: [{id: h, text: t, penalty: 5m}], X}, {id: z, points: 1, X}]", nil,
-		"no_effect attempts.penalty, no_effect clues[0].hints[0].penalty", [2]string{"last_score", "solve_time"},
+		"no_effect attempts.penalty, no_effect clues[0].hints[0].penalty",
+		[2]string{"last_score", "solve_time"},
 	},
 	{
 		"a late penalty without points",
 		"FINISH; ranking: [solves]; clock: {late_penalty: {points: 1, per: 1m}}; clues: [{id: z, X}]", nil,
-		"no_effect clock.late_penalty", [2]string{"[solves]", "[solves, points]"},
+		"no_effect clock.late_penalty",
+		[2]string{"[solves]", "[solves, points]"},
 	},
 	{
 		"a mass start on a fixed route",
 		"FINISH; FIXED; clues: [{id: a, round: r, CODE}, {id: b, round: r, CODE}, {id: c, round: r, CODE}, " +
 			"{id: z, round: r, CODE}]", make([]Team, 30),
-		"crowding rounds[0].order", [2]string{"FIXED", "rounds: [{id: r, order: spread}]"},
+		"crowding rounds[0].order",
+		[2]string{"FIXED", "rounds: [{id: r, order: spread}]"},
 	},
 	{
 		"two divisions with one first station",
 		"stations: [{id: s}, {id: t}]; divisions: [{id: l, rounds: [l]}, {id: m, rounds: [m]}]; " +
 			"rounds: [{id: l}, {id: m}]; clues: [{id: a, round: l, answers: [{kind: code, station: s}]}, " +
 			"{id: b, round: m, answers: [{station: s, kind: code}]}]", make([]Team, 10),
-		"crowding clues[1]", [2]string{"{station: s", "{station: t"},
+		"crowding clues[1]",
+		[2]string{"{station: s", "{station: t"},
 	},
 	{
 		"a route there and back",
 		"FINISH; clock: {start: team, limit: 30m}; FIXED; clues: [{id: a, round: r, AT(00)}, {id: p, round: r, X}, " +
 			"{id: b, round: r, AT(01)}, {id: z, round: r, AT(00)}]", nil,
-		"too_long clock.limit", [2]string{"30m", "32m"}, // only a team that needs no time for the tasks is in time
+		"too_long clock.limit",
+		[2]string{"30m", "32m"}, // only a team that needs no time for the tasks is in time
 	},
 	{
 		"places in any order, of which the first is in the middle",
 		"FINISH; divisions: [{id: d, limit: 45m}]; clues: [{id: a, AT(01)}, {id: b, AT(00)}, {id: c, AT(03)}, " +
 			"{id: z, unlock: {all: [a, b, c]}, X}]", nil,
-		"too_long divisions[0].limit", [2]string{"45m", "55m"},
+		"too_long divisions[0].limit",
+		[2]string{"45m", "55m"},
 	},
 	{
 		"places in any order, on both sides of the start and the finish",
 		"FINISH; clock: {limit: 60m}; clues: [{id: s, AT(01)}, {id: a, unlock: s, AT(02)}, " +
 			"{id: b, unlock: s, AT(00)}, {id: z, unlock: {all: [a, b]}, AT(01)}]", nil,
-		"too_long clock.limit", [2]string{"60m", "65m"},
+		"too_long clock.limit",
+		[2]string{"60m", "65m"},
 	},
 	{
 		"two of three far places",
 		"FINISH; starts_at: DAY10:00:00Z; ends_at: DAY11:00:00Z; clues: [{id: a, AT(0)}, {id: b, AT(1)}, " +
 			"{id: c, AT(2)}, {id: z, unlock: {at_least: 2, of: [a, b, c]}, X}]", nil,
-		"too_long ends_at", [2]string{"AT(2)", "AT(12)"},
+		"too_long ends_at",
+		[2]string{"AT(2)", "AT(12)"},
 	},
 	{
 		"a finish that opens late",
 		"FINISH; clock: {start: team, limit: 1h}; clues: [{id: a, X}, {id: z, unlock: {after: 90m}, X}]", nil,
-		"too_long clock.limit", [2]string{"90m", "50m"},
+		"too_long clock.limit",
+		[2]string{"90m", "50m"},
 	},
 }
 

@@ -79,7 +79,9 @@ func recordTrail(t *testing.T) *fixture {
 		return a
 	}
 	for i, a := range []phone.Action{
-		scan(code(1)), {Hint: &rest.NewHint{Clue: clueID(1), Hint: "first"}}, guess(1, "STRASSE"), guess(2, "αβγ"),
+		scan(code(1)),
+		{Hint: &rest.NewHint{Clue: clueID(1), Hint: "first"}},
+		guess(1, "STRASSE"), guess(2, "αβγ"),
 		guess(3, "pi"), guess(3, "3,141"), checkIn(50.01), checkIn(50),
 	} {
 		w.wait(time.Minute)

@@ -9,7 +9,10 @@ import (
 
 func TestClueHeaders(t *testing.T) {
 	got := clueHeaders([]document.Clue{
-		{ID: "a", Title: "The gate"}, {ID: "b"}, {ID: "c", Title: "Post"}, {ID: "d", Title: "Post"},
+		{ID: "a", Title: "The gate"},
+		{ID: "b"},
+		{ID: "c", Title: "Post"},
+		{ID: "d", Title: "Post"},
 		{ID: "e", Title: "=1+1"},
 	})
 	if want := []string{"The gate", "b", "Post (c)", "Post (d)", "'=1+1"}; !slices.Equal(got, want) {

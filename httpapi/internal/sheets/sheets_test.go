@@ -166,7 +166,8 @@ func TestPrintedCodes(t *testing.T) {
 func TestBlottedStation(t *testing.T) {
 	const scale = 6
 	svg := regexp.MustCompile(`viewBox="0 0 (\d+) \d+" width.*?<path d="([^"]+)"/></svg>`).FindStringSubmatch(
-		render(t, &sheets.Set{URL: app, Stations: []sheets.Station{{Code: "7K2M-Q9XD"}}}))
+		render(t, &sheets.Set{URL: app, Stations: []sheets.Station{{Code: "7K2M-Q9XD"}}}),
+	)
 	modules, _ := strconv.Atoi(svg[1])
 	size := modules * scale
 	img := image.NewGray(image.Rect(0, 0, size, size))

@@ -87,9 +87,11 @@ func (p *scale) draw(t *table) []byte {
 	}
 	s.text(4, curvesHeight-26, "", fmt.Sprintf(
 		"Each node serves %d phones with event streams and %g guesses per minute. Messages and CPU are net of idle.",
-		phonesPerTeam*p.nodeTeams, 60*p.nodeRate))
+		phonesPerTeam*p.nodeTeams, 60*p.nodeRate,
+	))
 	s.text(4, curvesHeight-8, "", fmt.Sprintf(
-		"All nodes share %d cores, so latency also rises with the load of that machine.", runtime.NumCPU()))
+		"All nodes share %d cores, so latency also rises with the load of that machine.", runtime.NumCPU(),
+	))
 	s.add(`</svg>`)
 	return s.Bytes()
 }

@@ -385,7 +385,8 @@ func TestHintIDs(t *testing.T) {
 			"hints: [{key: k, content: Two.}, {title: Hint, content: three}]",
 		"title,hint 1,hint 2\na,one,two": "title,hint 1,hint 2\na,two,three",
 		ctfd(`{"id":1,"challenge_id":1,"content":"one"},{"id":2,"challenge_id":1,"content":"two"}`): ctfd(
-			`{"id":2,"challenge_id":1,"content":"Two."},{"id":3,"challenge_id":1,"content":"three"}`),
+			`{"id":2,"challenge_id":1,"content":"Two."},{"id":3,"challenge_id":1,"content":"three"}`,
+		),
 	} {
 		was := mustRead(t, before).Document.Clues[0].Hints
 		is := mustRead(t, after).Document.Clues[0].Hints
