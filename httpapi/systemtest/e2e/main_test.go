@@ -34,7 +34,7 @@ func form[V any](short, long V) V {
 // minParallel is the minimum number of parallel tests. With fewer, two cores are mostly idle.
 const minParallel = 3
 
-// runAtOnce sets -parallel unless it was given.
+// setParallelism sets -parallel unless it was given.
 func setParallelism() error {
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })

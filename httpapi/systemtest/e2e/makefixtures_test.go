@@ -79,7 +79,7 @@ func makeFixture(t *testing.T) string {
 	f.TeamToken = firstString(red, "token")
 	f.JoinCode = firstString(c.mustSend("GET", "/v1/hunts/log-open/teams/red", ""), "join_code")
 	for _, path := range reads {
-		f.Responses[path] = c.response(path)
+		f.Responses[path] = c.response(strongRead(path))
 	}
 	c.download("GET", "/v1/hunts/log/export?results=true", "", filepath.Join(dir, "hunt.zip"))
 	c.download("POST", "/v1/cluster/backups", "{}", filepath.Join(dir, "cluster.backup"))
@@ -99,6 +99,14 @@ func makeFixture(t *testing.T) string {
 	}
 	checkCoverage(t, noError(clustertest.PartitionLogs(c.Data(0), f.Key))(t))
 	return dir
+}
+
+// strongRead makes a request bypass the caches. A default read may count the solves of a second ago.
+func strongRead(path string) string {
+	if strings.Contains(path, "?") {
+		return path + "&consistency=strong"
+	}
+	return path + "?consistency=strong"
 }
 
 func (f *fixture) keyFlag(t *testing.T) string {
