@@ -1,12 +1,20 @@
 #!/usr/bin/env bash
-# Runs every fuzz test. Usage: .ci/fuzz.sh [time per test, default 10s].
+# Runs every fuzz test, and continues after a failure. Usage: .ci/fuzz.sh [time per test, default 10s].
+# JOBS tests run at once, each with one worker. The default is the number of CPUs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-each="${1:-10s}"
 
-git ls-files -- '*_test.go' | while read -r file; do
-	sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' "$file" | while read -r name; do
-		echo "== ./$(dirname "$file") $name"
-		go test "./$(dirname "$file")" -run '^$' -fuzz "^$name\$" -fuzztime "$each" </dev/null
-	done
-done
+fuzz() {
+	local time=$1 package=$2 name=$3 out
+	# By default, minimizing one new input may take a minute, in which nothing else is tried.
+	if out=$(go test "$package" -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel 1 2>&1); then
+		echo "ok    $package $name $(grep -o 'execs: [0-9]*' <<<"$out" | tail -n 1)"
+	else
+		printf 'FAIL  %s %s\n%s\n' "$package" "$name" "$out"
+		return 1
+	fi
+}
+export -f fuzz
+
+grep -roE --exclude-dir=node_modules --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' . | sed 's|/[^/]*:func||' | sort |
+	xargs -n 2 -P "${JOBS:-$(getconf _NPROCESSORS_ONLN)}" bash -c 'fuzz "$@"' fuzz "${1:-10s}"
