@@ -18,6 +18,7 @@ var archiveRoutes = []route{
 	bindWriter(rest.ExportHunt, exportHunt),
 	bindUpload(rest.ImportArchive, importArchive),
 	bindUpload(rest.ImportResults, importResults),
+	bindUpload(rest.RestoreHunt, restoreHunt),
 }
 
 func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
@@ -104,11 +105,30 @@ func (c *call) finishImport(
 	return &out, nil
 }
 
-// withArchive receives the request's body into a temporary file, because the directory of a zip
-// archive is at its end. The file has no name, so it does not survive the process.
 func (c *call) withArchive(
 	body io.Reader, use func(context.Context, *archive.Archive) (*rest.ArchiveImport, error),
 ) (*rest.ArchiveImport, error) {
+	return withZip(c, body, func(ctx context.Context, file *io.SectionReader) (*rest.ArchiveImport, error) {
+		openCtx, cancel := context.WithTimeout(ctx, pipeline.MaxTimeout)
+		defer cancel()
+		a, err := archive.Open(openCtx, file, file.Size())
+		if err != nil {
+			return nil, err
+		}
+		return use(ctx, a)
+	})
+}
+
+func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error) {
+	return withZip(c, in, func(ctx context.Context, file *io.SectionReader) (*rest.RestoredHunt, error) {
+		r, err := c.game.Archives.Restore(ctx, c.session, file)
+		return (*rest.RestoredHunt)(r), err
+	})
+}
+
+// withZip receives the request's body into a temporary file, because the directory of a zip
+// archive is at its end. The file has no name, so it does not survive the process.
+func withZip[T any](c *call, body io.Reader, use func(context.Context, *io.SectionReader) (*T, error)) (*T, error) {
 	tooLarge := fsm.Errorf(fsm.TooLarge, "an archive may have at most %d GiB", archive.MaxSize>>30)
 	if c.R.ContentLength > archive.MaxSize {
 		return nil, tooLarge
@@ -130,14 +150,8 @@ func (c *call) withArchive(
 	} else if size > archive.MaxSize {
 		return nil, tooLarge
 	}
-	openCtx, cancelOpen := context.WithTimeout(c.R.Context(), pipeline.MaxTimeout)
-	defer cancelOpen()
-	a, err := archive.Open(openCtx, file, size)
-	if err != nil {
-		return nil, err
-	}
 	c.Extend(archiveTimeout + pipeline.TransferIdle)
 	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
 	defer cancel()
-	return use(ctx, a)
+	return use(ctx, io.NewSectionReader(file, 0, size))
 }

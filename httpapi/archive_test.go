@@ -247,6 +247,12 @@ func TestArchiveRoundTrip(t *testing.T) {
 			if !maps.Equal(got, want) || want["media/"+mediaID("a map")+".txt"] != "a map" {
 				t.Errorf("seed %d: the export of the import has\n%v\nwant\n%v", seed, got, want)
 			}
+			restored := newServer(t)
+			restored.cluster.Clock = from.cluster.Clock
+			restored.must(t, nil, "POST", restores, apitest.Admin, from.extract(t, "fest"))
+			if got, want := standings(t, restored), standings(t, from); !slices.Equal(got, want) {
+				t.Fatalf("seed %d: the restore has\n%s\nwant\n%s", seed, got, want)
+			}
 		})
 	}
 	for _, part := range strings.Fields(`"rejudged" "decided" "asked" "undone" "unsolved" "skipped" "hint_taken" "reset" "token_rotated" "erased" "position" "meta"

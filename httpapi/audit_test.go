@@ -79,7 +79,7 @@ var randomID = regexp.MustCompile(`/[0-9a-f]{16}$`)
 // TestEveryRouteIsAudited fails for a new operation until it adds a record when exampleScript or
 // auditScript calls it, or is listed in unaudited.
 func TestEveryRouteIsAudited(t *testing.T) {
-	several := map[string]uint64{"importArchive": 2, "importResults": 20, "rejudgeHunt": 2} // changes
+	several := map[string]uint64{"importArchive": 2, "importResults": 20, "rejudgeHunt": 2, "restoreHunt": 2} // changes
 	var (
 		last    *server
 		before  uint64

@@ -136,6 +136,7 @@ func (c *call) openSession(authErr error) (err error) {
 		Who: c.Principal, Level: accessRules[c.Route.Access], Hunt: fsm.HuntID(c.Param("hunt")),
 		Team:  fsm.TeamID(c.Param("team")),
 		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(), Language: c.language(),
+		Deletes: c.Route.ID == rest.DeleteHunt.ID,
 	})
 	return err
 }

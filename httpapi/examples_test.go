@@ -164,6 +164,7 @@ GET /cluster/partitions
 GET /cluster/snapshots
 POST /cluster/backups {"recipients": []}
 GET /cluster/backups
+POST /cluster/restores $EXTRACT
 POST /cluster/partitions/0/transfer {"to": "n1"}
 POST /cluster/partitions/0/split {"at": 32768}
 POST /cluster/recover {"accept_loss": false}
@@ -195,6 +196,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		}
 	})
 	values := map[string]string{"HUNT": exampleHunt, "PNG": examplePhoto, "TOKEN": apitest.Organizer}
+	values["EXTRACT"] = fairExtract(t)
 	for i, line := range strings.Split(strings.TrimSpace(script), "\n") {
 		m := exampleLine.FindStringSubmatch(line)
 		expand := func(s string) string { return os.Expand(s, func(name string) string { return values[name] }) }

@@ -199,6 +199,7 @@ GET    /v1/cluster/partitions                           a    f     f    f    f  
 GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/backups                              a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/backups                              a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/restores                             a    f     f    f    f        f    f      y     f
 POST   /v1/tokens                                       a    f     f    f    f        f    f      y     f
 GET    /v1/tokens                                       a    f     f    f    f        f    f      y     f
 DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y     f

@@ -105,6 +105,7 @@ func bodiesOf(t testing.TB, public bool) map[string]string {
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/gray/submissions", s.team(t, "maze", "gray"), `{"clue":"gate","answer":"friend"}`)
 	archive := s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
 	bodies := maps.Clone(matrixBodies)
+	bodies["POST "+restores] = fairExtract(t)
 	bodies["POST /v1/hunts"], bodies["POST /v1/archives"], bodies["POST /v1/hunts/maze/results"] = illustratedMaze(
 		public,
 	), archive, archive

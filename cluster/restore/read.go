@@ -23,6 +23,8 @@ type Source struct {
 	Archive    io.Reader // Restore needs an io.Seeker too
 	Identities []backup.Identity
 	Game       partition.Game
+
+	hunt fsm.HuntID // whose states are kept, if any
 }
 
 // Summary describes what a restore of an archive yields.
@@ -99,6 +101,7 @@ type archivedPartition struct {
 	slots fsm.Range
 	hunts []partition.HuntContents
 	state *partition.Frozen // only at depth load
+	hunt  partition.Hunt    // the state of Source.hunt, or nil
 }
 
 func read(ctx context.Context, s Source, d depth) (*contents, error) {
@@ -196,6 +199,9 @@ func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Rea
 		return p, errors.New("the snapshot is of another partition")
 	}
 	p.hunts = m.Contents()
+	if in, ok := m.Installed(c.source.hunt); ok {
+		p.hunt = m.Hunt(c.source.hunt, in.Incarnation)
+	}
 	if c.depth == load {
 		p.state = m.Freeze()
 	}
@@ -273,7 +279,11 @@ func (c *contents) summary() *Summary {
 	}
 	hunts := map[fsm.HuntRef]*Hunt{}
 	for _, h := range st.Hunts() {
-		hunts[fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}] = &Hunt{ID: h.ID, State: h.State}
+		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+		hunts[ref] = &Hunt{ID: h.ID, State: h.State}
+		if h.Restoring {
+			hunts[ref].State = "restoring"
+		}
 	}
 	for _, p := range c.partitions {
 		for _, part := range p.hunts {

@@ -69,8 +69,7 @@ const placeholder = "restored"
 // It returns store.ErrForeign if the directory has other data than that of an unfinished restore.
 // After any error or crash it can be repeated.
 func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
-	archive, ok := s.Archive.(io.Seeker)
-	if !ok {
+	if _, ok := s.Archive.(io.Seeker); !ok {
 		return nil, errors.New("a restore must be able to read the archive twice")
 	}
 	if err := store.CheckRestorable(t.Path); err != nil { // early, because verification is slow
@@ -82,9 +81,6 @@ func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
 	}
 	if t.Verified != nil {
 		t.Verified()
-	}
-	if _, err := archive.Seek(0, io.SeekStart); err != nil {
-		return nil, err
 	}
 	t.Store.Restore = true
 	dir, err := store.Open(t.Path, t.Store)
@@ -167,9 +163,17 @@ func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *cont
 	return nil
 }
 
-// writeFiles reads the archive again and stores the files that are needed. The reader checks their
-// hashes, so an archive that has changed in the meantime cannot supply other content.
 func (c *contents) writeFiles(ctx context.Context, dir *store.Dir) error {
+	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {}) // the cache is not used
+	if err != nil {
+		return err
+	}
+	return c.readFiles(ctx, func(_ blob.Hash, content io.Reader) error { return writeFile(files, content) })
+}
+
+// readFiles reads the archive again and passes the files that are needed to write. The reader checks their
+// hashes, so an archive that has changed in the meantime cannot supply other content.
+func (c *contents) readFiles(ctx context.Context, write func(blob.Hash, io.Reader) error) error {
 	pending := maps.Clone(c.needed)
 	maps.DeleteFunc(pending, func(hash blob.Hash, _ int64) bool {
 		_, present := c.present[hash]
@@ -178,8 +182,7 @@ func (c *contents) writeFiles(ctx context.Context, dir *store.Dir) error {
 	if len(pending) == 0 {
 		return nil
 	}
-	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {}) // the cache is not used
-	if err != nil {
+	if _, err := c.source.Archive.(io.Seeker).Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 	r, err := c.source.open(ctx)
@@ -189,7 +192,7 @@ func (c *contents) writeFiles(ctx context.Context, dir *store.Dir) error {
 		if _, wanted := pending[s.Hash]; err != nil || !wanted || s.Kind != backup.File {
 			continue
 		}
-		if err = writeFile(files, r); err == nil {
+		if err = write(s.Hash, r); err == nil {
 			delete(pending, s.Hash)
 		} else if errors.Is(err, backup.ErrAbandoned) {
 			err = nil

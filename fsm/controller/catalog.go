@@ -59,7 +59,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
 	}
 	if t.hunts.len() >= MaxHunts {
-		return reject(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
+		return rejected(errTooManyHunts)
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
 		return rejected(err)
@@ -300,6 +300,9 @@ func copyOf(h *Hunt) *Hunt {
 	out.Layout.Pinned = slices.Clone(h.Layout.Pinned)
 	return &out
 }
+
+var errTooManyHunts = fsm.Errorf(fsm.TooLarge,
+	"the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
 
 func errNoHunt(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.NotFound, "there is no hunt %.80q", id)

@@ -178,12 +178,16 @@ func (s *State) checkMembers() error {
 	return nil
 }
 
+func (h *Hunt) valid() bool {
+	return fsm.ValidID(string(h.ID)) && h.Document > 0 && h.Document <= h.Version && validHuntState(h.State) &&
+		h.Pauses.Valid() && h.Rewind.Valid() && h.Layout.Valid()
+}
+
 func (s *State) checkHunts() error {
 	var used []uint64
 	for _, table := range [][]Hunt{s.hunts.values(), s.deleted.values()} {
 		for _, h := range table {
-			if !fsm.ValidID(string(h.ID)) || h.Document == 0 || h.Document > h.Version || !validHuntState(h.State) ||
-				!h.Pauses.Valid() || !h.Rewind.Valid() || !h.Layout.Valid() {
+			if !h.valid() {
 				return broken(7, "hunt %q is not valid", h.ID)
 			}
 			used = append(used, uint64(h.Incarnation))

@@ -84,6 +84,7 @@ var commands = [...]Command{
 	46: (*AcceptInvitation)(nil),
 	47: (*SignIn)(nil),
 	80: (*AdvanceHunt)(nil),
+	81: (*RestoreHunt)(nil),
 }
 
 // logEntry is the stored form of a command.

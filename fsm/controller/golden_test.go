@@ -60,7 +60,8 @@ func goldenCommands() []Command {
 		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
 		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},
-		&AdvanceHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 2, true},
+		&AdvanceHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 2, true, true},
+		&RestoreHunt{Hunt{ID: "h", Version: 2, Document: 1, State: "open", Hash: hash, Backup: "b"}},
 		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}, 1},
 		&EditPauses{now, fsm.HuntRef{ID: "h", Incarnation: 1}, fsm.Pause{From: 1, Until: 2}, true},
 		&DeleteHunt{now, "h", 9},
@@ -181,7 +182,7 @@ func goldenResults() []Result {
 				fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
 				3,
 				Run{"first", 2, "key"},
-				true, 2,
+				true, 2, "b", true,
 			}, Created: true, Changed: true,
 		},
 	}

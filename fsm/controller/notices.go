@@ -77,7 +77,7 @@ func (c *AddNotice) apply(t *tx) Result {
 		return reject(fsm.KeyReused, "the Idempotency-Key was used for a different notice; choose a new one")
 	case len(l.Notices) >= MaxNotices:
 		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
-	case int64(l.size+n.size()) > h.NoticeBudget():
+	case int64(l.size+n.size()) > h.NoticeBudget() && !h.Restoring:
 		return reject(fsm.BudgetExceeded,
 			"the notices have used their part of the hunt's storage budget; an admin can raise it")
 	case t.noticeBytes()+n.size() > MaxNoticeBytes:

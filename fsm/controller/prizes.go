@@ -8,9 +8,10 @@ import (
 // AdvanceHunt gives a hunt a new version with the same document. It is a no-op if the hunt's version is above
 // Past, unless Suspend is set.
 type AdvanceHunt struct {
-	Hunt    fsm.HuntRef `cbor:"1,keyasint,omitempty"`
-	Past    uint64      `cbor:"2,keyasint,omitempty"`
-	Suspend bool        `cbor:"3,keyasint,omitempty"` // sets Hunt.Recovered
+	Hunt     fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Past     uint64      `cbor:"2,keyasint,omitempty"`
+	Suspend  bool        `cbor:"3,keyasint,omitempty"` // sets Hunt.Recovered
+	Restored bool        `cbor:"4,keyasint,omitempty"` // clears Hunt.Restoring
 }
 
 // FeatureLevel implements feature.Leveled.
@@ -26,6 +27,7 @@ func (c *AdvanceHunt) apply(t *tx) Result {
 	}
 	h := *old
 	h.Version++
+	h.Restoring = h.Restoring && !c.Restored
 	if c.Suspend {
 		h.Recovered = h.Version
 	}

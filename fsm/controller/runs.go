@@ -34,7 +34,9 @@ func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
 			runs = append(runs, *h)
 		}
 	}
-	slices.SortFunc(runs, func(a, b Hunt) int { return cmp.Compare(b.Incarnation, a.Incarnation) })
+	slices.SortFunc(runs, func(a, b Hunt) int { // a restored run has a new incarnation
+		return cmp.Or(cmp.Compare(b.RunNumber(), a.RunNumber()), cmp.Compare(b.Created, a.Created))
+	})
 	return runs
 }
 

@@ -145,6 +145,10 @@ type Hunt struct {
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"` // in its document
 	// Recovered is the Version that followed the last possible loss of winners, or 0. It suspends the prizes.
 	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
+
+	Backup string `cbor:"100,keyasint,omitempty" level:"2"` // the id of the backup of its RestoreHunt, if any
+	// Restoring is set while the data of that backup is incomplete. Nothing else may then write to the hunt.
+	Restoring bool `cbor:"101,keyasint,omitempty" level:"2"`
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -44,6 +44,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 		h.scratch.usage = tx.Usage()
+		h.scratch.journal = tx.Journal()
 		h.scratch.level = tx.Level()
 		rec := &h.scratch.record
 		if *rec, err = cmd.decide(h, t, now); err != nil {

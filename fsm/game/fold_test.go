@@ -159,6 +159,10 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(*ImportVisits) {}),
+	arbitrary(func(c *RestoreTeam) {
+		c.IfVersion = 1
+		c.Part.Offset %= 4
+	}),
 	arbitrary(func(*SetPageState) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
 	arbitrary(func(*ConfirmPack) {}),

@@ -221,6 +221,10 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, prize[5]},
 		{later, prize[6]},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
+		{later, &RestoreTeam{
+			Envelope: other("teal", ""), IfVersion: scan.Version, History: []byte{0xa0},
+			Part: JournalPart{Records: []partition.Record{recordOfEvent(&deleted{generation: 2})}},
+		}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.ConsistencyCheck()},
 	}

@@ -113,7 +113,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Change, err = DecodeResult[view.ClueChange](res.Body)
 		case *ShiftStart:
 			o.Shifted, err = DecodeResult[bool](res.Body)
-		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam, *ImportVisits, *SetPageState:
+		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam, *ImportVisits, *SetPageState, *RestoreTeam:
 		case *RecordPrize, *ClaimPrize, *AckWinners, *MarkWinner, *FencePrize, *ReconcilePrize, *ResumePrize:
 		case *Adjust, *Undo:
 			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)

@@ -48,6 +48,10 @@ func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
 	if encode(op).ForTeam() && g.one(100) {
 		return now, &ImportVisits{Envelope: *op.Header(), Visits: someVisits}
 	}
+	if encode(op).ForTeam() && g.one(100) { // TestRestoreFromBackup covers whole journals
+		part := JournalPart{Records: []partition.Record{recordOfEvent(&registered{name: "Restored"})}}
+		return now, &RestoreTeam{Envelope: *op.Header(), IfVersion: op.Header().Version, Part: part}
+	}
 	if encode(op).ForTeam() && g.one(20) { // TestPrizeProtocol is their model
 		cmds := prizeCommands(*op.Header(), 1)
 		return now, cmds[g.pick(len(cmds))]

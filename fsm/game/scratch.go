@@ -16,7 +16,8 @@ type scratch struct {
 	codec  wire.Codec
 	buffer [256]byte // holds most records and results
 
-	usage   partition.Usage // before the command
+	usage   partition.Usage    // before the command
+	journal *partition.Journal // likewise
 	level   feature.Level
 	command Submit
 	record  record

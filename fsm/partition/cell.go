@@ -57,6 +57,14 @@ func (j *Journal) Cell(name string) Cell {
 	return Cell{}
 }
 
+// Cells returns the team's cells, which must not be modified.
+func (j *Journal) Cells() []Cell {
+	if j.cells == nil {
+		return nil
+	}
+	return j.cells.list
+}
+
 // CellsSize returns the sum of Cell.Size over the team's cells, in constant time.
 func (j *Journal) CellsSize() int {
 	if j.cells == nil {

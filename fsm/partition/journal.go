@@ -12,9 +12,9 @@ import (
 // Record is the durable effect of one command on one team. Its slices alias the
 // journal and must not be modified.
 type Record struct {
-	Kind Kind   // of the command
-	Key  []byte // of the command; empty if it had none
-	Data []byte // opaque
+	Kind Kind   `cbor:"1,keyasint,omitempty"` // of the command
+	Key  []byte `cbor:"2,keyasint,omitempty"` // of the command; empty if it had none
+	Data []byte `cbor:"3,keyasint,omitempty"` // opaque
 }
 
 // recordOverhead bounds the encoded size of a record without its key and data.

@@ -21,6 +21,9 @@ type Tx struct {
 // Level returns the partition's feature level, which is the same on every replica at this command.
 func (tx *Tx) Level() feature.Level { return tx.m.level }
 
+// Journal returns the team's journal for reading. It is empty for an unknown team.
+func (tx *Tx) Journal() *Journal { return tx.journal }
+
 // Derived returns that field of the team's journal, which is nil for an unknown team.
 func (tx *Tx) Derived() any { return tx.journal.Derived }
 

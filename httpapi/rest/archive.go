@@ -35,6 +35,15 @@ var (
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
 		Idempotent: true, Fresh: true,
 	})
+	RestoreHunt = declare[None, *io.SectionReader, RestoredHunt](Operation{
+		ID: "restoreHunt", Method: "POST", Path: "/v1/cluster/restores", Access: AccessAdmin,
+		Summary: "Restore one hunt from a backup",
+		Doc: "`cairn backup restore-hunt` extracts the body from a backup; its format may change with any release. " +
+			"The hunt cannot be used until it is complete. Repeating the request completes an interrupted one, and " +
+			"otherwise has no effect. It is a conflict if another hunt has the id.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Idempotent: true,
+	})
 	EraseHunt = declare[HuntPath, NewErasure, Erasure](Operation{
 		ID: "eraseHunt", Method: "POST", Path: huntPath + "/erase", Access: AccessOrganize,
 		Summary: "Erase the teams' personal data",
@@ -127,6 +136,17 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
+}
+
+// RestoredHunt is a hunt that was restored from a backup.
+type RestoredHunt struct {
+	Hunt      fsm.HuntID `json:"hunt"`       // the id of the hunt
+	Backup    string     `json:"backup"`     // the id of the backup
+	Restored  bool       `json:"restored"`   // false if an earlier request has finished the restore
+	State     string     `json:"state"`      // draft, open, paused or closed
+	Teams     int        `json:"teams"`      // the number of its teams in the backup
+	Files     int        `json:"files"`      // the number of its files and photos in the backup
+	HasPrizes bool       `json:"has_prizes"` // whether it has prizes, which a restore suspends
 }
 
 // CTFtimeFeed is a leaderboard as the minimal standings feed of https://ctftime.org/json-scoreboard-feed.

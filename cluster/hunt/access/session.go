@@ -33,6 +33,8 @@ type Request struct {
 	Fresh bool
 	// BigScreen marks a call that the big screen needs. A display token allows no other.
 	BigScreen bool
+	// Deletes marks the deletion of the hunt, which is the only call that a hunt admits while it is being restored.
+	Deletes bool
 	// Consistency is Stale if a recently valid team token is good enough.
 	Consistency engine.Consistency
 	// Language is the caller's Accept-Language header. The session's hunt has the texts that suit it.
@@ -218,6 +220,11 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 		return HiddenHunt(s.ref.ID)
 	case err != nil:
 		return err
+	case h.Restoring && !s.Organizes():
+		return HiddenHunt(s.ref.ID)
+	case h.Restoring && !s.req.Deletes:
+		return fsm.Errorf(fsm.NotFound, "hunt %s is being restored from backup %s; if that was interrupted, "+
+			`repeat "cairn backup restore-hunt", or delete the hunt`, h.ID, h.Backup)
 	}
 	if who := s.req.Who; who != nil && who.Hunt.Incarnation != 0 && who.Hunt.ID == h.ID && who.Hunt != h.Ref() {
 		return errForbidden // the token belongs to a deleted hunt with the same id

@@ -179,18 +179,24 @@ func (s *Service) importBatch(
 
 // uploadAll stores files as an organizer's uploads, so they are subject to the same checks and quotas.
 func (s *Service) uploadAll(ctx context.Context, session *access.Session, a *Archive, files []File) error {
+	return forEach(ctx, media.MaxTeamUploads, files, func(ctx context.Context, f File) error {
+		if err := step(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, f) }); err != nil {
+			return fmt.Errorf("%s: %w", f.Path, err)
+		}
+		return nil
+	})
+}
+
+// forEach calls do for up to limit items at a time, until one fails.
+func forEach[T any](ctx context.Context, limit int, items []T, do func(context.Context, T) error) error {
 	workers, ctx := errgroup.WithContext(ctx)
-	workers.SetLimit(media.MaxTeamUploads)
-	for i := range files {
+	workers.SetLimit(limit)
+	for _, item := range items {
 		workers.Go(func() error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			err := step(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, files[i]) })
-			if err != nil {
-				return fmt.Errorf("%s: %w", files[i].Path, err)
-			}
-			return nil
+			return do(ctx, item)
 		})
 	}
 	return workers.Wait()

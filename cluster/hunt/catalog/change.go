@@ -308,6 +308,12 @@ func (c *Catalog) commit(
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
 	case *controller.AdvanceHunt:
 		act.Action = "prize.suspend"
+		if cmd.Restored {
+			act.Action = "hunt.finish_restore"
+		}
+	case *controller.RestoreHunt:
+		act.Action = "hunt.restore"
+		act.Detail = "from backup " + cmd.Hunt.Backup
 	case *controller.DeleteHunt:
 		act.Action = "hunt.delete"
 	}

@@ -79,7 +79,7 @@ func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
 // IsPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
 // enters the teams before checking the settings.
 func IsPublic(entry *controller.Hunt, sum *Summary) bool {
-	return sum.Public && !IsDraft(entry)
+	return sum.Public && !IsDraft(entry) && !entry.Restoring
 }
 
 // IsDraft reports whether a hunt is a draft.
@@ -116,6 +116,11 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	rules.Rewind = entry.Rewind
 	rules.Recovered = entry.Recovered
 	rules.Budget = partitionsBudget(&entry, len(raw)+winnersMemory(rules))
+	if entry.Restoring { // all data must fit, and background work must not write to the journals
+		rules.Budget = 0
+		rules.Retain = 0
+		rules.Prizes = nil
+	}
 	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
 	h := &Hunt{
 		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,

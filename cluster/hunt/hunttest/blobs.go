@@ -53,3 +53,28 @@ func (s blobs) Open(ctx context.Context, _ fsm.HuntRef, b partition.Blob) (io.Re
 func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) error {
 	return s.e.Begin(ctx, "PurgeBlobs")
 }
+
+// HuntBackup returns a hunt as a backup would have it. The result is valid until the next command.
+func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
+	b := &engine.HuntBackup{Controller: e.Metadata().State(), Cipher: e.Keyring().Cipher()}
+	b.Entry, _ = b.Controller.Hunt(id)
+	b.Entry.Backup = "01JEXAMPLE0000000000000000"
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, h := range e.partition.Contents() {
+		if h.Hunt.ID == id {
+			b.States = append(b.States, e.partition.Hunt(id, h.Hunt.Incarnation))
+			b.Blobs = h.Blobs
+		}
+	}
+	b.ReadFiles = func(write func([sha256.Size]byte, io.Reader) error) error {
+		for _, ref := range b.Blobs {
+			content, _ := e.blobs.Load(ref.Hash)
+			if err := write(ref.Hash, bytes.NewReader(content.([]byte))); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return b
+}

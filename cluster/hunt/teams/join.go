@@ -42,11 +42,12 @@ func NewJoinCode(
 	return encryptJoinCode(e, joincode.New(cmd.Hunt, cmd.Team, binary.BigEndian.Uint64(sum))), nil
 }
 
-const joinCodePurpose = "join code"
+// JoinCodePurpose separates the encryption of join codes from that of other values.
+const JoinCodePurpose = "join code"
 
 // encryptJoinCode returns the form in which partitions store a code.
 func encryptJoinCode(e engine.Engine, code joincode.Code) joincode.Sealed {
-	return joincode.Sealed(e.Keyring().Cipher().Seal(joinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
+	return joincode.Sealed(e.Keyring().Cipher().Seal(JoinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
 }
 
 // decryptJoinCode must be applied to every team that a partition returns. A code that cannot be
@@ -55,7 +56,7 @@ func decryptJoinCode(e engine.Engine, t *view.Team) {
 	if t == nil {
 		return
 	}
-	if code, err := e.Keyring().Cipher().Open(joinCodePurpose, []byte(t.SealedCode)); err == nil {
+	if code, err := e.Keyring().Cipher().Open(JoinCodePurpose, []byte(t.SealedCode)); err == nil {
 		t.JoinCode = joincode.Code(binary.BigEndian.Uint64(code))
 	}
 }

@@ -47,7 +47,7 @@ func (s *Service) newestOpen(
 	now := s.meta.Now()
 	nextStart := fsm.Never
 	for i, run := range runs {
-		if catalog.IsDraft(&run) || isClosed(run) {
+		if catalog.IsDraft(&run) || isClosed(run) || run.Restoring {
 			continue
 		}
 		sum, err := s.catalog.Summary(ctx, st, run)

@@ -42,6 +42,7 @@ func openFixture(t *testing.T, dir string) {
 		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, dir, conf) })
 		t.Run(when+"/archive", func(t *testing.T) { f.importArchive(t, dir, conf) })
 	}
+	t.Run("now/hunts", func(t *testing.T) { f.restoreHunts(t, dir) })
 }
 
 // serveDirectory plays at the fixture's own feature level, because an encrypted node does not finalize by itself.

@@ -74,6 +74,8 @@ func makeFixture(t *testing.T) string {
 	keyFlag := f.keyFlag(t)
 	c = startRestored(t, 1, []string{first, keyFlag}, append(exactly(2), keyFlag, smallHunts)...)
 	reads = append(reads, c.playScript("log")...)
+	c.mustSend("DELETE", "/v1/hunts/snapshot-page", "")
+	c.mustCLI("backup", "restore-hunt", first, "snapshot-page")
 	red := c.mustSend("POST", "/v1/hunts/log-open/teams", `{"id": "red", "name": "Red"}`)
 	f.AdminToken = c.AdminToken()
 	f.TeamToken = firstString(red, "token")

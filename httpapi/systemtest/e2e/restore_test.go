@@ -74,6 +74,8 @@ func ageKey(t *testing.T) (path, recipient string) {
 
 const liveHunt fsm.HuntID = "live"
 
+var printedCode = regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`)
+
 // event is a hunt in progress, with everything that its people hold.
 type event struct {
 	teams                   []fsm.TeamID
@@ -100,7 +102,7 @@ func newEvent(c *cluster) *event {
 		t,
 	).JoinCode
 	hunt, err := client.Call(ctx, cl, rest.GetHunt, rest.HuntPath{Hunt: liveHunt}, nil)
-	e.printedCode = regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`).FindString(string(noError(hunt, err)(t).Document))
+	e.printedCode = printedCode.FindString(string(noError(hunt, err)(t).Document))
 	noError(client.Call(ctx, cl, rest.SendNotice, rest.HuntPath{Hunt: liveHunt},
 		rest.NewNotice{Text: "Lunch"}, client.WithKey("notice")))(t)
 	rng := random(t)

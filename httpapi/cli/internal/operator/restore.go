@@ -174,6 +174,10 @@ func warnMissingFiles(a *command.App, s *restore.Summary) {
 	}
 }
 
+var errNotSeekable = command.Usagef(
+	"the backup must be a regular file, because it is verified before it is restored: save it first",
+)
+
 func backupRestore(a *command.App) *cobra.Command {
 	var data server.DataDir
 	var target restore.Target
@@ -207,9 +211,7 @@ starts on the directory until it has been run again.`,
 		var r *restore.Result
 		if err := in.read(args[0], "Verifying", func(source restore.Source) (err error) {
 			if _, ok := source.Archive.(io.Seeker); !ok {
-				return command.Usagef(
-					"the backup must be a regular file, because it is verified before it is restored: save it first",
-				)
+				return errNotSeekable
 			}
 			r, err = server.Restore(cmd.Context(), source, data, target, a.Stderr)
 			return err

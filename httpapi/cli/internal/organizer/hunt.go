@@ -164,11 +164,12 @@ func huntDelete(a *command.App) *cobra.Command {
 restricted to it. Such a token therefore cannot recreate the hunt.
 
 A hunt that is created again gets new station codes. To keep printed ones, create it from
-an archive of "hunt export".`,
+an archive of "hunt export". If a backup has the hunt, an admin can bring it back with
+"backup restore-hunt".`,
 	})
 	c.Bind(&c.Params.Hunt)
 	c.Confirm("confirm the deletion",
-		"this permanently deletes {HUNT} with all its teams, submissions and organizer tokens")
+		"this deletes {HUNT} with all its teams, submissions and organizer tokens (only a backup can bring it back)")
 	return c.Report("Deleted hunt {HUNT}.\n")
 }
 

@@ -1,0 +1,22 @@
+package engine
+
+import (
+	"crypto/sha256"
+	"io"
+
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// HuntBackup is one hunt of a verified backup.
+type HuntBackup struct {
+	Entry      controller.Hunt // with the backup's id in Backup
+	Controller *controller.State
+	Cipher     *atrest.Cipher   // of the cluster that took the backup
+	States     []partition.Hunt // of the partitions that have installed it
+	Blobs      []partition.Blob // the permanent references
+	// ReadFiles passes the content of those Blobs that the backup has to write. If reading one fails, write must
+	// return that error, and may then be called for it again.
+	ReadFiles func(write func(hash [sha256.Size]byte, content io.Reader) error) error
+}

@@ -1,0 +1,235 @@
+package archive
+
+import (
+	"archive/zip"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/feature"
+	"cairn/fsm/game"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// extract carries one hunt from a backup to a cluster, so that neither the backup's keys nor its other hunts leave
+// the operator's machine. It is the first entry of a zip file. The others are the hunt's files, named by their
+// hashes; if a name is repeated, the last one counts. It is never stored, so the format may change with any release.
+type extract struct {
+	Level    feature.Level       `cbor:"1,keyasint,omitempty"`
+	Entry    controller.Hunt     `cbor:"2,keyasint,omitzero"`
+	Document []byte              `cbor:"3,keyasint,omitempty"`
+	Notices  []controller.Notice `cbor:"4,keyasint,omitempty"`
+	Game     game.Backup         `cbor:"5,keyasint,omitempty"` // its join codes are not encrypted
+	Blobs    []partition.Blob    `cbor:"6,keyasint,omitempty"`
+
+	files map[string]*zip.File `cbor:"-"`
+}
+
+const (
+	extractName = "hunt.cbor"
+	maxExtract  = 1 << 30 // bytes of that entry
+)
+
+// WriteExtract writes the input of Restore.
+func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
+	stored, _ := b.Controller.Document(b.Entry.Hash)
+	doc, err := catalog.OpenDocument(b.Cipher, stored)
+	if err != nil {
+		return err
+	}
+	state, err := game.NewBackup(b.States)
+	if err != nil {
+		return err
+	}
+	if err := state.Transfer(0, func(code joincode.Sealed) joincode.Sealed {
+		plain, _ := b.Cipher.Open(teams.JoinCodePurpose, []byte(code)) // an unreadable code admitted no player
+		return joincode.Sealed(plain)
+	}); err != nil {
+		return err
+	}
+	z := zip.NewWriter(out)
+	w, err := z.Create(extractName)
+	if err != nil {
+		return err
+	}
+	if _, err := w.Write(wire.Marshal(extract{
+		Level: b.Controller.Level(), Entry: b.Entry, Document: doc, Notices: b.Controller.Notices(b.Entry.Incarnation),
+		Game: *state, Blobs: b.Blobs,
+	})); err != nil {
+		return err
+	}
+	if err := b.ReadFiles(func(hash [sha256.Size]byte, content io.Reader) error {
+		w, err := z.CreateHeader(&zip.FileHeader{Name: hex.EncodeToString(hash[:])})
+		if err == nil {
+			_, err = io.Copy(w, content)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return z.Close()
+}
+
+func (s *Service) readExtract(in *io.SectionReader) (*extract, error) {
+	z, err := zip.NewReader(in, in.Size())
+	if err != nil {
+		return nil, err
+	}
+	x := &extract{files: map[string]*zip.File{}}
+	for _, f := range z.File {
+		x.files[f.Name] = f
+	}
+	if f := x.files[extractName]; f == nil || f.UncompressedSize64 > maxExtract {
+		return nil, errors.New("the hunt's state is missing or exceeds 1 GiB")
+	}
+	raw, err := fs.ReadFile(z, extractName)
+	if err != nil {
+		return nil, err
+	}
+	if err := wire.UnmarshalStrict(raw, x); err != nil {
+		return nil, err
+	}
+	return x, x.Game.Transfer(s.meta.Now(), func(plain joincode.Sealed) joincode.Sealed {
+		if plain == "" {
+			return ""
+		}
+		return joincode.Sealed(s.engine.Keyring().Cipher().Seal(teams.JoinCodePurpose, []byte(plain)))
+	})
+}
+
+// RestoredHunt is the result of Restore.
+type RestoredHunt struct {
+	Hunt         fsm.HuntID
+	Backup       string
+	Restored     bool // false if an earlier call has finished the restore
+	State        string
+	Teams, Files int
+	HasPrizes    bool
+}
+
+// Restore creates the hunt of a result of WriteExtract. The hunt cannot be used until it is complete, and repeating
+// the call completes it. It is a Conflict if another hunt has the id. It needs access.Admin.
+func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.SectionReader) (*RestoredHunt, error) {
+	if err := session.Require(access.Admin); err != nil {
+		return nil, err
+	}
+	x, err := s.readExtract(in)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid,
+			`the body must come from "cairn backup restore-hunt" of the cluster's version: %v`, err)
+	}
+	if x.Level > s.meta.State().Level() {
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the backup has feature level %d: upgrade the cluster and finalize that first", x.Level)
+	}
+	var h *catalog.Hunt
+	if err := step(ctx, func(ctx context.Context) (err error) {
+		h, err = s.catalog.BeginRestore(ctx, session.Act(), x.Entry, x.Document)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	if h.Restoring {
+		session.SetHunt(h)
+		if err := s.completeRestore(ctx, session, x); err != nil {
+			return nil, err
+		}
+	}
+	return &RestoredHunt{
+		Hunt: h.ID, Backup: h.Backup, Restored: h.Restoring, State: h.State, Teams: x.Game.Teams,
+		Files: len(x.files) - 1, HasPrizes: h.HasPrizes,
+	}, nil
+}
+
+func (s *Service) completeRestore(ctx context.Context, session *access.Session, x *extract) error {
+	h := session.Hunt()
+	if err := forEach(ctx, teamWorkers, x.Game.Journals, func(ctx context.Context, j game.BackupJournal) error {
+		return s.restoreJournal(ctx, h, j, x.Game.History)
+	}); err != nil {
+		return err
+	}
+	if x.Game.PastVisits.Visitors > 0 {
+		if err := s.importVisits(ctx, session, &x.Game.PastVisits); err != nil {
+			return err
+		}
+	}
+	if err := forEach(ctx, media.MaxTeamUploads, x.Blobs, func(ctx context.Context, b partition.Blob) error {
+		return step(ctx, func(ctx context.Context) error { return s.restoreFile(ctx, h.Ref(), x, b) })
+	}); err != nil {
+		return err
+	}
+	for _, n := range x.Notices {
+		if err := step(ctx, func(ctx context.Context) error {
+			_, err := s.meta.Propose(ctx, &controller.AddNotice{Hunt: h.Ref(), Notice: n})
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return step(ctx, func(ctx context.Context) error {
+		finish := &controller.AdvanceHunt{Hunt: h.Ref(), Past: h.Version, Restored: true}
+		after, err := s.catalog.Change(ctx, session.Act(), h.ID, finish)
+		if err == nil && after.Restoring {
+			return game.ErrRestoreInterrupted
+		}
+		return err
+	})
+}
+
+func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.BackupJournal, history []byte) error {
+	envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: j.Team}
+	for _, part := range j.Parts {
+		cmd := &game.RestoreTeam{Envelope: envelope, Part: part, IfVersion: h.Version}
+		send := func(ctx context.Context) error {
+			_, err := s.engine.Propose(ctx, command.Encode(admission.Bulk, cmd))
+			return err
+		}
+		err := step(ctx, send)
+		if fsm.KindOf(err) == fsm.PreconditionFailed {
+			cmd.History = history
+			err = step(ctx, send)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreFile skips a file that the backup lacks. It applies no quota, because the file was within one.
+func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract, b partition.Blob) error {
+	f := x.files[hex.EncodeToString(b.Hash[:])]
+	if found, err := query.Blob(ctx, s.engine, hunt, b.Owner, b.Hash); err != nil || len(found) > 0 || f == nil {
+		return err
+	}
+	content, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	_, err = s.engine.Blobs().Put(ctx, engine.Upload{
+		Hunt: hunt, Owner: b.Owner, Type: b.Type,
+		Quota: partition.BlobUsage{Files: math.MaxInt64, Bytes: math.MaxInt64},
+		Write: func(w io.Writer) error {
+			_, err := io.Copy(w, content)
+			return err
+		},
+	})
+	return err
+}

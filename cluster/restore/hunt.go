@@ -1,0 +1,46 @@
+package restore
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/store/blob"
+)
+
+// ReadHunt verifies an archive and returns one of its hunts, or NotFound. Besides that hunt, it holds one
+// partition in memory at a time. Reading the files needs an archive that can seek.
+func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup, *Summary, error) {
+	s.hunt = id
+	c, err := read(ctx, s, verify)
+	if err != nil {
+		return nil, nil, err
+	}
+	entry, ok := c.controller.Hunt(id)
+	if !ok || entry.Restoring {
+		return nil, nil, fsm.Errorf(fsm.NotFound, "the backup of %s has no hunt %.64q: use one from before the "+
+			`deletion; "cairn backup inspect" lists its hunts`, c.manifest.Started.UTC().Format(time.RFC3339), id)
+	}
+	entry.Backup = c.manifest.ID
+	b := &engine.HuntBackup{Entry: entry, Controller: c.controller, Cipher: atrest.New(c.secrets.DocumentKey)}
+	clear(c.needed)
+	for _, p := range c.partitions {
+		for _, h := range p.hunts {
+			if h.Hunt.ID != id || !c.current(h.Hunt) {
+				continue
+			}
+			b.States = append(b.States, p.hunt)
+			for _, ref := range h.Blobs {
+				if ref.Expires == 0 {
+					b.Blobs = append(b.Blobs, ref)
+					c.needed[ref.Hash] = ref.Size
+				}
+			}
+		}
+	}
+	b.ReadFiles = func(write func(blob.Hash, io.Reader) error) error { return c.readFiles(ctx, write) }
+	return b, c.summary(), nil
+}

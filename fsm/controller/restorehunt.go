@@ -1,0 +1,47 @@
+package controller
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/feature"
+)
+
+// RestoreHunt adds an entry of a backup's catalog as a new incarnation, which is Restoring until an AdvanceHunt
+// ends that. Its document must be uploaded as for CreateHunt. If the ID exists, the command returns that hunt if it
+// has the same Backup, and otherwise Conflict.
+type RestoreHunt struct {
+	Hunt Hunt `cbor:"1,keyasint,omitzero"`
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*RestoreHunt) FeatureLevel() feature.Level { return 2 }
+
+func (c *RestoreHunt) apply(t *tx) Result {
+	h := copyOf(&c.Hunt)
+	h.Incarnation = t.meta.NextHunt
+	h.Version++ // the versions continue, because journals and the ledgers of prizes refer to them
+	h.Restoring = true
+	if h.HasPrizes {
+		h.Recovered = h.Version
+	}
+	old := t.hunts.get(h.ID)
+	first := t.hunts.get(h.Series())
+	switch {
+	case !h.valid() || !validName(h.Backup):
+		return reject(fsm.Invalid, "the backup's entry for hunt %.80q is not valid", h.ID)
+	case old != nil && old.Backup == h.Backup:
+		return huntResult(old, false)
+	case old != nil:
+		return reject(fsm.Conflict, "hunt %s exists, and a restore never replaces a hunt: delete it first", h.ID)
+	case first != nil && first.Created > h.Created:
+		return reject(fsm.Conflict, "the printed sheets of hunt %s link to %s, which is now another hunt: "+
+			"delete that first", h.ID, first.ID)
+	case t.hunts.len() >= MaxHunts:
+		return rejected(errTooManyHunts)
+	}
+	if err := t.retain(h.Hash); err != nil {
+		return rejected(err)
+	}
+	t.meta.NextHunt++
+	t.storeHunt(h)
+	return huntResult(h, true)
+}

@@ -1,0 +1,146 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// With these limits a RestoreTeam fits in a log entry.
+const (
+	partBytes        = 48 << 10  // of the records after which a JournalPart ends
+	historyBytes     = 160 << 10 // the oldest revisions beyond it are dropped, as beyond state.MaxRevisionBytes
+	winnersPerRecord = 128
+)
+
+// Backup is what all partitions hold of one hunt, in a form that does not depend on their slots.
+type Backup struct {
+	History    []byte          `cbor:"1,keyasint,omitempty"` // see RestoreTeam
+	Journals   []BackupJournal `cbor:"2,keyasint,omitempty"`
+	Teams      int             `cbor:"3,keyasint,omitempty"` // the other journals are tombstones and ledgers
+	PastVisits view.Visits     `cbor:"4,keyasint,omitempty"`
+}
+
+// BackupJournal is a journal with its cells.
+type BackupJournal struct {
+	Team  fsm.TeamID    `cbor:"1,keyasint,omitempty"`
+	Parts []JournalPart `cbor:"2,keyasint,omitempty"`
+}
+
+// NewBackup merges the states of a hunt in its partitions. They have installed different versions, so each has its
+// own numbers for the clues. The result uses the longest history, with the clues of all.
+func NewBackup(states []partition.Hunt) (*Backup, error) {
+	b := new(Backup)
+	if len(states) == 0 {
+		return b, nil
+	}
+	merged := &slices.MaxFunc(states, compareHistories).(*hunt).Ruleset
+	for _, s := range states {
+		h := s.(*hunt)
+		var clues []ExcerptClue
+		for n, id := range h.Durable.Dict {
+			clues = append(clues, ExcerptClue{ID: id, Removed: true, Points: h.Durable.Kept[n]})
+		}
+		extended, err := withClues(merged, clues)
+		if err != nil {
+			return nil, err
+		}
+		merged = cmp.Or(extended, merged)
+		b.addPartition(h, merged.Number)
+	}
+	for history := merged.Durable; ; history.Revisions = history.Revisions[1:] {
+		b.History = wire.Marshal(storedState{Durable: wire.Marshal(&history)})
+		if len(b.History) <= historyBytes || len(history.Revisions) == 0 {
+			return b, nil
+		}
+	}
+}
+
+func compareHistories(a, b partition.Hunt) int {
+	x := &a.(*hunt).Durable
+	y := &b.(*hunt).Durable
+	return cmp.Or(cmp.Compare(len(x.Revisions), len(y.Revisions)), cmp.Compare(x.Opened, y.Opened))
+}
+
+func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
+	b.Teams += h.Teams.Len()
+	b.PastVisits.Add(&h.PastVisits)
+	renumber := field.Walker{ClueID: h.dictionaryID, Number: func(id fsm.ClueID) uint32 { return numbers[id] }}
+	for t := range h.AllTeams() {
+		records := recordsOf(t.Journal)
+		for i := range records {
+			rec := mustDecode(records[i])
+			for _, e := range rec.events {
+				e.fields(&renumber)
+			}
+			records[i].Data = marshal(rec)
+		}
+		b.addJournal(t.ID, records, t.Journal.Cells())
+	}
+	// Without its tombstone, the prize of a deleted team would go to the next team with its id.
+	for id, gone := range h.deleted.Scan {
+		b.addJournal(id, []partition.Record{recordOfEvent(gone)}, nil)
+	}
+	for owner, l := range h.ledgers.Scan { // a compacted ledger may not fit in an entry
+		e := l.unchanged()
+		records := []partition.Record{recordOfEvent(e)}
+		for winners := range slices.Chunk(l.winners.Values(), winnersPerRecord) {
+			e.winners = winners
+			records = append(records, recordOfEvent(e))
+		}
+		b.addJournal(owner, records, nil)
+	}
+}
+
+func recordOfEvent(e event) partition.Record {
+	return partition.Record{Kind: kindOf(kindOfEvent(e).command).number, Data: marshal(new(newRecord(0, e)))}
+}
+
+func (b *Backup) addJournal(id fsm.TeamID, records []partition.Record, cells []partition.Cell) {
+	j := BackupJournal{Team: id}
+	var first, size int
+	for i := range records {
+		size += len(wire.Marshal(&records[i]))
+		if size >= partBytes || i == len(records)-1 {
+			j.Parts = append(j.Parts, JournalPart{Offset: uint32(first), Records: records[first : i+1]})
+			first = i + 1
+			size = 0
+		}
+	}
+	for _, c := range cells {
+		j.Parts = append(j.Parts, JournalPart{Cell: &c})
+	}
+	b.Journals = append(b.Journals, j)
+}
+
+// Transfer prepares the journals for leaving or entering a cluster. It replaces every join code, including empty
+// ones, by the result of convert, and restarts the teams' retention periods at the given time.
+func (b *Backup) Transfer(at fsm.Time, convert func(joincode.Sealed) joincode.Sealed) error {
+	for _, j := range b.Journals {
+		for _, part := range j.Parts {
+			for i, stored := range part.Records {
+				var rec record
+				if err := unmarshal(stored.Data, &rec); err != nil {
+					return err
+				}
+				switch e := rec.events[0].(type) {
+				case *registered:
+					e.joinCode = convert(e.joinCode)
+					e.imported = at
+				case *tokenRotated:
+					e.joinCode = convert(e.joinCode)
+				case *joinCodeReplaced:
+					e.joinCode = convert(e.joinCode)
+				}
+				part.Records[i].Data = marshal(&rec)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package game
+
+import (
+	"cmp"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+func init() {
+	registerCommand[RestoreTeam](commandKind{number: 100, optionalKey: true, optionalTeam: true})
+}
+
+// RestoreTeam stores a part of a journal from a Backup; its result is a Rewritten. Parts must be sent in order, and
+// a repeated one has no effect. Unlike those of ImportTeam, the records are stored as they are, and are trusted like
+// a snapshot.
+//
+// A partition without teams first adopts History, whose dictionary the records use. If that is empty, the command
+// is PreconditionFailed. History is large, so it should be sent only after that error.
+type RestoreTeam struct {
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	Part               JournalPart `cbor:"1,keyasint,omitempty"`
+	History            []byte      `cbor:"2,keyasint,omitempty"`
+	// IfVersion must be the installed version, so that a delayed command cannot change a hunt that is in use again.
+	IfVersion uint64 `cbor:"3,keyasint,omitempty"`
+}
+
+// JournalPart has either records or a cell.
+type JournalPart struct {
+	Offset  uint32             `cbor:"1,keyasint,omitempty"` // the number of records that precede it
+	Records []partition.Record `cbor:"2,keyasint,omitempty"`
+	Cell    *partition.Cell    `cbor:"3,keyasint,omitempty"`
+}
+
+// ErrRestoreInterrupted means that a hunt got a new version while it was being restored.
+var ErrRestoreInterrupted = fsm.Errorf(fsm.Conflict, "the hunt changed during the restore; repeat it")
+
+// FeatureLevel implements feature.Leveled.
+func (*RestoreTeam) FeatureLevel() feature.Level { return 2 }
+
+func (cmd *RestoreTeam) validate() *fsm.Error {
+	if !fsm.ValidID(string(cmd.Team)) && !rules.IsPrizeOwner(cmd.Team) {
+		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
+	}
+	return nil
+}
+
+func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	existing := h.scratch.journal // t is nil for a tombstone or a ledger
+	known := int64(existing.Len()) - int64(cmd.Part.Offset)
+	switch c := cmd.Part.Cell; {
+	case cmd.IfVersion != h.Version || known < 0:
+		return record{}, ErrRestoreInterrupted
+	case c != nil:
+		rec := record{at: now, cell: c}
+		if t == nil || c.Name == "" || len(c.Writes) > partition.MaxCellWrites ||
+			existing.CellsSize()+rec.cellGrowth(t) > partition.MaxCells {
+			return record{}, fsm.Errorf(fsm.Invalid, "the state of a page of team %s is not valid", cmd.Team)
+		}
+		return rec, nil
+	case known >= int64(len(cmd.Part.Records)):
+		return record{}, nil
+	}
+	adopted, err := cmd.adoptedRules(h, now)
+	if err != nil {
+		return record{}, err
+	}
+	w := &rewrite{rules: adopted}
+	scratch := emptyHunt()
+	scratch.Ruleset = *cmp.Or(adopted, &h.Ruleset)
+	for i, stored := range append(recordsOf(existing), cmd.Part.Records[known:]...) {
+		if err := w.journal.AppendReserved(stored.Kind, string(stored.Key), stored.Data); err != nil {
+			return record{}, err
+		}
+		if err := scratch.fold(now, cmd.Team, &w.journal, true); err != nil {
+			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
+		}
+	}
+	return record{rewrite: w}, w.journal.Validate()
+}
+
+// adoptedRules returns the installed rules with cmd.History, or nil if the partition has adopted that already.
+func (cmd *RestoreTeam) adoptedRules(h *hunt, now fsm.Time) (*state.Ruleset, *fsm.Error) {
+	if h.Teams.Len() > 0 {
+		return nil, nil
+	}
+	if len(cmd.History) == 0 {
+		return nil, fsm.Errorf(fsm.PreconditionFailed, "the partition needs the history of the rules")
+	}
+	decoded, err := NewHunt(cmd.History)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "the history of the rules is not valid: %v", err)
+	}
+	next := decoded.(*hunt)
+	return &next.Ruleset, next.SetRules(now, h.Version, h.Rules)
+}
+
+func recordsOf(j *partition.Journal) (all []partition.Record) {
+	for i := range j.Len() {
+		all = append(all, j.At(i))
+	}
+	return all
+}

@@ -1,0 +1,101 @@
+package operator
+
+import (
+	"context"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/hunt/archive"
+	"cairn/cluster/restore"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/huntfiles"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func backupRestoreHunt(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "restore-hunt FILE HUNT",
+		Short: "Restore one deleted hunt into the running cluster",
+		Long: `Restore one hunt as the backup has it, with its teams, results, files and notices. Team
+cards and station sheets work again, but players must join again. The hunt's own staff
+tokens and its webhooks are not restored. Data that was erased after the backup returns.
+
+An existing hunt is never replaced. If the command is interrupted, the hunt cannot be used
+until it has been run again. "cairn backup inspect" lists the hunts of a backup.`,
+		Example: "  cairn backup restore-hunt monday.backup spring",
+	}
+	in := newBackupInput(a, cmd)
+	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+		// Reading a backup can take long, so a wrong address or token must fail first.
+		if _, err := client.Call(ctx, c, rest.ListBackups, nil, nil); err != nil {
+			return err
+		}
+		extract, err := os.CreateTemp("", "cairn-restore-")
+		if err != nil {
+			return err
+		}
+		if os.Remove(extract.Name()) != nil { // some systems cannot remove an open file
+			defer os.Remove(extract.Name())
+		}
+		defer extract.Close()
+		written := &command.CountingWriter{Writer: extract, Progress: func(int64) {}}
+		summary, err := in.extractHunt(ctx, args[0], fsm.HuntID(args[1]), written)
+		if err != nil {
+			return err
+		}
+		warnMissingFiles(a, summary)
+		in.begin("Uploading")
+		body := huntfiles.Observed{File: extract, Progress: func(n int64) {
+			in.progress(n, written.N)
+			if n == written.N {
+				in.line.Clear()
+				in.line.Printf("The cluster is storing the teams and files.")
+			}
+		}}
+		r, err := client.Call(ctx, c, rest.RestoreHunt, nil, io.NewSectionReader(body, 0, written.N))
+		in.line.Clear()
+		if err != nil {
+			return err
+		}
+		return a.Print(r, func(p *term.Page) { restoredHuntText(p, r, backupTime(summary)) })
+	})
+	return cmd
+}
+
+func (in *backupInput) extractHunt(
+	ctx context.Context, path string, id fsm.HuntID, out io.Writer,
+) (summary *restore.Summary, _ error) {
+	err := in.read(path, "Verifying", func(source restore.Source) error {
+		if _, ok := source.Archive.(io.Seeker); !ok {
+			return errNotSeekable
+		}
+		hunt, s, err := restore.ReadHunt(ctx, source, id)
+		if err != nil {
+			return err
+		}
+		summary = s
+		in.begin("Extracting")
+		return archive.WriteExtract(out, hunt)
+	})
+	return summary, err
+}
+
+func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string) {
+	if r.Restored {
+		p.Printf("Restored hunt %s with %s and %s, as of %s. Its state is %s.\n",
+			r.Hunt, term.Count(r.Teams, "team"), term.Count(r.Files, "file"), asOf, r.State)
+	} else {
+		p.Printf("Hunt %s has already been restored from this backup. Nothing was changed.\n", r.Hunt)
+	}
+	p.Printf("\nAfter a restore:\n")
+	p.Printf("  - Repeat the erasures, deletions of teams and changes of join codes since the backup.\n")
+	p.Printf("  - Players join again with their team cards. Invite the hunt's staff, and add its webhooks, again.\n")
+	if r.HasPrizes {
+		p.Printf("  - Prizes are suspended until \"cairn prize resume\". Use --skip for those won since the backup.\n")
+	}
+}
