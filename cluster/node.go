@@ -139,7 +139,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	for _, loop := range []func(context.Context){
 		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run, n.purgeLog,
 		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.awaitCopy, n.blobs.Run, n.backups.Run,
-		n.watchSpace, n.upgrades.Run, n.backups.ExpireUpgradeBackups, n.replicas.RecordSpreads,
+		n.watchSpace, n.upgrades.Run, n.backups.ExpireUpgradeBackups, n.backups.LogWarnings, n.replicas.RecordSpreads,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}

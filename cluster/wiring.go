@@ -137,9 +137,8 @@ func (n *Node) buildControlPlane() {
 	})
 	n.admin = admin.New(admin.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas,
-		Diverged:    n.conf.Events.Diverged,
-		BackupEvery: n.conf.Backups.Every,
-		Split:       n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
+		Diverged: n.conf.Events.Diverged,
+		Split:    n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.backups = backup.New(n.ctx, backup.Config{
 		Dir: n.conf.Dir, Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs,
@@ -155,6 +154,7 @@ func (n *Node) buildControlPlane() {
 // warnings returns the problems that only this node can observe.
 func (n *Node) warnings() []heartbeat.Warning {
 	warnings := append(n.logTimes.warnings(), n.foreign.Warnings()...)
+	warnings = append(warnings, n.backups.Warnings()...)
 	if n.quarantined.Load() {
 		warnings = append(warnings, heartbeat.Warning{
 			Code: "quarantine",

@@ -14,7 +14,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/heartbeat"
@@ -39,9 +38,7 @@ type Config struct {
 	// each one that succeeds.
 	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
 	DidSplit func(reason string)
-	// BackupEvery is the interval of scheduled backups, or 0 without a schedule.
-	BackupEvery time.Duration
-	Log         *slog.Logger
+	Log      *slog.Logger
 }
 
 // Service executes the operator's commands. It is safe for concurrent use.
@@ -55,15 +52,13 @@ type Service struct {
 	splitter func(context.Context, controller.Partition, fsm.Slot) error
 	didSplit func(reason string)
 	log      *slog.Logger
-
-	backupEvery time.Duration
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(c Config) *Service {
 	s := &Service{
 		meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas,
-		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log, backupEvery: c.BackupEvery,
+		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log,
 	}
 	markerMethod.Handle(c.Router, s.serveMarker)
 	hashMethod.Handle(c.Router, s.serveHash)

@@ -3,7 +3,6 @@ package admin
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm/controller"
@@ -28,7 +27,6 @@ func (s *Service) diagnose(v *View, table heartbeat.Table) {
 	v.checkDisks(table)
 	v.checkNodes(table)
 	v.checkStores(table)
-	v.checkBackups(s.backupEvery)
 	v.checkUpgrade()
 }
 
@@ -120,23 +118,6 @@ func (v *View) addStore(node string, reported heartbeat.Store) {
 	if reported.Error != "" {
 		s.Failing = append(s.Failing, node)
 		s.Error = reported.Error
-	}
-}
-
-// checkBackups warns only if there is a schedule. The failure of any other backup is reported to
-// its client.
-func (v *View) checkBackups(every time.Duration) {
-	if every == 0 {
-		return
-	}
-	catalog := v.State.Backups()
-	last, ok := catalog.Last(func(*controller.Backup) bool { return true })
-	switch {
-	case catalog.LastFailure.At > last.Finished:
-		v.warn("backup_failed", "The latest backup failed: %s.", catalog.LastFailure.Cause)
-	case ok && v.Now.Std().Sub(last.Finished.Std()) > 2*every:
-		v.warn("backup_overdue", "There has been no backup for two intervals of the schedule. "+
-			"Check that every node has --backup-to: only the controller's leader takes backups.")
 	}
 }
 

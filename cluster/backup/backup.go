@@ -17,7 +17,8 @@
 //     that they refer to, unless the hunt was deleted in between.
 //  3. A referenced file is marked as missing only if every live member, or the object store, denies
 //     having it. Any other failure to read it fails the backup.
-//  4. The catalog records a backup only after its destination has accepted the last byte.
+//  4. The catalog records a backup only after its destination has accepted the last byte. A scheduled
+//     one must also have been read back, and retention runs only after that.
 //  5. A leader writes one backup at a time. If it loses the leadership it finishes that one, which
 //     stays correct, because a leader that changes often would otherwise complete none.
 package backup
@@ -30,6 +31,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -82,6 +84,8 @@ type Service struct {
 	conf    Config
 	ctx     context.Context
 	writing chan struct{} // semaphore of capacity 1
+	// failure is why the last scheduled backup failed. It is nil after a success, and on a follower.
+	failure atomic.Pointer[string]
 }
 
 // New returns a Service and registers its methods. Its streams end with ctx.

@@ -61,6 +61,11 @@ func (d Directory) Upload(_ context.Context, name string, content io.Reader) err
 	return store.OS{}.SyncDir(string(d))
 }
 
+// Open implements Destination.
+func (d Directory) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {
+	return os.Open(filepath.Join(string(d), name))
+}
+
 // removePartials ignores errors: the next backup tries again.
 func (d Directory) removePartials() {
 	entries, _ := os.ReadDir(string(d))

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +23,8 @@ const (
 	firstRetry = 10 * time.Second
 	// destinationTimeout is how long a destination may make no progress.
 	destinationTimeout = 5 * time.Minute
+	// readBackStep is the number of bytes that count as progress when an archive is read back.
+	readBackStep = 1 << 20
 )
 
 // Destination is a directory, or a prefix in a bucket.
@@ -30,6 +33,8 @@ type Destination interface {
 	URL() string
 	// Upload stores content under a name, durably and atomically. It stores nothing if reading fails.
 	Upload(ctx context.Context, name string, content io.Reader) error
+	// Open returns the content of a name, or fs.ErrNotExist. Reads may fail once ctx has ended.
+	Open(ctx context.Context, name string) (io.ReadSeekCloser, error)
 	// List yields the names that have the prefix and are greater than after, in ascending order.
 	List(ctx context.Context, prefix, after string) iter.Seq2[string, error]
 	// Delete deletes a name, if it exists.
@@ -46,6 +51,8 @@ type Schedule struct {
 	Keep int
 	// Recipients are age public keys. Without any, archives are not encrypted.
 	Recipients []string
+	// Declined means that To is nil on purpose, which needs no warning.
+	Declined bool
 }
 
 // Run takes the scheduled backups while this node leads the controller, until ctx ends. The catalog
@@ -62,6 +69,9 @@ func (s *Service) Run(ctx context.Context) {
 			return
 		case <-s.conf.Clock.Tick(checkInterval):
 		}
+		if !s.conf.Meta.Raft().Leads() {
+			s.failure.Store(nil)
+		}
 		// The second check sees what the previous leader has recorded.
 		if time.Now().Before(retryAt) || !s.due() || s.conf.Meta.ReadIndex(ctx) != nil || !s.due() {
 			continue
@@ -70,11 +80,13 @@ func (s *Service) Run(ctx context.Context) {
 		switch err := s.takeScheduled(ctx, s.conf.Schedule, id); {
 		case err == nil:
 			delay = 0
+			s.failure.Store(nil)
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded:
 			delay = min(max(2*delay, firstRetry), s.conf.Schedule.Every)
 			retryAt = time.Now().Add(delay)
 			s.conf.Log.Error("the scheduled backup failed", "to", s.conf.Schedule.To.URL(),
 				"retry_in", delay, "err", err)
+			s.failure.Store(new(err.Error()))
 			s.recordFailure(ctx, id, err)
 		}
 	}
@@ -107,6 +119,12 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	if err != nil {
 		return err
 	}
+	if err := readBack(ctx, schedule.To, name, entry); err != nil {
+		// Otherwise a restore would select this archive, and retention would count it.
+		ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
+		defer cancel()
+		return errors.Join(fmt.Errorf("read %s back: %w", name, err), schedule.To.Delete(ctx, name))
+	}
 	entry.Destination = schedule.To.URL()
 	if err := s.propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
 		return err
@@ -115,6 +133,37 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	defer cancel()
 	if err := prune(ctx, schedule, s.conf.Meta.State().Cluster(), s.conf.Meta.State().Backups(), entry.ID); err != nil {
 		return fmt.Errorf("backup %s is complete, but older ones cannot be deleted: %w", entry.ID, err)
+	}
+	return nil
+}
+
+// readBack checks that a destination returns the bytes that were written, which needs no private
+// key. It reads them once, at up to maxRate, and in constant memory.
+func readBack(ctx context.Context, from Destination, name string, written controller.Backup) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	timer := time.AfterFunc(destinationTimeout, func() { cancel(errors.New("the destination does not respond")) })
+	defer timer.Stop()
+	archive, err := from.Open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	var size int64
+	hash := sha256.New()
+	out := io.MultiWriter(hash, &throttle{total: &size})
+	for err == nil && size <= written.Size {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		timer.Reset(destinationTimeout)
+		_, err = io.CopyN(out, archive, readBackStep)
+	}
+	if err != nil && err != io.EOF {
+		return err
+	}
+	if [sha256.Size]byte(hash.Sum(nil)) != written.Hash {
+		return fmt.Errorf("its %d bytes differ from the %d that were written", size, written.Size)
 	}
 	return nil
 }
@@ -133,17 +182,40 @@ func (w watchedReader) Read(p []byte) (int, error) {
 
 // FileName returns the name of a scheduled backup in its destination.
 func FileName(cluster, id string, encrypted bool) string {
-	name := namePrefix(cluster) + id + ".backup"
+	name := namePrefix + cluster + "-" + id + ".backup"
 	if encrypted {
 		name += ".age"
 	}
 	return name
 }
 
-func namePrefix(cluster string) string { return "cairn-" + cluster + "-" }
+const namePrefix = "cairn-"
 
-// nameSuffix matches what follows namePrefix in a FileName, and captures the ID.
-var nameSuffix = regexp.MustCompile(`^(\d{8}T\d{6}Z-[a-z2-7]{6})\.backup(\.age)?$`)
+// namePattern matches a FileName, and captures its arguments.
+var namePattern = regexp.MustCompile(`^` + namePrefix + `(\w+)-(\d{8}T\d{6}Z-[a-z2-7]{6})\.backup(\.age)?$`)
+
+// Archive is a scheduled backup in a destination, as its name describes it.
+type Archive struct {
+	Name      string `json:"name"`
+	Cluster   string `json:"cluster"`
+	ID        string `json:"id"`
+	Encrypted bool   `json:"encrypted"`
+}
+
+// List returns the scheduled backups of all clusters in a destination, the oldest first.
+func List(ctx context.Context, d Destination) ([]Archive, error) {
+	archives := []Archive{}
+	for name, err := range d.List(ctx, namePrefix, "") {
+		if err != nil {
+			return nil, err
+		}
+		if m := namePattern.FindStringSubmatch(name); m != nil {
+			archives = append(archives, Archive{Name: name, Cluster: m[1], ID: m[2], Encrypted: m[3] != ""})
+		}
+	}
+	slices.SortFunc(archives, func(a, b Archive) int { return strings.Compare(a.ID, b.ID) })
+	return archives, ctx.Err()
+}
 
 // prune deletes the cluster's oldest archives beyond Schedule.Keep. It deletes neither the one just
 // written, which a clock that was set back makes look old, nor the last one without lost files.
@@ -152,14 +224,14 @@ func prune(ctx context.Context, schedule Schedule, cluster string, catalog contr
 	complete, _ := catalog.Last(func(b *controller.Backup) bool {
 		return b.Destination == schedule.To.URL() && b.Lost == 0
 	})
+	archives, err := List(ctx, schedule.To)
+	if err != nil {
+		return err
+	}
 	var older []string
-	for name, err := range schedule.To.List(ctx, namePrefix(cluster), "") {
-		if err != nil {
-			return err
-		}
-		m := nameSuffix.FindStringSubmatch(strings.TrimPrefix(name, namePrefix(cluster)))
-		if m != nil && m[1] != written {
-			older = append(older, name)
+	for _, a := range archives {
+		if a.Cluster == cluster && a.ID != written {
+			older = append(older, a.Name)
 		}
 	}
 	// Archives that are dated after the newest one go first, or they would displace the recent ones.
@@ -179,12 +251,13 @@ type Stats struct {
 	Every    time.Duration     // of this node's schedule; zero without one
 	Last     controller.Backup // zero if there is none
 	Failures uint64
+	Failing  bool // this node leads the controller, and its last scheduled backup failed
 }
 
 // Stats returns the current values.
 func (s *Service) Stats() Stats {
 	catalog := s.conf.Meta.State().Backups()
-	stats := Stats{Every: s.conf.Schedule.Every, Failures: catalog.Failures}
+	stats := Stats{Every: s.conf.Schedule.Every, Failures: catalog.Failures, Failing: s.failure.Load() != nil}
 	if n := len(catalog.Entries); n > 0 {
 		stats.Last = catalog.Entries[n-1]
 	}

@@ -183,6 +183,9 @@ func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 // Hunts returns the catalog sorted by ID.
 func (s *State) Hunts() []Hunt { return s.hunts.values() }
 
+// HuntCount returns the length of Hunts without copying them.
+func (s *State) HuntCount() int { return len(s.hunts.rows) }
+
 // Deleted returns the deleted hunts that are not yet forgotten, sorted by incarnation. Their
 // Transitioned field is the time of deletion.
 func (s *State) Deleted() []Hunt { return s.deleted.values() }

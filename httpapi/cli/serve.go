@@ -363,15 +363,13 @@ const (
 // backupFlags declares the flags of serve for scheduled backups.
 func backupFlags(f *pflag.FlagSet, b *server.Backups) {
 	f.StringVar(&b.To, "backup-to", "",
-		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node")
+		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node; "+
+			`"none" turns off the warning that there are no backups`)
 	f.DurationVar(&b.Every, "backup-every", DefaultBackupEvery, "time between scheduled backups")
 	f.IntVar(&b.Keep, "backup-keep", DefaultBackupKeep, "keep the newest `N` scheduled backups")
 	f.StringSliceVar(&b.Recipients, "backup-recipient", nil,
 		"encrypt scheduled backups to the age public `KEY[,KEY...]`")
-	f.StringVar(&b.Endpoint,
-		"backup-endpoint", "", "`URL` of the S3 server for backups (default: AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&b.Region,
-		"backup-region", "", "`REGION` of the bucket for backups (default: AWS_REGION, or ask the server)")
+	command.BackupServerFlags(f, &b.Endpoint, &b.Region)
 }
 
 // notGraphic reports whether r is invisible.

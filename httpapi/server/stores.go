@@ -33,7 +33,8 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		s.objects = bucket
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check})
 	}
-	if b := conf.Backups; b.To != "" {
+	s.backups.Declined = conf.Backups.To == NoBackups
+	if b := conf.Backups; b.scheduled() {
 		to, err := b.destination()
 		if err != nil {
 			return s, fmt.Errorf("--backup-to: %w", err)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -362,5 +363,120 @@ func TestScheduledBackups(t *testing.T) {
 				t.Errorf("%s reports %+v", sn.name, stats)
 			}
 		}
+	})
+}
+
+// corruptingDirectory accepts an upload, and then stores what corrupt makes of it.
+type corruptingDirectory struct {
+	backup.Directory
+	corrupt atomic.Pointer[func([]byte) []byte]
+}
+
+func (d *corruptingDirectory) Upload(ctx context.Context, name string, content io.Reader) error {
+	archive, err := io.ReadAll(content)
+	if err != nil {
+		return err
+	}
+	if corrupt := d.corrupt.Load(); corrupt != nil {
+		archive = (*corrupt)(archive)
+	}
+	if archive == nil {
+		return nil
+	}
+	return d.Directory.Upload(ctx, name, bytes.NewReader(archive))
+}
+
+// TestBackupsAreReadBack encrypts to a key that the node lacks.
+func TestBackupsAreReadBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const every = 10 * time.Second
+		dir := &corruptingDirectory{Directory: backup.Directory(t.TempDir())}
+		identity, _ := age.GenerateX25519Identity()
+		s := newSimTuned(t, 1, 1, func(_ *simNode, c *cluster.Config) {
+			c.Backups = backup.Schedule{
+				To: dir, Every: every, Keep: 1, Recipients: []string{identity.Recipient().String()},
+			}
+		})
+		defer s.close()
+		// await returns between two backups, once the catalog has changed.
+		await := func() controller.Backups {
+			before := s.backupCatalog()
+			for range 3 * every / time.Second {
+				time.Sleep(time.Second)
+				if c := s.backupCatalog(); len(c.Entries) > len(before.Entries) || c.Failures > before.Failures {
+					break
+				}
+			}
+			time.Sleep(every / 3)
+			return s.backupCatalog()
+		}
+		good := await().Entries
+		for name, corrupt := range map[string]func([]byte) []byte{
+			"lost":      func([]byte) []byte { return nil },
+			"truncated": func(b []byte) []byte { return b[:len(b)-1] },
+			"extended":  func(b []byte) []byte { return append(b, 0) },
+			"altered":   func(b []byte) []byte { return append(b[:len(b)-1], ^b[len(b)-1]) },
+		} {
+			dir.corrupt.Store(&corrupt)
+			c := await()
+			stored, _ := backup.List(t.Context(), dir)
+			if len(c.Entries) != len(good) || len(stored) != 1 || stored[0].ID != good[len(good)-1].ID ||
+				!strings.Contains(c.LastFailure.Cause, " back: ") {
+				t.Fatalf("%s: the directory has %v, and the catalog is %+v", name, stored, c)
+			}
+		}
+		if _, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard); err != nil {
+			t.Fatal(err)
+		}
+		s.expectBackupWarnings("backup_failed "+s.nodes[0].name, "backup_overdue "+s.nodes[0].name)
+		if !s.live(0).Gauges().Backups.Failing {
+			t.Error("the gauge does not show the failure")
+		}
+		dir.corrupt.Store(nil)
+		await()
+		s.expectBackupWarnings()
+	})
+}
+
+// expectBackupWarnings requires that every node reports the given codes, each followed by its nodes.
+func (s *sim) expectBackupWarnings(want ...string) {
+	s.t.Helper()
+	time.Sleep(3 * time.Second) // for the heartbeats
+	for _, sn := range s.nodes {
+		view, err := sn.node.Admin().View(s.t.Context())
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		var got []string
+		for _, w := range view.Warnings {
+			nodes, _, _ := strings.Cut(w.Message, ":")
+			got = append(got, w.Code+" "+nodes)
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
+			s.t.Errorf("%s warns of %q, not %q", sn.name, got, want)
+		}
+	}
+}
+
+// TestBackupWarnings gives each node another schedule.
+func TestBackupWarnings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		schedules := []backup.Schedule{{To: backup.Directory(t.TempDir()), Every: time.Hour, Keep: 1}, {}, {Declined: true}}
+		var mu sync.Mutex
+		var names []string
+		s := newSimTuned(t, 3, 1, func(sn *simNode, c *cluster.Config) {
+			mu.Lock()
+			defer mu.Unlock()
+			c.Backups = schedules[len(names)]
+			names = append(names, sn.name)
+		})
+		defer s.close()
+		unencrypted := "backup_unencrypted " + names[0]
+		s.expectBackupWarnings(unencrypted)
+		s.create(1)
+		s.expectBackupWarnings("backup_absent "+names[1], unencrypted)
+		s.backUp(0, &interruptedBuffer{})
+		s.expectBackupWarnings(unencrypted)
 	})
 }

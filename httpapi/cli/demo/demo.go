@@ -106,7 +106,8 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 	defer site.listener.Close()
 	fmt.Fprintf(a.Stderr, "Starting %s ...\n", term.Count(flags.nodes, "node"))
 	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{
-		Nodes: flags.nodes, Flags: []string{"--public-url", site.public, "--proxy", "127.0.0.1/32"},
+		Nodes: flags.nodes,
+		Flags: []string{"--public-url", site.public, "--proxy", "127.0.0.1/32", "--backup-to", "none"},
 	})
 	if err != nil {
 		return err

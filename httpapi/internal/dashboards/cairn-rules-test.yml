@@ -730,6 +730,18 @@ tests:
         eval_time: 3h20m
         exp_samples: [{labels: '{alertname="CairnBackupTooOld",severity="warning"}', value: 1}]
 
+  - name: CairnBackupFailing # a retry repairs the first failure, but not the second
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x60}
+      - {series: 'cairn_backup_failing{job="cairn",instance="a"}', values: 1x4 0x14 1x40}
+      - {series: 'cairn_backup_failing{job="cairn",instance="b"}', values: 0x60}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30m}
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="CairnBackupFailing",severity="warning"}', value: 1}]
+
   - name: CairnBackupIncomplete
     interval: 1m
     input_series:

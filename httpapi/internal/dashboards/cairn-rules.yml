@@ -398,6 +398,15 @@ groups:
           description: >-
             If the cluster's disks are lost now, so is everything since the last backup. "cairn backup list" shows the cause of
             the last failure. If there is none, check that every node has --backup-to: only the controller's leader takes backups.
+      - alert: CairnBackupFailing
+        expr: max by (job) (cairn_backup_failing) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backups of {{ $labels.job }} are failing"
+          description: >-
+            A backup cannot be written, differs when it is read back, or older ones cannot be deleted. The earlier backups are
+            kept. "cairn backup list" shows the cause.
       - alert: CairnBackupIncomplete
         expr: min by (job) (cairn_backup_lost_files) > 0
         for: 5m

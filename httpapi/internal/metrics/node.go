@@ -192,6 +192,8 @@ var (
 		"Time between scheduled backups, as set on this node; 0 without a schedule.")
 	descBackupFailures = desc("cairn_backup_failures_total",
 		"Failed backups of the cluster. All nodes report the same count.")
+	descBackupFailing = desc("cairn_backup_failing",
+		"1 on the controller's leader if its last scheduled backup or its read-back failed, otherwise 0.")
 	descBackupSize = desc("cairn_backup_size_bytes", "Size of the last complete backup.")
 	descBackupLost = desc("cairn_backup_lost_files",
 		"Uploaded files that the last complete backup lacks because the cluster had no copy.")
@@ -203,7 +205,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
 		descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
-		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
+		descBackupTime, descBackupEvery, descBackupFailures, descBackupFailing, descBackupSize, descBackupLost,
 	} {
 		ch <- d
 	}
@@ -256,6 +258,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descBackupEvery, g.Backups.Every.Seconds())
 	gauge(descBackupSize, float64(g.Backups.Last.Size))
 	gauge(descBackupLost, float64(g.Backups.Last.Lost))
+	gauge(descBackupFailing, boolValue(g.Backups.Failing))
 	count(descBackupFailures, g.Backups.Failures)
 	count(descSent, g.Messages)
 	count(descWrites, g.Writes)

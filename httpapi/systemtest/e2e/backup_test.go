@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -184,5 +185,36 @@ func TestBackupsInS3(t *testing.T) {
 		if !bytes.Contains(metrics, []byte(want)) {
 			t.Errorf("the metrics lack %q", want)
 		}
+	}
+	c.Kill(0)
+	restoreFromS3(t, bucket, endpoint, identity, foreign)
+}
+
+// restoreFromS3 needs backups of huntWithLargeFile in s3://media/backups, and one of a foreign cluster.
+func restoreFromS3(t *testing.T, bucket *s3.Store, endpoint string, identity *age.X25519Identity, foreign string) {
+	const prefix = "s3://media/backups"
+	key := filepath.Join(t.TempDir(), "backup.key")
+	if err := os.WriteFile(key, []byte(identity.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(code int, want string, args ...string) string {
+		t.Helper()
+		res := runCommand(t, []string{"CAIRN_BACKUP_ENDPOINT=" + endpoint}, append([]string{"backup"}, args...)...)
+		if res.code != code || !strings.Contains(res.stdout+res.stderr, want) {
+			t.Fatalf("backup %q does not print %q: %+v", args, want, res)
+		}
+		return res.stdout
+	}
+	newest := regexp.MustCompile(`s3://\S+`).FindString(expect(0, foreign, "list", prefix))
+	expect(0, "1 (40", "inspect", newest, "--identity", key)
+	expect(2, "does not exist", "verify", prefix+"/typo.backup")
+	expect(1, "has no scheduled backups", "verify", "s3://media")
+	expect(1, "has backups of 2 clusters", "verify", prefix)
+	if err := bucket.Delete(t.Context(), foreign); err != nil {
+		t.Fatal(err)
+	}
+	report := expect(0, "The newest backup is "+newest, "restore", prefix+"/", "--identity", key, "--data", t.TempDir())
+	if !strings.Contains(report, "Restored 1 hunt, 0 teams and 1 file") {
+		t.Error(report)
 	}
 }

@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import type { Schemas, Team } from '../src/data/model';
 import { expect, test } from './fixtures';
 
@@ -149,6 +151,7 @@ test('the cluster page shows storage and warnings', async ({ cluster, organizer 
   json.stores = [{ use: 'media', url: 's3://photos', state: 'failing' }];
   json.warnings = [
     { code: 'disk_full', message: 'The disk is full on n1.' },
+    { code: 'backup_unencrypted', message: 'n1: Scheduled backups are not encrypted.' },
     { code: 'unknown', message: 'A warning from a later release.' },
   ];
   await page.route(/\/v1\/cluster\?/, (route) => route.fulfill({ json }));
@@ -159,6 +162,39 @@ test('the cluster page shows storage and warnings', async ({ cluster, organizer 
   await desktop.audit('console-cluster-warnings');
   await page.setViewportSize({ width: 390, height: 844 });
   await desktop.audit('console-cluster-warnings-phone');
+});
+
+test('an admin downloads a backup, but never a truncated one', async ({ cluster, organizer }) => {
+  const desktop = await organizer('/cluster/backups', { token: cluster.adminToken });
+  const { page } = desktop;
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const downloads: string[] = [];
+  page.on('download', (download) => downloads.push(download.suggestedFilename()));
+
+  await button('Download a backup').click();
+  await page.getByLabel('Encryption key').fill('AGE-SECRET-KEY-1PRIVATE');
+  await button('Download').click();
+  await expect(page.getByRole('alert')).toContainText('Enter a public key');
+  await page.getByLabel('Encryption key').clear();
+
+  // A proxy drops the last byte, and ends the response normally.
+  const route = /\/v1\/cluster\/backups\?/;
+  await page.route(route, async (intercepted) => {
+    if (intercepted.request().method() !== 'POST') return intercepted.continue();
+    const response = await intercepted.fetch();
+    const headers = { 'Cairn-Backup-Id': response.headers()['cairn-backup-id']! };
+    await intercepted.fulfill({ headers, body: (await response.body()).subarray(0, -1) });
+  });
+  await button('Download').click();
+  await expect(page.getByRole('alert')).toContainText('nothing was saved');
+  await page.unroute(route);
+
+  const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
+  const [entry] = (await cluster.api<Schemas['Backups']>('GET', '/cluster/backups')).backups;
+  expect(hash('sha256', readFileSync(await download.path()))).toBe(entry!.sha256);
+  expect(downloads).toEqual([`cairn-${entry!.id}.backup`]);
+  await expect(page.getByText(`cairn backup restore ${downloads[0]}`)).toBeVisible();
+  await desktop.audit('console-backups');
 });
 
 test('an admin manages tokens, and watches the cluster fail', async ({ cluster, organizer }) => {

@@ -187,6 +187,20 @@ func (s *Store) Get(ctx context.Context, key string, to io.Writer) error {
 	return translate(err)
 }
 
+// Open returns an object, or fs.ErrNotExist. Sequential reads share one request. They fail once ctx
+// has ended, or after a Seek if the object has been replaced.
+func (s *Store) Open(ctx context.Context, key string) (io.ReadSeekCloser, error) {
+	object, err := s.client.GetObject(ctx, s.bucket, s.prefix+key, minio.GetObjectOptions{})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := object.Stat(); err != nil {
+		object.Close()
+		return nil, translate(err)
+	}
+	return object, nil
+}
+
 // Delete deletes an object, if it exists.
 func (s *Store) Delete(ctx context.Context, key string) error {
 	return s.client.RemoveObject(ctx, s.bucket, s.prefix+key, minio.RemoveObjectOptions{})

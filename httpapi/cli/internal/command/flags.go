@@ -31,3 +31,14 @@ func ParseSince(text string) (time.Time, error) {
 	}
 	return t, nil
 }
+
+// BackupServerFlags declares the settings that locate the S3 server for backups.
+func BackupServerFlags(f *pflag.FlagSet, endpoint, region *string) {
+	f.StringVar(endpoint,
+		"backup-endpoint", "", "`URL` of the S3 server for backups (default: AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(region,
+		"backup-region", "", "`REGION` of the bucket for backups (default: AWS_REGION, or ask the server)")
+	for _, name := range []string{"backup-endpoint", "backup-region"} {
+		f.Lookup(name).Annotations = map[string][]string{SettingName: {name}}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/server"
 	"cairn/store"
 	"cairn/store/backup"
 )
@@ -166,14 +168,17 @@ func checkBackup(file io.Reader, entry *rest.Backup) error {
 
 func backupList(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.ListBackups, &cobra.Command{
-		Use:   "list",
+		Use:   "list [DESTINATION]",
 		Short: "List the cluster's backups",
 		Long: `List the last 100 backups, the newest first, and the last failure. The list is a record
 of what was written: retention may have deleted an archive since. A path is on the node
-that is named beside it. -o json adds each archive's SHA-256.`,
-		Example: "  cairn backup list",
+that is named beside it. -o json adds each archive's SHA-256.
+
+With the directory or s3://BUCKET[/PREFIX] of --backup-to, list the scheduled backups that
+are there now. This needs no cluster.`,
+		Example: "  cairn backup list\n  cairn backup list s3://bucket/cairn",
 	})
-	return withNames(c, func(catalog *rest.Backups, name map[fsm.NodeID]string) error {
+	cmd := withNames(c, func(catalog *rest.Backups, name map[fsm.NodeID]string) error {
 		return a.Print(catalog, func(p *term.Page) {
 			t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
 			for _, b := range catalog.Backups {
@@ -189,6 +194,32 @@ that is named beside it. -o json adds each archive's SHA-256.`,
 					term.Printable(f.Cause))
 			}
 		})
+	})
+	var stored server.Backups
+	command.BackupServerFlags(cmd.Flags(), &stored.Endpoint, &stored.Region)
+	listCatalog := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return listCatalog(cmd, args)
+		}
+		stored.To = args[0]
+		return listDestination(cmd.Context(), a, stored)
+	}
+	return cmd
+}
+
+func listDestination(ctx context.Context, a *command.App, stored server.Backups) error {
+	archives, err := stored.List(ctx)
+	if err != nil {
+		return err
+	}
+	slices.Reverse(archives)
+	return a.Print(map[string]any{"backups": archives}, func(p *term.Page) {
+		t := term.NewTable("=ID", "ENCRYPTED", "=LOCATION")
+		for _, archive := range archives {
+			t.Add(archive.ID, archive.Encrypted, stored.Location(archive))
+		}
+		p.Table(t)
 	})
 }
 

@@ -5,15 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"strings"
+	"io/fs"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/restore"
 	"cairn/httpapi/cli/internal/command"
-	"cairn/httpapi/cli/internal/huntfiles"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
 	"cairn/store/backup"
@@ -22,9 +20,17 @@ import (
 // maxMissingShown is the number of missing files that a warning names.
 const maxMissingShown = 10
 
+// backupSources is the help for the argument that backupInput reads.
+const backupSources = `
+
+FILE may also be s3://BUCKET/KEY, or the directory or s3://BUCKET[/PREFIX] of --backup-to,
+which selects the newest backup there.`
+
 // backupInput reads the archive of an offline command, and shows the progress.
 type backupInput struct {
 	app        *command.App
+	cmd        *cobra.Command
+	from       server.Backups
 	identities []string
 
 	line  *term.StatusLine
@@ -33,7 +39,8 @@ type backupInput struct {
 }
 
 func newBackupInput(a *command.App, cmd *cobra.Command) *backupInput {
-	in := &backupInput{app: a}
+	in := &backupInput{app: a, cmd: cmd}
+	command.BackupServerFlags(cmd.Flags(), &in.from.Endpoint, &in.from.Region)
 	cmd.Flags().StringArrayVar(&in.identities, "identity", nil,
 		"decrypt with the age private key in `FILE`; may be repeated")
 	return in
@@ -52,27 +59,52 @@ func (in *backupInput) progress(offset, size int64) {
 	})
 }
 
-// read passes the archive at path, or standard input for "-", to use. It can seek only in a regular file.
+// seekableArchive reports the progress of each pass over an archive.
+type seekableArchive struct {
+	archive  io.ReadSeeker
+	offset   int64
+	progress func(offset int64)
+}
+
+func (s *seekableArchive) Read(p []byte) (int, error) {
+	n, err := s.archive.Read(p)
+	s.offset += int64(n)
+	s.progress(s.offset)
+	return n, err
+}
+
+func (s *seekableArchive) Seek(offset int64, whence int) (_ int64, err error) {
+	s.offset, err = s.archive.Seek(offset, whence)
+	return s.offset, err
+}
+
+// read passes an archive to use. path is what server.Backups.Open accepts, or "-" for standard input.
+// The archive can seek unless it is that or a pipe.
 func (in *backupInput) read(path, verb string, use func(restore.Source) error) error {
 	in.line = in.app.StatusLine()
 	defer in.line.Clear()
 	in.begin(verb)
 	counter := &command.CountingWriter{Writer: io.Discard, Progress: func(n int64) { in.progress(n, 0) }}
 	archive := io.TeeReader(in.app.Stdin, counter)
-	if strings.HasPrefix(path, "s3://") {
-		return command.Usagef("%s is not a local file: download it first, for example with \"aws s3 cp\"", path)
-	}
 	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
+		in.from.To = path
+		f, location, err := in.from.Open(in.cmd.Context())
+		if errors.Is(err, fs.ErrNotExist) {
 			return command.Usagef("%w", err)
 		}
+		if err != nil {
+			return err
+		}
 		defer f.Close()
+		if location != path {
+			in.line.Printf("The newest backup is %s", location)
+		}
 		archive = io.TeeReader(f, counter)
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			archive = io.NewSectionReader(huntfiles.Observed{
-				File: f, Progress: func(n int64) { in.progress(n, info.Size()) },
-			}, 0, info.Size())
+		if size, err := f.Seek(0, io.SeekEnd); err == nil {
+			if _, err := f.Seek(0, io.SeekStart); err != nil {
+				return err
+			}
+			archive = &seekableArchive{archive: f, progress: func(n int64) { in.progress(n, size) }}
 		}
 	}
 	source, err := server.BackupSource(archive, in.identities)
@@ -111,7 +143,7 @@ func backupInspect(a *command.App) *cobra.Command {
 		Use:   "inspect FILE",
 		Short: "Show what a backup holds",
 		Long: `Show where and when a backup was taken, and its hunts. It needs no cluster. It does not
-read the uploaded files; "cairn backup verify" does. FILE may be - for standard input.`,
+read the uploaded files; "cairn backup verify" does. FILE may be - for standard input.` + backupSources,
 		Example: "  cairn backup inspect spring.backup",
 	}, "Reading", restore.Inspect, backupText)
 }
@@ -141,7 +173,7 @@ func backupVerify(a *command.App) *cobra.Command {
 build, that no partition is missing, and that every uploaded file is present. It needs no
 cluster and writes nothing. FILE may be - for standard input.
 
-Files that were deleted during the backup, or that the cluster had lost, cause a warning.`,
+Files that were deleted during the backup, or that the cluster had lost, cause a warning.` + backupSources,
 		Example: "  cairn backup verify spring.backup\n  cairn backup verify spring.backup.age --identity key.txt",
 	}, "Verifying", restore.Verify, func(p *term.Page, s *restore.Summary) {
 		p.Printf("The backup can be restored: %s, as of %s.\n", backupContents(s), backupTime(s))
@@ -195,9 +227,9 @@ Webhooks are deleted, so that a rehearsal sends nothing to their receivers. To r
 old cluster, add --keep-webhooks.
 
 Nothing is written unless the whole backup is valid. If the command is interrupted, no node
-starts on the directory until it has been run again.`,
+starts on the directory until it has been run again.` + backupSources,
 		Example: `  cairn backup restore spring.backup --data /var/lib/cairn --keep-webhooks
-  cairn backup restore spring.backup.age --identity key.txt --data ./rehearsal`,
+  cairn backup restore s3://bucket/cairn --identity key.txt --data ./rehearsal`,
 	}
 	in := newBackupInput(a, cmd)
 	cmd.Flags().StringVar(&data.Path, "data", "", "the new node's `DIR`, which must be empty or missing")

@@ -10,6 +10,8 @@ import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useQuery, type Problem } from '../data';
 import { useRoute } from '../route';
 import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
+import { Backups } from './Backups';
+import { BackupWarnings } from './BackupWarnings';
 import {
   changesBetween,
   isUp,
@@ -60,7 +62,8 @@ function useChanges(view?: View): Logged[] {
 }
 
 export default function ClusterPage() {
-  const tab = useRoute().rest[0] === 'tokens' ? 'tokens' : 'status';
+  const [section] = useRoute().rest;
+  const tab = section === 'tokens' || section === 'backups' ? section : 'status';
   const query = useQuery('', readView, { spacing: 0, interval: POLL_INTERVAL });
   const log = useChanges(query.data);
   const cluster = query.data?.cluster;
@@ -70,16 +73,24 @@ export default function ClusterPage() {
       options={[
         { value: 'status', label: text.status },
         { value: 'tokens', label: text.tokens.title },
+        { value: 'backups', label: text.backups.title },
       ]}
       value={tab}
-      onChange={(to) => navigate(to === 'tokens' ? 'cluster/tokens' : 'cluster')}
+      onChange={(to) => navigate(to === 'status' ? 'cluster' : `cluster/${to}`)}
     />
   );
   return (
     <Page title={text.title} subtitle={cluster && text.subtitle({ version: cluster.version })} actions={tabs}>
-      {tab === 'tokens' ? (
-        <Tokens nodes={cluster?.nodes} />
-      ) : (
+      {tab === 'tokens' && <Tokens nodes={cluster?.nodes} />}
+      {tab === 'backups' && (
+        <>
+          <div className="cluster-advice">
+            <BackupWarnings cluster={cluster} />
+          </div>
+          <Backups />
+        </>
+      )}
+      {tab === 'status' && (
         <Loaded query={query}>{(view) => <Status view={view} error={query.error} log={log} />}</Loaded>
       )}
     </Page>

@@ -3,6 +3,7 @@ import { cluster as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { TimeWarning } from '../repair/TimeWarning';
 import { Stat, Stats } from '../ui';
+import { BackupWarnings, isAboutBackups } from './BackupWarnings';
 import { isUp, type View } from './changes';
 
 type Props = Pick<View, 'cluster'>;
@@ -10,6 +11,7 @@ type Props = Pick<View, 'cluster'>;
 export const diskTones = { ok: undefined, low: 'warn', full: 'bad' } as const;
 
 const CRITICAL = ['read_only', 'disk_full', 'corrupt_replica'];
+const BACKUP_LATE = ['backup_failed', 'backup_overdue'];
 
 /** The milliseconds by which the clocks of healthy nodes may differ. */
 const CLOCK_TOLERANCE = 1000;
@@ -39,7 +41,7 @@ export function StorageStats({ cluster }: Props) {
       <Stat label={words.objectStore} tone={bucketState === 'failing' ? 'bad' : undefined}>
         {words.states[bucketState ?? 'unused']}
       </Stat>
-      <Stat label={words.backup} tone={warnings.some(({ code }) => code.startsWith('backup_')) ? 'warn' : undefined}>
+      <Stat label={words.backup} tone={warnings.some(({ code }) => BACKUP_LATE.includes(code)) ? 'warn' : undefined}>
         {backup ? age(backup.started_at) : text.none}
       </Stat>
       <Stat label={words.logTime} tone={logTime && isAhead(logTime) ? 'bad' : undefined}>
@@ -51,9 +53,10 @@ export function StorageStats({ cluster }: Props) {
 
 /** The server's warnings. One with an unknown code has no title. */
 export function Warnings({ cluster }: Props) {
+  const others = cluster.warnings?.filter((warning) => !isAboutBackups(warning));
   return (
     <>
-      {cluster.warnings?.map(({ code, message, hunt }) =>
+      {others?.map(({ code, message, hunt }) =>
         code === 'hunt_time_ahead' && hunt ? (
           <TimeWarning key={hunt} hunt={hunt} />
         ) : (
@@ -66,11 +69,13 @@ export function Warnings({ cluster }: Props) {
           </Callout>
         ),
       )}
+      <BackupWarnings cluster={cluster} link />
     </>
   );
 }
 
 export function bytes(n: number): string {
+  if (n < 2 ** 20) return text.bytes.kibibytes({ n: Math.ceil(n / 2 ** 10) });
   if (n < 10 * 2 ** 30) return text.bytes.mebibytes({ n: Math.floor(n / 2 ** 20) });
   return text.bytes.gibibytes({ n: Math.floor(n / 2 ** 30) });
 }

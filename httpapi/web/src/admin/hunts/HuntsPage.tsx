@@ -8,6 +8,7 @@ import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
+import { BackupReminder } from '../cluster/BackupWarnings';
 import { api, useNow, useQuery, useStaff, type Hunt } from '../data';
 import { readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
@@ -36,6 +37,7 @@ export default function HuntsPage() {
   return (
     <Page title={text.title} actions={create}>
       <Loaded query={query}>{(hunts) => (hunts.length === 0 ? <Welcome /> : <List hunts={hunts} />)}</Loaded>
+      {staff.role === 'admin' && query.data && <BackupReminder />}
     </Page>
   );
 }

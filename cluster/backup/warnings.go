@@ -1,0 +1,85 @@
+package backup
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/fsm/controller"
+)
+
+const (
+	// manualInterval is how long a backup that a client has taken replaces a schedule.
+	manualInterval = 7 * 24 * time.Hour
+	// warningInterval is how often new warnings are logged.
+	warningInterval = time.Minute
+)
+
+var (
+	warnAbsent = heartbeat.Warning{
+		Code: "backup_absent",
+		Message: "No backups are scheduled, and none was downloaded in the last 7 days. " +
+			`Set --backup-to on every node, or take one in the console or with "cairn backup create".`,
+	}
+	warnUnencrypted = heartbeat.Warning{
+		Code: "backup_unencrypted",
+		Message: "Scheduled backups are not encrypted, and hold the answers and the players' data. " +
+			"Set --backup-recipient.",
+	}
+	warnOverdue = heartbeat.Warning{
+		Code: "backup_overdue",
+		Message: "There has been no scheduled backup for two intervals. " +
+			"Unless they fail, check that every node has --backup-to: only the controller's leader takes backups.",
+	}
+)
+
+// Warnings returns the problems of this node's schedule. Every node reports its own, because any
+// of them may become the controller's leader. It does not block.
+func (s *Service) Warnings() (warnings []heartbeat.Warning) {
+	schedule := s.conf.Schedule
+	st := s.conf.Meta.State()
+	scheduled := schedule.To != nil
+	last, found := st.Backups().Last(func(b *controller.Backup) bool { return (b.Destination != "") == scheduled })
+	age := s.conf.Clock.Now().Sub(last.Finished.Std())
+	switch {
+	case !s.conf.Meta.Synced(): // the catalog may be old
+	case !scheduled && !schedule.Declined && st.HuntCount() > 0 && (!found || age > manualInterval):
+		warnings = append(warnings, warnAbsent)
+	case scheduled && found && age > 2*schedule.Every:
+		warnings = append(warnings, warnOverdue)
+	}
+	if cause := s.failure.Load(); cause != nil {
+		warnings = append(warnings, heartbeat.Warning{
+			Code: "backup_failed", Message: "The latest backup failed: " + *cause + ".",
+		})
+	}
+	if scheduled && len(schedule.Recipients) == 0 {
+		warnings = append(warnings, warnUnencrypted)
+	}
+	return warnings
+}
+
+// LogWarnings logs each of Warnings when it appears, until ctx ends.
+func (s *Service) LogWarnings(ctx context.Context) {
+	var previous []heartbeat.Warning
+	for {
+		current := s.Warnings()
+		for _, w := range current {
+			level := slog.LevelWarn
+			if w == warnAbsent && len(s.conf.Meta.State().Members()) == 1 { // usual on a laptop
+				level = slog.LevelInfo
+			}
+			if !slices.Contains(previous, w) {
+				s.conf.Log.Log(ctx, level, w.Message, "code", w.Code)
+			}
+		}
+		previous = current
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.conf.Clock.Tick(warningInterval):
+		}
+	}
+}
