@@ -462,7 +462,9 @@ func (s *sim) expectBackupWarnings(want ...string) {
 // TestBackupWarnings gives each node another schedule.
 func TestBackupWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		schedules := []backup.Schedule{{To: backup.Directory(t.TempDir()), Every: time.Hour, Keep: 1}, {}, {Declined: true}}
+		schedules := []backup.Schedule{
+			{To: backup.Directory(t.TempDir()), Every: time.Hour, Keep: 1}, {}, {Declined: true},
+		}
 		var mu sync.Mutex
 		var names []string
 		s := newSimTuned(t, 3, 1, func(sn *simNode, c *cluster.Config) {

@@ -86,7 +86,9 @@ export function Backups() {
           </div>
           <p>{text.contents}</p>
           <p>{text.restore}</p>
-          <code className="backup-command">cairn backup restore {source} --data restored --keep-webhooks</code>
+          <code className="backup-command">
+            cairn backup restore {source} <span>--data restored</span> <span>--keep-webhooks</span>
+          </code>
         </div>
       </Panel>
       <Loaded query={query}>
