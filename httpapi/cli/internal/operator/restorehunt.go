@@ -26,7 +26,7 @@ cards and station sheets work again, but players must join again. The hunt's own
 tokens and its webhooks are not restored. Data that was erased after the backup returns.
 
 An existing hunt is never replaced. If the command is interrupted, the hunt cannot be used
-until it has been run again. "cairn backup inspect" lists the hunts of a backup.`,
+until it has been run again. "cairn backup inspect" lists the hunts of a backup.` + backupSources,
 		Example: "  cairn backup restore-hunt monday.backup spring",
 	}
 	in := newBackupInput(a, cmd)
