@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -21,25 +23,37 @@ const (
 	slowPause, slowPeriod = 180 * time.Millisecond, 200 * time.Millisecond
 	// crashDelay is the time from the end of the warm-up to the crash.
 	crashDelay = time.Second
+	// outageTeams submit during an outage, which may last for outageLimit. They retry after retryPause.
+	outageTeams = 64
+	outageLimit = time.Minute
+	retryPause  = 20 * time.Millisecond
+	// outageRest precedes each outage, so that leaders are balanced again.
+	outageRest = 12 * time.Second
 )
 
 type failure struct {
 	*options
-	nodes    int
-	rate     float64
-	duration time.Duration
+	nodes       int
+	rate        float64
+	duration    time.Duration
+	outagesOnly bool
 }
 
 func failureCommand(o *options) *cobra.Command {
 	p := &failure{options: o}
-	cmd := o.command("failure", "Measure how a slow or crashed node affects latency",
+	cmd := o.command("failure", "Measure how slow, frozen, crashed and restarted nodes affect latency",
 		`Pauses the node that leads the most partitions for 180 ms of every 200, while clients use
 the other nodes, and prints when it leads nothing. Then kills the node that leads the most
-partitions, while clients use all nodes.`, p.run)
+partitions, while clients use all nodes.
+
+In a second cluster it then freezes each node in turn, and kills and starts all nodes as often. Each
+time, 64 teams submit at once through the running nodes, and retry. A sample of these rows is the time
+from the freeze or the kill until the last of them is accepted.`, p.run)
 	f := cmd.Flags()
 	f.IntVar(&p.nodes, "nodes", 5, "`N` nodes")
 	f.Float64Var(&p.rate, "rate", 200, "`N` submissions per second")
 	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each measurement")
+	f.BoolVar(&p.outagesOnly, "outages-only", false, "only freeze and restart nodes")
 	return cmd
 }
 
@@ -47,23 +61,33 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 	if p.nodes < replicas {
 		return nil, errors.New("--nodes must be at least 3")
 	}
+	t := newComparisonTable()
+	if !p.outagesOnly {
+		if err := p.latency(ctx, t); err != nil {
+			return t, err
+		}
+	}
+	return t, p.outages(ctx, t)
+}
+
+// latency adds the rows of a slow and a crashed node.
+func (p *failure) latency(ctx context.Context, t *table) error {
 	b, err := p.start(ctx, p.nodes, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer b.close()
 	quiet, err := b.workload(ctx, quietHunts, defaultTeams, p.duration)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	quiet.Rate = p.rate
 	quiet.Concurrency = quietClients
-	t := newComparisonTable()
 	none := disturbance{name: "none", baseline: true}
 
 	victim, err := b.busiest(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	others := quiet
 	others.Addrs = slices.Delete(b.URLs(), victim, victim+1)
@@ -74,7 +98,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 		return nil, throttle([]int{b.PID(victim)}, slowPause, slowPeriod, done)
 	}
 	if err := b.compare(ctx, t, others, 1, none, disturbance{name: "slow node", run: slow}); err != nil {
-		return t, err
+		return err
 	}
 	crash := func(ctx context.Context, _ <-chan struct{}, _ int) (*load.Result, error) {
 		victim, err := b.busiest(ctx)
@@ -83,7 +107,88 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 		}
 		return nil, err
 	}
-	return t, b.compare(ctx, t, quiet, 1, none, disturbance{name: "crashed node", run: crash})
+	return b.compare(ctx, t, quiet, 1, none, disturbance{name: "crashed node", run: crash})
+}
+
+// outages adds the rows of a frozen node and of a restart of all nodes.
+func (p *failure) outages(ctx context.Context, t *table) error {
+	b, err := p.start(ctx, p.nodes, nil, "--spread-hunts")
+	if err != nil {
+		return err
+	}
+	defer b.close()
+	hunt, err := load.CreateHunt(ctx, b.client, "outage", outageTeams)
+	if err != nil {
+		return err
+	}
+	freeze := func(node int) error {
+		pid := b.PID(node)
+		if pid == 0 {
+			return errors.New("a node is not running")
+		}
+		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+			return err
+		}
+		err := submitAll(ctx, hunt, slices.Delete(b.URLs(), node, node+1))
+		return errors.Join(err, syscall.Kill(pid, syscall.SIGCONT))
+	}
+	restart := func(int) error {
+		b.KillAll()
+		for i := range b.Nodes() {
+			if err := b.Launch(i); err != nil {
+				return err
+			}
+		}
+		return submitAll(ctx, hunt, b.URLs())
+	}
+	if err := b.timeOutages(ctx, t, "frozen node", freeze); err != nil {
+		return err
+	}
+	return b.timeOutages(ctx, t, "restart of all", restart)
+}
+
+// timeOutages runs an outage once for each node, and adds a row of the durations.
+func (b *testbed) timeOutages(ctx context.Context, t *table, name string, outage func(node int) error) error {
+	var ms []float64
+	for node := range b.Nodes() {
+		if !delay.Sleep(ctx, outageRest+rand.N(time.Second)) { // at any phase of the heartbeats
+			return ctx.Err()
+		}
+		start := time.Now()
+		if err := outage(node); err != nil {
+			return err
+		}
+		took := time.Since(start).Seconds()
+		progress("%s: writes resumed after %.2f s.", name, took)
+		ms = append(ms, 1000*took)
+	}
+	slices.Sort(ms)
+	t.add(name, nil, len(ms)*outageTeams, ms[len(ms)/2], nil, slices.Max(ms), nil, nil, nil, 0)
+	return nil
+}
+
+// submitAll returns once a submission of each team is accepted.
+func submitAll(ctx context.Context, hunt load.Hunt, addrs []string) error {
+	ctx, cancel := context.WithTimeout(ctx, outageLimit)
+	defer cancel()
+	errs := make([]error, len(hunt.Teams))
+	var wg sync.WaitGroup
+	for i, team := range hunt.Teams {
+		wg.Go(func() {
+			// The client's own backoff would be part of the measurement.
+			c := &client.Client{Addrs: []string{addrs[i%len(addrs)]}, Token: team.Token, Attempts: 1}
+			path := rest.TeamPath{Hunt: hunt.ID, Team: team.ID}
+			guess := rest.NewSubmission{Clue: load.Clue, Answer: "wrong"}
+			for {
+				_, errs[i] = client.Call(ctx, c, rest.SubmitGuess, path, guess)
+				if errs[i] == nil || !delay.Sleep(ctx, retryPause) {
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
 }
 
 // busiest returns the node that leads the most partitions.
