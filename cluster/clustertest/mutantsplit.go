@@ -54,6 +54,13 @@ var splitMutants = []Mutant{
 `}},
 	},
 	{
+		"split-no-inherit", "a child without a copy is recovered empty, although the parent has its teams",
+		[]Change{{
+			"cluster/internal/replica/recover.go", "	case state != nil:\n",
+			"	case state != nil && !mutant.On(\"split-no-inherit\"):\n",
+		}},
+	},
+	{
 		"split-moves-voters", "the parent's voters change before the child is seeded",
 		[]Change{
 			{

@@ -13,7 +13,8 @@ import (
 )
 
 // TestRecoverFromReplicaThatMissedSplit loses the two replicas that took part in a split. The third
-// still has the teams of both halves, and the recovery must lose neither.
+// still has the teams of both halves, and the recovery must lose neither. The remaining nodes are
+// drained, because balancing would give them a copy of the child.
 func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -22,6 +23,7 @@ func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 	}{
 		{"finished, together", 10 * time.Second, [][]fsm.PartitionID{{0, 1}}},
 		{"finished, parent first", 10 * time.Second, [][]fsm.PartitionID{{0}, {1}}},
+		{"finished, child first", 10 * time.Second, [][]fsm.PartitionID{{1}, {0}}},
 		{"unfinished, parent first", 100 * time.Millisecond, [][]fsm.PartitionID{{0}, {1}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -31,7 +33,14 @@ func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 				defer s.close()
 				h := s.create(teams)
 				s.played(h, teams)
-				time.Sleep(time.Minute) // let placement converge
+				for _, sn := range s.nodes {
+					if sn.node.Replicas.Get(0) == nil {
+						s.do("drain", func(ctx context.Context) error {
+							return sn.node.Admin().Drain(ctx, noAct, sn.id, true)
+						})
+					}
+				}
+				time.Sleep(20 * time.Second) // let placement converge
 				survivor, gone := s.followerAndOthers(0)
 				s.net.isolate(s.nodes[survivor].name, true)
 				if err := s.trySplit(gone[0], 0); err != nil {
@@ -48,6 +57,11 @@ func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 						plan, _ = s.plan(ids...)
 						return len(plan) == len(ids) && s.member(survivor).State == controller.Alive
 					})
+					for _, r := range plan {
+						if r.Partition == 1 && !r.Survivor.IsZero() {
+							t.Fatalf("precondition failed: the child has a copy of its own: %+v", r)
+						}
+					}
 					s.do("recover", func(ctx context.Context) error {
 						return s.live(0).Admin().Recover(ctx, noAct, plan)
 					})
