@@ -114,10 +114,10 @@ sim: build ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 90m -p 1 $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
-seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1)
+seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1 REPLICAS=5)
 	TIME=$(or $(TIME),10m) $(GO) test ./cluster/clustertest/simulation -count 1 -run TestFaultSeeds -v -timeout 0
 
-jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 RACE=1 MUTANT=every)
+jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 REPLICAS=5 RACE=1 MUTANT=every)
 	NEMESIS="$(or $(NEMESIS),every)" SEED="$(SEED)" TIME="$(or $(TIME),5m)" \
 	  $(GO) test -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/systemtest/faulttest
 

@@ -58,6 +58,9 @@ type Config struct {
 	// Partitions is the minimum number of partitions, and MaxPartitions the number at which automatic
 	// splits stop. Zero means no bound. The highest minimum and the lowest maximum of all nodes apply.
 	Partitions, MaxPartitions int
+	// Replicas is the number of replicas per partition, 3 or 5. The highest value of all nodes applies.
+	// If it is zero on all, the cluster keeps its number.
+	Replicas int
 	// NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects the default.
 	// In an existing cluster, a nonzero value that differs only causes a warning.
 	NodeTimeout, ReassignAfter time.Duration

@@ -22,6 +22,7 @@ type Gauges struct {
 	Replicas          []ReplicaGauges
 	ControllerContact time.Duration // since the last contact with the controller's leader
 	Partitions        int           // of the cluster
+	WantReplicas      int           // per partition, given enough nodes
 	TableVersion      uint64
 	Nodes             map[string]int // members by state, with a key for each of NodeStates
 	ClockOffset       time.Duration  // how far this node's clock is ahead of the controller leader's
@@ -54,7 +55,7 @@ func (n *Node) Gauges() Gauges {
 	g := Gauges{
 		ControllerContact: n.meta.Raft().SinceLeaderContact(),
 		Partitions:        len(st.Partitions()), TableVersion: st.TableVersion(),
-		Nodes: map[string]int{},
+		Nodes: map[string]int{}, WantReplicas: st.Replicas(),
 	}
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.HuntsAhead = len(n.logTimes.hunts())

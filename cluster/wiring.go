@@ -126,7 +126,7 @@ func (n *Node) buildControlPlane() {
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
-		Stores: n.storeResults, Warnings: n.warnings,
+		Stores: n.storeResults, Warnings: n.warnings, WantReplicas: n.conf.Replicas,
 		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
 	})
 	poller := heartbeat.NewPoller(n.heartbeats, n.book)

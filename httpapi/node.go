@@ -145,7 +145,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		ID: v.State.Cluster(), FeatureLevel: uint32(v.State.Level()), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
 		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
-		Time: v.Now, LogTime: optionalTime(v.LogTime),
+		Time: v.Now, LogTime: optionalTime(v.LogTime), Replicas: v.State.Replicas(),
 	}
 	for _, s := range v.Stores {
 		out.Stores = append(out.Stores, restStore(s))

@@ -178,12 +178,13 @@ func (v *View) checkCapacityWithout(id fsm.NodeID) error {
 			live++
 		}
 	}
-	if live >= placement.Voters || live+len(down) < placement.Voters {
+	size := placement.RowSize(v.State.Replicas(), live+len(down))
+	if live >= size || size < controller.DefaultReplicas {
 		return nil
 	}
 	return fsm.Errorf(fsm.Conflict,
 		"%d other nodes are alive, and a partition needs %d: start %s, or join another node first",
-		live, placement.Voters, joinWords(down))
+		live, size, joinWords(down))
 }
 
 // CheckQuorumsWithout returns Conflict if the cluster cannot currently do without a node: it is

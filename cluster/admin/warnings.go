@@ -26,6 +26,7 @@ func (s *Service) diagnose(v *View, table heartbeat.Table) {
 	}
 	v.checkDisks(table)
 	v.checkNodes(table)
+	v.checkReplicas(table)
 	v.checkStores(table)
 	v.checkUpgrade()
 }
@@ -89,6 +90,30 @@ func (v *View) checkNodes(table heartbeat.Table) {
 	for _, w := range distinct {
 		w.Message = joinWords(names[w]) + ": " + w.Message
 		v.Warnings = append(v.Warnings, w)
+	}
+}
+
+// checkReplicas warns if the partitions do not get the number of replicas that an operator asked for.
+func (v *View) checkReplicas(table heartbeat.Table) {
+	replicas := v.State.Replicas()
+	members := 0
+	var differing []string
+	for _, n := range v.Nodes {
+		if n.State == controller.Left || n.AdminState == controller.Leaving {
+			continue
+		}
+		members++
+		if want := table[n.ID].Message.WantReplicas; want != 0 && want != replicas {
+			differing = append(differing, n.Name)
+		}
+	}
+	switch {
+	case len(differing) > 0:
+		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value of any node applies, "+
+			"once an upgrade is finalized. Lowering it needs all nodes running.", joinWords(differing), replicas)
+	case replicas > max(members, controller.DefaultReplicas):
+		v.warn("replicas_unmet", "%d replicas need as many nodes, and the cluster has %d, so it does not tolerate "+
+			"two failures. Add nodes, or restart all with --replicas 3.", replicas, members)
 	}
 }
 

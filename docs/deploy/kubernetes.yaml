@@ -35,7 +35,7 @@ spec:
   ports:
     - {name: admin, port: 8081, targetPort: admin}
 ---
-# A partition has three replicas in a cluster of any size, so only one node may be down.
+# Without --replicas 5, a partition has three replicas in a cluster of any size, so only one node may be down.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -85,6 +85,8 @@ var commands = [...]Command{
 	47: (*SignIn)(nil),
 	80: (*AdvanceHunt)(nil),
 	81: (*RestoreHunt)(nil),
+
+	110: (*SetReplicas)(nil),
 }
 
 // logEntry is the stored form of a command.

@@ -89,6 +89,7 @@ func goldenCommands() []Command {
 		&AcceptInvitation{now, hash, hash, "a1", "Ada"},
 		&SignIn{"a1", "Ada", "admin", hash, Session{hash, hash, now, now}},
 		&RecordUpgradeWait{1, 2},
+		&SetReplicas{5},
 		&RemoveWebhook{"w1"},
 		&BeginRotation{generation},
 		&SetKeys{Keys{Switching, generation, &Generation{Number: 1}}},

@@ -88,6 +88,8 @@ type metadata struct {
 	NextHunt    fsm.Incarnation `cbor:"12,keyasint,omitempty"` // next hunt incarnation to allocate
 
 	UpgradeWaited time.Duration `cbor:"13,keyasint,omitempty"` // see Upgrade
+
+	Replicas int `cbor:"110,keyasint,omitempty" level:"2"` // see State.Replicas
 }
 
 var initialMetadata = metadata{NextReplica: 1, NextHunt: 1}

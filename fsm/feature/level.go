@@ -14,7 +14,7 @@ type Level uint8
 var levels = [...]string{
 	1: "the first release",
 	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations, offline play, " +
-		"prizes, keys, answers by team, interactive clues and single sign-on",
+		"prizes, keys, answers by team, interactive clues, five replicas and single sign-on",
 }
 
 // Latest is the highest level that this build supports.

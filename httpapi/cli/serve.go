@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"cairn/fsm/controller"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/debug"
@@ -127,6 +128,8 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--partitions must be 1 to %d; it is only a minimum, and rarely needed", maxPartitions)
 	case c.MaxPartitions < c.Partitions || c.MaxPartitions > maxPartitions:
 		return fmt.Errorf("--max-partitions must be %d (the value of --partitions) to %d", c.Partitions, maxPartitions)
+	case c.Replicas != 0 && !controller.ValidReplicas(c.Replicas):
+		return errors.New("--replicas must be 3, to tolerate the failure of one node, or 5, to tolerate two")
 	case c.LogFormat != server.LogText && c.LogFormat != server.LogJSON:
 		return errors.New("--log-format must be text or json")
 	case c.Connections < 1:
@@ -256,6 +259,8 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"at least `N` partitions; they also split as the cluster grows, and never merge")
 	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions,
 		"stop splitting automatically at `N` partitions; the lowest value of any node applies")
+	f.IntVar(&cfg.Replicas, "replicas", 0,
+		"`N` replicas per partition, 3 or 5; the highest value of any node applies (default: unchanged, at first 3)")
 	f.BoolVar(&cfg.SpreadHunts, "spread-hunts", false, "for tests: spread new hunts from their first team")
 	f.Lookup("spread-hunts").Hidden = true
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout,

@@ -157,6 +157,8 @@ type Cluster struct {
 	Partitions       int        `json:"partitions"`                  // the number of partitions
 	TableVersion     uint64     `json:"table_version"`               // the version of the partition table
 	Hunts            int        `json:"hunts"`                       // the number of hunts
+	// Replicas is the number of replicas that each partition has, given enough nodes.
+	Replicas int `json:"replicas,omitempty"`
 	// FailureTolerance is how many more nodes, whichever they are, can fail before the controller
 	// or a partition loses its quorum.
 	FailureTolerance int        `json:"failure_tolerance"`

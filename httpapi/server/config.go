@@ -56,6 +56,8 @@ type Config struct {
 
 	// Partitions and MaxPartitions bound automatic splits; see cluster.Config.
 	Partitions, MaxPartitions int
+	// Replicas is the number of replicas per partition; see cluster.Config.
+	Replicas int
 	// SpreadHunts is for tests; see hunt.Config.
 	SpreadHunts bool
 	// NodeTimeout and ReassignAfter are cluster settings, fixed at bootstrap. Zero selects the

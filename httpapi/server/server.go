@@ -205,7 +205,7 @@ func (p *process) nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers ne
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
 		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout,
-		ReassignAfter: conf.ReassignAfter,
+		ReassignAfter: conf.ReassignAfter, Replicas: conf.Replicas,
 	}
 }
 

@@ -89,15 +89,18 @@ func (w *faultWorld) awaitInFlight(ctx context.Context, rng *rand.Rand) {
 }
 
 // some returns one, a minority, a majority or all of the running nodes, in random order. A single
-// node is most likely.
+// node is most likely, or a pair if there are five replicas.
 func (w *faultWorld) some(rng *rand.Rand) []int {
 	up := w.running()
 	rng.Shuffle(len(up), func(i, j int) { up[i], up[j] = up[j], up[i] })
 	if len(up) == 0 {
 		return nil
 	}
-	switch rng.IntN(6) {
+	switch n := rng.IntN(6); n {
 	case 0, 1, 2:
+		if n > 0 && w.replicas == 5 && len(up) >= 5 {
+			return up[:2]
+		}
 		return up[:1]
 	case 3:
 		return up[:(len(up)+1)/2-min(1, len(up)%2)]
@@ -122,6 +125,15 @@ func (w *faultWorld) crash(rng *rand.Rand, power bool) string {
 		w.revive(v)
 	}
 	return fmt.Sprint("nodes ", victims)
+}
+
+// loseTwo cuts the power of two nodes for good, so that the audit must find everything on the others.
+func (w *faultWorld) loseTwo(rng *rand.Rand) {
+	w.awaitTolerance(2)
+	up := w.running()
+	rng.Shuffle(len(up), func(i, j int) { up[i], up[j] = up[j], up[i] })
+	w.die(rng, up[:2], true)
+	time.Sleep(10 * time.Second) // for the elections
 }
 
 // revive starts a stopped node if it is still a member.

@@ -26,6 +26,7 @@ import (
 //	TIME=1h go test -run TestFaultSeeds -timeout 2h   more seeds
 //	NEMESIS=power,partition ...                                 only these kinds of fault
 //	LAYOUT=small ...                                            only this layout; see clustertest.Layout
+//	REPLICAS=5 ...                                              only the seeds with five replicas
 //	QUIET=1 ...                                                 hours with few faults
 //	CAIRN_SEED=7 ... -v                                         one seed, with the nodes' logs
 //	CAIRN_FAULTS_DIR=DIR ...                                    accumulate the results in DIR
@@ -35,6 +36,7 @@ type faultSize struct {
 	seed        uint64
 	nodes, most int
 	partitions  int // 0 selects the defaults, under which partitions split as nodes join
+	replicas    int // see Config.Replicas
 	kinds       []string
 	play        clustertest.Workload
 	maxPause    time.Duration // maximum pause between two faults of one kind
@@ -98,6 +100,9 @@ func sizeOf(seed uint64, only []string, layout clustertest.Layout, quiet bool) f
 	if (grows || splits) && !quiet { // a split is over within a second
 		s.play.Edits, s.play.BoardPoll = time.Second, 300*time.Millisecond
 	}
+	if s.most >= 5 && rng.IntN(2) == 0 { // some of these reach five nodes only during the run
+		s.replicas = 5
+	}
 	return s
 }
 
@@ -160,6 +165,9 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	phones.awaitTrail()
 	awaitScripts()
 	w.auditKeys()
+	if s.replicas == 5 && len(w.running()) >= 5 {
+		w.loseTwo(rand.New(rand.NewPCG(s.seed, 3)))
+	}
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
 	if w.giveaway != nil {
@@ -364,8 +372,11 @@ func TestFaultSeeds(t *testing.T) {
 			t.Fatal(err)
 		}
 		size := sizeOf(seed, kinds, layout, os.Getenv("QUIET") == "1")
-		fmt.Printf("CAIRN_SEED=%d %d nodes, %d partitions, a %s hunt, %v\n",
-			seed, size.nodes, size.partitions, layout, size.kinds)
+		if os.Getenv("REPLICAS") == "5" && size.replicas != 5 && !single {
+			continue
+		}
+		fmt.Printf("CAIRN_SEED=%d %d nodes, %d replicas, %d partitions, a %s hunt, %v\n",
+			seed, size.nodes, max(3, size.replicas), size.partitions, layout, size.kinds)
 		var res faultResult
 		ended := mustEnd(seed)
 		ok := t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { res = runFaults(t, size) })

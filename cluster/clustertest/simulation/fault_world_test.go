@@ -34,6 +34,7 @@ type faultWorld struct {
 	snaps    atomic.Int64  // snapshots taken
 	joined   atomic.Int64  // see Nodes
 	trailing int           // see Config.Trailing
+	replicas int           // see Config.Replicas
 	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
 	layout   clustertest.Layout
@@ -89,6 +90,7 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 	w := &faultWorld{
 		churn: newChurn(&sim{t: t, partitions: s.partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1,
 		reassign: s.reassign, trailing: s.trailing, layout: s.play.Layout, begins: make(chan struct{}),
+		replicas: s.replicas,
 	}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
 	for i := range s.nodes {
@@ -96,6 +98,9 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 		if !w.start(i) {
 			t.Fatalf("%s did not start", w.nodes[i].name)
 		}
+	}
+	if s.replicas > 0 {
+		w.awaitReplicas(s.replicas)
 	}
 	w.settle()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -188,6 +193,7 @@ func (w *faultWorld) onFatal(sn *simNode, what string) func(error) {
 
 func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
+	c.Replicas = w.replicas
 	if w.trailing == shortTrailing {
 		c.PurgeDelay = 4 * time.Second // restarts, splits and moves then cause purges during faults
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/admin"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
@@ -215,13 +216,21 @@ func (s *sim) settle() {
 				return false
 			}
 			for _, p := range v.Partitions {
-				if p.State != "ok" || len(p.Members) != min(3, len(s.nodes)) {
+				if p.State != "ok" || len(p.Members) != replicasOf(v, len(s.nodes)) {
 					return false
 				}
 			}
 		}
 		return true
 	})
+}
+
+// replicasOf returns the number of replicas that each partition should have with so many members.
+func replicasOf(v *admin.View, members int) int {
+	if v.State.Replicas() == 5 && members >= 5 {
+		return 5
+	}
+	return min(3, members)
 }
 
 // until polls a condition, in virtual time.

@@ -206,7 +206,7 @@ func (c *churn) isHealthy() bool {
 		}
 	}
 	for _, p := range v.Partitions {
-		if p.State != "ok" || len(p.Members) != min(3, members) {
+		if p.State != "ok" || len(p.Members) != replicasOf(v, members) {
 			return false
 		}
 	}

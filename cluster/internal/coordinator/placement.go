@@ -22,6 +22,11 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 		return // the initial node is still creating the partitions
 	}
 	table := c.Heartbeats()
+	// The command is rejected until an upgrade is finalized, which the cluster's status explains.
+	if n := table.WantReplicas(st); n != st.Replicas() && c.commit(&controller.SetReplicas{Replicas: n}) == nil {
+		c.conf.Log.Info("changed the number of replicas per partition", "from", st.Replicas(), "to", n)
+		return
+	}
 	v := c.PlacementView(st, table, now)
 	c.publishLost(v)
 	if c.monitor.undecided() {
@@ -58,7 +63,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	rows := st.Partitions()
 	n := len(rows)
 	v := placement.View{
-		Table: rows, Nodes: c.placementNodes(st, table, now),
+		Table: rows, Nodes: c.placementNodes(st, table, now), Replicas: st.Replicas(),
 		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n),
 		LongTermRate: make([]float64, n),
 	}

@@ -69,6 +69,8 @@ type Message struct {
 	// MinPartitions and MaxPartitions are the sender's bounds on automatic splits, or 0.
 	MinPartitions int `cbor:"14,keyasint,omitempty"`
 	MaxPartitions int `cbor:"15,keyasint,omitempty"`
+	// WantReplicas is the number of replicas per partition that the sender is configured with, or 0.
+	WantReplicas int `cbor:"30,keyasint,omitempty"`
 	// Damaged lists the replicas that failed verification and are not running.
 	Damaged map[fsm.PartitionID]fsm.Replica `cbor:"16,keyasint,omitempty"`
 	// Salvageable lists the damaged replicas with readable entries. Last and LastTerm describe

@@ -36,8 +36,8 @@ type Config struct {
 	Warnings func() []Warning
 	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
 	Bar func(reason string)
-	// MinPartitions and MaxPartitions are sent with every heartbeat.
-	MinPartitions, MaxPartitions int
+	// MinPartitions, MaxPartitions and WantReplicas are sent with every heartbeat.
+	MinPartitions, MaxPartitions, WantReplicas int
 	// Advertise is this node's address, for log messages.
 	Advertise string
 	Log       *slog.Logger
@@ -133,6 +133,7 @@ func (s *Sender) measure() *Message {
 	m.Warnings = s.conf.Warnings()
 	m.MinPartitions = s.conf.MinPartitions
 	m.MaxPartitions = s.conf.MaxPartitions
+	m.WantReplicas = s.conf.WantReplicas
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
 	commits, commitTime := dir.Commits()

@@ -36,7 +36,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 	for _, row := range rows {
 		leader := leaders[row.ID]
 		ready := confirmed && row.Bootstrapped && !splitting[row.ID] &&
-			len(row.Target) == min(placement.Voters, staying) && leader.Converged(row.Target) &&
+			len(row.Target) == placement.RowSize(st.Replicas(), staying) && leader.Converged(row.Target) &&
 			!slices.ContainsFunc(leader.Members, func(m Member) bool { return !m.CaughtUp || !healthy[m.Replica.Node] })
 		v.Partitions = append(v.Partitions, placement.Shape{
 			ID: row.ID, Range: row.Range, Ready: ready, Bytes: leader.Bytes, Teams: leader.Teams,

@@ -1,6 +1,7 @@
 package heartbeat
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -95,6 +96,23 @@ func Up(st *controller.State) map[fsm.NodeID]bool {
 		up[m.ID] = m.State == controller.Alive
 	}
 	return up
+}
+
+// WantReplicas returns the highest number of replicas that a member is configured with, or the current
+// number if none has one. A silent member counts as wanting the current number, so that a failure never
+// lowers it.
+func (t Table) WantReplicas(st *controller.State) int {
+	want := 0
+	for _, m := range st.Members() {
+		switch h := t[m.ID]; {
+		case m.State == controller.Left:
+		case !h.Fresh():
+			want = max(want, st.Replicas())
+		case controller.ValidReplicas(h.Message.WantReplicas):
+			want = max(want, h.Message.WantReplicas)
+		}
+	}
+	return cmp.Or(want, st.Replicas())
 }
 
 // FullNodes returns the nodes whose fresh heartbeats report a full disk, sorted.

@@ -101,7 +101,7 @@ func (p *planner) best(rows, used []int, to int, rate []float64, difference floa
 	return best
 }
 
-// replicaHops is the graph of replica moves that do not reduce a row's zone coverage.
+// replicaHops is the graph of replica moves that keep a row as evenly spread over the zones.
 type replicaHops struct {
 	p         *planner
 	fresh     bool    // move only replicas that this plan adds; otherwise only those of free rows
@@ -136,13 +136,11 @@ func (h *replicaHops) movable(i, n int) bool {
 	return h.p.rows[i].free()
 }
 
-// fits reports whether row i keeps its zone coverage if its replica on node n moves to zone z.
+// fits reports whether row i stays as evenly spread if its replica on node n moves to zone z.
 func (h *replicaHops) fits(i, n, z int) bool {
 	p := h.p
 	set := h.p.rows[i].set
-	need := min(p.spanned(set, -1), len(set), p.zones)
-	others := p.spanned(set, n)
-	return others >= need || !slices.ContainsFunc(set, func(o int) bool { return o != n && p.zone[o] == z })
+	return p.zoneOverlap(set, n, z) <= p.zoneOverlap(set, n, p.zone[n])
 }
 
 // rows returns the rows that can move from node n to node m.

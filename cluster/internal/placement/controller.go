@@ -72,8 +72,8 @@ func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) 
 	}
 	in := slices.DeleteFunc(slices.Clone(best), func(i int) bool { return voter[i] })
 	step := 1
-	if present < Voters {
-		step = max(1, min(number, Voters)-present)
+	if present < minVoters {
+		step = max(1, min(number, minVoters)-present)
 	}
 	if present >= number && (present > number || len(in) > 0) {
 		if out := worst(members, rank, voter, best); out >= 0 {

@@ -30,11 +30,11 @@ func (w *world) violation() string {
 			fixed = true
 			continue
 		}
-		if bad := w.rowViolation(row, usable, min(Voters, stay), len(zones)); bad != "" {
+		if bad := w.rowViolation(row, usable, w.size(stay), len(zones)); bad != "" {
 			return fmt.Sprintf("partition %d: %s: %+v, nodes %+v", row.ID, bad, row, w.nodes)
 		}
 	}
-	if fixed || usable < Voters {
+	if fixed || usable < max(minVoters, w.size(stay)) {
 		return ""
 	}
 	return w.imbalance(len(zones) < 2, barred)
@@ -50,10 +50,10 @@ func (w *world) zone(n *Node) string {
 
 // rowViolation checks one converged row.
 func (w *world) rowViolation(row controller.Partition, usable, want, zones int) string {
-	voters, spanned, fit, replaceable := 0, map[string]bool{}, 0, false
+	voters, spanned, fit, replaceable := 0, map[string]int{}, 0, false
 	for _, t := range row.Target {
 		n := w.node(t.Replica.Node)
-		spanned[w.zone(n)] = true
+		spanned[w.zone(n)]++
 		if t.Voter {
 			voters++
 			if !n.Dead && !n.Leaving && !n.Barred {
@@ -64,7 +64,7 @@ func (w *world) rowViolation(row controller.Partition, usable, want, zones int) 
 	}
 	leader := w.node(row.Preferred)
 	switch {
-	case voters != map[int]int{1: 1, 2: 1, 3: 3}[len(row.Target)]:
+	case voters != wantVoters(len(row.Target)):
 		return fmt.Sprintf("%d voters", voters)
 	case usable >= want && (len(row.Target) != want || replaceable):
 		return fmt.Sprintf("fewer or more than %d replicas on usable nodes", want)
@@ -74,6 +74,13 @@ func (w *world) rowViolation(row controller.Partition, usable, want, zones int) 
 		return "the wrong leader"
 	case usable >= want && len(spanned) < min(want, zones):
 		return "too few zones"
+	}
+	for _, n := range w.nodes {
+		for zone, count := range spanned {
+			if !n.Dead && !n.Leaving && !row.HasTarget(n.ID) && count > spanned[w.zone(&n)]+1 {
+				return fmt.Sprintf("%d replicas in zone %s, although %s could take one", count, zone, n.ID)
+			}
+		}
 	}
 	return ""
 }
@@ -184,6 +191,8 @@ func TestPlanChurn(t *testing.T) {
 				n.Dead, n.Leaving = true, true
 			case 5:
 				n.Barred = !n.Barred
+			case 7:
+				w.replicas = rapid.SampledFrom([]int{5, 3}).Draw(t, "replicas")
 			case 6:
 				w.depart()
 				if len(w.nodes) == 0 {
@@ -207,6 +216,7 @@ func TestPlanChurn(t *testing.T) {
 func TestPlanZones(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(rapid.IntRange(1, 64).Draw(t, "partitions"))
+		w.replicas = rapid.SampledFrom([]int{3, 5}).Draw(t, "replicas")
 		sizes := rapid.SliceOfN(rapid.IntRange(1, 6), 1, 5).Draw(t, "sizes")
 		w.nodes[0].Zone = "a"
 		for z, size := range sizes {
@@ -230,7 +240,7 @@ func TestPlanZones(t *testing.T) {
 			for _, n := range w.nodes {
 				least, most = min(least, counts[n.ID]), max(most, counts[n.ID])
 			}
-			if len(w.nodes) >= Voters && most-least > 1 {
+			if len(w.nodes) >= minVoters && most-least > 1 {
 				t.Fatalf("zones %v: replicas %v, leaderships %v", sizes, load, leads)
 			}
 		}

@@ -13,7 +13,7 @@
 //
 //  1. Replication: every row has as many replicas as the members allow, on nodes
 //     that are alive and not leaving.
-//  2. Zones: a row covers as many zones as possible, up to three.
+//  2. Zones: a row's replicas are spread over the zones as evenly as possible.
 //  3. Replica counts: no two nodes differ by more than one.
 //  4. Replica rates: a node whose load has been clearly above the others' for many
 //     minutes swaps a busy partition for an idle one.

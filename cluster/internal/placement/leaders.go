@@ -39,7 +39,7 @@ func (p *planner) chooseLeader(i int) {
 		return
 	}
 	keeps := slices.Contains(r.set, r.leader)
-	if len(r.set) < Voters {
+	if len(r.set) < minVoters {
 		if n := p.soleVoter(i); n != r.leader {
 			p.setLeader(i, n)
 		}
@@ -145,7 +145,7 @@ func (p *planner) transferAlong(h *leaderHops, path []int) bool {
 	return true
 }
 
-// leaderHops is the graph of leadership transfers within rows of three voters.
+// leaderHops is the graph of leadership transfers within rows of several voters.
 type leaderHops struct {
 	p        *planner
 	freeOnly bool // exclude rows whose replicas this plan changes

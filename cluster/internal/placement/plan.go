@@ -38,6 +38,8 @@ type View struct {
 	// Nodes lists the current members in any order. A replica on any other node is replaced like a
 	// dead one, and is never kept.
 	Nodes []Node
+	// Replicas is the cluster's number of replicas per partition; see RowSize.
+	Replicas int
 	// Table is the partition table, indexed by id.
 	Table []controller.Partition
 	// Lost marks the partitions without a live majority. Plan never changes them.
@@ -77,7 +79,7 @@ const (
 
 // Limits and sizes.
 const (
-	Voters     = 3 // per partition, given enough nodes
+	minVoters  = 3 // the fewest that tolerate a failure; a smaller group has one voter
 	MaxMoving  = 4 // no move for zones or balance starts while this many partitions are moving
 	MaxLeaving = 8 // the same limit for moves off a live node that is leaving
 
@@ -100,12 +102,21 @@ const (
 	BusyPenalty = 0.25
 )
 
+// RowSize returns the number of replicas per row, given the cluster's setting and the number of members
+// that are not leaving. Four members get three, because a fourth voter tolerates no further failure.
+func RowSize(replicas, members int) int {
+	if replicas > minVoters && members >= replicas {
+		return replicas
+	}
+	return min(minVoters, members)
+}
+
 // Plan returns the rows to change, in partition order. It returns nothing once the table has
 // converged.
 //
-//   - A row has min(Voters, members not leaving) replicas on distinct nodes: one
+//   - A row has RowSize replicas on distinct nodes: one
 //     voter with one node, a voter and a non-voter with two (a second voter would
-//     only add a way to lose the quorum), and three voters with more. Dead nodes
+//     only add a way to lose the quorum), and only voters with more. Dead nodes
 //     count as members, so a failure alone never shrinks a group.
 //   - Dead and missing replicas are replaced immediately, in all rows. A dead
 //     replica stays if no node can take its place.
@@ -150,7 +161,7 @@ type planner struct {
 	view     View
 	nodes    []Node
 	zone     []int     // by node
-	zones    int       // number of zones with a usable node
+	zones    []int     // the zones with a usable node
 	alive    []bool    // usable: neither dead nor leaving
 	takes    []bool    // usable and not barred; every usable node if all are barred
 	hasSpace []bool    // takes and not full, so it can receive replicas
@@ -190,7 +201,7 @@ func (r *row) free() bool { return !r.fixed && !r.moving && r.reason == "" }
 
 // settled reports whether a row's leadership may move for balance.
 func (r *row) settled() bool {
-	return !r.fixed && (!r.moving || r.reason != "") && len(r.set) >= Voters
+	return !r.fixed && (!r.moving || r.reason != "") && len(r.set) >= minVoters
 }
 
 func newPlanner(v View) *planner {
@@ -213,7 +224,6 @@ func (p *planner) readNodes() {
 	p.takes = make([]bool, n)
 	p.busy = make([]float64, n)
 	names := map[string]int{}
-	used := map[string]bool{}
 	stay := 0
 	takers := 0
 	cpu := 0.0
@@ -236,16 +246,15 @@ func (p *planner) readNodes() {
 		if p.takes[i] {
 			takers++
 		}
-		if p.alive[i] {
-			used[zone] = true
+		if p.alive[i] && !slices.Contains(p.zones, p.zone[i]) {
+			p.zones = append(p.zones, p.zone[i])
 		}
 		if node.CPU > 0 && p.alive[i] {
 			cpu += node.CPU
 			known++
 		}
 	}
-	p.zones = len(used)
-	p.want = min(Voters, stay)
+	p.want = RowSize(p.view.Replicas, stay)
 	if takers == 0 {
 		copy(p.takes, p.alive)
 	}
@@ -267,7 +276,7 @@ func (p *planner) readRows() {
 	}
 	p.recent = p.relative(p.view.Rate)
 	p.longTerm = p.relative(p.view.LongTermRate)
-	buf := make([]int, 0, (Voters+2)*len(p.view.Table))
+	buf := make([]int, 0, (p.want+2)*len(p.view.Table))
 	p.rows = make([]row, len(p.view.Table))
 	for i := range p.view.Table {
 		part := &p.view.Table[i]
@@ -471,7 +480,7 @@ func (p *planner) voter(i, n int) bool {
 	if r.moving && r.reason == "" {
 		return p.votes(i, n)
 	}
-	return len(r.set) >= Voters || n == r.leader
+	return len(r.set) >= minVoters || n == r.leader
 }
 
 // matchesTable reports whether row i has the same replicas and voters as in the table.

@@ -96,7 +96,7 @@ func (p *planner) leave(i int) {
 }
 
 // pick returns the best usable node with free space for a new replica of row i, replacing the one
-// on node n (-1 for none). It prefers, in order, an unused zone, a node that is not barred, fewer
+// on node n (-1 for none). It prefers, in order, the least used zone, a node that is not barred, fewer
 // replicas, a CPU that is not hot, and a lower rate. Ties are broken deterministically. It returns
 // -1 if there is no candidate.
 func (p *planner) pick(i, n int) int {
@@ -107,7 +107,7 @@ func (p *planner) pick(i, n int) int {
 		if !p.alive[m] || p.nodes[m].Full || slices.Contains(set, m) {
 			continue
 		}
-		overlap := p.zoneOverlap(set, n, m)
+		overlap := p.zoneOverlap(set, n, p.zone[m])
 		if best < 0 || overlap < bestOverlap || overlap == bestOverlap && p.betterTarget(i, m, best) {
 			best = m
 			bestOverlap = overlap
@@ -139,15 +139,17 @@ func scatter(i, n int) uint64 {
 	return x ^ x>>32
 }
 
-// zoneOverlap weighs the replicas in set, other than the one on node n, that share the zone of
-// node m: 4 for a usable replica, and 1 for one that is dead or leaving.
-func (p *planner) zoneOverlap(set []int, n, m int) int {
+// usableOverlap is the weight of a usable replica in zoneOverlap. One that is dead or leaving weighs 1.
+const usableOverlap = 4
+
+// zoneOverlap weighs the replicas of set in zone z, other than the one on node n.
+func (p *planner) zoneOverlap(set []int, n, z int) int {
 	overlap := 0
 	for _, o := range set {
 		switch {
-		case o == n || p.zone[o] != p.zone[m]:
+		case o == n || p.zone[o] != z:
 		case p.alive[o]:
-			overlap += 4
+			overlap += usableOverlap
 		default:
 			overlap++
 		}
@@ -170,22 +172,24 @@ func (p *planner) trim() {
 	}
 }
 
-// spread moves one replica of each row that has two in one zone to an unused zone, within
-// MaxMoving.
+// spread moves one replica of each row to a zone that has at least two fewer, within MaxMoving. Covering
+// all zones is not enough: three of five replicas in one zone would be a majority.
 func (p *planner) spread() {
 	for i := range p.rows {
 		r := &p.rows[i]
-		if p.moving >= MaxMoving || p.zones < 2 {
+		if p.moving >= MaxMoving || len(p.zones) < 2 {
 			return
 		}
-		if !r.free() || p.spanned(r.set, -1) >= min(len(r.set), p.zones) {
+		n := p.spare(r, usableOverlap)
+		if !r.free() || n < 0 {
 			continue
 		}
-		n := p.spare(r, 4)
-		if n < 0 {
+		limit := p.zoneOverlap(r.set, n, p.zone[n]) - usableOverlap
+		better := func(z int) bool { return p.zoneOverlap(r.set, n, z) <= limit }
+		if !slices.ContainsFunc(p.zones, better) { // saves the search of all nodes
 			continue
 		}
-		if m := p.pick(i, n); m >= 0 && p.zoneOverlap(r.set, n, m) == 0 {
+		if m := p.pick(i, n); m >= 0 && better(p.zone[m]) {
 			p.replace(i, n, m)
 			p.touch(i, ReasonZone)
 		}
@@ -198,7 +202,7 @@ func (p *planner) spare(r *row, minOverlap int) int {
 	best := -1
 	bestOverlap := 0
 	for _, n := range r.set {
-		overlap := p.zoneOverlap(r.set, n, n)
+		overlap := p.zoneOverlap(r.set, n, p.zone[n])
 		if !p.alive[n] || overlap < minOverlap {
 			continue
 		}
@@ -209,15 +213,4 @@ func (p *planner) spare(r *row, minOverlap int) int {
 		}
 	}
 	return best
-}
-
-// spanned returns the number of zones that set covers without node n.
-func (p *planner) spanned(set []int, n int) int {
-	zones := 0
-	for k, m := range set {
-		if m != n && !slices.ContainsFunc(set[:k], func(o int) bool { return o != n && p.zone[o] == p.zone[m] }) {
-			zones++
-		}
-	}
-	return zones
 }

@@ -73,10 +73,10 @@ const (
 )
 
 // Want returns the number of partitions that the nodes and the operator call for. With fewer than
-// Voters nodes a partition has a single voter, and a second partition would only add overhead.
+// minVoters nodes a partition has a single voter, and a second partition would only add overhead.
 func (v SplitView) Want() int {
 	want := max(1, v.Min)
-	if v.Nodes >= Voters {
+	if v.Nodes >= minVoters {
 		want = max(want, v.Nodes)
 	}
 	return min(want, v.limit())
@@ -117,7 +117,7 @@ func Splits(v SplitView) []Split {
 		pieces[i]++
 		switch {
 		case reasons[i] != "":
-		case v.Nodes >= max(Voters, v.Min):
+		case v.Nodes >= max(minVoters, v.Min):
 			reasons[i] = SplitNodes
 		default:
 			reasons[i] = SplitMinimum
@@ -156,7 +156,7 @@ func (v SplitView) widest(pieces []int) (best int) {
 // hotShare times a node's share of the load and clearly more than its slots account for. Without a
 // Median the load is mostly one team's, which cannot be divided.
 func (v SplitView) hottest() []Split {
-	if v.Nodes < Voters || len(v.Partitions) >= min(hotShare*v.Nodes, v.limit()) {
+	if v.Nodes < minVoters || len(v.Partitions) >= min(hotShare*v.Nodes, v.limit()) {
 		return nil
 	}
 	var recent, longTerm float64

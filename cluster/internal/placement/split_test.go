@@ -238,7 +238,7 @@ func TestMedian(t *testing.T) {
 func (w *world) grow(t failer, nodes int) {
 	t.Helper()
 	w.join(nodes-len(w.nodes), "")
-	if nodes <= Voters {
+	if nodes <= minVoters {
 		w.settle(t)
 	}
 	k := &keyspace{nodes: nodes}
@@ -269,7 +269,7 @@ func (w *world) peaks() (replicas, leads float64) {
 		led[row.Preferred] += share
 		leads = max(leads, led[row.Preferred])
 		for _, r := range row.Target {
-			holds[r.Replica.Node] += share / Voters
+			holds[r.Replica.Node] += share / minVoters
 			replicas = max(replicas, holds[r.Replica.Node])
 		}
 	}

@@ -23,7 +23,7 @@ func (w *system) required(id fsm.NodeID) bool {
 			dead++
 		}
 	}
-	return live == 0 || dead > 0 && live < Voters || slices.ContainsFunc(w.groups, func(g *groupState) bool {
+	return live == 0 || dead > 0 && live < minVoters || slices.ContainsFunc(w.groups, func(g *groupState) bool {
 		return !w.majority(g, id) && (len(g.members) > 1 || g.leader.Node != id)
 	})
 }
@@ -76,7 +76,7 @@ func TestSystemConverges(t *testing.T) {
 			}
 		}
 		w.note("no more events")
-		made, most := w.made, 2*Voters*len(w.groups)
+		made, most := w.made, 2*minVoters*len(w.groups)
 		end := w.turns + 60 + 20*len(w.groups)
 		for quiet := 0; quiet < 8; quiet++ {
 			if w.turn() {
@@ -101,12 +101,12 @@ func (w *system) mustBeReplicated() {
 			}
 		}
 	}
-	if live < min(Voters, stay) || live == 0 {
+	if live < min(minVoters, stay) || live == 0 {
 		return // too few live nodes
 	}
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if !g.matches(row) || len(row.Target) != min(Voters, stay) ||
+		if !g.matches(row) || len(row.Target) != min(minVoters, stay) ||
 			slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return !m.CaughtUp }) {
 			w.fail("partition %d is not fully replicated", i)
 		}

@@ -13,6 +13,7 @@ type world struct {
 	nodes     []Node
 	table     []controller.Partition
 	rate      []float64
+	replicas  int   // see View.Replicas
 	slow      int   // rounds that a move takes
 	left      []int // remaining rounds of each row's move
 	next      uint64
@@ -74,7 +75,7 @@ func (w *world) depart() {
 func (w *world) view() View {
 	v := View{
 		Nodes: w.nodes, Table: w.table, Lost: make([]bool, len(w.table)), Moving: make([]bool, len(w.table)),
-		Rate: w.rate, LongTermRate: w.rate,
+		Rate: w.rate, LongTermRate: w.rate, Replicas: w.replicas,
 	}
 	dead := slices.ContainsFunc(w.nodes, func(n Node) bool { return n.Dead })
 	for i, row := range w.table {
@@ -280,11 +281,11 @@ func (w *world) unsafeChange(v View, c Change) string {
 		return "wrong epoch"
 	case !leads:
 		return "the preferred leader is not a voter"
-	case voters != 3 && voters != 1 || len(c.Target) >= 3 && voters != 3:
+	case voters != wantVoters(len(c.Target)) || voters > max(3, w.replicas, len(row.Target)):
 		return fmt.Sprintf("%d voters", voters)
-	case len(c.Target) < min(Voters, usable) && len(c.Target) < len(row.Target):
+	case len(c.Target) < min(w.size(stay), usable) && len(c.Target) < len(row.Target):
 		return fmt.Sprintf("%d replicas with %d usable nodes", len(c.Target), usable)
-	case len(c.Target) < min(len(row.Target), Voters, stay) && w.members(row) == len(row.Target):
+	case len(c.Target) < min(len(row.Target), w.size(stay)) && w.members(row) == len(row.Target):
 		return fmt.Sprintf("shrinks to %d replicas with %d members", len(c.Target), stay)
 	case dropped > 1:
 		return "two live replicas are removed at once"
@@ -304,4 +305,20 @@ func (w *world) members(row controller.Partition) (n int) {
 		}
 	}
 	return n
+}
+
+// size is the model of RowSize.
+func (w *world) size(members int) int {
+	if w.replicas == 5 && members >= 5 {
+		return 5
+	}
+	return min(3, members)
+}
+
+// wantVoters returns the number of voters among a row's replicas.
+func wantVoters(replicas int) int {
+	if replicas < 3 {
+		return 1
+	}
+	return replicas
 }

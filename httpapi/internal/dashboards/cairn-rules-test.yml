@@ -344,6 +344,22 @@ tests:
         eval_time: 26m
         exp_samples: [{labels: '{alertname="CairnTooFewReplicas",severity="warning"}', value: 1}]
 
+  - name: CairnTooFewReplicas with five replicas
+    interval: 15s
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x160}
+      - {series: 'cairn_partition_leader{job="cairn",instance="a",partition="0"}', values: 1x160}
+      - {series: 'up{job="cairn",instance="b"}', values: 1x160}
+      - {series: 'cairn_partition_leader{job="cairn",instance="b",partition="0"}', values: 0x160}
+      - {series: 'up{job="cairn",instance="c"}', values: 1x160}
+      - {series: 'cairn_partition_leader{job="cairn",instance="c",partition="0"}', values: 0x160}
+      - {series: 'cairn_desired_replicas{job="cairn",instance="a"}', values: 3x40 5x120}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 24m}
+      - expr: *firing
+        eval_time: 27m
+        exp_samples: [{labels: '{alertname="CairnTooFewReplicas",severity="warning"}', value: 1}]
+
   - name: CairnTooFewReplicas ignores a single-node cluster
     interval: 15s
     input_series:

@@ -160,11 +160,13 @@ groups:
             leader cannot reach this node: check that the --cluster addresses are reachable in both directions. The replica
             catches up once the connection is restored.
       - alert: CairnTooFewReplicas
-        expr: cairn:partition_replicas:min < 3 and on (job) count by (job) (up{job=~"cairn.*"} == 1) >= 3
+        expr: >-
+          (cairn:partition_replicas:min < 3 or cairn:partition_replicas:min < max by (job) (cairn_desired_replicas))
+          and on (job) count by (job) (up{job=~"cairn.*"} == 1) >= 3
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A partition of {{ $labels.job }} has {{ $value }} replicas instead of three"
+          summary: "A partition of {{ $labels.job }} has only {{ $value }} replicas"
           description: >-
             One more failure may make the partition unavailable. The cluster replaces missing replicas after
             --reassign-after, but has not finished doing so. Find the partition with "cairn partitions". Undrain nodes where

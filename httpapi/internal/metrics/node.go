@@ -154,6 +154,7 @@ var (
 	descContact = desc("cairn_raft_last_contact_seconds",
 		"Time since the local replica last had contact with its leader.", "group")
 	descParts = desc("cairn_partitions", "Number of partitions in the partition table.")
+	descWant  = desc("cairn_desired_replicas", "Number of replicas per partition, given enough nodes.")
 	descTable = desc("cairn_table_version", "Version of the partition table on this node.")
 	descNodes = desc("cairn_nodes",
 		"Members by replicated state; suspect comes from this node's failure detector.", "state")
@@ -201,7 +202,7 @@ var (
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock, descAhead,
+		descDepth, descLeads, descApplied, descContact, descParts, descWant, descTable, descNodes, descClock, descAhead,
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
 		descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
@@ -234,6 +235,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		counter.Collect(ch)
 	}
 	gauge(descParts, float64(g.Partitions))
+	gauge(descWant, float64(g.WantReplicas))
 	gauge(descTable, float64(g.TableVersion))
 	gauge(descClock, g.ClockOffset.Seconds())
 	gauge(descLimit, float64(g.Admission.Limit))

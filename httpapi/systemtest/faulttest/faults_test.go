@@ -141,7 +141,8 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 		t.Skip("UNSUPPORTED ON THIS MACHINE: " + strings.Join(machine.without, "; "))
 	}
 	dir := results.dir(t, p)
-	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s, files in %s", p.name, p.seed, p.duration, p.layout, dir)
+	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s REPLICAS=%d, files in %s",
+		p.name, p.seed, p.duration, p.layout, p.replicas(), dir)
 	w := workloadOf(p.seed, p.duration, p.layout)
 	w.Baseline = p.needs&older != 0
 	begun, begin := time.Now(), monotonic()
@@ -247,7 +248,7 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	row := &row{
 		Commit: commit(), Nemesis: p.name, Mutant: p.mutant, Race: racing(), Seed: p.seed, Time: p.duration.String(),
 		Layout: p.layout.String(), Date: time.Now().UTC().Format(time.RFC3339), Without: machine.without,
-		Counts: map[string]int{}, Anomalies: map[string]int{},
+		Counts: map[string]int{}, Anomalies: map[string]int{}, Five: p.replicas() == 5,
 	}
 	report := func(checker, format string, args ...any) {
 		row.Findings = append(row.Findings, checker+": "+fmt.Sprintf(format, args...))

@@ -18,6 +18,7 @@ var processNemeses = []nemesis{
 	{name: "kill-leader", counter: "killed", inject: kill(leading)},
 	{name: "kill-controller", counter: "killed", inject: kill(controlling)},
 	{name: "kill-minority", counter: "killed", inject: kill(oneOf(minority, leaderAndMore))},
+	{name: "kill-two", counter: "killed", five: true, inject: killTwo},
 	{name: "kill-majority", counter: "killed", noQuorum: true, inject: kill(majority)},
 	{name: "kill-all", counter: "killed", noQuorum: true, inject: kill(allNodes)},
 	{name: "pause-one", counter: "paused", inject: pause(anyNode)},
@@ -41,6 +42,19 @@ func kill(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 		r.up(early...)
 		return fmt.Sprintf("kill %s, start %s at once", r.name(list), r.name(early)), func() { r.up(list...) }, nil
 	}
+}
+
+// killTwo kills two nodes at once. They restart only after the controller and every partition have
+// committed an entry without them.
+func killTwo(r *rig, rng *rand.Rand) (string, func(), error) {
+	list := r.some(rng, 2)
+	r.down(list...)
+	return "kill " + r.name(list), func() {
+		defer r.up(list...)
+		if err := r.poll(healWithin, r.commitsEverywhere); err != nil {
+			r.t.Errorf("without %s: %v", r.name(list), err)
+		}
+	}, nil
 }
 
 // pause sends SIGSTOP to nodes. Their connections stay open.

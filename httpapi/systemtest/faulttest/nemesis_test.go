@@ -28,6 +28,7 @@ type nemesis struct {
 	allowedExits []string
 	spares       int  // the number of nodes that may join
 	defaults     bool // it runs without a minimum number of partitions, so that they split as nodes join
+	five         bool // it needs five replicas
 	mix          bool // it picks one or two other nemeses at a time
 	// noQuorum means that the fault stops all progress, and that recovery takes longer.
 	noQuorum bool
@@ -89,7 +90,7 @@ func anyOf(name string, list []nemesis, names ...string) nemesis {
 	out := nemesis{name: name, counter: "faults", mix: true}
 	var pool []nemesis
 	for _, n := range list {
-		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 && !n.defaults {
+		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 && !n.defaults && !n.five {
 			pool = append(pool, n)
 			out.needs |= n.needs
 			out.allowedExits = append(out.allowedExits, n.allowedExits...)

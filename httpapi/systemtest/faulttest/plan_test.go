@@ -41,6 +41,14 @@ type plan struct {
 	mutant string
 }
 
+// replicas returns the number of replicas per partition. The older binary supports only three.
+func (p *plan) replicas() int {
+	if (p.five || os.Getenv("REPLICAS") == "5") && p.needs&older == 0 {
+		return 5
+	}
+	return 3
+}
+
 // trials lists the mutants that real processes expose within a minute, each with its nemesis.
 // TestMutants covers all mutants in virtual time.
 var trials = []struct{ mutant, nemesis string }{

@@ -24,6 +24,7 @@ type row struct {
 	Nemesis string              `json:"nemesis"`
 	Mutant  string              `json:"mutant,omitempty"`
 	Race    bool                `json:"race,omitempty"` // the nodes ran with the race detector
+	Five    bool                `json:"five,omitempty"` // partitions had five replicas
 	Seed    uint64              `json:"seed"`
 	Time    string              `json:"time"`
 	Layout  string              `json:"layout"`
@@ -43,6 +44,9 @@ type row struct {
 // name identifies the run's configuration.
 func (r *row) name() string {
 	name := strings.TrimSuffix(r.Nemesis+" "+r.Mutant, " ")
+	if r.Five {
+		name += " five"
+	}
 	if r.Race {
 		name += " race"
 	}
@@ -104,7 +108,7 @@ func (b *resultStore) has(p *plan) bool {
 	}
 	for _, r := range b.rows {
 		if r.Commit == commit() && r.Nemesis == p.name && r.Mutant == p.mutant && r.Race == racing() &&
-			r.Time == p.duration.String() && len(r.Findings) == 0 {
+			r.Five == (p.replicas() == 5) && r.Time == p.duration.String() && len(r.Findings) == 0 {
 			return true
 		}
 	}

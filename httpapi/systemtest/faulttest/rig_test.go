@@ -50,6 +50,9 @@ func (p *plan) flags() []string {
 	if p.layout == clustertest.Spread {
 		flags = append(flags, "--spread-hunts")
 	}
+	if p.replicas() == 5 {
+		flags = append(flags, "--replicas", "5")
+	}
 	if p.defaults {
 		return flags
 	}
@@ -64,6 +67,7 @@ type rig struct {
 	dir         string
 	log         *clustertest.Log
 	has         need
+	replicas    int       // per partition
 	nodes       []*member // including spares
 	http        *http.Client
 	count       counts
@@ -104,7 +108,7 @@ func newRig(t *testing.T, p *plan, dir string, log *clustertest.Log) *rig {
 	t.Helper()
 	r := &rig{
 		t: t, dir: dir, log: log, has: available(p), clusterInfo: clusterInfo{Lives: filepath.Join(dir, "lives")},
-		newer: map[int]bool{},
+		newer: map[int]bool{}, replicas: p.replicas(),
 	}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	for _, d := range []string{r.clusterInfo.Lives, filepath.Join(dir, "nodes")} {
@@ -365,7 +369,7 @@ func (r *rig) admin(attempts int, list ...int) *client.Client {
 	return cl
 }
 
-// healthy returns an error unless every node is ready and every partition has three caught-up
+// healthy returns an error unless every node is ready and every partition has all its caught-up
 // voters.
 func (r *rig) healthy() error {
 	ctx, cancel := context.WithTimeout(r.ctx, 3*time.Second)
@@ -387,8 +391,26 @@ func (r *rig) healthy() error {
 				voters++
 			}
 		}
-		if p.State != "ok" || voters != 3 {
+		if p.State != "ok" || voters != r.replicas {
 			return fmt.Errorf("partition %d is %s and has %d caught-up voters", p.ID, p.State, voters)
+		}
+	}
+	return nil
+}
+
+// commitsEverywhere returns an error unless the controller and every partition commit an entry.
+func (r *rig) commitsEverywhere() error {
+	cl := r.admin(1, r.wanted()...)
+	if _, err := client.Call(r.ctx, cl, rest.ListPartitions, rest.Read{}, nil); err != nil {
+		return err
+	}
+	check, err := client.Call(r.ctx, cl, rest.CheckConsistency, nil, rest.NewConsistencyCheck{})
+	if err != nil {
+		return err
+	}
+	for _, p := range check.Partitions {
+		if p.Index == 0 {
+			return fmt.Errorf("partition %d: %s", p.ID, p.Detail)
 		}
 	}
 	return nil

@@ -161,6 +161,9 @@ const QuorumAdvice = `Start the nodes that are down, on their data directories, 
 and nothing is lost. Do not restart the nodes that run.
 Only if the data of the others is permanently lost, see "cairn operator raft recover --help".`
 
+// minReplicas is the number of replicas that tolerates one failure, and the default.
+const minReplicas = 3
+
 func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 	alive := 0
 	members := 0
@@ -198,6 +201,9 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 		controller = "led by " + leader
 	}
 	p.Printf("\ncontroller  %s, table version %d\n", controller, c.TableVersion)
+	if c.Replicas > minReplicas {
+		p.Printf("replicas    %d per partition; %s can fail now\n", c.Replicas, term.Count(c.FailureTolerance, "node"))
+	}
 	p.Printf("hunts       %d\n", c.Hunts)
 	storageText(p, c)
 	for _, w := range c.Warnings {
@@ -242,7 +248,6 @@ func timeWithAge(t, now fsm.Time) string {
 // warnings returns what needs an operator's attention in a cluster whose controller has a leader.
 // states counts the partitions by state.
 func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out []string) {
-	const replicas = 3
 	switch {
 	case states["quorum_lost"] > 0:
 		out = append(out,
@@ -250,7 +255,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 				" is lost. Start the nodes that are down.\n"+
 				`Only if their data is permanently lost, see "cairn partitions recover --help".`)
 	case c.FailureTolerance > 0:
-	case members < replicas:
+	case members < minReplicas:
 		out = append(out,
 			"no redundancy: the failure of one node can stop the cluster. Run at least 3 nodes (\"cairn join --help\").")
 	default:
@@ -259,7 +264,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 	}
 	switch {
 	case states["degraded"] == 0:
-	case alive < replicas:
+	case alive < minReplicas, alive < c.Replicas && members >= c.Replicas:
 		out = append(out,
 			"no node is available for repairs. Start the nodes that are down, or add one (\"cairn join --help\").")
 	default:
