@@ -83,6 +83,42 @@ func TestFrozenNode(t *testing.T) {
 	}
 }
 
+// TestElectionsAfterRestart checks that a restarted follower causes no election, although it hears nothing from
+// its leader, and that a restart of all nodes does not wait for Raft's heartbeat timeout.
+func TestElectionsAfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.create(1)
+		s.awaitTolerance(1)
+		lead := s.controllerLeader()
+		follower := (lead + 1) % 3
+		g := s.nodes[lead].node.Meta.Raft()
+		term := g.Term()
+		s.crash(follower)
+		s.net.hold(s.nodes[lead].name, s.nodes[follower].name, true)
+		s.start(follower)
+		time.Sleep(2 * time.Second)
+		s.net.hold(s.nodes[lead].name, s.nodes[follower].name, false)
+		time.Sleep(5 * time.Second)
+		if !g.Leads() || g.Term() != term {
+			t.Errorf("leads: %v, in term %d; want the same leader in term %d", g.Leads(), g.Term(), term)
+		}
+
+		s.stopNodes()
+		start := time.Now()
+		for i := range s.nodes {
+			s.start(i)
+		}
+		s.until("the controller has a leader", func() bool { return !s.live(0).Meta.Raft().Leader().IsZero() })
+		elected := time.Since(start)
+		s.played(h, 1)
+		if took := time.Since(start); elected >= 2*time.Second || took > 4*time.Second {
+			t.Errorf("the controller had a leader after %v, and writes resumed after %v", elected, took)
+		}
+	})
+}
+
 // TestLongestLogCampaignsFirst checks that a leader that exits is replaced in the first turn,
 // whichever follower lags.
 func TestLongestLogCampaignsFirst(t *testing.T) {

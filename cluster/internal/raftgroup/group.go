@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"reflect"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -110,6 +112,7 @@ func Open(c Config) (*Group, error) {
 		g.running.Go(g.trans.campaign)
 	} else {
 		g.campaignIfOnlyVoter()
+		g.running.Go(func() { g.shortenFirstTimeout(ctx) })
 	}
 	return g, nil
 }
@@ -151,6 +154,23 @@ func (g *Group) campaignIfOnlyVoter() {
 	if len(conf.Servers) > 0 {
 		g.running.Go(g.trans.campaign)
 	}
+}
+
+// shortenFirstTimeout ends a replica's first wait for a leader after a quarter to three quarters of
+// the heartbeat timeout, instead of one to two. After a restart of all nodes there is none to wait for.
+// If there is one, its followers reject the pre-vote, so this causes no election.
+func (g *Group) shortenFirstTimeout(ctx context.Context) {
+	timeout := g.conf.Timing.Heartbeat
+	if !delay.Sleep(ctx, timeout/4+rand.N(timeout/2)) || !g.LastContact().IsZero() || g.Last() == 0 {
+		return
+	}
+	// A follower checks its last contact at once when its timeout is lowered.
+	conf := g.raft.ReloadableConfig()
+	raised := conf
+	raised.HeartbeatTimeout++
+	raised.ElectionTimeout++
+	_ = g.raft.ReloadConfig(raised) // both are valid
+	_ = g.raft.ReloadConfig(conf)
 }
 
 // Close stops the replica. Everything that it acknowledged is durable.

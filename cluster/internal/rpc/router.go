@@ -199,6 +199,12 @@ func (r *Router) guess(group uint32, n int) fsm.NodeID {
 	if len(nodes) == 0 {
 		return ""
 	}
+	// Each guess costs a pause, which would be wasted on a node that the call is not even sent to.
+	for i := range nodes {
+		if to := nodes[(n+i)%len(nodes)]; !r.breakers.Open(to) {
+			return to
+		}
+	}
 	return nodes[n%len(nodes)]
 }
 
