@@ -109,7 +109,7 @@ func (v *View) checkReplicas(table heartbeat.Table) {
 	}
 	switch {
 	case len(differing) > 0:
-		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value of any node applies, "+
+		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value applies, "+
 			"once an upgrade is finalized. Lowering it needs all nodes running.", joinWords(differing), replicas)
 	case replicas > max(members, controller.DefaultReplicas):
 		v.warn("replicas_unmet", "%d replicas need as many nodes, and the cluster has %d, so it does not tolerate "+

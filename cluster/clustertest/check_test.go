@@ -188,3 +188,26 @@ func TestOnlyStaleReadsMayMissLateTeams(t *testing.T) {
 		}
 	}
 }
+
+// TestRepeatedDocument checks that only the repair of a wrong time explains two versions of one edit.
+func TestRepeatedDocument(t *testing.T) {
+	for _, tt := range []struct {
+		fault    string
+		acked    uint64
+		numbers  map[uint64]int
+		findings int
+	}{
+		{"clock", 2, map[uint64]int{2: 1, 3: 1}, 0},
+		{"crash", 2, map[uint64]int{2: 1, 3: 1}, 1},
+		{"clock", 2, map[uint64]int{2: 1, 3: 2, 4: 1}, 1},
+		{"clock", 3, map[uint64]int{3: 1}, 1},
+	} {
+		e := &history{numbers: tt.numbers, ops: []Op{
+			{Kind: Fault, Text: tt.fault},
+			{Kind: Edit, Outcome: OK, Number: 1, BaseVersion: 1, Version: tt.acked},
+		}}
+		if got := e.checkEdits(); len(got) != tt.findings {
+			t.Errorf("%+v: %q", tt, got)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package clustertest
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"cairn/fsm"
 )
@@ -45,13 +47,22 @@ func (e *history) checkDocuments() (findings []string) {
 // checkEdits verifies that an applied edit directly follows its base version, and that a rejected
 // edit is not applied.
 func (e *history) checkEdits() (findings []string) {
-	made := map[int]uint64{} // version by document number
+	made := map[int]uint64{} // the last version by document number
 	for version, number := range e.numbers {
-		made[number] = version
+		made[number] = max(made[number], version)
 	}
+	wrongClocks := slices.ContainsFunc(e.ops, func(op Op) bool {
+		return op.Kind == Fault && strings.HasPrefix(op.Text, "clock")
+	})
 	for i := range e.ops {
 		op := &e.ops[i]
 		version, there := made[op.Number]
+		// The automatic repair of a hunt's time adds a version with the same document.
+		for ; wrongClocks && op.Kind == Edit && version > max(op.BaseVersion+1, op.Version); version-- {
+			if before, seen := e.numbers[version-1]; seen && before != op.Number {
+				break
+			}
+		}
 		switch {
 		case op.Kind != Edit || !there:
 		case op.Outcome != OK && op.Outcome != Unknown:
