@@ -126,20 +126,16 @@ func (l listing) placePosition(token string) (*view.Place, error) {
 	return &p, nil
 }
 
-// after returns the page of rows, which are sorted by id, that follows an id.
-func after[T any](rows []T, id func(*T) string, from string, size int) (cut []T, more bool) {
-	start := 0
-	for start < len(rows) && from != "" && id(&rows[start]) <= from {
-		start++
-	}
-	rows = rows[start:]
-	if len(rows) > size {
-		return rows[:size], true
-	}
-	return rows, false
-}
-
 // listing returns the list of the request's route and hunt. filter holds the parameters that select rows.
 func (c *call) listing(filter string) listing {
 	return listing{filter: filter, route: c.Route.Path, hunt: c.session.Ref()}
+}
+
+// decode reads a position in the tagged encoding. It leaves into unchanged if there is no token.
+func (l listing) decode(token string, into any) error {
+	r, err := l.position(token)
+	if r != nil && wire.UnmarshalStrict(r.B, into) != nil {
+		return errCursor
+	}
+	return err
 }

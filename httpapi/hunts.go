@@ -66,6 +66,14 @@ func (c *call) presentHunt(v *hunts.View) *rest.Hunt {
 	return new(c.api.restHunt(v))
 }
 
+// changedHunt returns the response to an operation that changes a hunt.
+func (c *call) changedHunt(v *hunts.View, err error) (*rest.Hunt, error) {
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
+}
+
 func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
 	doc, err := c.documentJSON(in)
 	if err != nil {
@@ -91,11 +99,7 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 	if err != nil {
 		return nil, err
 	}
-	v, err := c.game.Hunts.Put(c.Ctx, c.session, version, doc)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.Put(c.Ctx, c.session, version, doc))
 }
 
 func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
@@ -128,28 +132,16 @@ func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
 }
 
 func setHuntState(c *call, _ rest.HuntPath, in rest.HuntState) (*rest.Hunt, error) {
-	v, err := c.game.Hunts.SetState(c.Ctx, c.session, in.State, in.Reason)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.SetState(c.Ctx, c.session, in.State, in.Reason))
 }
 
 func addPause(c *call, _ rest.HuntPath, in rest.Pause) (*rest.Hunt, error) {
-	v, err := c.game.Hunts.EditPauses(c.Ctx, c.session, fsm.Pause(in), false)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.EditPauses(c.Ctx, c.session, fsm.Pause(in), false))
 }
 
 func removePause(c *call, p rest.RemovePauseParams, _ rest.None) (*rest.Hunt, error) {
 	pause := fsm.Pause{From: timeOrZero(p.From), Until: timeOrZero(p.Until)}
-	v, err := c.game.Hunts.EditPauses(c.Ctx, c.session, pause, true)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.EditPauses(c.Ctx, c.session, pause, true))
 }
 
 func deleteHunt(c *call, _ rest.HuntPath, _ rest.None) (*rest.None, error) {

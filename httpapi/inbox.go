@@ -56,12 +56,8 @@ func listInbox(c *call, p rest.InboxParams, _ rest.None) (*rest.Inbox, error) {
 		return nil, err
 	}
 	l := c.listing(fmt.Sprint(q.Closed, p.Kind))
-	if r, err := l.position(p.PageToken); err != nil {
+	if err := l.decode(p.PageToken, &q.After); err != nil {
 		return nil, err
-	} else if r != nil {
-		if wire.UnmarshalStrict(r.B, &q.After) != nil {
-			return nil, errCursor
-		}
 	}
 	q.Limit = p.PageSize + 1
 	items, open, err := c.game.Inbox.List(c.Ctx, c.session, q, c.consistency)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"cairn/cluster"
 	clusteradmin "cairn/cluster/admin"
@@ -22,13 +21,14 @@ import (
 // Node adapts a cluster.Node and its game service to Cluster.
 type Node struct {
 	*cluster.Node
-	Service *hunt.Service
+	*auth.Service // that of Node.Auth; it implements most of Tokens
+	Hunts         *hunt.Service
 }
 
 var _ Cluster = Node{}
 
 // Game implements Cluster.
-func (n Node) Game() *hunt.Service { return n.Service }
+func (n Node) Game() *hunt.Service { return n.Hunts }
 
 // Authenticate implements Tokens.
 func (n Node) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
@@ -38,62 +38,6 @@ func (n Node) Authenticate(ctx context.Context, token string) (*access.Principal
 // AuthenticateStale implements Tokens.
 func (n Node) AuthenticateStale(ctx context.Context, token string) (*access.Principal, error) {
 	return gamePrincipal(n.Auth().AuthenticateStale(ctx, token))
-}
-
-// CreateToken implements Tokens.
-func (n Node) CreateToken(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (controller.Token, string, error) {
-	return n.Auth().CreateToken(ctx, act, role, hunt, ttl, uses)
-}
-
-// CreateDelegated implements Tokens.
-func (n Node) CreateDelegated(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
-	return n.Auth().CreateDelegated(ctx, act, role, hunt, name, ttl)
-}
-
-// Invite implements Tokens.
-func (n Node) Invite(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
-	return n.Auth().Invite(ctx, act, role, hunt, name, ttl)
-}
-
-// AcceptInvitation implements Tokens.
-func (n Node) AcceptInvitation(
-	ctx context.Context, secret, nonce string, dryRun bool,
-) (controller.Token, string, error) {
-	return n.Auth().AcceptInvitation(ctx, secret, nonce, dryRun)
-}
-
-// RevokeToken implements Tokens.
-func (n Node) RevokeToken(ctx context.Context, act audit.Act, id string) error {
-	return n.Auth().RevokeToken(ctx, act, id)
-}
-
-// ListTokens implements Tokens.
-func (n Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
-	return n.Auth().ListTokens(ctx)
-}
-
-// CreateSession implements Tokens.
-func (n Node) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
-	return n.Auth().CreateSession(ctx, token, keyHash)
-}
-
-// SignIn implements Tokens.
-func (n Node) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error) {
-	return n.Auth().SignIn(ctx, in)
-}
-
-// DeriveKey implements Tokens.
-func (n Node) DeriveKey(purpose string) []byte { return n.Auth().DeriveKey(purpose) }
-
-// RevokeSession implements Tokens.
-func (n Node) RevokeSession(ctx context.Context, secret string) error {
-	return n.Auth().RevokeSession(ctx, secret)
 }
 
 func gamePrincipal(p *auth.Principal, err error) (*access.Principal, error) {
@@ -324,11 +268,7 @@ func (n Node) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID
 	if err != nil {
 		return nil, err
 	}
-	out := &rest.ConsistencyCheck{Partitions: []rest.PartitionConsistency{}}
-	for i := range all {
-		out.Partitions = append(out.Partitions, restPartitionConsistency(&all[i]))
-	}
-	return out, nil
+	return &rest.ConsistencyCheck{Partitions: convert(all, restPartitionConsistency)}, nil
 }
 
 func restPartitionConsistency(c *clusteradmin.Comparison) rest.PartitionConsistency {
@@ -383,14 +323,10 @@ func (n Node) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &rest.Snapshots{Snapshots: []rest.Snapshot{}}
-	for _, s := range list {
-		out.Snapshots = append(out.Snapshots, restSnapshot(s))
-	}
-	return out, nil
+	return &rest.Snapshots{Snapshots: convert(list, restSnapshot)}, nil
 }
 
-func restSnapshot(s controller.Snapshot) rest.Snapshot {
+func restSnapshot(s *controller.Snapshot) rest.Snapshot {
 	return rest.Snapshot{
 		Partition: s.Partition, Node: s.Replica.Node, Index: s.Index, Term: s.Term, Size: s.Size, Taken: s.Taken,
 	}
@@ -401,9 +337,5 @@ func (n Node) Live() []rest.Check  { return restChecks(n.Node.Live()) }
 func (n Node) Ready() []rest.Check { return restChecks(n.Node.Ready()) }
 
 func restChecks(list []cluster.Check) []rest.Check {
-	out := make([]rest.Check, len(list))
-	for i, c := range list {
-		out[i] = rest.Check{Name: c.Name, OK: c.OK, Detail: c.Detail}
-	}
-	return out
+	return convert(list, func(c *cluster.Check) rest.Check { return rest.Check(*c) })
 }

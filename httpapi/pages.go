@@ -40,13 +40,13 @@ func pageRoutes(a *api) []route {
 		get("/admin/*", p.getConsole),
 		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
 		get("/docs", func(c *call) error { return p.site.ServePage(c.W, c.R, web.Docs, web.Hunt{}) }),
-		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.W, c.R)) }),
-		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.W, c.R, c.Param("file"))) }),
-		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.W, c.R, c.Param("file"))) }),
+		get("/sw.js", func(c *call) error { return served(p.site.ServeWorker(c.W, c.R)) }),
+		get("/assets/{file}", func(c *call) error { return served(p.site.ServeAsset(c.W, c.R, c.Param("file"))) }),
+		get("/icons/{file}", func(c *call) error { return served(web.ServeIcon(c.W, c.R, c.Param("file"))) }),
 	}
 }
 
-func served(c *call, found bool) error {
+func served(found bool) error {
 	if !found {
 		return pipeline.ErrNoRoute
 	}

@@ -21,13 +21,9 @@ var photoRoutes = []route{
 
 func listGallery(c *call, p rest.GalleryParams, _ rest.None) (*rest.Gallery, error) {
 	l := c.listing(fmt.Sprint(p.Clue, "/", p.Team))
-	position, err := l.position(p.PageToken)
-	if err != nil {
-		return nil, err
-	}
 	var after view.ItemKey
-	if position != nil && wire.UnmarshalStrict(position.B, &after) != nil {
-		return nil, errCursor
+	if err := l.decode(p.PageToken, &after); err != nil {
+		return nil, err
 	}
 	items, err := c.game.Inbox.Gallery(c.Ctx, c.session, view.ListGallery{
 		Clue: p.Clue, Team: p.Team, AfterTeam: after.Team, AfterSeq: after.Seq, Limit: p.PageSize + 1,

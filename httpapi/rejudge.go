@@ -85,12 +85,8 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 		return nil, err
 	}
 	l := c.listing(fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, p.Verdict, f.Answer, f.Since))
-	if r, err := l.position(p.PageToken); err != nil {
+	if err := l.decode(p.PageToken, &f.Before); err != nil {
 		return nil, err
-	} else if r != nil {
-		if wire.UnmarshalStrict(r.B, &f.Before) != nil {
-			return nil, errCursor
-		}
 	}
 	page, err := c.game.Guesses.Feed(c.Ctx, c.session, f, p.PageSize, c.consistency)
 	if err != nil {

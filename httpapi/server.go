@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,24 +93,12 @@ func (c Config) WithDefaults() Config {
 	if c.Pages == nil {
 		c.Pages = web.Embedded()
 	}
-	if c.Version == "" {
-		c.Version = "dev"
-	}
-	if c.MaxStreams == 0 {
-		c.MaxStreams = 64
-	}
-	if c.MaxEventStreams == 0 {
-		c.MaxEventStreams = 12_288
-	}
-	if c.MaxRequests == 0 {
-		c.MaxRequests = c.MaxEventStreams + admission.MaxLimit + admission.MaxQueued
-	}
-	if c.MaxUploads == 0 {
-		c.MaxUploads = 8
-	}
-	if c.Window == 0 {
-		c.Window = 1024
-	}
+	c.Version = cmp.Or(c.Version, "dev")
+	c.MaxStreams = cmp.Or(c.MaxStreams, 64)
+	c.MaxEventStreams = cmp.Or(c.MaxEventStreams, 12_288)
+	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxEventStreams+admission.MaxLimit+admission.MaxQueued)
+	c.MaxUploads = cmp.Or(c.MaxUploads, 8)
+	c.Window = cmp.Or(c.Window, 1024)
 	if c.Stopping == nil {
 		c.Stopping = context.Background()
 	}

@@ -21,19 +21,11 @@ var standingsRoutes = []route{
 }
 
 func freezeHunt(c *call, _ rest.HuntPath, in rest.Freeze) (*rest.Hunt, error) {
-	v, err := c.game.Hunts.Freeze(c.Ctx, c.session, in.At)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.Freeze(c.Ctx, c.session, in.At))
 }
 
 func revealHunt(c *call, _ rest.HuntPath, _ rest.None) (*rest.Hunt, error) {
-	v, err := c.game.Hunts.Reveal(c.Ctx, c.session)
-	if err != nil {
-		return nil, err
-	}
-	return c.presentHunt(v), nil
+	return c.changedHunt(c.game.Hunts.Reveal(c.Ctx, c.session))
 }
 
 func getLeaderboardHistory(c *call, p rest.HistoryParams, _ rest.None) error {

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"cairn/cluster/hunt/offline"
@@ -190,19 +191,15 @@ func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
 }
 
 func teamKind(word string) (view.TeamKind, error) {
-	for k, w := range present.TeamKinds {
-		if w == word {
-			return view.TeamKind(k), nil
-		}
+	if k := slices.Index(present.TeamKinds[:], word); k >= 0 {
+		return view.TeamKind(k), nil
 	}
 	return 0, problem.Invalid("kind", "must be normal, test or guest")
 }
 
 func teamStatus(word string) (view.TeamStatus, error) {
-	for s, w := range present.TeamStatuses {
-		if w == word {
-			return view.TeamStatus(s), nil
-		}
+	if s := slices.Index(present.TeamStatuses[:], word); s >= 0 {
+		return view.TeamStatus(s), nil
 	}
 	return 0, problem.Invalid("status", "must be active, hidden or disqualified")
 }

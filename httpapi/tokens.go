@@ -189,16 +189,14 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 		return nil, err
 	}
 	dependents := countDependents(tokens, c.game.Webhooks.CountByCreator())
-	tokens = slices.Clone(tokens)
+	tokens = slices.DeleteFunc(slices.Clone(tokens), func(t controller.Token) bool { return t.ID <= from })
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
-	tokens, more := after(tokens, func(t *controller.Token) string { return t.ID }, from, p.PageSize)
-	out := rest.Tokens{Tokens: make([]rest.Token, len(tokens))}
-	for i := range tokens {
-		out.Tokens[i] = restToken(&tokens[i])
+	out := rest.Tokens{Tokens: convert(tokens[:min(len(tokens), p.PageSize)], restToken)}
+	for i := range out.Tokens {
 		out.Tokens[i].Dependents = dependents[tokens[i].ID]
 	}
-	if more {
-		out.NextPageToken = l.idToken(tokens[len(tokens)-1].ID)
+	if len(tokens) > p.PageSize {
+		out.NextPageToken = l.idToken(tokens[p.PageSize-1].ID)
 	}
 	return &out, nil
 }

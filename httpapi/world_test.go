@@ -142,14 +142,15 @@ func newRealServer(t testing.TB) *server {
 		Dir: dir, Listener: peers, Advertise: peers.Addr().String(), HTTP: "127.0.0.1:1", Name: "n1", Partitions: 1,
 		Fatal: func(err error) { t.Error(err) },
 		Attach: func(e engine.Engine) engine.Hooks {
-			n.Service = hunt.New(e, hunt.Config{})
-			return n.Service.Hooks()
+			n.Hunts = hunt.New(e, hunt.Config{})
+			return n.Hunts.Hooks()
 		},
 	}, func(tokens cluster.InitialTokens) error { n.admin = tokens.AdminToken; return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close() })
+	n.Service = n.Auth()
 	cfg := httpapi.Config{Cluster: n, Version: "test"}
 	withPages(&cfg)
 	return &server{Handler: httpapi.New(cfg)}

@@ -18,9 +18,8 @@ import (
 // with the records of all groups. The newest segment therefore holds the latest record of every
 // group, and older segments are kept only for their entries.
 const (
-	batchFixed  = 4
-	batchLine   = 8
-	entryPrefix = 12
+	batchFixed = 4
+	batchLine  = 8
 
 	recordPrefix = 2
 )

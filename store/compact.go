@@ -1,6 +1,7 @@
 package store
 
 import (
+	"maps"
 	"slices"
 
 	"cairn/store/internal/journal"
@@ -97,11 +98,7 @@ func (l *Logs) compact(victims []uint32) {
 func (l *Logs) all() []*GroupLog {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	all := make([]*GroupLog, 0, len(l.groups))
-	for _, g := range l.groups {
-		all = append(all, g)
-	}
-	return all
+	return slices.Collect(maps.Values(l.groups))
 }
 
 // evacuate rewrites all live entries of a segment. It batches across groups, because a thousand

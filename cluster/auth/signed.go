@@ -76,12 +76,8 @@ func (s *Service) Verify(_ context.Context, signed []byte) ([]byte, error) {
 
 // KeyedHash returns 16 bytes of the HMAC-SHA-256 of message. All members return
 // the same value, and clients cannot compute it.
-func (s *Service) KeyedHash(ctx context.Context, message []byte) ([]byte, error) {
-	keys, err := s.Secrets(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return mac(keys.HashKey, message), nil
+func (s *Service) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
+	return mac(s.id.Keys.Load().Active().Secrets.HashKey, message), nil
 }
 
 // DeriveKey returns 16 secret bytes for a purpose. All members return the same value, until a

@@ -34,15 +34,6 @@ func plain(check func(*history) []string) func(*history, string) []string {
 	return func(e *history, _ string) []string { return check(e) }
 }
 
-// Checkers returns the names of all checkers, in order.
-func Checkers() []string {
-	names := make([]string, len(checkers))
-	for i, c := range checkers {
-		names[i] = c.name
-	}
-	return names
-}
-
 // maxFindings limits the findings reported per checker. The rest are only counted.
 const maxFindings = 20
 

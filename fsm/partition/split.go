@@ -154,9 +154,6 @@ func (m *Machine) Child(split uint64, p fsm.PartitionID) (*Frozen, *Machine) {
 	return m.outgoing.frozen.As(p), live
 }
 
-// Outgoing returns the state that an unfinished split has kept, or nil. Its Info names the parent.
-func (f *Frozen) Outgoing() *Frozen { return f.outgoing }
-
 // As returns f as the state of partition p, without Outgoing.
 func (f *Frozen) As(p fsm.PartitionID) *Frozen {
 	out := *f

@@ -28,7 +28,6 @@ func (w *Writer) U8(v uint8)     { w.B = append(w.B, v) }
 func (w *Writer) U32(v uint32)   { w.B = binary.LittleEndian.AppendUint32(w.B, v) }
 func (w *Writer) U64(v uint64)   { w.B = binary.LittleEndian.AppendUint64(w.B, v) }
 func (w *Writer) Varint(v int64) { w.Uvarint(uint64(v<<1 ^ v>>63)) }
-func (w *Writer) Raw(v []byte)   { w.B = append(w.B, v...) }
 
 func (w *Writer) Uvarint(v uint64) {
 	for ; v >= 0x80; v >>= 7 {
@@ -183,11 +182,3 @@ func (r *Reader) Bytes(limit int) []byte {
 
 // String reads a string of at most limit bytes.
 func (r *Reader) String(limit int) string { return string(r.Bytes(limit)) }
-
-// Rest returns the remaining bytes and fails if there are more than limit.
-func (r *Reader) Rest(limit int) []byte {
-	if len(r.B) > limit {
-		r.Fail("%d bytes left, over the limit of %d", len(r.B), limit)
-	}
-	return r.take(len(r.B))
-}

@@ -156,7 +156,6 @@ func TestRejectsNonCanonical(t *testing.T) {
 		"an int over its limit":   {[]byte{11}, func(r *Reader) { r.Int(10) }},
 		"bytes over their limit":  {[]byte{2, 'x', 'x'}, func(r *Reader) { r.Bytes(1) }},
 		"a string over its limit": {[]byte{2, 'x', 'x'}, func(r *Reader) { _ = r.String(1) }},
-		"a rest over its limit":   {[]byte{'x', 'x'}, func(r *Reader) { r.Rest(1) }},
 		"a length beyond the end": {[]byte{3, 'x'}, func(r *Reader) { r.Bytes(9) }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -207,7 +206,7 @@ func TestErrorSticks(t *testing.T) {
 			t.Errorf("value %d after the error is %v", i, v)
 		}
 	}
-	if r.Count(9) != 0 || r.Rest(9) != nil || r.Done() != first {
+	if r.Count(9) != 0 || r.Done() != first {
 		t.Errorf("the error changed from %v to %v", first, r.Done())
 	}
 	if !strings.Contains(first.Error(), "bool is 2") {

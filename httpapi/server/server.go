@@ -138,7 +138,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	defer stopRenewal() // before the node closes
 	api := httpapi.Config{
-		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry,
+		Cluster: httpapi.Node{Node: node, Service: node.Auth(), Hunts: service}, Logger: log, Registry: registry,
 		Rejected: metrics.Events.Rejected, Tracer: tracer,
 	}
 	if err := p.publish(node, web, api, peers.Addr()); err != nil {

@@ -35,7 +35,7 @@ func (w *wallClocks) tune(sn *simNode, c *cluster.Config) {
 func TestCertificatesExpire(t *testing.T) {
 	var clocks wallClocks
 	runKeySim(t, 3, clocks.tune, func(t *testing.T, s keySim) {
-		copied, err := s.live(1).Identity.Credentials(s.live(1).Keys().CertificateExpiry())
+		copied, err := s.live(1).Identity.Credentials(s.live(1).Gauges().Certificate)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func TestCertificatesExpire(t *testing.T) {
 			}
 			s.until("all certificates are renewed", func() bool {
 				for _, sn := range s.nodes {
-					left := time.Until(sn.node.Keys().CertificateExpiry()) - elapsed
+					left := time.Until(sn.node.Gauges().Certificate) - elapsed
 					if left < rotation.Lifetime-day || left > rotation.Lifetime {
 						return false
 					}

@@ -72,7 +72,7 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err == nil {
 		s.translateReply(ctx, session, result)
-		err = s.prizes.SettleIn(ctx, session.Language(), session.Ref(), session.Team(), result)
+		err = s.prizes.Settle(ctx, session.Language(), session.Ref(), session.Team(), result)
 	}
 	return result, err
 }

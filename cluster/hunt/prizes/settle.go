@@ -20,13 +20,8 @@ const (
 )
 
 // Settle decides the pending prizes of a submission, and calls Complete. What it cannot decide in time remains
-// pending, and Maintain finishes it. It authorizes nothing.
-func (s *Service) Settle(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission) error {
-	return s.SettleIn(ctx, "", hunt, team, result)
-}
-
-// SettleIn is Settle with the titles that suit an Accept-Language header.
-func (s *Service) SettleIn(
+// pending, and Maintain finishes it. Titles suit language, an Accept-Language header. It authorizes nothing.
+func (s *Service) Settle(
 	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
 ) error {
 	if result == nil {

@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"errors"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -70,12 +71,7 @@ func (a *asyncLog) contiguous(index uint64) bool {
 }
 
 func hasConfiguration(logs []*raft.Log) bool {
-	for _, l := range logs {
-		if l.Type == raft.LogConfiguration {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogConfiguration })
 }
 
 // write persists pending entries until none remain.

@@ -3,8 +3,6 @@ package raftgroup
 import (
 	"context"
 	"fmt"
-	"io"
-	"log"
 	"log/slog"
 	"slices"
 	"strings"
@@ -19,14 +17,11 @@ import (
 // Most errors that Raft logs are about an unresponsive peer, which is normal during a restart.
 // They are lowered to debug level, because the node reports unresponsive members itself.
 type raftLogger struct {
-	l    *slog.Logger
-	name string
-	args []any
+	hclog.Logger // discards; it supplies the methods that Raft does not call
+	l            *slog.Logger
 }
 
-var _ hclog.Logger = (*raftLogger)(nil)
-
-func newRaftLogger(l *slog.Logger) *raftLogger { return &raftLogger{l: l} }
+func newRaftLogger(l *slog.Logger) *raftLogger { return &raftLogger{hclog.NewNullLogger(), l} }
 
 func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	to := slog.LevelDebug
@@ -63,27 +58,9 @@ var expected = map[string]bool{
 
 func isExpected(msg string) bool { return expected[msg] || strings.HasPrefix(msg, "rejecting ") }
 
-func (r *raftLogger) Trace(string, ...any)           {}
-func (r *raftLogger) Debug(msg string, args ...any)  { r.Log(hclog.Debug, msg, args...) }
-func (r *raftLogger) Info(msg string, args ...any)   { r.Log(hclog.Info, msg, args...) }
-func (r *raftLogger) Warn(msg string, args ...any)   { r.Log(hclog.Warn, msg, args...) }
-func (r *raftLogger) Error(msg string, args ...any)  { r.Log(hclog.Error, msg, args...) }
-func (r *raftLogger) IsTrace() bool                  { return false }
-func (r *raftLogger) IsDebug() bool                  { return r.l.Enabled(context.Background(), slog.LevelDebug) }
-func (r *raftLogger) IsInfo() bool                   { return true }
-func (r *raftLogger) IsWarn() bool                   { return true }
-func (r *raftLogger) IsError() bool                  { return true }
-func (r *raftLogger) ImpliedArgs() []any             { return r.args }
-func (r *raftLogger) Name() string                   { return r.name }
-func (r *raftLogger) SetLevel(hclog.Level)           {}
-func (r *raftLogger) GetLevel() hclog.Level          { return hclog.Info }
-func (r *raftLogger) Named(name string) hclog.Logger { return r.ResetNamed(r.name + name) }
-func (r *raftLogger) With(args ...any) hclog.Logger {
-	return &raftLogger{r.l.With(args...), r.name, args}
-}
-func (r *raftLogger) ResetNamed(n string) hclog.Logger { return &raftLogger{r.l, n, r.args} }
+func (r *raftLogger) Debug(msg string, args ...any) { r.Log(hclog.Debug, msg, args...) }
+func (r *raftLogger) Info(msg string, args ...any)  { r.Log(hclog.Info, msg, args...) }
+func (r *raftLogger) Warn(msg string, args ...any)  { r.Log(hclog.Warn, msg, args...) }
+func (r *raftLogger) Error(msg string, args ...any) { r.Log(hclog.Error, msg, args...) }
 
-func (r *raftLogger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
-	return log.New(io.Discard, "", 0)
-}
-func (r *raftLogger) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return io.Discard }
+func (r *raftLogger) With(args ...any) hclog.Logger { return newRaftLogger(r.l.With(args...)) }

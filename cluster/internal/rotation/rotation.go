@@ -38,9 +38,6 @@ func New(certs *Certificates, m *meta.Group, r *rpc.Router) *Service {
 	return s
 }
 
-// CertificateExpiry returns the expiry of this node's certificate.
-func (s *Service) CertificateExpiry() time.Time { return s.certs.Expires() }
-
 // Begun describes a rotation that has been committed.
 type Begun struct {
 	Generation uint64

@@ -308,14 +308,6 @@ type counts struct {
 	wrong    []string // violated invariants
 }
 
-func (c *counts) total() int {
-	n := 0
-	for _, v := range c.verdicts {
-		n += v
-	}
-	return n
-}
-
 func (c *counts) sentence() string {
 	parts := make([]string, 0, len(organizer.Verdicts))
 	for _, v := range organizer.Verdicts {
@@ -324,7 +316,7 @@ func (c *counts) sentence() string {
 		}
 	}
 	s := fmt.Sprintf("%s answers (%s); %s sent twice and counted once",
-		term.Thousands(c.total()), strings.Join(parts, ", "), term.Thousands(c.retried))
+		term.Thousands(len(c.keys)), strings.Join(parts, ", "), term.Thousands(c.retried))
 	if c.kills > 0 {
 		s += "; " + term.Count(c.kills, "kill")
 	}

@@ -92,7 +92,7 @@ func (g *demoMonitor) line(elapsed, duration time.Duration) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return fmt.Sprintf("%s left  %s  p50 %s  p99 %s  leads %s  top %s",
-		max(duration-elapsed, 0).Round(time.Second), term.Count(g.counted.total(), "answer"),
+		max(duration-elapsed, 0).Round(time.Second), term.Count(len(g.counted.keys), "answer"),
 		micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
 }
 

@@ -15,6 +15,7 @@ import (
 	"reflect"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -239,12 +240,7 @@ func requestID(r *http.Request) string {
 
 // printable reports whether s consists of visible ASCII characters and spaces.
 func printable(s string) bool {
-	for i := range len(s) {
-		if s[i] < 0x20 || s[i] > 0x7e {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(r rune) bool { return r < 0x20 || r > 0x7e })
 }
 
 // statusClientClosed is the conventional status of a request whose client disconnected.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -194,12 +195,7 @@ func ClientAddr(remote string, forwarded []string, proxies []netip.Prefix) netip
 
 // Trusted reports whether addr is one of the proxies.
 func Trusted(addr netip.Addr, proxies []netip.Prefix) bool {
-	for _, p := range proxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 // network returns the key under which an address is rate limited: the IPv4 address, or

@@ -62,9 +62,6 @@ type Summary struct {
 	Elapsed    time.Duration `json:"-"`
 }
 
-// Complete reports whether every line has a recorded result.
-func (s *Summary) Complete() bool { return s.Errors == 0 && s.Unanswered == 0 }
-
 // Run sends all lines of in. The Summary is valid even after an error, and a nil error means that
 // no line is unanswered. The error is that of in.Next, a client or ctx.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {

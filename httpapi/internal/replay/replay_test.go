@@ -93,7 +93,7 @@ func TestAgain(t *testing.T) {
 		c := newFake()
 		for i, replayed := range []int{0, 200} {
 			sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: c.workers(3)}))
-			if err != nil || !sum.Complete() || sum.Verdicts["correct"] != 200 || sum.Replayed != replayed {
+			if err != nil || !complete(sum) || sum.Verdicts["correct"] != 200 || sum.Replayed != replayed {
 				t.Errorf("run %d: %+v, %v", i, sum, err)
 			}
 			if !maps.EqualFunc(c.recorded, want, slices.Equal) {
@@ -109,7 +109,7 @@ func TestClientFails(t *testing.T) {
 		text, _ := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
 		c := &fakeClient{err: client.ErrStalled}
 		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: c.workers(2)}))
-		if !errors.Is(err, client.ErrStalled) || sum.Complete() || sum.Unanswered != 50 || sum.Resent == 0 {
+		if !errors.Is(err, client.ErrStalled) || complete(sum) || sum.Unanswered != 50 || sum.Resent == 0 {
 			t.Errorf("%+v, %v", sum, err)
 		}
 	})
@@ -127,7 +127,7 @@ func TestRejectedLines(t *testing.T) {
 		cfg := quiet(Config{Clients: newFake().workers(1)})
 		cfg.Bad = func(err *LineError) { bad = append(bad, err.Error()) }
 		sum, err := Run(t.Context(), reader(t, []byte(text)), cfg)
-		if err != nil || sum.Complete() || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 ||
+		if err != nil || complete(sum) || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 ||
 			sum.Unanswered != 0 {
 			t.Errorf("%+v, %v", sum, err)
 		}
@@ -174,8 +174,11 @@ func TestPace(t *testing.T) {
 		pace := Pace{AtLeast: 10 * time.Minute, Total: 100}
 		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: newFake().workers(2), Pace: pace}))
 		took := time.Since(start)
-		if err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {
+		if err != nil || !complete(sum) || took < 590*time.Second || took > 601*time.Second {
 			t.Errorf("%+v, %v after %v", sum, err, took)
 		}
 	})
 }
+
+// complete reports whether every line has a recorded result.
+func complete(s Summary) bool { return s.Errors == 0 && s.Unanswered == 0 }

@@ -106,7 +106,8 @@ func (s *sim) start(i, partitions int, root string) {
 	s.check(err)
 	s.t.Cleanup(node.Internals().Stop)
 	s.nodes = append(s.nodes, node)
-	server := &http.Server{Handler: httpapi.New(httpapi.Config{Cluster: httpapi.Node{Node: node, Service: service}})}
+	adapter := httpapi.Node{Node: node, Service: node.Auth(), Hunts: service}
+	server := &http.Server{Handler: httpapi.New(httpapi.Config{Cluster: adapter})}
 	go server.Serve(s.net.listen(conf.HTTP))
 	s.t.Cleanup(func() { server.Close() })
 }

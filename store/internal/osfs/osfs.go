@@ -14,6 +14,7 @@ package osfs
 import (
 	"errors"
 	"os"
+	"slices"
 	"syscall"
 )
 
@@ -30,12 +31,7 @@ func IsDiskFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || isAny
 func IsIOError(err error) bool { return errors.Is(err, syscall.EIO) || isAny(err, deviceErrors) }
 
 func isAny(err error, codes []syscall.Errno) bool {
-	for _, code := range codes {
-		if errors.Is(err, code) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(codes, func(code syscall.Errno) bool { return errors.Is(err, code) })
 }
 
 // Lock is an exclusive lock on a directory.

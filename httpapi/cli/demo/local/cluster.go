@@ -229,12 +229,10 @@ func (c *Cluster) DebugURL(i int) string {
 // PIDs returns the process IDs of the running nodes.
 func (c *Cluster) PIDs() []int {
 	var pids []int
-	for _, n := range c.all() {
-		n.mu.Lock()
-		if n.proc != nil && !n.proc.exited() {
-			pids = append(pids, n.proc.pid())
+	for i := range c.Nodes() {
+		if pid := c.PID(i); pid != 0 {
+			pids = append(pids, pid)
 		}
-		n.mu.Unlock()
 	}
 	return pids
 }

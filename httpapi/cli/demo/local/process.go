@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 )
@@ -81,13 +82,7 @@ func (s *spawner) start(binary string, args, env []string, log string) (*process
 // cleanEnv drops CAIRN_ variables: they are meant for the process that starts
 // the cluster, and a CAIRN_DATA would put all nodes into one directory.
 func cleanEnv(env []string) []string {
-	var out []string
-	for _, kv := range env {
-		if !strings.HasPrefix(kv, "CAIRN_") {
-			out = append(out, kv)
-		}
-	}
-	return out
+	return slices.DeleteFunc(env, func(kv string) bool { return strings.HasPrefix(kv, "CAIRN_") })
 }
 
 // process is a started child.

@@ -207,7 +207,7 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 	return a.Online(c.Print(func(p *term.Page, s *rest.Skip) {
 		p.Printf("cost %s, score %s\n", price(s.Cost, s.Penalty), term.Thousands(s.Score))
 		if len(s.Unlocked) > 0 {
-			p.Printf("unlocked %s\n", joinClues(s.Unlocked))
+			p.Printf("unlocked %s\n", joinIDs(s.Unlocked, ", "))
 		}
 	}))
 }
@@ -220,10 +220,10 @@ func price(cost int64, penalty string) string {
 	return term.Count(cost, "point") + " and " + penalty
 }
 
-func joinClues(ids []fsm.ClueID) string {
+func joinIDs[ID ~string](ids []ID, separator string) string {
 	words := make([]string, len(ids))
 	for i, id := range ids {
 		words[i] = string(id)
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(words, separator)
 }

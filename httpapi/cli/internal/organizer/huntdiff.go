@@ -63,10 +63,8 @@ func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
 }
 
 func joined[V any](a, b map[string]V) map[string]V {
-	all := maps.Clone(a)
-	if all == nil {
-		all = map[string]V{}
-	}
+	all := map[string]V{}
+	maps.Copy(all, a)
 	maps.Copy(all, b)
 	return all
 }

@@ -1,8 +1,6 @@
 package organizer
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"cairn/fsm"
@@ -61,12 +59,7 @@ func noticeList(a *command.App) *cobra.Command {
 func noticeTable(notices ...rest.Notice) *term.Table {
 	t := term.NewTable("=ID", "@AT", "=CLUE", "TEAMS", "TEXT")
 	for _, n := range notices {
-		teams := make([]string, len(n.Teams))
-		for i, team := range n.Teams {
-			teams[i] = string(team)
-		}
-		t.Add(n.ID, &n.At, term.OrDash(n.Clue), term.OrDash(strings.Join(teams, ",")),
-			strings.Join(strings.Fields(n.Text), " "))
+		t.Add(n.ID, &n.At, term.OrDash(n.Clue), term.OrDash(joinIDs(n.Teams, ",")), oneLine(n.Text))
 	}
 	return t
 }

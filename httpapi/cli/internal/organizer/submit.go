@@ -140,6 +140,6 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 	}
 	teamPrizesText(p, s.Prizes)
 	if len(s.Unlocked) > 0 {
-		p.Printf("unlocked %s\n", joinClues(s.Unlocked))
+		p.Printf("unlocked %s\n", joinIDs(s.Unlocked, ", "))
 	}
 }

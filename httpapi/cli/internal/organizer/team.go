@@ -107,7 +107,7 @@ func teamText(p *term.Page, t *rest.Team) {
 		p.Printf("plays   in division %s\n", t.Division)
 	}
 	if len(t.Route) > 0 {
-		p.Printf("route   %s\n", joinClues(t.Route))
+		p.Printf("route   %s\n", joinIDs(t.Route, ", "))
 	}
 	if t.Pack != "" {
 		p.Printf("pack    %s\n", t.Pack)
