@@ -106,7 +106,7 @@ func (h teamLines) prepare(number int, in *rest.NewTeam) (*teams.ImportedTeam, e
 	if err != nil {
 		return nil, err
 	}
-	return h.im.PrepareTeam(context.WithoutCancel(h.call.Ctx), team, h.call.key+"#"+strconv.Itoa(number))
+	return h.im.PrepareTeam(team, h.call.key+"#"+strconv.Itoa(number))
 }
 
 func (h teamLines) Run(ctx context.Context, lines []*teams.ImportedTeam) int {

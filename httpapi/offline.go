@@ -42,7 +42,7 @@ func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 
 func getCheckpoint(c *call, _ rest.TeamPath, _ rest.None) (*rest.Checkpoint, error) {
 	// The stamp precedes the read, so that the checkpoint has every change up to its time, such as a reset.
-	contact, err := c.game.Play.Contact(c.Ctx, c.session)
+	contact, err := c.game.Play.Contact(c.session)
 	if err != nil {
 		return nil, err
 	}

@@ -57,9 +57,9 @@ func splitMAC(signed []byte) (message, sum []byte, ok bool) {
 
 // Sign returns the payload and 16 bytes of its HMAC-SHA-256 under the key for team tokens. It is
 // deterministic until a rotation replaces that key. No key id is needed: at most two keys are valid.
-func (s *Service) Sign(_ context.Context, payload []byte) ([]byte, error) {
+func (s *Service) Sign(payload []byte) []byte {
 	sum := mac(s.id.Keys.Load().Active().Secrets.TeamKey, payload)
-	return slices.Concat(payload, sum), nil
+	return slices.Concat(payload, sum)
 }
 
 // Verify returns the payload of a result of Sign on any member, or Unauthenticated.
@@ -76,8 +76,8 @@ func (s *Service) Verify(_ context.Context, signed []byte) ([]byte, error) {
 
 // KeyedHash returns 16 bytes of the HMAC-SHA-256 of message. All members return
 // the same value, and clients cannot compute it.
-func (s *Service) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
-	return mac(s.id.Keys.Load().Active().Secrets.HashKey, message), nil
+func (s *Service) KeyedHash(message []byte) []byte {
+	return mac(s.id.Keys.Load().Active().Secrets.HashKey, message)
 }
 
 // DeriveKey returns 16 secret bytes for a purpose. All members return the same value, until a

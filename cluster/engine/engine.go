@@ -129,11 +129,11 @@ type Engine interface {
 // Keyring signs, hashes and encrypts with secrets that all members share and no client knows.
 type Keyring interface {
 	// Sign returns the payload with a signature. It is deterministic.
-	Sign(ctx context.Context, payload []byte) ([]byte, error)
+	Sign(payload []byte) []byte
 	// Verify returns the payload of a result of Sign, or else Unauthenticated.
 	Verify(ctx context.Context, signed []byte) ([]byte, error)
 	// KeyedHash returns 16 bytes of a keyed hash of the message.
-	KeyedHash(ctx context.Context, message []byte) ([]byte, error)
+	KeyedHash(message []byte) []byte
 	// Cipher encrypts secrets that are stored in replicated state. Its key never changes.
 	Cipher() *atrest.Cipher
 }

@@ -55,7 +55,7 @@ func TestOperationsCheckRoles(t *testing.T) {
 		"ImportTeams":  errOf(s.Teams.Import(session)),
 		"Start":        errOf(s.Play.Start(ctx, session, "k", "\x00")),
 		"Skip":         errOf(s.Play.Skip(ctx, session, "k", "", "", play.Queued{})),
-		"Contact":      errOf(s.Play.Contact(ctx, session)),
+		"Contact":      errOf(s.Play.Contact(session)),
 		"Pack":         errOf(s.Offline.Pack(ctx, session, nil)),
 		"Checkpoint":   errOf(s.Offline.Checkpoint(ctx, session)),
 		"PackFile":     errOf(s.Offline.FindFile(ctx, session, "")),

@@ -55,7 +55,7 @@ func (w *faultWorld) tokenOf(
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
-			token, err = n.game().Access.TeamToken(ctx, h, t.ID, t.Generation)
+			token = n.game().Access.TeamToken(h, t.ID, t.Generation)
 		}
 		return err
 	})

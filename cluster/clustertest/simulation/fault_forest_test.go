@@ -27,7 +27,7 @@ func (w *faultWorld) Checkpoint(ctx context.Context, i int) (pack, contact strin
 			return err
 		}
 		pack = checkpoint.Pack
-		contact, err = s.game.Play.Contact(ctx, s.Session)
+		contact, err = s.game.Play.Contact(s.Session)
 		return err
 	})
 	return pack, contact, err

@@ -342,10 +342,7 @@ func TestTokens(t *testing.T) {
 		if err != nil || p.Role != "organizer" || p.Hunt != h {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		mine, err := s.live(0).game().Access.TeamToken(ctx, h, team(0), 1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		mine := s.live(0).game().Access.TeamToken(h, team(0), 1)
 		who, err := s.live(1).game().Access.AuthenticateTeam(ctx, mine)
 		if err != nil || who.Team != team(0) || who.Hunt != h {
 			t.Fatalf("%+v, %v", who, err)

@@ -356,13 +356,7 @@ func TestRecoveryKeepsRotation(t *testing.T) {
 func TestRotationAndTeamTokens(t *testing.T) {
 	runKeySim(t, 1, nil, func(t *testing.T, s keySim) {
 		ctx := t.Context()
-		issue := func() string {
-			token, err := s.live(0).game().Access.TeamToken(ctx, s.hunt, team(0), 1)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return token
-		}
+		issue := func() string { return s.live(0).game().Access.TeamToken(s.hunt, team(0), 1) }
 		check := func(token string) error { return onlyErr(s.live(0).game().Access.AuthenticateTeam(ctx, token)) }
 		first, app := issue(), s.live(0).Identity.Keys.Load().Latest.Secrets.AppSecrets
 		s.rotate(false)

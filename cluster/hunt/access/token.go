@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"encoding/base64"
-	"fmt"
 	"strings"
 	"time"
 
@@ -49,12 +48,12 @@ func (a *Authorizer) VisitorGeneration() uint32 {
 func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
 
 // TeamToken returns the token of a team's generation. It is deterministic.
-func (a *Authorizer) TeamToken(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
-	return a.SignToken(ctx, &Principal{Hunt: h, Team: team, Generation: generation})
+func (a *Authorizer) TeamToken(h fsm.HuntRef, team fsm.TeamID, generation uint32) string {
+	return a.SignToken(&Principal{Hunt: h, Team: team, Generation: generation})
 }
 
 // SignToken returns the token of a team's principal, which may name a player.
-func (a *Authorizer) SignToken(ctx context.Context, p *Principal) (string, error) {
+func (a *Authorizer) SignToken(p *Principal) string {
 	var w wire.Writer
 	w.U8(tokenVersion)
 	w.Uvarint(uint64(p.Hunt.Incarnation))
@@ -63,11 +62,8 @@ func (a *Authorizer) SignToken(ctx context.Context, p *Principal) (string, error
 	if p.Player != "" {
 		w.String(p.Player)
 	}
-	signed, err := a.keys.Sign(ctx, w.B)
-	if err != nil {
-		return "", fmt.Errorf("sign the token of team %s: %w", p.Team, err)
-	}
-	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
+	signed := a.keys.Sign(w.B)
+	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed)
 }
 
 // verifyToken returns the payload of a team's token.

@@ -165,9 +165,7 @@ func (s *Service) importBatch(
 	cmd.Team = b.Team
 	cmd.Act = session.BulkAct("import.results", "")
 	err := step(ctx, func(ctx context.Context) (err error) {
-		if cmd.JoinCode, err = teams.NewJoinCode(ctx, s.engine, "import "+nonce, cmd.Envelope); err != nil {
-			return err
-		}
+		cmd.JoinCode = teams.NewJoinCode(s.engine, "import "+nonce, cmd.Envelope)
 		result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 		if err == nil {
 			added = result.Records

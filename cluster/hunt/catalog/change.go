@@ -114,10 +114,7 @@ func (c *Catalog) prepare(
 	} else {
 		rand.Read(salt[:])
 	}
-	secret, err := c.engine.Keyring().KeyedHash(ctx, append([]byte("\x00hunt secret\x00"), salt[:]...))
-	if err != nil {
-		return nil, salt, err
-	}
+	secret := c.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), salt[:]...))
 	if err := doc.Generate(ctx, previous, secret, st.Level()); err != nil {
 		return nil, salt, err
 	}

@@ -397,12 +397,12 @@ func (k keyring) mac(message []byte) []byte {
 
 func (k keyring) Cipher() *atrest.Cipher { return atrest.New(sha256.Sum256([]byte(k.e.Secret))) }
 
-func (k keyring) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
-	return k.mac(message), nil
+func (k keyring) KeyedHash(message []byte) []byte {
+	return k.mac(message)
 }
 
-func (k keyring) Sign(_ context.Context, payload []byte) ([]byte, error) {
-	return append(k.mac(payload), payload...), nil
+func (k keyring) Sign(payload []byte) []byte {
+	return append(k.mac(payload), payload...)
 }
 
 func (k keyring) Verify(_ context.Context, signed []byte) ([]byte, error) {

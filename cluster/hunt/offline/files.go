@@ -72,10 +72,7 @@ func (s *Service) loadIndex(ctx context.Context, h *catalog.Hunt) (fileIndex, er
 }
 
 func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex) error {
-	secret, err := s.secret(ctx, h)
-	if err != nil {
-		return err
-	}
+	secret := s.secret(h)
 	var missing []catalog.MediaHash
 	for id := range h.Media() {
 		if hash, ok := catalog.ParseMediaID(id); ok && x.byID[id] == nil {

@@ -84,10 +84,7 @@ func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]sea
 
 // deriveKeys runs on the aggregator. It takes one turn for each code, so that hunts progress side by side.
 func (s *Service) deriveKeys(ctx context.Context, h *catalog.Hunt, _ struct{}) (codeKeys, error) {
-	secret, err := s.secret(ctx, h)
-	if err != nil {
-		return codeKeys{}, err
-	}
+	secret := s.secret(h)
 	salt := seal.Salt(secret)
 	ctx, cancel := context.WithTimeout(ctx, deriveTimeout)
 	defer cancel()

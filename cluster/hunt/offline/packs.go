@@ -163,10 +163,7 @@ func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, 
 }
 
 func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex) (*pack.Contents, error) {
-	secret, err := s.secret(ctx, h)
-	if err != nil {
-		return nil, err
-	}
+	secret := s.secret(h)
 	keys, err := s.loadKeys(ctx, h)
 	if err != nil {
 		return nil, err

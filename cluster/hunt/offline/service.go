@@ -110,14 +110,11 @@ func documentVersion(h *catalog.Hunt) uint64 { return h.Hunt.Document }
 
 // secret returns the root of a hunt's keys. The salt is random, so a run, a copy or an imported hunt shares no key
 // with its source. Edits, key rotations and restores keep both inputs, and therefore the packs on the phones.
-func (s *Service) secret(ctx context.Context, h *catalog.Hunt) (seal.Key, error) {
+func (s *Service) secret(h *catalog.Hunt) seal.Key {
 	var secret []byte
 	for _, label := range []string{"\x00pack secret 1\x00", "\x00pack secret 2\x00"} {
-		half, err := s.engine.Keyring().KeyedHash(ctx, append([]byte(label), h.Salt[:]...))
-		if err != nil {
-			return seal.Key{}, err
-		}
+		half := s.engine.Keyring().KeyedHash(append([]byte(label), h.Salt[:]...))
 		secret = append(secret, half...)
 	}
-	return seal.Key(secret), nil
+	return seal.Key(secret)
 }

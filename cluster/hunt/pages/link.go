@@ -35,11 +35,11 @@ const (
 
 var errLink = fsm.Errorf(fsm.NotFound, "this link has expired or is not valid; open the clue again")
 
-func (s *Service) mac(ctx context.Context, payload []byte) ([]byte, error) {
-	return s.engine.Keyring().KeyedHash(ctx, append([]byte(macLabel), payload...))
+func (s *Service) mac(payload []byte) []byte {
+	return s.engine.Keyring().KeyedHash(append([]byte(macLabel), payload...))
 }
 
-func (s *Service) sign(ctx context.Context, session *access.Session, id string) (*Link, error) {
+func (s *Service) sign(session *access.Session, id string) *Link {
 	hash, _ := catalog.ParseMediaID(id) // the callers have found the file
 	expires := s.meta.Now().Std().Truncate(linkPeriod).Add(2 * linkPeriod)
 	var w wire.Writer
@@ -47,11 +47,8 @@ func (s *Service) sign(ctx context.Context, session *access.Session, id string) 
 	w.Uvarint(uint64(expires.Unix()))
 	w.Bytes(hash[:])
 	w.String(string(session.Team()))
-	mac, err := s.mac(ctx, w.B)
-	if err != nil {
-		return nil, err
-	}
-	return &Link{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}, nil
+	mac := s.mac(w.B)
+	return &Link{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}
 }
 
 // Grant is a verified Link.
@@ -69,10 +66,7 @@ func (s *Service) Verify(ctx context.Context, token string) (*Grant, error) {
 	if err != nil || len(signed) < macSize {
 		return nil, errLink
 	}
-	mac, err := s.mac(ctx, signed[macSize:])
-	if err != nil {
-		return nil, err
-	}
+	mac := s.mac(signed[macSize:])
 	if !hmac.Equal(mac, signed[:macSize]) {
 		return nil, errLink
 	}

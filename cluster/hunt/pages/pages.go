@@ -72,8 +72,7 @@ func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.Clu
 	if err != nil {
 		return nil, nil, err
 	}
-	link, err := s.sign(ctx, session, id)
-	return link, &state, err
+	return s.sign(session, id), &state, nil
 }
 
 // Preview returns the link to an uploaded bundle, which the hunt need not refer to. It needs access.Organize.
@@ -84,7 +83,7 @@ func (s *Service) Preview(ctx context.Context, session *access.Session, id strin
 	if _, err := s.media.Find(ctx, session, id); err != nil {
 		return nil, err
 	}
-	return s.sign(ctx, session, id)
+	return s.sign(session, id), nil
 }
 
 // SetState stores next.Data if the team's state of a clue still has next.Version; see game.SetPageState. It is

@@ -54,7 +54,7 @@ func (s *Service) Skip(
 	if err := session.ResolvePlayer(&player); err != nil {
 		return nil, err
 	}
-	claimedAt, contact, err := s.verifyClaim(ctx, session, &q)
+	claimedAt, contact, err := s.verifyClaim(session, &q)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (s *Service) TakeHint(
 	if err := s.teams.RequireBegun(ctx, session); err != nil {
 		return nil, err
 	}
-	claimedAt, contact, err := s.verifyClaim(ctx, session, &q)
+	claimedAt, contact, err := s.verifyClaim(session, &q)
 	if err != nil {
 		return nil, err
 	}

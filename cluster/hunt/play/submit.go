@@ -59,10 +59,7 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
-	contact, err := s.verifyContact(ctx, session, &g.Queued)
-	if err != nil {
-		return nil, err
-	}
+	contact := s.verifyContact(session, &g.Queued)
 	var detail string
 	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
 		detail = audit.Labeled("clue", g.Clue)

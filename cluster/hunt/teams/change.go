@@ -91,17 +91,13 @@ func (s *Service) RotateToken(ctx context.Context, session *access.Session, key 
 	cmd := &game.RotateToken{
 		Envelope: session.Envelope(key, "team.rotate_token", ""), MinGeneration: s.access.MinGeneration(),
 	}
-	code, err := NewJoinCode(ctx, s.engine, "rotate", cmd.Envelope)
-	if err != nil {
-		return nil, err
-	}
-	cmd.JoinCode = code
+	cmd.JoinCode = NewJoinCode(s.engine, "rotate", cmd.Envelope)
 	t, _, err := Propose(ctx, s.engine, admission.Operator, cmd)
 	if err != nil {
 		return nil, err
 	}
 	s.updateScore(ctx, session, t)
-	return s.withToken(ctx, session.Ref(), t, false)
+	return s.withToken(session.Ref(), t, false), nil
 }
 
 // updateScore applies dynamic values to the score in a command's result. The command has taken

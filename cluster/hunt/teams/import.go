@@ -53,12 +53,12 @@ func (t *ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
 
 // PrepareTeam validates a team. Its idempotency key is derived from its id, so
 // that a later import finds it again; key identifies this import of it.
-func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (*ImportedTeam, error) {
+func (im *Import) PrepareTeam(t NewTeam, key string) (*ImportedTeam, error) {
 	if err := t.clean(); err != nil {
 		return nil, err
 	}
-	cmd, err := im.service.createCommand(ctx, im.session.Ref(), byImport, cmp.Or(string(t.ID), key), key, t)
-	return &ImportedTeam{cmd: cmd}, err
+	cmd := im.service.createCommand(im.session.Ref(), byImport, cmp.Or(string(t.ID), key), key, t)
+	return &ImportedTeam{cmd: cmd}, nil
 }
 
 // CreateTeams creates prepared teams, which must have different ids. If an earlier import created
@@ -85,7 +85,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 			})
 		default:
 			decryptJoinCode(im.service.engine, created)
-			t.Result, t.Err = im.service.withToken(ctx, im.session.Ref(), created, true)
+			t.Result = im.service.withToken(im.session.Ref(), created, true)
 		}
 	}
 	_ = reads.Wait() // the errors are in the teams
@@ -104,5 +104,5 @@ func (im *Import) existingTeam(ctx context.Context, id fsm.TeamID) (*TeamWithTok
 	if err != nil {
 		return nil, err
 	}
-	return im.service.withToken(ctx, im.session.Ref(), t, false)
+	return im.service.withToken(im.session.Ref(), t, false), nil
 }

@@ -26,20 +26,15 @@ var errJoinCode = fsm.Errorf(fsm.NotFound,
 
 // NewJoinCode returns the code that a command issues, encrypted. The secret bits are
 // a keyed hash of the command's identity, so clients cannot predict them.
-func NewJoinCode(
-	ctx context.Context, e engine.Engine, purpose string, cmd partition.Envelope,
-) (joincode.Sealed, error) {
+func NewJoinCode(e engine.Engine, purpose string, cmd partition.Envelope) joincode.Sealed {
 	var w wire.Writer
 	w.String("join code")
 	w.String(purpose)
 	w.Uvarint(uint64(cmd.Incarnation))
 	w.String(string(cmd.Team))
 	w.String(cmd.Key)
-	sum, err := e.Keyring().KeyedHash(ctx, w.B)
-	if err != nil {
-		return "", err
-	}
-	return encryptJoinCode(e, joincode.New(cmd.Hunt, cmd.Team, binary.BigEndian.Uint64(sum))), nil
+	sum := e.Keyring().KeyedHash(w.B)
+	return encryptJoinCode(e, joincode.New(cmd.Hunt, cmd.Team, binary.BigEndian.Uint64(sum)))
 }
 
 // JoinCodePurpose separates the encryption of join codes from that of other values.
@@ -108,8 +103,7 @@ func (s *Service) Join(
 	}
 	who := joined.Who()
 	who.Generation = t.Generation
-	token, err := s.access.SignToken(ctx, who)
-	return &TeamWithToken{Team: t, Token: token}, err
+	return &TeamWithToken{Team: t, Token: s.access.SignToken(who)}, nil
 }
 
 // ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
@@ -119,9 +113,7 @@ func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, 
 		return nil, err
 	}
 	cmd := &game.ReplaceJoinCode{Envelope: session.Envelope(key, "team.replace_join_code", "")}
-	if cmd.JoinCode, err = NewJoinCode(ctx, s.engine, "replace", cmd.Envelope); err != nil {
-		return nil, err
-	}
+	cmd.JoinCode = NewJoinCode(s.engine, "replace", cmd.Envelope)
 	t, _, err = Propose(ctx, s.engine, admission.Operator, cmd)
 	return t, err
 }

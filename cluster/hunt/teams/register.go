@@ -123,10 +123,7 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	case invalid != nil:
 		return nil, invalid
 	}
-	cmd, err := s.createCommand(ctx, session.Ref(), by, r.Key, r.Key, r.NewTeam)
-	if err != nil {
-		return nil, err
-	}
+	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if by == byOrganizer {
 		cmd.Act = new(session.Act().Describe("team.create", "team/"+string(cmd.Team), ""))
 		return s.createTeam(ctx, session.Ref(), cmd)
@@ -141,10 +138,7 @@ const visitorNameLength = 6
 func (s *Service) registerVisitor(
 	ctx context.Context, session *access.Session, by string, r Registration,
 ) (*TeamWithToken, error) {
-	cmd, err := s.createCommand(ctx, session.Ref(), by, r.Key, r.Key, NewTeam{})
-	if err != nil {
-		return nil, err
-	}
+	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, NewTeam{})
 	cmd.Name = strings.ToUpper(string(cmd.Team[len(cmd.Team)-visitorNameLength:]))
 	cmd.Public = true
 	cmd.VisitDay = session.Hunt().Document.Day(s.meta.Now())
@@ -176,18 +170,10 @@ const (
 // team. The hashes are keyed, because ids are public and must not allow offline
 // guessing of the key. request identifies the request if the key does not; a team that
 // is deleted and imported again thus gets another join code.
-func (s *Service) createCommand(
-	ctx context.Context, h fsm.HuntRef, by, key, request string, t NewTeam,
-) (*game.CreateTeam, error) {
-	stored, err := s.digest(ctx, keyDigestLength, "key", by, key)
-	if err != nil {
-		return nil, err
-	}
+func (s *Service) createCommand(h fsm.HuntRef, by, key, request string, t NewTeam) *game.CreateTeam {
+	stored := s.digest(keyDigestLength, "key", by, key)
 	if t.ID == "" {
-		id, err := s.digest(ctx, idDigestLength, "id", by, strconv.FormatUint(uint64(h.Incarnation), 10), key, t.Name)
-		if err != nil {
-			return nil, err
-		}
+		id := s.digest(idDigestLength, "id", by, strconv.FormatUint(uint64(h.Incarnation), 10), key, t.Name)
 		t.ID = fsm.TeamID("t-" + id)
 	}
 	cmd := &game.CreateTeam{
@@ -195,23 +181,20 @@ func (s *Service) createCommand(
 		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
 		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, MinGeneration: s.access.MinGeneration(),
 	}
-	cmd.JoinCode, err = NewJoinCode(ctx, s.engine, "create "+request, cmd.Envelope)
-	return cmd, err
+	cmd.JoinCode = NewJoinCode(s.engine, "create "+request, cmd.Envelope)
+	return cmd
 }
 
 var digestEncoding = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
 // digest returns n characters, at most 25, of a keyed hash of parts.
-func (s *Service) digest(ctx context.Context, n int, parts ...string) (string, error) {
+func (s *Service) digest(n int, parts ...string) string {
 	var w wire.Writer
 	for _, p := range parts {
 		w.String(p)
 	}
-	sum, err := s.engine.Keyring().KeyedHash(ctx, w.B)
-	if err != nil {
-		return "", err
-	}
-	return digestEncoding.EncodeToString(sum)[:n], nil
+	sum := s.engine.Keyring().KeyedHash(w.B)
+	return digestEncoding.EncodeToString(sum)[:n]
 }
 
 func (s *Service) createTeam(
@@ -221,15 +204,12 @@ func (s *Service) createTeam(
 	if err != nil {
 		return nil, err
 	}
-	return s.withToken(ctx, h, t, !replayed)
+	return s.withToken(h, t, !replayed), nil
 }
 
-func (s *Service) withToken(ctx context.Context, h fsm.HuntRef, t *view.Team, created bool) (*TeamWithToken, error) {
-	token, err := s.access.TeamToken(ctx, h, t.ID, t.Generation)
-	if err != nil {
-		return nil, err
-	}
-	return &TeamWithToken{Team: t, Token: token, New: created}, nil
+func (s *Service) withToken(h fsm.HuntRef, t *view.Team, created bool) *TeamWithToken {
+	token := s.access.TeamToken(h, t.ID, t.Generation)
+	return &TeamWithToken{Team: t, Token: token, New: created}
 }
 
 // selfRegistration is a registration by anyone but the hunt's organizers. The

@@ -15,12 +15,7 @@ func TestGeneratedTeamID(t *testing.T) {
 	e := hunttest.NewBareEngine()
 	s := &Service{engine: e, access: access.New(e, nil)}
 	command := func(incarnation fsm.Incarnation, by, key, name string) *game.CreateTeam {
-		cmd, err := s.createCommand(t.Context(), fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, key,
-			NewTeam{Name: name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return cmd
+		return s.createCommand(fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, key, NewTeam{Name: name})
 	}
 	first := command(1, byPlayer, "1", "Red")
 	if retry := command(1, byPlayer, "1", "Red"); *retry != *first {
