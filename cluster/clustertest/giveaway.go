@@ -16,8 +16,9 @@ import (
 // The giveaway is a fifth hunt, in which teams compete for one prize after another. Each prize has a clue with the
 // same id. It needs feature level 2.
 const (
-	GiveawayID     fsm.HuntID = "giveaway"
-	GiveawayAnswer            = "x"
+	GiveawayID fsm.HuntID = "giveaway"
+
+	GiveawayAnswer = "x"
 	// PrizeCount is the count of every prize, until the organizer raises it by one.
 	PrizeCount = 3
 

@@ -23,9 +23,10 @@ func init() {
 
 // The numbers of the kinds on the submission path.
 const (
-	kindSubmit     partition.Kind = 19
-	eventSubmitted                = 7
-	eventSolved                   = 16
+	kindSubmit partition.Kind = 19
+
+	eventSubmitted = 7
+	eventSolved    = 16
 )
 
 // Match is the outcome of comparing an answer with the hunt.

@@ -1,16 +1,12 @@
 package placement
 
 import (
-	"math/rand/v2"
 	"testing"
 	"time"
 )
 
-// The size of cluster that must be planned in well under a second.
-const (
-	largeNodes      = 1000
-	largePartitions = 4096
-)
+// largePartitions, on 1,000 nodes, must be planned in well under a second.
+const largePartitions = 4096
 
 var threeZones = []string{"x", "y", "z"}
 
@@ -66,30 +62,4 @@ func TestPlanLarge(t *testing.T) {
 			stage.name, plans, total.Round(time.Millisecond), longest.Round(time.Microsecond), w.made-made,
 			w.transfers-handed)
 	}
-}
-
-// largeWorld returns a large converged cluster, with or without rates.
-func largeWorld(zones []string, rates bool) *world {
-	w := newWorld(largePartitions)
-	w.nodes[0].Zone = zones[0]
-	for k := 1; k < largeNodes; k++ {
-		w.join(1, zones[k%len(zones)])
-	}
-	converge := func() {
-		for changes := Plan(w.view()); len(changes) > 0; changes = Plan(w.view()) {
-			w.apply(changes)
-		}
-	}
-	w.apply(Plan(w.view()))
-	w.nodes[0].Leaving = true // converges faster than balancing within MaxMoving
-	converge()
-	w.depart()
-	if rates {
-		r := rand.New(rand.NewPCG(1, 2))
-		for range w.table {
-			w.rate = append(w.rate, 1000*r.ExpFloat64())
-		}
-	}
-	converge()
-	return w
 }

@@ -322,12 +322,3 @@ func (r *remote) checkConsistency(ctx context.Context, node int) (out []clustert
 	}
 	return out, same, nil
 }
-
-func sorted(tokens map[fsm.TeamID]string) []fsm.TeamID {
-	teams := make([]fsm.TeamID, 0, len(tokens))
-	for t := range tokens {
-		teams = append(teams, t)
-	}
-	slices.Sort(teams)
-	return teams
-}
