@@ -24,8 +24,8 @@ func (c *Client) TrustOnly(roots []byte) error {
 }
 
 // dialTLS returns the TLS dialer of a client of the base URLs addrs. Nodes advertise IP addresses
-// that the cluster's certificate does not name, so one that is not in addrs must prove the name of
-// addrs[0] instead.
+// that the cluster's certificate does not name, so one that is not in addrs must prove the host of
+// addrs[0] instead. If that is an IP address too, the node may have a certificate of its own.
 //
 // The client speaks HTTP/1.1: one connection per request in flight spreads the load behind a
 // balancer, and a broken connection leaves only one outcome unknown.
@@ -39,8 +39,13 @@ func dialTLS(conf *tls.Config, addrs []string) func(ctx context.Context, network
 		// The timeout includes the handshake.
 		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * dialTimeout}, Config: conf.Clone()}
 		host, _, _ := net.SplitHostPort(addr)
-		if isIP(host) && !slices.Contains(hosts, host) && !isIP(hosts[0]) {
+		if isIP(host) && !slices.Contains(hosts, host) {
 			d.Config.ServerName = hosts[0]
+			conn, err := d.DialContext(ctx, network, addr)
+			if !isIP(hosts[0]) || !errors.As(err, new(x509.HostnameError)) {
+				return conn, err
+			}
+			d.Config = conf
 		}
 		return d.DialContext(ctx, network, addr)
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/mail"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/auth"
+	"cairn/cluster/hunt/webhook"
 	"cairn/httpapi/internal/certs"
 	"cairn/httpapi/internal/debug"
 	"cairn/httpapi/internal/site"
@@ -55,16 +57,23 @@ func (t TLS) Validate() error {
 	case !automatic:
 		return nil
 	}
-	for _, name := range t.ACME.Domains {
-		if !domainName.MatchString(name) {
-			return fmt.Errorf(
-				"--acme-domain %q must be a DNS name in lower-case ASCII, such as hunt.example.org, without a "+
-					"scheme, port or wildcard", name,
-			)
-		}
-	}
-	if u, err := url.Parse(t.ACME.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
+	directory, err := url.Parse(t.ACME.Directory)
+	if err != nil || directory.Scheme != "https" || directory.Host == "" {
 		return fmt.Errorf("--acme-directory %q must be an https:// URL", t.ACME.Directory)
+	}
+	// An organization's own authority may certify private addresses.
+	publicOnly := strings.HasSuffix(directory.Hostname(), ".letsencrypt.org")
+	for _, name := range t.ACME.Domains {
+		ip, err := netip.ParseAddr(name)
+		if err != nil && !domainName.MatchString(name) || ip.Zone() != "" {
+			return fmt.Errorf("--acme-domain %q must be a DNS name in lower-case ASCII, such as hunt.example.org, "+
+				"or this server's public IP address, without a scheme, port or wildcard", name)
+		}
+		if err == nil && publicOnly && !webhook.IsPublic(ip) {
+			return fmt.Errorf("--acme-domain %s is not a public address, so Let's Encrypt cannot certify it. "+
+				"On a rented server, use the public address that its provider shows. "+
+				"At home or at school, use a tunnel or a proxy with --public-url", name)
+		}
 	}
 	addr, err := mail.ParseAddress(t.ACME.Email)
 	if t.ACME.Email != "" && (err != nil || addr.Address != t.ACME.Email) {

@@ -58,7 +58,7 @@ func NewSender(allowed []netip.Prefix) *Sender {
 var (
 	globalIPv6 = netip.MustParsePrefix("2000::/3")
 	// special lists the ranges of IANA's special-purpose registries (RFC 6890) that are not
-	// globally reachable or that embed another address, unless checkAddress covers them otherwise.
+	// globally reachable or that embed another address, unless IsPublic covers them otherwise.
 	special = parsePrefixes("0.0.0.0/8 100.64.0.0/10 192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 198.18.0.0/15 " +
 		"198.51.100.0/24 203.0.113.0/24 240.0.0.0/4 2001::/23 2001:db8::/32 2002::/16 3fff::/20")
 
@@ -72,12 +72,18 @@ func parsePrefixes(list string) (prefixes []netip.Prefix) {
 	return prefixes
 }
 
+// IsPublic reports whether an address can be reached from the internet.
+func IsPublic(a netip.Addr) bool {
+	return a.IsGlobalUnicast() && !a.IsPrivate() && (a.Is4() || globalIPv6.Contains(a)) && !within(special, a)
+}
+
+func within(networks []netip.Prefix, a netip.Addr) bool {
+	return slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(a) })
+}
+
 func (s *Sender) checkAddress(a netip.Addr) error {
 	a = a.Unmap().WithZone("")
-	contains := func(p netip.Prefix) bool { return p.Contains(a) }
-	public := a.IsGlobalUnicast() && !a.IsPrivate() && (a.Is4() || globalIPv6.Contains(a)) &&
-		!slices.ContainsFunc(special, contains)
-	if public || slices.ContainsFunc(s.allowed, contains) {
+	if IsPublic(a) || within(s.allowed, a) {
 		return nil
 	}
 	return errPrivate

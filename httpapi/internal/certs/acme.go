@@ -19,7 +19,7 @@ const LetsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
 // ACMEConfig selects a certificate and its authority. All nodes should have the same.
 type ACMEConfig struct {
-	// Domains are the certificate's names, in lower case.
+	// Domains are the certificate's DNS names, in lower case, and its IP addresses, in canonical form.
 	Domains []string
 	// Email is the account's contact address. It is optional.
 	Email string
@@ -60,6 +60,9 @@ const (
 	maxRetry = 16 * time.Minute
 	// maxSleep bounds a wait for the renewal time, because timers stop while a laptop sleeps.
 	maxSleep = time.Minute
+	// A certificate is renewed after two thirds of its lifetime, or after half if that is below shortLifetime, as
+	// Let's Encrypt's integration guide recommends.
+	shortLifetime = 10 * 24 * time.Hour
 )
 
 // ACME obtains and renews one certificate for a whole cluster (RFC 8555).
@@ -108,7 +111,7 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 	return a, nil
 }
 
-// Run obtains a certificate and renews it after two thirds of its lifetime, until ctx ends.
+// Run obtains a certificate and renews it in time, until ctx ends.
 func (a *ACME) Run(ctx context.Context) {
 	defer a.http.CloseIdleConnections()
 	var waitingSince, retryAt time.Time
@@ -131,7 +134,7 @@ func (a *ACME) Run(ctx context.Context) {
 		}
 		if err := a.renew(ctx); err != nil && ctx.Err() == nil {
 			a.store.fail(
-				"cannot obtain a TLS certificate; check that the names resolve to this cluster and that its port 80 is reachable",
+				"cannot obtain a TLS certificate; check that each name or address leads to this cluster and that its port 80 is open",
 				"names", a.conf.Domains, "err", err, "retry_in", retry,
 			)
 		}
@@ -146,7 +149,10 @@ func (a *ACME) untilRenewal() time.Duration {
 	if c == nil {
 		return 0
 	}
-	return time.Until(c.Leaf.NotAfter.Add(-c.Leaf.NotAfter.Sub(c.Leaf.NotBefore) / 3))
+	if lifetime(c) < shortLifetime {
+		return time.Until(c.Leaf.NotAfter) - lifetime(c)/2
+	}
+	return time.Until(c.Leaf.NotAfter) - lifetime(c)/3
 }
 
 // askPeers adopts the newest certificate of the other members. It reports whether this node is

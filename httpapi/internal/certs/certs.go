@@ -28,20 +28,28 @@ func NewStore(reg prometheus.Registerer, log *slog.Logger) *Store {
 		Name: "cairn_tls_certificate_failures_total",
 		Help: "Failed attempts to reload or obtain the client port's certificate.",
 	})}
-	reg.MustRegister(s.failures, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "cairn_tls_certificate_expiry_timestamp_seconds",
-		Help: "When the client port's certificate expires; 0 without one.",
-	}, func() float64 {
-		if c := s.current.Load(); c != nil {
-			return float64(c.Leaf.NotAfter.Unix())
-		}
-		return 0
-	}))
+	reg.MustRegister(s.failures)
+	gauge := func(name, help string, value func(*tls.Certificate) float64) {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
+			if c := s.current.Load(); c != nil {
+				return value(c)
+			}
+			return 0
+		}))
+	}
+	gauge("cairn_tls_certificate_expiry_timestamp_seconds",
+		"When the client port's certificate expires; 0 without one.",
+		func(c *tls.Certificate) float64 { return float64(c.Leaf.NotAfter.Unix()) })
+	gauge("cairn_tls_certificate_lifetime_seconds",
+		"Total validity period of the client port's certificate; 0 without one.",
+		func(c *tls.Certificate) float64 { return lifetime(c).Seconds() })
 	return s
 }
 
-// GetCertificate implements the field of tls.Config. It ignores the requested name, so that a
-// client can reach one node by its IP address and verify the cluster's name.
+func lifetime(c *tls.Certificate) time.Duration { return c.Leaf.NotAfter.Sub(c.Leaf.NotBefore) }
+
+// GetCertificate implements the field of tls.Config. It ignores the requested name and the local address: a client
+// sends no name for an IP address, and behind NAT the certified address is not the local one.
 func (s *Store) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if c := s.current.Load(); c != nil {
 		return c, nil
@@ -51,7 +59,8 @@ func (s *Store) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 func (s *Store) set(c *tls.Certificate, source string) {
 	s.current.Store(c)
-	s.log.Info("using a TLS certificate", "source", source, "names", c.Leaf.DNSNames, "expires", c.Leaf.NotAfter)
+	s.log.Info("using a TLS certificate", "source", source,
+		"names", c.Leaf.DNSNames, "addresses", c.Leaf.IPAddresses, "expires", c.Leaf.NotAfter)
 	if time.Now().After(c.Leaf.NotAfter) {
 		s.log.Warn("the TLS certificate has expired, so browsers reject it")
 	}

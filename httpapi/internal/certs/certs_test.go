@@ -167,7 +167,7 @@ func TestAdoptingFromMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var n fakeNode
 		offer := func() {
-			cert, key := certstest.New(t, 90*time.Hour)
+			cert, key := certstest.New(t, 120*time.Hour)
 			n.peers.Store("z", state{
 				Directory: LetsEncrypt, Domains: []string{"localhost"}, PEM: string(key) + string(cert),
 			})
@@ -185,6 +185,37 @@ func TestAdoptingFromMembers(t *testing.T) {
 			t.Error("a restart must keep the certificate, unless the names have changed")
 		}
 	})
+}
+
+func TestRenewalTime(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, tt := range map[string]struct{ lifetime, off, due time.Duration }{
+		"a name":                  {90 * day, 0, 60 * day},
+		"an address":              {160 * time.Hour, 0, 80 * time.Hour},
+		"switched off for a day":  {160 * time.Hour, day, 56 * time.Hour},
+		"switched off until due":  {160 * time.Hour, 4 * day, 0},
+		"switched off for a year": {160 * time.Hour, 365 * day, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var n fakeNode
+			cert, key := certstest.New(t, tt.lifetime)
+			before := n.open(t, "localhost")
+			before.adopt(string(key)+string(cert), "test")
+			before.save()
+			time.Sleep(tt.off)
+			go n.open(t, "localhost").Run(t.Context())
+			if tt.due > 0 {
+				time.Sleep(tt.due - time.Second)
+				if n.requests.Load() != 0 {
+					t.Errorf("%s: an order before %v", name, tt.due)
+				}
+			}
+			time.Sleep(2 * time.Second)
+			if n.requests.Load() != 1 {
+				t.Errorf("%s: %d orders after %v", name, n.requests.Load(), tt.due)
+			}
+		})
+	}
 }
 
 func TestServeChallenge(t *testing.T) {

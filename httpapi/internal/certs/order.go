@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"regexp"
@@ -28,6 +29,9 @@ const ChallengePath = "/.well-known/acme-challenge/"
 const (
 	orderTimeout   = 3 * time.Minute
 	requestTimeout = 30 * time.Second
+
+	// addressProfile is the only profile in which Let's Encrypt certifies IP addresses. It is valid for 160 hours.
+	addressProfile = "shortlived"
 )
 
 // account is the cluster's identity at the authority.
@@ -76,13 +80,13 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	order, err := client.AuthorizeOrder(ctx, acme.DomainIDs(a.conf.Domains...))
+	order, request, err := a.createOrder(ctx, client)
 	if err != nil {
 		return "", fmt.Errorf("create an order: %w", err)
 	}
 	for _, url := range order.AuthzURLs {
 		if err := authorize(ctx, client, url); err != nil {
-			return "", fmt.Errorf("validate a name: %w", err)
+			return "", fmt.Errorf("validate a name or address: %w", err)
 		}
 	}
 	if _, err := client.WaitOrder(ctx, order.URI); err != nil {
@@ -92,7 +96,7 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.conf.Domains}, key)
+	csr, err := x509.CreateCertificateRequest(rand.Reader, request, key)
 	if err != nil {
 		return "", err
 	}
@@ -101,6 +105,31 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("finalize the order: %w", err)
 	}
 	return encodePEM(key, chain)
+}
+
+// createOrder orders the names and IP addresses (RFC 8738). It also returns the template of the matching request.
+func (a *ACME) createOrder(ctx context.Context, client *acme.Client) (*acme.Order, *x509.CertificateRequest, error) {
+	directory, err := client.Discover(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	var ids []acme.AuthzID
+	var request x509.CertificateRequest
+	for _, name := range a.conf.Domains {
+		if ip := net.ParseIP(name); ip != nil {
+			ids = append(ids, acme.IPIDs(name)...)
+			request.IPAddresses = append(request.IPAddresses, ip)
+		} else {
+			ids = append(ids, acme.DomainIDs(name)...)
+			request.DNSNames = append(request.DNSNames, name)
+		}
+	}
+	var options []acme.OrderOption
+	if _, offered := directory.Profiles[addressProfile]; offered && len(request.IPAddresses) > 0 {
+		options = append(options, acme.WithOrderIssuanceProfile(addressProfile))
+	}
+	order, err := client.AuthorizeOrder(ctx, ids, options...)
+	return order, &request, err
 }
 
 // register returns a client of the cluster's account, which it creates if necessary.

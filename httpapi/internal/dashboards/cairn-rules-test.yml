@@ -627,6 +627,18 @@ tests:
         eval_time: 18m
         exp_samples: [{labels: '{alertname="CairnCertificateExpiring",severity="warning"}', value: 1}]
 
+  - name: CairnCertificateExpiring # of 160 hours, with 40 hours left at 10 min
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_tls_certificate_expiry_timestamp_seconds{job="cairn",instance="a"}', values: 144600x30}
+      - {series: 'cairn_tls_certificate_lifetime_seconds{job="cairn",instance="a"}', values: 576000x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="CairnCertificateExpiring",severity="warning"}', value: 1}]
+
   - name: CairnCertificateFailing
     interval: 1m
     input_series:

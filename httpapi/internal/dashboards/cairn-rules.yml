@@ -319,7 +319,9 @@ groups:
             A node may have lost its disk and started a new cluster, where players find no hunts. Compare the cluster ids
             that "cairn status" or the log shows on each node, and delete nothing.
       - alert: CairnCertificateExpiring
-        expr: (cairn_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        expr: >-
+          (cairn_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+          unless cairn_tls_certificate_expiry_timestamp_seconds - time() > cairn_tls_certificate_lifetime_seconds / 4
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -335,7 +337,7 @@ groups:
           summary: "{{ $labels.instance }} could not reload or obtain its TLS certificate"
           description: >-
             The node keeps its previous certificate, if it has one. Its log has the reason: usually a key that does not match
-            the certificate, a DNS name that points elsewhere, or a closed port 80.
+            the certificate, a name or address that leads elsewhere, or a closed port 80.
       - alert: CairnClockOff
         expr: abs(cairn_clock_offset_seconds) > 0.1
         for: 2m

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/pem"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -22,6 +23,7 @@ import (
 	"github.com/letsencrypt/pebble/v2/wfe"
 
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/client"
 )
 
 // authority is Pebble, Let's Encrypt's test server, with a cluster whose challenges pass through a
@@ -31,12 +33,28 @@ type authority struct {
 	plain      []string       // the nodes' ports for plain HTTP
 	challenged []atomic.Int32 // by node
 	next       atomic.Int32
+	root       []byte // PEM
 
 	mu     sync.Mutex
 	issued []time.Time
 }
 
-func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
+// natAddress reaches the balancer but no node, like the public address of a server behind NAT.
+const natAddress = "127.0.0.2"
+
+// certifiedAddresses returns natAddress, and an IPv6 address if the machine has one.
+func certifiedAddresses(t *testing.T) []string {
+	l, err := net.Listen("tcp", "[::1]:0")
+	if err != nil {
+		t.Log("SKIPPED: IPv6:", err)
+		return []string{natAddress}
+	}
+	l.Close()
+	return []string{natAddress, "::1"}
+}
+
+// startACME starts a cluster with a certificate for hosts. Only the profile "shortlived" has the given lifetime.
+func startACME(t *testing.T, nodes int, lifetime time.Duration, hosts ...string) *authority {
 	skipShort(t)
 	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
 	t.Setenv("PEBBLE_AUTHZREUSE", "0")
@@ -44,7 +62,7 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 	for range nodes {
 		a.plain = append(a.plain, unusedAddr(t))
 	}
-	balancer := httptest.NewServer(&httputil.ReverseProxy{
+	balancer := httptest.NewUnstartedServer(&httputil.ReverseProxy{
 		Transport: &http.Transport{DisableKeepAlives: true}, Rewrite: func(r *httputil.ProxyRequest) {
 			i := int(a.next.Add(1)) % nodes
 			for a.PID(i) == 0 {
@@ -54,12 +72,21 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 			r.Out.URL.Scheme, r.Out.URL.Host = "http", a.plain[i]
 		},
 	})
+	allAddresses, err := net.Listen("tcp", ":0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	balancer.Listener.Close()
+	balancer.Listener = allAddresses
+	balancer.Start()
 	t.Cleanup(balancer.Close)
 
 	logger, store := log.New(io.Discard, "", 0), db.NewMemoryStore()
-	issuer := ca.New(logger, store, "", "ecdsa", 0, 1, map[string]ca.Profile{
-		"default": {ValidityPeriod: uint64(lifetime.Seconds())},
-	})
+	profiles := map[string]ca.Profile{"shortlived": {ValidityPeriod: uint64(lifetime.Seconds())}}
+	for i := range 100 { // an order without a profile gets a random one
+		profiles[fmt.Sprint("classic", i)] = ca.Profile{ValidityPeriod: 90 * 86400}
+	}
+	issuer := ca.New(logger, store, "", "ecdsa", 0, 1, profiles)
 	validator := va.New(logger, balancer.Listener.Addr().(*net.TCPAddr).Port, 0, true, "", store)
 	frontEnd := wfe.New(logger, store, validator, issuer, nil, true, false, 1, 1)
 	pebble, started := frontEnd.Handler(), make(chan struct{})
@@ -83,7 +110,7 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 	a.cluster = launchUnsettled(t, local.Config{
 		Nodes: nodes,
 		Flags: []string{
-			"--acme-domain", "localhost", "--acme-email", "teacher@example.org", "--acme-directory",
+			"--acme-domain", strings.Join(hosts, ","), "--acme-email", "teacher@example.org", "--acme-directory",
 			directory.URL + wfe.DirectoryPath, "--acme-ca-cert", roots,
 		},
 		Place: func(i int) local.Place {
@@ -92,9 +119,16 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 			}
 		},
 	})
-	a.trust(issuer.GetRootCert(0).PEM())
+	a.root = issuer.GetRootCert(0).PEM()
+	a.verify(hosts[0])
 	close(started)
 	return a
+}
+
+// verify makes the cluster's client verify a host. For an IP address it sends no server name, like a browser.
+func (a *authority) verify(host string) {
+	a.trust(a.root)
+	a.http.Transport.(*http.Transport).TLSClientConfig.ServerName = host
 }
 
 func (a *authority) issues() []time.Time {
@@ -104,7 +138,7 @@ func (a *authority) issues() []time.Time {
 }
 
 func TestACME(t *testing.T) {
-	a := startACME(t, 1, time.Hour)
+	a := startACME(t, 1, time.Hour, "localhost")
 	serial := a.awaitCertificate("", 0)
 	a.Kill(0)
 	a.restart(0)
@@ -126,11 +160,59 @@ func TestACME(t *testing.T) {
 	}
 }
 
+func TestACMEForAddresses(t *testing.T) {
+	hosts := append(certifiedAddresses(t), "localhost")
+	a := startACME(t, 1, 160*time.Hour, hosts...)
+	serial := a.awaitCertificate("", 0)
+	a.Kill(0)
+	a.restart(0)
+	for _, host := range hosts {
+		a.verify(host)
+		if again, err := a.certificate(0); again != serial {
+			t.Errorf("%s after a restart: certificate %s instead of %s, %v", host, again, serial, err)
+		}
+	}
+	public := strings.Replace(a.URLs()[0], "127.0.0.1", natAddress, 1)
+	if text := a.logSince(0, 0); !strings.Contains(text, "Players open "+public+"/\n") {
+		t.Errorf("the node printed:\n%s", text)
+	}
+
+	// A client of the public address also trusts the node at the address that it advertises.
+	cl, err := client.New([]string{public}, "")
+	if err != nil || cl.TrustOnly(a.root) != nil {
+		t.Fatal("cannot create a client:", err)
+	}
+	defer cl.HTTP.CloseIdleConnections()
+	resp, err := cl.HTTP.Get(a.URLs()[0] + "/livez")
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp.Body.Close()
+	leaf := resp.TLS.PeerCertificates[0]
+	if lifetime := leaf.NotAfter.Sub(leaf.NotBefore); lifetime.Round(time.Minute) != 160*time.Hour {
+		t.Errorf("the certificate is valid for %v, so it has another profile", lifetime)
+	}
+}
+
+// TestACMEAfterExpiry starts a node whose certificate has expired while it was switched off.
+func TestACMEAfterExpiry(t *testing.T) {
+	if !longForm {
+		t.Skip("takes half a minute: CAIRN_LONG=1 (make sim) runs it; package certs has a short form in virtual time")
+	}
+	const lifetime = 16 * time.Second
+	a := startACME(t, 1, lifetime, certifiedAddresses(t)...)
+	serial := a.awaitCertificate("", 0)
+	a.Kill(0)
+	time.Sleep(lifetime)
+	a.restart(0)
+	a.awaitCertificate(serial, 0)
+}
+
 // TestACMEInACluster checks that three nodes share one certificate, and that the others renew it
 // when the node that ordered it is gone.
 func TestACMEInACluster(t *testing.T) {
-	const lifetime = 12 * time.Second
-	a := startACME(t, 3, lifetime)
+	const lifetime = 16 * time.Second
+	a := startACME(t, 3, lifetime, natAddress)
 	serial := a.awaitCertificate("", 0, 1, 2)
 	for i := range a.challenged {
 		if a.challenged[i].Load() == 0 {
