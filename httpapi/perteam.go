@@ -34,7 +34,7 @@ func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) erro
 		return err
 	}
 	defer file.Close()
-	content, err := media.Personalize(file, replacements)
+	content, err := media.Personalize(c.InTurns(file), replacements)
 	if err != nil {
 		return err
 	}

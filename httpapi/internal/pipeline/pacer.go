@@ -12,8 +12,11 @@ import (
 	"time"
 )
 
-// readsPerCPU is how many reads of client connections may continue in one round of a pacer, for each CPU.
+// readsPerCPU is how many reads of client connections may continue in one round of a pacer, for each CPU. The same
+// number applies to the blocks of downloads, which cost about as much as a request.
 const readsPerCPU = 16
+
+func roundSize() int { return readsPerCPU * runtime.GOMAXPROCS(0) }
 
 // pacer keeps clients from delaying the messages between nodes.
 //
@@ -29,6 +32,20 @@ type pacer struct {
 	mu      sync.Mutex
 	credit  int       // reads that may still continue in this round
 	waiters list.List // of chan struct{}, oldest first; release runs while there are any
+}
+
+func newPacer() (*pacer, error) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, fmt.Errorf("create a pipe: %w", err)
+	}
+	poller, _ := reader.SyscallConn() // fails only for a nil file
+	return &pacer{reader: reader, writer: writer, poller: poller}, nil
+}
+
+func (p *pacer) close() {
+	p.writer.Close()
+	p.reader.Close()
 }
 
 // wait blocks until the caller may process what it has read, and returns how long that took.
@@ -63,7 +80,7 @@ func (p *pacer) release() {
 func (p *pacer) releaseRound() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for p.credit = readsPerCPU * runtime.GOMAXPROCS(0); p.credit > 0 && p.waiters.Len() > 0; p.credit-- {
+	for p.credit = roundSize(); p.credit > 0 && p.waiters.Len() > 0; p.credit-- {
 		next := p.waiters.Front()
 		if p.credit%2 == 1 {
 			next = p.waiters.Back()
@@ -95,38 +112,45 @@ func (p *pacer) awaitPass() {
 // Pace returns a listener whose TCP connections yield to the node's other work; see pacer. If it fails, it
 // closes l.
 func Pace(l net.Listener) (net.Listener, error) {
-	reader, writer, err := os.Pipe()
+	reads, err := newPacer()
 	if err != nil {
 		l.Close()
-		return nil, fmt.Errorf("create a pipe: %w", err)
+		return nil, err
 	}
-	poller, _ := reader.SyscallConn() // fails only for a nil file
-	return &pacedListener{l, &pacer{reader: reader, writer: writer, poller: poller}}, nil
+	downloads, err := newPacer()
+	if err != nil {
+		reads.close()
+		l.Close()
+		return nil, err
+	}
+	return &pacedListener{l, reads, downloads}, nil
 }
 
 type pacedListener struct {
 	net.Listener
-	pacer *pacer
+	pacer     *pacer
+	downloads *pacer // separate, so that neither requests nor downloads wait behind the other's backlog
 }
 
 func (l *pacedListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if tcp, ok := conn.(*net.TCPConn); ok {
-		return &pacedConn{TCPConn: tcp, pacer: l.pacer}, nil
+		return &pacedConn{TCPConn: tcp, pacer: l.pacer, downloads: l.downloads}, nil
 	}
 	return conn, err
 }
 
 func (l *pacedListener) Close() error {
-	l.pacer.writer.Close()
-	l.pacer.reader.Close()
+	l.pacer.close()
+	l.downloads.close()
 	return l.Listener.Close()
 }
 
 type pacedConn struct {
 	*net.TCPConn
-	pacer  *pacer
-	waited atomic.Int64 // the time.Duration for which the last read was delayed
+	pacer     *pacer
+	downloads *pacer
+	waited    atomic.Int64 // the time.Duration for which the last read was delayed
 }
 
 func (c *pacedConn) Read(b []byte) (int, error) {

@@ -43,6 +43,7 @@ type Pools struct {
 	Photos, Files, Downloads *admission.Pool
 	Archives, Imports        *admission.Pool
 	responses                *admission.Pool // in bytes
+	turns                    *admission.Pool // see Call.awaitTurn
 }
 
 func newPools(cfg Config) *Pools {
@@ -65,6 +66,8 @@ func newPools(cfg Config) *Pools {
 		Downloads:   pool("downloads", maxDownloads, admission.MaxWait),
 		Archives:    pool("exports and imports of archives", maxArchives, admission.MaxWait),
 		Imports:     pool("imports", maxImports, admission.MaxWait),
+		// Without Rejected, because a wait also ends whenever a client cancels a download.
+		turns: admission.NewPool(admission.PoolConfig{Name: "downloads", Size: roundSize(), Wait: TransferIdle}),
 	}
 }
 

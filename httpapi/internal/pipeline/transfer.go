@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -21,8 +22,32 @@ const (
 // Upload returns the body of a request that is a file. Its pace is measured from the first Read.
 func (c *Call) Upload() io.Reader { return &uploadBody{call: c} }
 
-// Download returns the writer of a response that is a file.
-func (c *Call) Download() http.ResponseWriter { return &downloadWriter{c.W, newPace(c)} }
+// Download returns the writer of a response that is a file. Each Write waits for a turn, so it should be a block
+// of about 32 KiB, as with io.Copy.
+func (c *Call) Download() http.ResponseWriter { return &downloadWriter{c.W, c, newPace(c)} }
+
+// InTurns makes each Read of a file wait for a turn. It is for a response that reads more than it sends.
+func (c *Call) InTurns(file io.ReadSeeker) io.ReadSeeker { return turnReader{file, c} }
+
+// awaitTurn blocks until a download may process its next block. The error is Overloaded.
+//
+// A download to a fast client never blocks, so a thousand of them would fill the runtime's run queues, and each step
+// of a guess would wait behind them all. The pacer lets one round of blocks continue after each pass over the
+// readable sockets, which takes microseconds on an idle node. The pool fills the rounds fairly. Nothing is held while
+// the block is read or sent, so a slow client delays only itself.
+func (c *Call) awaitTurn() error {
+	conn := connOf(c.R)
+	if conn == nil || conn.paced == nil {
+		return nil
+	}
+	lease, err := c.Pools.turns.Acquire(c.R.Context(), admission.Claim{Holder: c.Holder})
+	if err != nil {
+		return err
+	}
+	defer lease.Release()
+	conn.paced.downloads.wait()
+	return nil
+}
 
 // Extend moves the connection's deadlines to d from now.
 func (c *Call) Extend(d time.Duration) { newPace(c).extend(d) }
@@ -87,10 +112,26 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 
 type downloadWriter struct {
 	http.ResponseWriter
+	call *Call
 	pace *pace
 }
 
 func (w *downloadWriter) Write(p []byte) (int, error) {
+	if err := w.call.awaitTurn(); err != nil {
+		return 0, err
+	}
 	w.pace.advance(len(p))
 	return w.ResponseWriter.Write(p)
+}
+
+type turnReader struct {
+	io.ReadSeeker
+	call *Call
+}
+
+func (r turnReader) Read(p []byte) (int, error) {
+	if err := r.call.awaitTurn(); err != nil {
+		return 0, err
+	}
+	return r.ReadSeeker.Read(p)
 }

@@ -39,7 +39,7 @@ func packsCommand(o *options) *cobra.Command {
 	cmd := o.command("packs", "Measure how downloads for offline play affect the latency of guesses",
 		`Measures quiet players next to teams that all download a pack of 20 stations and a file of 1 MiB,
 again and again, and next to the key derivations for a hunt with 2,000 codes. For comparison, the same
-teams download the file as plain media, which has no limit of CPU time. Rate limits are off.`, p.run)
+teams download the file as plain media, which may use all idle CPU time. Rate limits are off.`, p.run)
 	f := cmd.Flags()
 	f.IntVar(&p.nodes, "nodes", 1, "`N` nodes; each assumes that it has all CPUs")
 	f.IntVar(&p.teams, "teams", 1000, "`N` teams that download at once")
