@@ -161,7 +161,10 @@ func TestACME(t *testing.T) {
 }
 
 func TestACMEForAddresses(t *testing.T) {
-	hosts := append(certifiedAddresses(t), "localhost")
+	hosts := certifiedAddresses(t)
+	if longForm { // each validation takes seconds
+		hosts = append(hosts, "localhost")
+	}
 	a := startACME(t, 1, 160*time.Hour, hosts...)
 	serial := a.awaitCertificate("", 0)
 	a.Kill(0)
@@ -203,7 +206,13 @@ func TestACMEAfterExpiry(t *testing.T) {
 	a := startACME(t, 1, lifetime, certifiedAddresses(t)...)
 	serial := a.awaitCertificate("", 0)
 	a.Kill(0)
-	time.Sleep(lifetime)
+	expiry := time.Now().Add(lifetime)
+	eventually(t, 2*lifetime, "the certificate's expiry", func() error {
+		if left := time.Until(expiry); left > 0 {
+			return fmt.Errorf("%v are left", left)
+		}
+		return nil
+	})
 	a.restart(0)
 	a.awaitCertificate(serial, 0)
 }
