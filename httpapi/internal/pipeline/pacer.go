@@ -12,11 +12,14 @@ import (
 	"time"
 )
 
-// readsPerCPU is how many reads of client connections may continue in one round of a pacer, for each CPU. The same
-// number applies to the blocks of downloads, which cost about as much as a request.
-const readsPerCPU = 16
-
-func roundSize() int { return readsPerCPU * runtime.GOMAXPROCS(0) }
+const (
+	// readsPerCPU is how many reads of client connections may continue in one round of a pacer, for each CPU.
+	readsPerCPU = 16
+	// turnsPerCPU is the same for downloads, each of which then processes turnBytes. Such a round takes about a
+	// millisecond. Shorter turns cost more CPU time per byte.
+	turnsPerCPU = 4
+	turnBytes   = 128 << 10
+)
 
 // pacer keeps clients from delaying the messages between nodes.
 //
@@ -28,19 +31,20 @@ func roundSize() int { return readsPerCPU * runtime.GOMAXPROCS(0) }
 type pacer struct {
 	reader, writer *os.File // a pipe; see awaitPass
 	poller         syscall.RawConn
+	perCPU         int // the size of a round
 
 	mu      sync.Mutex
 	credit  int       // reads that may still continue in this round
 	waiters list.List // of chan struct{}, oldest first; release runs while there are any
 }
 
-func newPacer() (*pacer, error) {
+func newPacer(perCPU int) (*pacer, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("create a pipe: %w", err)
 	}
 	poller, _ := reader.SyscallConn() // fails only for a nil file
-	return &pacer{reader: reader, writer: writer, poller: poller}, nil
+	return &pacer{reader: reader, writer: writer, poller: poller, perCPU: perCPU}, nil
 }
 
 func (p *pacer) close() {
@@ -80,7 +84,7 @@ func (p *pacer) release() {
 func (p *pacer) releaseRound() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for p.credit = roundSize(); p.credit > 0 && p.waiters.Len() > 0; p.credit-- {
+	for p.credit = p.perCPU * runtime.GOMAXPROCS(0); p.credit > 0 && p.waiters.Len() > 0; p.credit-- {
 		next := p.waiters.Front()
 		if p.credit%2 == 1 {
 			next = p.waiters.Back()
@@ -112,12 +116,12 @@ func (p *pacer) awaitPass() {
 // Pace returns a listener whose TCP connections yield to the node's other work; see pacer. If it fails, it
 // closes l.
 func Pace(l net.Listener) (net.Listener, error) {
-	reads, err := newPacer()
+	reads, err := newPacer(readsPerCPU)
 	if err != nil {
 		l.Close()
 		return nil, err
 	}
-	downloads, err := newPacer()
+	downloads, err := newPacer(turnsPerCPU)
 	if err != nil {
 		reads.close()
 		l.Close()

@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 	"net/http"
+	"runtime"
 	"sync"
 	"time"
 
@@ -67,7 +68,9 @@ func newPools(cfg Config) *Pools {
 		Archives:    pool("exports and imports of archives", maxArchives, admission.MaxWait),
 		Imports:     pool("imports", maxImports, admission.MaxWait),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
-		turns: admission.NewPool(admission.PoolConfig{Name: "downloads", Size: roundSize(), Wait: TransferIdle}),
+		turns: admission.NewPool(admission.PoolConfig{
+			Name: "downloads", Size: turnsPerCPU * runtime.GOMAXPROCS(0), Wait: TransferIdle,
+		}),
 	}
 }
 
@@ -76,6 +79,7 @@ type leases struct {
 	// Only the request's goroutine uses these.
 	request *admission.Lease // of pools.requests
 	others  []*admission.Lease
+	turn    int // bytes that are left of a download's turn
 
 	mu        sync.Mutex
 	displaced bool

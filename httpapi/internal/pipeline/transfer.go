@@ -22,20 +22,24 @@ const (
 // Upload returns the body of a request that is a file. Its pace is measured from the first Read.
 func (c *Call) Upload() io.Reader { return &uploadBody{call: c} }
 
-// Download returns the writer of a response that is a file. Each Write waits for a turn, so it should be a block
-// of about 32 KiB, as with io.Copy.
+// Download returns the writer of a response that is a file. It takes turns with other downloads between writes, so
+// these should be small, as with io.Copy.
 func (c *Call) Download() http.ResponseWriter { return &downloadWriter{c.W, c, newPace(c)} }
 
-// InTurns makes each Read of a file wait for a turn. It is for a response that reads more than it sends.
+// InTurns makes the reads of a file take turns, too. It is for a response that reads more than it sends.
 func (c *Call) InTurns(file io.ReadSeeker) io.ReadSeeker { return turnReader{file, c} }
 
-// awaitTurn blocks until a download may process its next block. The error is Overloaded.
+// awaitTurn blocks until a download may process its next n bytes. The error is Overloaded.
 //
 // A download to a fast client never blocks, so a thousand of them would fill the runtime's run queues, and each step
-// of a guess would wait behind them all. The pacer lets one round of blocks continue after each pass over the
+// of a guess would wait behind them all. The pacer lets one round of turns continue after each pass over the
 // readable sockets, which takes microseconds on an idle node. The pool fills the rounds fairly. Nothing is held while
-// the block is read or sent, so a slow client delays only itself.
-func (c *Call) awaitTurn() error {
+// the bytes are read or sent, so a slow client delays only itself.
+func (c *Call) awaitTurn(n int) error {
+	if c.leases.turn >= n {
+		c.leases.turn -= n
+		return nil
+	}
 	conn := connOf(c.R)
 	if conn == nil || conn.paced == nil {
 		return nil
@@ -46,6 +50,7 @@ func (c *Call) awaitTurn() error {
 	}
 	defer lease.Release()
 	conn.paced.downloads.wait()
+	c.leases.turn = turnBytes - n
 	return nil
 }
 
@@ -117,7 +122,7 @@ type downloadWriter struct {
 }
 
 func (w *downloadWriter) Write(p []byte) (int, error) {
-	if err := w.call.awaitTurn(); err != nil {
+	if err := w.call.awaitTurn(len(p)); err != nil {
 		return 0, err
 	}
 	w.pace.advance(len(p))
@@ -130,7 +135,7 @@ type turnReader struct {
 }
 
 func (r turnReader) Read(p []byte) (int, error) {
-	if err := r.call.awaitTurn(); err != nil {
+	if err := r.call.awaitTurn(len(p)); err != nil {
 		return 0, err
 	}
 	return r.ReadSeeker.Read(p)

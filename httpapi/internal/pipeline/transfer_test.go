@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -40,6 +41,7 @@ func (w blockWriter) Write(p []byte) (int, error) {
 
 func TestDownloadsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		round := turnsPerCPU * runtime.GOMAXPROCS(0)
 		passes := make(chan struct{})
 		pass := func(n int) {
 			for range n {
@@ -48,38 +50,40 @@ func TestDownloadsTakeTurns(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		conn := &clientConn{paced: &pacedConn{downloads: &pacer{poller: manualPoller{passes: passes}}}}
+		downloads := &pacer{poller: manualPoller{passes: passes}, perCPU: turnsPerCPU}
+		conn := &clientConn{paced: &pacedConn{downloads: downloads}}
 		pools := newPools(Config{Rejected: func(string) { t.Error("a rejection was counted") }})
 		newCall := func(ctx context.Context, tenant string, team int, sent func()) *Call {
 			return &Call{
 				R:     httptest.NewRequestWithContext(context.WithValue(ctx, connKey{}, conn), "GET", "/", nil),
 				W:     &Response{ResponseWriter: blockWriter{httptest.NewRecorder(), sent}},
-				Pools: pools, Holder: admission.Holder{Tenant: tenant, Owner: fmt.Sprint(team)},
+				Pools: pools, leases: new(leases), Holder: admission.Holder{Tenant: tenant, Owner: fmt.Sprint(team)},
 			}
 		}
-		const blocks = 4
-		file := make([]byte, blocks*32<<10)
+		const turns, blocksPerTurn = 4, turnBytes / (32 << 10)
+		const blocks = turns * blocksPerTurn
+		file := make([]byte, turns*turnBytes)
 		download := func(c *Call) { http.ServeContent(c.Download(), c.R, "", time.Time{}, bytes.NewReader(file)) }
 
 		// These clients stop reading for the rest of the test.
-		for team := range 2 * roundSize() {
+		for team := range 2 * round {
 			go download(newCall(t.Context(), "slow", team, func() { <-t.Context().Done() }))
 		}
 		pass(2)
 
-		teams := 30 * roundSize()
+		teams := 30 * round
 		var large, small, read atomic.Int64
 		for team := range teams {
 			go download(newCall(t.Context(), "large", team, func() { large.Add(1) }))
 		}
 		pass(3)
-		if got := int(large.Load()); got != 3*roundSize() {
-			t.Errorf("%d blocks were sent in 3 rounds of %d", got, roundSize())
+		if got := int(large.Load()); got != 3*round*blocksPerTurn {
+			t.Errorf("%d blocks were sent in 3 rounds of %d turns", got, round)
 		}
 
-		// A block waits for at most two rounds, however long another tenant's queue is.
+		// A turn waits for at most two rounds, however long another tenant's queue is.
 		go download(newCall(t.Context(), "small", 0, func() { small.Add(1) }))
-		pass(2 * blocks)
+		pass(2 * turns)
 		if small.Load() != blocks {
 			t.Errorf("the small hunt got %d of %d blocks", small.Load(), blocks)
 		}
