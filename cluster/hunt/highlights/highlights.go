@@ -65,12 +65,16 @@ func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen,
 	if err != nil {
 		return nil, err
 	}
+	out := &Screen{Notices: general}
+	// Until an upgrade is finalized, the screen has only notices: the aggregator may be an older node.
+	if fsm.KindOf(s.engine.Metadata().CheckLevel(ctx, view.ListLatestSolves{})) == fsm.Conflict {
+		return out, nil
+	}
 	latest, err := s.solves.Get(ctx, session.Hunt(), s.cutoff(session))
 	if err != nil {
 		return nil, err
 	}
 	doc := session.Hunt().Document
-	out := &Screen{Notices: general}
 	if !doc.NoLeaderboard { // ranks could be derived from the solves
 		out.Solves = slices.Clone(latest.Solves)
 	}
@@ -203,9 +207,6 @@ func (s *Service) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Ti
 	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
 	parts, _, err := query.All(ctx, s.engine, scope, engine.Default, q)
 	all := new(view.LatestSolves)
-	if fsm.KindOf(err) == fsm.Conflict { // until an upgrade is finalized, the screen has only notices
-		return all, nil
-	}
 	for _, part := range parts {
 		all.Solves = append(all.Solves, part.Solves...)
 		all.Waiting = all.Waiting || part.Waiting
