@@ -44,10 +44,16 @@ var registries = []struct {
 	row            *regexp.Regexp
 }{
 	{"stored", "fsm/controller", "commands", regexp.MustCompile(`(?<number>\d+): +\(\*(?<type>\w+)\)\(nil\)`)},
-	{"stored", "fsm/game", "commands", regexp.MustCompile(`registerCommand\[(?<type>\w+)][^}]*number: +(?<number>\w+)`)},
+	{
+		"stored", "fsm/game", "commands",
+		regexp.MustCompile(`registerCommand\[(?<type>\w+)]\((?:kind\(|[^}]*number: +)(?<number>\w+)`),
+	},
 	{"stored", "fsm/game", "events", regexp.MustCompile(`registerEvent\[(?<type>\w+)][^}]*number: +(?<number>\w+)`)},
-	{"sent", "fsm/game/view", "queries", regexp.MustCompile(`(?<type>\w+)\) Number\(\) .*\{\s+return (?<number>\w+)`)},
+	{"sent", "fsm/game/view", "queries", queryRow},
+	{"sent", "fsm/game", "queries", queryRow},
 }
+
+var queryRow = regexp.MustCompile(`(?<type>\w+)\) Number\(\) .*\{\s+return (?<number>\w+)`)
 
 // stubs declare what formats use of packages outside this module, which would take long to load.
 var stubs = map[string]string{
@@ -187,6 +193,9 @@ func (l *formatLister) addRegistry(dir, name string, row *regexp.Regexp) {
 	if len(rows) == 0 {
 		l.t.Fatalf("nothing in %s matches %v", dir, row)
 	}
+	if call, _ := row.LiteralPrefix(); call != "" && strings.Count(l.texts[dir], "\t"+call) > len(rows) {
+		l.t.Errorf("%v misses some of the %s in %s", row, name, dir)
+	}
 	for _, m := range rows {
 		number, err := types.Eval(l.files, l.packages[dir], token.NoPos, m[row.SubexpIndex("number")])
 		if err != nil {
@@ -200,7 +209,11 @@ func (l *formatLister) addRegistry(dir, name string, row *regexp.Regexp) {
 			result := method.Type().(*types.Signature).Results().At(0).Type().(*types.Named).TypeArgs().At(0)
 			typ += "->" + l.describe(result)
 		}
-		l.add(dir+"."+name, number.Value.String(), "-", typ, l.levels[typ])
+		level := l.levels[typ]
+		if promoted, path, _ := types.LookupFieldOrMethod(declared, true, nil, "FeatureLevel"); len(path) > 1 {
+			level = l.levels[promoted.(*types.Func).Signature().Recv().Type().String()]
+		}
+		l.add(dir+"."+name, number.Value.String(), "-", typ, level)
 	}
 }
 
