@@ -112,6 +112,8 @@ type Document struct {
 	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
 	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
 	Offline string `field:"offline" enum:"sealed all" level:"2"`
+	// Whether an older code of eight characters is replaced if the document leaves it out. Its sheet stops working.
+	ReplaceOldCodes bool `field:"replace_old_codes" use:"service" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.

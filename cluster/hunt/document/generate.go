@@ -25,16 +25,11 @@ import (
 func (d *Document) Generate(ctx context.Context, before *Document, secret []byte, level feature.Level) error {
 	g := generator{
 		secret: secret, codes: map[string]bool{},
-		checked: level >= 2 || d.Offline != "", sealed: d.Offline == OfflineSealed,
+		checked: level >= 2 || d.Offline != "" || d.ReplaceOldCodes, replaceOld: d.ReplaceOldCodes,
 	}
 	g.fillRegistrationCode(d, before)
-	for i := range d.Clues {
-		for _, a := range d.Clues[i].codes() {
-			g.codes[answer.CodeKey(a.Value)] = true
-		}
-	}
-	for _, s := range d.Stations {
-		g.codes[answer.CodeKey(s.Code)] = true
+	for _, code := range d.codes() {
+		g.codes[answer.CodeKey(code)] = true
 	}
 	g.fillStations(d, before)
 	g.fillSecrets(d, before)
@@ -72,8 +67,8 @@ type generator struct {
 	secret []byte
 	codes  map[string]bool // the keys of the codes in use
 
-	checked bool // every node recognizes codes with a checksum
-	sealed  bool // the hunt needs them
+	checked    bool // every node recognizes codes with a checksum
+	replaceOld bool // the others are not kept
 }
 
 // newCode returns the code of a station or an answer. The two forms share no characters, since one may replace
@@ -88,7 +83,7 @@ func (g *generator) newCode(format string, args ...any) string {
 
 // keeps reports whether an earlier code remains if the document leaves it out.
 func (g *generator) keeps(code string) bool {
-	return answer.IsGenerated(code) || !g.sealed && answer.LooksGenerated(code)
+	return answer.IsGenerated(code) || !g.replaceOld && answer.LooksGenerated(code)
 }
 
 func (g *generator) derive(format string, args ...any) []byte {

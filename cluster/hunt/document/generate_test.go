@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/feature"
 )
 
 // generated returns the stored form of a hunt with one clue, parsed again.
@@ -151,4 +152,30 @@ func TestAnswerWarnings(t *testing.T) {
 		fmt.Fprintln(&out, w)
 	}
 	golden(t, hunts+"doubtful.warnings", out.Bytes())
+}
+
+// TestOldCodesStay checks that sheets printed at feature level 1 stop working only at the author's request.
+func TestOldCodesStay(t *testing.T) {
+	store := func(fields string, before *Document, level feature.Level) *Document {
+		d := mustParse(t, `{"id": "h", `+fields+` "stations": [{"id": "s"}],
+			"clues": [{"id": "a", "answers": [{"kind": "code"}, {"kind": "code", "station": "s"}]}]}`)
+		if err := d.Generate(t.Context(), before, []byte("key"), level); err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	warns := func(d *Document) bool { return len(d.OldCodeWarnings()) > 0 }
+	old := store("", nil, 1)
+	sealed := store(`"offline": "sealed",`, old, 2)
+	if !slices.Equal(sealed.codes(), old.codes()) || !warns(sealed) {
+		t.Errorf("sealing turned %q into %q, or did not warn", old.codes(), sealed.codes())
+	}
+	const replace = `"offline": "sealed", "replace_old_codes": true,`
+	replaced := store(replace, sealed, 2)
+	if codes := replaced.codes(); !answer.IsGenerated(codes[0]) || !answer.IsGenerated(codes[1]) || warns(replaced) {
+		t.Errorf("got the codes %q, with the warnings %v", codes, replaced.OldCodeWarnings())
+	}
+	if again := store(replace, replaced, 2); !slices.Equal(again.codes(), replaced.codes()) {
+		t.Errorf("the same file turned %q into %q", replaced.codes(), again.codes())
+	}
 }

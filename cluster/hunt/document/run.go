@@ -46,16 +46,20 @@ func (d *Document) HasGeneratedStationCode(code string) bool {
 	if !answer.LooksGenerated(code) {
 		return false
 	}
-	var printed []string
+	return slices.ContainsFunc(d.codes(), func(c string) bool {
+		return subtle.ConstantTimeCompare([]byte(c), []byte(code)) == 1
+	})
+}
+
+// codes returns the codes of all stations, answers and nudges.
+func (d *Document) codes() (all []string) {
 	for _, s := range d.Stations {
-		printed = append(printed, s.Code)
+		all = append(all, s.Code)
 	}
 	for i := range d.Clues {
 		for _, a := range d.Clues[i].codes() {
-			printed = append(printed, a.Value)
+			all = append(all, a.Value)
 		}
 	}
-	return slices.ContainsFunc(printed, func(c string) bool {
-		return subtle.ConstantTimeCompare([]byte(c), []byte(code)) == 1
-	})
+	return all
 }

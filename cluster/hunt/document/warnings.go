@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"cairn/cluster/hunt/document/answer"
 )
 
 // strayField is a field at the start of a line of text. Indented too far in YAML,
@@ -89,6 +91,16 @@ func (d *Document) warnOffline(w *Problems) {
 		w.add(0, "clock.offline_times", "can decide a rank, because a team can %s by reporting false times; "+
 			"if much is at stake, count answers when they reach the server", gain)
 	}
+}
+
+// OldCodeWarnings is for a stored document, because a file need not contain the codes that it keeps.
+func (d *Document) OldCodeWarnings() (w Problems) {
+	isOld := func(code string) bool { return answer.LooksGenerated(code) && !answer.IsGenerated(code) }
+	if d.Offline == OfflineSealed && slices.ContainsFunc(d.codes(), isOld) {
+		w.add(0, "offline", "does not cover the older codes of eight characters, which still need a signal; "+
+			"replace the old codes and print their sheets again, or put all answers on the phones")
+	}
+	return w
 }
 
 // offlineDeadline names a time after which a queued answer needs a grace period, or returns "".

@@ -69,6 +69,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	view := s.fullView(session, h)
 	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, session, current, h)...)
 	view.Warnings = append(view.Warnings, s.warnMovedStart(ctx, session, current, h)...)
+	view.Warnings = append(view.Warnings, h.Document.OldCodeWarnings()...)
 	view.Warnings = append(view.Warnings, warnBudget(h)...)
 	return view, nil
 }

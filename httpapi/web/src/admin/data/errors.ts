@@ -7,6 +7,11 @@ import { refresh } from './query';
 /** An error whose message is from a catalog and says what to do. */
 export class UserError extends Error {}
 
+/** Returns the server's name for a feature that it rejected because an upgrade is not finalized. */
+export function pendingFeature({ code, detail }: Partial<Problem>): string | undefined {
+  return code === 'conflict' ? detail?.match(/(\S+) needs feature level \d/)?.[1] : undefined;
+}
+
 /**
  * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
  * in the catalog. For the others, the server's text names the field or the rule.
@@ -15,6 +20,8 @@ export function errorMessage(cause: unknown): string {
   if (cause instanceof UserError) return cause.message;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;
+  const feature = pendingFeature(problem);
+  if (feature) return text.upgradePending({ feature });
   const known = (text.errors as Partial<Record<string, string>>)[problem.code];
   const detail = known ?? problem.detail ?? problem.title ?? text.errors.internal;
   return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');

@@ -21,7 +21,7 @@ import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, defaultMap, useAction, useQuery } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
-import { UserError } from '../data/errors';
+import { pendingFeature, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import './editor.css';
 import { UploadProgress } from './forms/media';
@@ -282,7 +282,8 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
     } catch (cause) {
       if (cause instanceof UserError) throw cause;
       if (asApiError(cause).transient) interrupted.add(id);
-      throw asApiError(cause).code === 'conflict' ? new UserError(words.taken) : cause;
+      const { problem } = asApiError(cause);
+      throw problem.code === 'conflict' && !pendingFeature(problem) ? new UserError(words.taken) : cause;
     } finally {
       setProgress(undefined);
     }

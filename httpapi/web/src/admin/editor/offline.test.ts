@@ -32,5 +32,5 @@ test('generating the codes of a clue keeps its other answers, and the codes of o
     ],
     clues: [{ id: 'a', arrive: { station: 's' }, answers: ['acorn', { kind: 'code', value: code }] }, other],
   });
-  expect(withRemedy(hunt('OAK'), 'a', 'chosen_code')).toEqual(hunt());
+  expect(withRemedy(hunt('OAK'), 'a', 'chosen_code')).toEqual({ ...hunt(), replace_old_codes: true });
 });

@@ -21,7 +21,7 @@ export function withOffline(document: JsonObject, mode: Value): JsonObject {
   return { ...changed, clock: { ...clock, grace, offline_times: mode === 'all' ? 'claimed' : undefined } };
 }
 
-/** Removes the codes of a clue and its stations. The server restores those that it had generated. */
+/** Removes the codes of a clue and its stations. The server restores those that can seal a clue. */
 function withGeneratedCodes(document: JsonObject, clue: JsonObject): JsonObject {
   const answers = asList(clue.answers).map((old) =>
     asObject(old).kind === 'code' ? { ...asObject(old), value: undefined } : old,
@@ -30,7 +30,7 @@ function withGeneratedCodes(document: JsonObject, clue: JsonObject): JsonObject 
     namesStation(clue, idOf(old)) ? { ...old, code: undefined } : old,
   );
   const changed = mapItems(document, 'clues', (old) => (old.id === clue.id ? { ...old, answers } : old));
-  return { ...changed, stations: document.stations && stations };
+  return { ...changed, stations: document.stations && stations, replace_old_codes: true };
 }
 
 const remedies = { chosen_code: withGeneratedCodes, check_in: withOwnSheet };

@@ -1,0 +1,8 @@
+import { expect, test } from 'vitest';
+import { errorMessage } from './errors';
+
+test('a feature that awaits finalizing is told apart from other conflicts', () => {
+  const detail = 'the field intro needs feature level 2 (stories), but the cluster is at level 1';
+  expect(errorMessage({ code: 'conflict', detail })).toMatch(/new feature .*intro.*Ask an admin/);
+  expect(errorMessage({ code: 'conflict', detail: 'the hunt is closed' })).toBe('The hunt is closed.');
+});
