@@ -13,7 +13,7 @@ builds:
     goarch: [amd64, arm64]
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
-    ldflags: ["-s -w -X cairn/httpapi/cli.release={{ .Version }}"]
+    ldflags: ["-s -w"]
     mod_timestamp: "{{ .CommitTimestamp }}"
 
 archives:
@@ -43,8 +43,9 @@ sboms:
 checksum:
   name_template: "{{ .ProjectName }}_{{ .Version }}_checksums.txt"
 
+# Every build is a snapshot, because the version is declared in the source and needs no tag.
 snapshot:
-  version_template: "{{ .Version }}-snapshot.{{ .ShortCommit }}"
+  version_template: "{{ .Env.VERSION }}"
 
 # docs/CHANGELOG.md is written by hand, and publishing is a separate step.
 changelog:

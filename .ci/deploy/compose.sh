@@ -40,7 +40,7 @@ ldd /bin/sh | grep -o '/[^ ]*' | xargs cp -L --parents -t "$dir/caddy" # the dyn
 tar -C "$dir/caddy" -c . | podman import -q -c ENV=XDG_DATA_HOME=/data -c ENV=XDG_CONFIG_HOME=/config \
 	-c 'CMD=["/caddy","run","--config","/etc/caddy/Caddyfile"]' - docker.io/library/caddy:2
 
-podman build --runtime-flag cgroup-manager=disabled --format docker --pull=never --network host -f docs/deploy/Dockerfile --build-arg VERSION=1.2.3 -t docker.io/library/cairn \
+podman build --runtime-flag cgroup-manager=disabled --format docker --pull=never --network host -f docs/deploy/Dockerfile -t docker.io/library/cairn \
 	-v /usr:/usr:ro -v "$node:/node:ro" -v "$(go env GOROOT):/go:ro" -v "$(go env GOCACHE):/cache/build" \
 	-v "$(go env GOMODCACHE):/cache/mod" -v "$(npm config get cache):/cache/npm" .
 
@@ -56,7 +56,7 @@ podman cp cairn-cairn-1-1:/usr/local/bin/cairn "$dir"
 await podman cp cairn-caddy-1:/data/caddy/pki/authorities/local/root.crt "$dir"
 CAIRN_TOKEN=$(cat "$dir/project/secrets/admin-token")
 export CAIRN_TOKEN CAIRN_ADDR=https://localhost CAIRN_CA_CERT=$dir/root.crt PATH=$dir:$PATH
-cairn --version | grep -F 'cairn 1.2.3 '
+cairn --version | grep -E '^cairn [0-9]+\.[0-9]+\.[0-9]+'
 cairn ready --wait 2m
 curl -sSf --noproxy '*' --cacert "$CAIRN_CA_CERT" -o /dev/null https://localhost/admin # the pages are embedded
 cairn hunt create -f "$dir/hunt.json"

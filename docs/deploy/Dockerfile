@@ -1,6 +1,6 @@
 # Build from the root of the repository:
 #
-#     docker build -f docs/deploy/Dockerfile --build-arg VERSION=1.0.0 -t cairn .
+#     docker build -f docs/deploy/Dockerfile -t cairn .
 #
 # The build stages run on the builder's architecture, so other platforms need no emulation.
 
@@ -21,8 +21,7 @@ RUN npm run types && CAIRN_RELEASE=1 npm run build
 FROM sources AS build
 COPY --from=pages /src/httpapi/web/dist httpapi/web/dist
 ARG TARGETARCH
-ARG VERSION
-RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags "-s -w -X cairn/httpapi/cli.release=$VERSION" -o /out/cairn . \
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags "-s -w" -o /out/cairn . \
     && mkdir /out/empty
 
 FROM scratch

@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 
@@ -60,7 +61,7 @@ type CLI struct {
 // New returns a CLI, with defaults for the unset fields of cfg.
 func New(cfg Config) *CLI {
 	if cfg.Version == "" {
-		cfg.Version = buildVersion()
+		cfg.Version = buildVersion(debug.ReadBuildInfo())
 	}
 	if cfg.Serve == nil {
 		cfg.Serve = func(ctx context.Context, c ServeConfig) error { return server.Run(ctx, c.Config, c) }

@@ -33,31 +33,23 @@ func versionLine(version string) string {
 	return fmt.Sprintf("cairn %s (%s %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// release is set by the linker in release builds and container images.
-var release string
+// release is the version of this tree. The Makefile reads it, and tests of upgrades set it with the linker.
+var release = "1.0.0"
 
-// buildVersion returns the release or module version if the build has one, and otherwise "devel"
-// with the commit, if known. "+dirty" marks uncommitted changes.
-func buildVersion() string {
-	if release != "" {
+// buildVersion returns the release. A build in a clone adds its commit unless that has the release's tag, and
+// ".dirty" for uncommitted changes.
+func buildVersion(info *debug.BuildInfo, ok bool) string {
+	if !ok || info.Main.Version == "v"+release {
 		return release
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "devel"
-	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
-	}
-	commit := ""
-	dirty := ""
+	var commit, dirty string
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
-			commit = "-" + s.Value[:min(12, len(s.Value))]
+			commit = "+" + s.Value[:min(12, len(s.Value))]
 		case s.Key == "vcs.modified" && s.Value == "true":
-			dirty = "+dirty"
+			dirty = ".dirty"
 		}
 	}
-	return "devel" + commit + dirty
+	return release + commit + dirty
 }
