@@ -3,13 +3,15 @@
 GO   ?= go
 ARGS ?=
 
+override VERSION = $(shell sed -n 's/^var release = "\(.*\)"/\1/p' httpapi/cli/version.go)
+
 # Tools are pinned in a separate module, so that they are not dependencies of Cairn.
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
 .PHONY: fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
-.PHONY: release test-deploy toolchain vulncheck
+.PHONY: release test-upgrade test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -71,6 +73,10 @@ test: web ## fast tier: vet, type check, unit tests, a few simulations, and smok
 test-full: web ## the tests that "make test" omits: most simulations, mutants, process, fault and browser tests
 	@GO=$(GO) .ci/test.sh full
 
+test-upgrade: ## upgrade from the first release's program, roll back and finalize, also under faults (needs a full clone)
+	CAIRN_LONG=1 $(GO) test -count 1 -v -timeout 30m -run 'TestBaseline$$' ./httpapi/systemtest/e2e
+	$(MAKE) jepsen NEMESIS=upgrade
+
 test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
 	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/systemtest/e2e
 	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
@@ -99,8 +105,8 @@ lint: web ## check formatting, vet, staticcheck, the Windows and macOS builds an
 	$(TOOL) staticcheck ./...
 	$(GO) test -count 1 ./httpapi/systemtest/conventions
 
-release: vulncheck ## build archives for six platforms in bin/release; a snapshot unless HEAD is tagged (needs goreleaser, syft)
-	GOTOOLCHAIN=auto goreleaser release --clean $$(git describe --tags --exact-match >/dev/null 2>&1 || echo --snapshot) $(ARGS)
+release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
+	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
 
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
@@ -124,8 +130,7 @@ jepsen: ## inject each fault into real processes and check the histories (TIME=5
 jepsen-short: ## one short run with mixed faults, as in "make test-full"
 	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/faulttest
 
-fixtures: ## write testdata/compat/VERSION, once for each release (VERSION=1.0.0)
-	@test -n "$(VERSION)" || { echo 'usage: make fixtures VERSION=1.0.0' >&2; exit 2; }
+fixtures: ## write this version's directory in testdata/compat, once for each release
 	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions
 	$(GO) test -count 1 -timeout 30m -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
 

@@ -64,7 +64,7 @@ func run(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "cairn")
-	if err := build(binary, *fixturesVersion); err != nil {
+	if err := build(binary); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -82,9 +82,9 @@ func run(m *testing.M) int {
 	return code
 }
 
-// build makes the program from this tree. version may be empty.
-func build(to, version string, flags ...string) error {
-	args := []string{"build", "-buildvcs=false", "-o", to, "-ldflags=-w -X cairn/httpapi/cli.release=" + version}
+// build makes the program from this tree.
+func build(to string, flags ...string) error {
+	args := []string{"build", "-buildvcs=false", "-o", to, "-ldflags=-w"}
 	args = append(args, flags...)
 	if raceEnabled {
 		args = append(args, "-race")

@@ -65,15 +65,19 @@ func TestMakeFixtures(t *testing.T) {
 func makeFixture(t *testing.T) string {
 	dir := t.TempDir()
 	f := fixture{Key: rand.Text() + rand.Text(), Responses: map[string]any{}}
-	c := start(t, 1, exactly(2)...)
-	reads := c.playScript("snapshot")
+	provider, flags := startProvider(t)
+	flags = append(flags, exactly(2)...)
+	c := start(t, 1, flags...)
+	reads := c.playScript(moduleRoot, "snapshot")
+	c.signInStaff(provider, "snapshot")
 	first := filepath.Join(t.TempDir(), "first.backup")
 	c.download("POST", "/v1/cluster/backups", "{}", first)
 	c.KillAll()
 
 	keyFlag := f.keyFlag(t)
-	c = startRestored(t, 1, []string{first, keyFlag}, append(exactly(2), keyFlag, smallHunts)...)
-	reads = append(reads, c.playScript("log")...)
+	c = startRestored(t, 1, []string{first, keyFlag}, append(flags, keyFlag, smallHunts)...)
+	reads = append(reads, c.playScript(moduleRoot, "log")...)
+	c.signInStaff(provider, "log")
 	c.mustSend("DELETE", "/v1/hunts/snapshot-page", "")
 	c.mustCLI("backup", "restore-hunt", first, "snapshot-page")
 	red := c.mustSend("POST", "/v1/hunts/log-open/teams", `{"id": "red", "name": "Red"}`)
@@ -82,6 +86,9 @@ func makeFixture(t *testing.T) string {
 	f.JoinCode = firstString(c.mustSend("GET", "/v1/hunts/log-open/teams/red", ""), "join_code")
 	for _, path := range reads {
 		f.Responses[path] = c.response(strongRead(path))
+		if hunt, ok := f.Responses[path].(map[string]any); ok {
+			delete(hunt, "url") // it is not stored, but follows --public-url, which sign-in needs
+		}
 	}
 	c.download("GET", "/v1/hunts/log/export?results=true", "", filepath.Join(dir, "hunt.zip"))
 	c.download("POST", "/v1/cluster/backups", "{}", filepath.Join(dir, "cluster.backup"))
@@ -117,14 +124,17 @@ func (f *fixture) keyFlag(t *testing.T) string {
 	return "--key-file=" + path
 }
 
+// webm is the least that passes for a video.
+const webm = "\x1a\x45\xdf\xa3\x80\x83\x81\x01\xa3\x85frame"
+
 var scriptLine = regexp.MustCompile(`^(\w+) ([HT]?)(\S*) ?(.*?)(?: ?> (\w+))?$`)
 
-// playScript runs testdata/fixture.txtar with a hunt's id, and returns the paths to record.
-func (c *cluster) playScript(id string) (reads []string) {
+// playScript runs the fixture.txtar of the module at root with a hunt's id, and returns the paths to record.
+func (c *cluster) playScript(root, id string) (reads []string) {
 	var photo bytes.Buffer
 	failOn(c.t, png.Encode(&photo, image.NewGray(image.Rect(0, 0, 1, 1))))
-	values := map[string]string{"ID": id, "PNG": photo.String()}
-	for _, file := range noError(txtar.ParseFile("testdata/fixture.txtar"))(c.t).Files {
+	values := map[string]string{"ID": id, "PNG": photo.String(), "WEBM": webm}
+	for _, file := range noError(txtar.ParseFile(root + "/httpapi/systemtest/e2e/testdata/fixture.txtar"))(c.t).Files {
 		values[file.Name] = strings.ReplaceAll(string(file.Data), "$ID", id)
 	}
 	lookup := func(name string) string { return values[name] }

@@ -31,7 +31,7 @@ func (b *staffBrowser) call(want int, method, path string, in, out any) {
 	if in != nil {
 		body, _ = json.Marshal(in)
 	}
-	b.node = 1 - b.node
+	b.node = (1 - b.node) % b.Nodes()
 	status, header, response := b.send(b.node, method, "/v1"+path, "", bytes.NewReader(body),
 		rest.SessionKeyHeader, b.key, "Cookie", b.cookie)
 	if status != want || out != nil && json.Unmarshal(response, out) != nil {
@@ -55,18 +55,34 @@ func (b *staffBrowser) finish(want int, code rest.SignInCode) (who rest.SignedIn
 	return who
 }
 
+// startProvider returns an identity provider, and the flags of nodes at which its user ada is an admin.
+func startProvider(t *testing.T) (*ssotest.Provider, []string) {
+	provider := ssotest.Start("https://hunt.example.org/admin/signin")
+	t.Cleanup(provider.Close)
+	secretFile := filepath.Join(t.TempDir(), "secret")
+	failOn(t, os.WriteFile(secretFile, []byte(ssotest.ClientSecret+"\n"), 0o600))
+	return provider, []string{
+		"--public-url=https://hunt.example.org", "--oidc-issuer", provider.Issuer, "--oidc-client-id", ssotest.ClientID,
+		"--oidc-client-secret-file", secretFile, "--oidc-admins=email=ada@example.org",
+	}
+}
+
+// signInStaff signs in an admin, and a colleague who is invited to a hunt.
+func (c *cluster) signInStaff(provider *ssotest.Provider, hunt string) {
+	ada := &staffBrowser{cluster: c, provider: provider, key: rand.Text()}
+	ada.finish(200, ada.login("ada", ""))
+	var invitation rest.Invitation
+	ada.call(201, "POST", "/hunts/"+hunt+"/colleagues", rest.NewInvitation{Name: "Cy", Role: "judge"}, &invitation)
+	cy := &staffBrowser{cluster: c, provider: provider, key: rand.Text()}
+	cy.finish(200, cy.login("cy", invitation.Secret))
+}
+
 func TestSingleSignOn(t *testing.T) {
 	parallel(t)
-	provider := ssotest.Start("https://hunt.example.org/admin/signin")
-	defer provider.Close()
-	secretFile := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secretFile, []byte(ssotest.ClientSecret+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	provider, flags := startProvider(t)
 	provider.Down.Store(true)
-	c := start(t, 3, "--public-url=https://hunt.example.org", "--log-level=debug", "--debug", "127.0.0.1:0",
-		"--oidc-issuer", provider.Issuer, "--oidc-client-id", ssotest.ClientID, "--oidc-client-secret-file", secretFile,
-		"--oidc-admins=email=ada@example.org", "--oidc-organizers=groups=bo-group")
+	flags = append(flags, "--log-level=debug", "--debug", "127.0.0.1:0", "--oidc-organizers=groups=bo-group")
+	c := start(t, 3, flags...)
 	newBrowser := func() *staffBrowser { return &staffBrowser{cluster: c, provider: provider, key: rand.Text()} }
 	bo := newBrowser()
 	cy := newBrowser()

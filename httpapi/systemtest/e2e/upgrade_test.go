@@ -38,7 +38,7 @@ var nextBinary = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return binary + "-next", build(binary+"-next", "next", "-overlay", overlay)
+	return binary + "-next", build(binary+"-next", "-ldflags=-w -X cairn/httpapi/cli.release=next", "-overlay", overlay)
 })
 
 // TestUpgrade takes three nodes to the next release, back, and there again, under load.
@@ -46,47 +46,16 @@ func TestUpgrade(t *testing.T) {
 	skipShort(t)
 	next := noError(nextBinary())(t)
 	c := start(t, 3, exactly(3)...)
-	c.http.Transport = guessChecker{c.http.Transport.(*http.Transport), t}
-	doc := quiz("load", 1)
-	teams, tokens := c.open(doc, 24)
+	u := startUpgrade(c)
+	defer u.stop()
 	c.open(clocked("before"), 3)
-	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
-	stop := p.play(teams)
-	defer stop()
-	// verify reads through every node, and compares the replicas' hashes after further guesses.
-	verify := func() {
-		t.Helper()
-		c.settle()
-		goal := p.done.Load() + 50
-		eventually(t, settleWithin, "play continues", func() error {
-			if p.done.Load() < goal {
-				return fmt.Errorf("%d guesses failed", p.failed.Load())
-			}
-			return nil
-		})
-		for node := range c.Nodes() {
-			for _, team := range teams {
-				c.wantResponse(node, "GET", "/v1/hunts/load/teams/"+string(team), "", http.StatusOK, string(team))
-			}
-		}
-		c.mustCLI("operator", "check-consistency")
-	}
-	replace := func(program string, nodes ...int) {
-		t.Helper()
-		for _, node := range nodes {
-			c.Terminate(node)
-			c.Use(node, program)
-			c.restart(node)
-			verify()
-		}
-	}
 
-	replace(next, 0)
+	u.replace(next, 0)
 	c.wantFeatureRejected()
-	c.playScript("during") // every existing feature works through the newer node
+	c.playScript(moduleRoot, "during") // every existing feature works through the newer node
 	c.wantResponse(1, "GET", "/v1/hunts/during", "", http.StatusOK, "during")
 	c.wantResponse(0, "POST", "/v1/cluster/finalize", "", http.StatusConflict, "upgrade or remove it")
-	replace(next, 1, 2)
+	u.replace(next, 1, 2)
 	c.wantFeatureRejected()
 	if status := c.mustCLI("status"); !strings.Contains(status, "is finalized in") {
 		t.Errorf("the status does not show the upgrade:\n%s", status)
@@ -99,25 +68,75 @@ func TestUpgrade(t *testing.T) {
 
 	c.Terminate(2) // the controller still has it at the new level
 	c.wantResponse(0, "POST", "/v1/cluster/finalize", "", http.StatusConflict, "node n3")
-	replace(binary, 2, 1, 0)
+	u.replace(binary, 2, 1, 0)
 	c.mustSend("POST", "/v1/archives?id=copy", archive)
 	c.mustSend("POST", "/v1/hunts/copy/results", archive)
 
-	replace(next, 0, 1, 2)
+	u.replace(next, 0, 1, 2)
 	c.mustCLI("operator", "finalize")
 	c.awaitText("/v1/audit", "upgrade.finalize")
 	c.wantFeature()
-	verify()
+	u.verify()
 	c.Kill(2)
 	wantTooNew(t, "serve", "--data", c.Data(2))
-	replace(next, 2)
+	u.replace(next, 2)
+	u.finish()
+}
 
-	stop()
-	if n := p.failed.Load(); n > 0 {
-		t.Errorf("%d of %d guesses failed, the first: %s", n, n+p.done.Load(), *p.first.Load())
+// rollingUpgrade replaces the programs of a cluster under load.
+type rollingUpgrade struct {
+	*workload
+	teams []fsm.TeamID
+	stop  func()
+}
+
+func startUpgrade(c *cluster) *rollingUpgrade {
+	c.http.Transport = guessChecker{c.http.Transport.(*http.Transport), c.t}
+	doc := quiz("load", 1)
+	teams, tokens := c.open(doc, 24)
+	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
+	return &rollingUpgrade{p, teams, p.play(teams)}
+}
+
+// verify reads through every node, and compares the replicas' hashes after further guesses.
+func (u *rollingUpgrade) verify() {
+	c := u.c
+	c.t.Helper()
+	c.settle()
+	goal := u.done.Load() + 50
+	eventually(c.t, settleWithin, "play continues", func() error {
+		if u.done.Load() < goal {
+			return fmt.Errorf("%d guesses failed", u.failed.Load())
+		}
+		return nil
+	})
+	for node := range c.Nodes() {
+		for _, team := range u.teams {
+			c.wantResponse(node, "GET", "/v1/hunts/load/teams/"+string(team), "", http.StatusOK, string(team))
+		}
 	}
-	t.Logf("%d guesses", p.done.Load())
-	p.ledger.audit(t, c.admin(), rest.Default)
+	c.mustCLI("operator", "check-consistency")
+}
+
+func (u *rollingUpgrade) replace(program string, nodes ...int) {
+	u.c.t.Helper()
+	for _, node := range nodes {
+		u.c.Terminate(node)
+		u.c.Use(node, program)
+		u.c.restart(node)
+		u.verify()
+	}
+}
+
+// finish checks that no guess has failed, and that each counts once.
+func (u *rollingUpgrade) finish() {
+	t := u.c.t
+	u.stop()
+	if n := u.failed.Load(); n > 0 {
+		t.Errorf("%d of %d guesses failed, the first: %s", n, n+u.done.Load(), *u.first.Load())
+	}
+	t.Logf("%d guesses", u.done.Load())
+	u.ledger.audit(t, u.c.admin(), rest.Default)
 }
 
 // TestUpgradeSingleNode checks that a single node finalizes by itself, and goes back through its backup.

@@ -4,7 +4,6 @@ package faulttest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,9 +21,9 @@ const root = "../../.."
 
 // programs holds the paths of the binaries under test.
 type programs struct {
-	dir        string
-	current    string // built from this tree
-	old, newer string // the two versions of a mixed cluster, of which one is current; empty until needed
+	dir     string
+	current string // built from this tree
+	old     string // the baseline; empty until needed
 
 	always []clustertest.Change // applied to every build of this tree; includes the mutants if MUTANT is set
 
@@ -47,7 +46,9 @@ func (p *programs) make(dir string) error {
 	if !askedForOld() {
 		return nil
 	}
-	return p.makeOld()
+	old, err := clustertest.BuildBaseline(root, filepath.Join(dir, "old"))
+	p.old = old
+	return err
 }
 
 // build builds the module at root with changes applied, and writes the binary to the path to.
@@ -109,51 +110,8 @@ func (p *programs) clockBinary(t *testing.T) string {
 
 // askedForOld reports whether any requested nemesis needs the older binary.
 func askedForOld() bool {
-	asked := os.Getenv("NEMESIS")
-	return asked == "every" && os.Getenv("MUTANT") != "every" || strings.Contains(asked, "mixed")
-}
-
-// baseline is the oldest version that a cluster can be upgraded from. It never changes.
-const baseline = "testdata/compat/0.1.0/fixture.json"
-
-// oldCommit returns CAIRN_OLD_COMMIT, or else the earlier commit that added the baseline's fixtures, or else "".
-func oldCommit() string {
-	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
-		return named
-	}
-	commit, _ := git("log", "-1", "--format=%H", "--diff-filter=A", "HEAD^", "--", baseline)
-	return commit
-}
-
-// makeOld builds the old commit. If there is none, this tree is the older version of clustertest.NextRelease.
-func (p *programs) makeOld() error {
-	commit := oldCommit()
-	if commit == "" {
-		p.old = p.current
-		p.newer = filepath.Join(p.dir, "cairn-next")
-		return build(context.Background(), root, p.newer, append(clustertest.NextRelease(), p.always...))
-	}
-	tree := filepath.Join(p.dir, "old")
-	if err := os.Mkdir(tree, 0o700); err != nil {
-		return err
-	}
-	archive := exec.Command("git", "archive", "--format=tar", commit)
-	archive.Dir = root
-	extract := exec.Command("tar", "-x", "-C", tree)
-	var err error
-	if extract.Stdin, err = archive.StdoutPipe(); err != nil {
-		return err
-	}
-	if err := errors.Join(extract.Start(), archive.Run(), extract.Wait()); err != nil {
-		return fmt.Errorf("get commit %s: %w", commit, err)
-	}
-	old := filepath.Join(p.dir, "cairn-old")
-	if err := build(context.Background(), tree, old, nil); err != nil {
-		return err
-	}
-	p.old = old
-	p.newer = p.current
-	return nil
+	plans, _ := plansOf(os.Getenv("NEMESIS"), os.Getenv("MUTANT")) // TestFaults reports an error
+	return slices.ContainsFunc(plans, func(p *plan) bool { return p.needs&older != 0 })
 }
 
 func git(args ...string) (string, error) {

@@ -103,7 +103,7 @@ func TestFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range plans {
-		p.seed, p.duration = seed(t), duration
+		p.seed, p.duration = seed(t), max(duration, p.minTime)
 		if err := p.chooseLayout(os.Getenv("LAYOUT")); err != nil {
 			t.Fatalf("LAYOUT: %v", err)
 		}

@@ -154,7 +154,7 @@ func changeProgram(r *rig, rng *rand.Rand) (string, func(), error) {
 		r.newer[i] = !r.newer[i]
 		program, what := builds.old, "the older"
 		if r.newer[i] {
-			program, what = builds.newer, "the newer"
+			program, what = builds.current, "the newer"
 		}
 		r.Use(i, program)
 		r.restart(i)

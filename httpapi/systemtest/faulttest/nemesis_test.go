@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 )
 
 // need is a capability that a nemesis requires.
@@ -32,6 +33,9 @@ type nemesis struct {
 	mix          bool // it picks one or two other nemeses at a time
 	// noQuorum means that the fault stops all progress, and that recovery takes longer.
 	noQuorum bool
+	// alongside, if set, runs during the faults, and must return before the run's end. It needs minTime.
+	alongside func(r *rig, rng *rand.Rand, end time.Duration) error
+	minTime   time.Duration
 	// inject starts a fault and returns its description and a function that heals it.
 	inject func(*rig, *rand.Rand) (what string, heal func(), err error)
 }
@@ -80,6 +84,7 @@ func nemeses() []nemesis {
 			"halves", "isolate", "isolate-leader", "block-outbound", "block-inbound", "bridge", "ring", "flap", "loss"),
 		anyOf("mixed-and-crashes", list, "mixed", "kill-one", "kill-leader", "kill-controller", "pause-leader",
 			"halves", "isolate-leader"),
+		upgradeNemesis(list),
 		anyOf("all", list),
 	)
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -195,6 +196,15 @@ func between(rng *rand.Rand, least, most time.Duration) time.Duration {
 
 // runNemesis alternately injects and heals faults until shortly before end.
 func (r *rig) runNemesis(p *plan, end time.Duration) {
+	if p.alongside != nil {
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() {
+			if err := p.alongside(r, rand.New(rand.NewPCG(p.seed, 2)), end); err != nil {
+				r.t.Errorf("%s: %v", p.name, err)
+			}
+		})
+	}
 	rng := rand.New(rand.NewPCG(p.seed, 1))
 	for pause := quiet; ; pause = between(rng, minPause, maxPause) {
 		duration := between(rng, minFault, maxFault)

@@ -1,0 +1,278 @@
+package e2e
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/rest"
+)
+
+// notFinalized is in the error for a new feature. The console recognizes that error by it.
+const notFinalized = " needs feature level 2"
+
+// baselineRun is an upgrade from the baseline.
+type baselineRun struct {
+	*cluster
+	old   string            // the baseline's program
+	files map[string]string // of testdata/baseline.txtar
+}
+
+// TestBaseline checks the upgrade contract of docs/operations.md against the baseline's program. The fault suite
+// takes the same steps with NEMESIS=upgrade.
+func TestBaseline(t *testing.T) {
+	if !longForm {
+		t.Skip("builds the baseline; runs in make test-upgrade")
+	}
+	oldTree := t.TempDir()
+	old := noError(clustertest.BuildBaseline(moduleRoot, oldTree))(t)
+	flags := append(exactly(3), "--spread-hunts", "--staff-rate=0", "--address-rate=0")
+	c := launchWith(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
+	b := &baselineRun{c, old, map[string]string{}}
+	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
+		b.files[file.Name] = strings.TrimSpace(string(file.Data))
+	}
+	reads := c.playScript(oldTree, "before")
+	b.mustSend("POST", "/v1/hunts", b.files["answers"])
+	printed := b.generatedCodes("answers")
+	u := startUpgrade(c)
+	defer u.stop()
+	u.verify()
+	before := b.record(0, reads)
+
+	// The first node, which receives the script, is the only new one, and later the only old one.
+	u.replace(binary, 0)
+	b.record(1, c.playScript(oldTree, "up")).compare(c, everyPath)
+	b.compareDocuments(printed)
+	b.compareVerdicts(printed)
+	b.guessAfterFinish("mixed", http.StatusConflict, "hunt_over")
+	b.wantNewFeaturesRejected()
+	u.verify()
+	u.replace(binary, 1, 2)
+	before.compare(c, everyPath)
+	b.wantNewFeaturesRejected()
+	c.awaitText("/v1/cluster", `"feature_level":1`)
+	b.upgradeSingleNode(before)
+	archive := c.mustSend("GET", "/v1/hunts/up/export?results=true", "")
+
+	u.replace(old, 0)
+	reads = c.playScript(oldTree, "down")
+	u.replace(old, 1, 2)
+	before.compare(c, everyPath)
+	down := b.record(0, reads)
+	c.mustSend("POST", "/v1/archives?id=copy&results=true", archive)
+
+	u.replace(binary, 2, 1, 0)
+	c.mustCLI("operator", "finalize")
+	before.compare(c, everyPath)
+	down.compare(c, everyPath)
+	c.playScript(moduleRoot, "after")
+	b.guessAfterFinish("finalized", http.StatusOK, `"correct"`)
+	b.wantSheetsWork(printed)
+	c.Kill(2)
+	if out, err := runBinary(t, old, "serve", "--data", c.Data(2)); err == nil || !strings.Contains(out, "too new") {
+		t.Errorf("the baseline opened a finalized directory: %v: %s", err, out)
+	}
+	u.replace(binary, 2)
+	u.finish()
+}
+
+// record returns a node's responses that are JSON.
+func (b *baselineRun) record(node int, paths []string) *fixture {
+	f := &fixture{Responses: map[string]any{}}
+	for _, path := range paths {
+		if !strings.Contains(path, "/media/") {
+			f.Responses[path] = b.object(node, "GET", strongRead(path), "")
+		}
+	}
+	return f
+}
+
+func (b *baselineRun) object(node int, method, path, body string) (v map[string]any) {
+	b.t.Helper()
+	status, resp := b.trySend(node, method, path, body)
+	if json.Unmarshal([]byte(resp), &v) != nil || status >= 500 {
+		b.t.Fatalf("%s %s %s: %d %s", method, path, body, status, resp)
+	}
+	return v
+}
+
+var oldCode = regexp.MustCompile(`\b[0-9A-Z]{4}-[0-9A-Z]{4}\b`)
+
+// generatedCodes returns the two of a hunt with the document "answers". They must have the baseline's form.
+func (b *baselineRun) generatedCodes(hunt string) []string {
+	b.t.Helper()
+	codes := oldCode.FindAllString(b.mustSend("GET", "/v1/hunts/"+hunt, ""), -1)
+	if len(codes) != 2 {
+		b.t.Fatalf("%s has the codes %q", hunt, codes)
+	}
+	return codes
+}
+
+// compareDocuments checks that both versions store the same bytes for a file: posting it again is no conflict.
+func (b *baselineRun) compareDocuments(printed []string) {
+	b.wantResponse(0, "POST", "/v1/hunts", b.files["answers"], http.StatusOK, printed[0])
+	again := strings.Replace(b.files["answers"], `"answers"`, `"again"`, 1)
+	b.mustSend("POST", "/v1/hunts", again)
+	b.wantResponse(1, "POST", "/v1/hunts", again, http.StatusOK, b.generatedCodes("again")[0])
+}
+
+// compareVerdicts sends every guess for every clue, for one team through a new node and for another through an
+// old one. The node that receives a guess matches it.
+func (b *baselineRun) compareVerdicts(printed []string) {
+	var doc struct{ Clues []struct{ ID string } }
+	var guesses []any
+	failOn(b.t, json.Unmarshal([]byte(b.files["answers"]), &doc))
+	failOn(b.t, json.Unmarshal([]byte(b.files["guesses"]), &guesses))
+	for _, code := range printed {
+		guesses = append(guesses, code, strings.ToLower(code), code+"00", "https://example.org/h/answers/c#"+code)
+	}
+	clues := []string{""} // a code needs none
+	for _, clue := range doc.Clues {
+		clues = append(clues, clue.ID)
+	}
+	outcomes := map[any]int{}
+	solved := map[any]bool{"": true, "photo": true, "staff": true} // the script solves these kinds
+	for i, guess := range guesses {
+		fields, ok := guess.(map[string]any)
+		if !ok {
+			fields = map[string]any{"answer": guess}
+		}
+		var paths [2]string
+		for node := range paths {
+			team := fmt.Sprintf("t%d-%d", i, node)
+			b.wantResponse(node, "POST", "/v1/hunts/answers/teams", `{"name": "T", "id": "`+team+`"}`, 201, team)
+			paths[node] = "/v1/hunts/answers/teams/" + team + "/submissions"
+		}
+		for _, clue := range clues {
+			fields["clue"] = clue
+			got := b.compareVerdict(paths, string(noError(json.Marshal(fields))(b.t)))
+			outcomes[cmp.Or(got["verdict"], got["code"])]++
+			if got["verdict"] == "correct" || got["verdict"] == "partial" {
+				solved[got["clue"]] = true
+			}
+		}
+	}
+	b.t.Logf("compared %d verdicts: %v", len(guesses)*len(clues), outcomes)
+	if unsolved := slices.DeleteFunc(clues, func(id string) bool { return solved[id] }); len(unsolved) > 0 {
+		b.t.Errorf("no guess is right for %q", unsolved)
+	}
+}
+
+func (b *baselineRun) compareVerdict(paths [2]string, guess string) map[string]any {
+	got := b.object(0, "POST", paths[0], guess)
+	want := b.object(1, "POST", paths[1], guess)
+	ignored := []string{"key", "at", "instance", "request_id"}
+	if err := errors.Join(compareJSON("new", got, want, ignored), compareJSON("old", want, got, ignored)); err != nil {
+		b.t.Fatalf("%s: %v", guess, err)
+	}
+	if want["verdict"] == "incorrect" && want["clue"] != nil && strings.Contains(guess, `"answer"`) {
+		// The digests must agree too.
+		for node := range paths {
+			b.wantResponse(1-node, "POST", paths[node], guess, http.StatusOK, `"duplicate"`)
+		}
+	}
+	return got
+}
+
+// guessAfterFinish sends a queued guess after its team's finish. This is the one decision that level 2 changes in a
+// hunt without new features.
+func (b *baselineRun) guessAfterFinish(hunt fsm.HuntID, status int, text string) {
+	teams, _ := b.open(quiz(hunt, 2).with("finish_clue", "c2").with("clock", map[string]any{"grace": "5m"}), 6)
+	for i, team := range teams {
+		path := fmt.Sprintf("/v1/hunts/%s/teams/%s/submissions", hunt, team)
+		b.mustSend("POST", path, `{"clue": "c2", "answer": "`+right+`"}`)
+		queued := `{"clue": "c1", "answer": "` + right + `", "claimed_at": "2021-01-01T00:00:00Z"}`
+		b.wantResponse(i%b.Nodes(), "POST", path, queued, status, text)
+	}
+}
+
+// wantNewFeaturesRejected tries the features of level 2 on the first node.
+func (b *baselineRun) wantNewFeaturesRejected() {
+	want := func(method, path, body string, status int, text string) {
+		body = strings.NewReplacer("$MEDIA", strings.Repeat("a", 64), "$WEBM", webm).Replace(body)
+		if got, resp := b.trySend(0, method, path, body); got != status || !strings.Contains(resp, text) {
+			b.t.Errorf("%s %s %s: got %d %s, want %d with %q", method, path, body, got, resp, status, text)
+		}
+	}
+	for fields := range strings.Lines(b.files["documents"]) {
+		if !strings.Contains(fields, `"clues"`) {
+			fields += `, "clues": [{"id": "a", "answers": ["x"]}]`
+		}
+		want("POST", "/v1/hunts", `{"id": "new", `+fields+`}`, http.StatusConflict, notFinalized)
+		want("PUT", "/v1/hunts/again", `{"id": "again", `+fields+`}`, http.StatusConflict, notFinalized)
+	}
+	prefixes := map[string]string{"H": "/v1/hunts/answers", "T": "/v1/hunts/answers/teams/t0-0"}
+	for line := range strings.Lines(b.files["rejected"]) {
+		m := scriptLine.FindStringSubmatch(strings.TrimSpace(line))
+		want(m[1], prefixes[m[2]]+m[3], m[4], http.StatusConflict, notFinalized)
+	}
+	for path := range strings.FieldsSeq(b.files["served"]) {
+		for _, hunt := range []string{"answers", "again", "before", "up", "load"} { // their aggregators differ
+			want("GET", "/v1/hunts/"+hunt+"/"+path, "", http.StatusOK, "")
+		}
+	}
+}
+
+// upgradeSingleNode has the baseline restore a backup that this tree took, and upgrades that node. Its directory
+// is encrypted, so it waits for an operator to finalize.
+func (b *baselineRun) upgradeSingleNode(want *fixture) {
+	t := b.t
+	backup := filepath.Join(t.TempDir(), "pending.backup")
+	b.download("POST", "/v1/cluster/backups", "{}", backup)
+	version := firstString(b.mustSend("GET", "/v1/cluster", ""), "version")
+	for _, out := range []string{b.mustCLI("version"), b.mustCLI("status"), b.mustCLI("backup", "inspect", backup)} {
+		if version == "" || !strings.Contains(out, version) {
+			t.Errorf("the version %q is not in:\n%s", version, out)
+		}
+	}
+	key := (&fixture{Key: rand.Text() + rand.Text()}).keyFlag(t)
+	dir := t.TempDir()
+	out, err := runBinary(t, b.old, "backup", "restore", key, "--data", filepath.Join(dir, "n1"), backup)
+	if err != nil {
+		t.Fatalf("restore: %v: %s", err, out)
+	}
+	c := launchWith(t, local.Config{Binary: b.old, Dir: dir, Nodes: 1, Flags: []string{key}})
+	want.compare(c, everyPath, "version")
+	c.Terminate(0)
+
+	provider, flags := startProvider(t)
+	c = launchIn(t, dir, 1, append(flags, key)...)
+	defer c.Terminate(0)
+	ada := &staffBrowser{cluster: c, provider: provider, key: rand.Text()}
+	var problem rest.Problem
+	ada.call(http.StatusConflict, "POST", "/session/oidc:finish", ada.login("ada", ""), &problem)
+	if !strings.Contains(problem.Detail, notFinalized) {
+		t.Errorf("signing in failed with %+v", problem)
+	}
+	c.mustSend("DELETE", "/v1/hunts/again", "")
+	if r := c.cli("backup", "restore-hunt", backup, "again"); !strings.Contains(r.stderr, notFinalized) {
+		t.Errorf("restoring one hunt gave %+v", r)
+	}
+	c.mustCLI("operator", "finalize")
+	c.mustCLI("backup", "restore-hunt", backup, "again")
+	c.signInStaff(provider, "before")
+}
+
+// wantSheetsWork turns on sealed offline play in a hunt whose codes the baseline generated.
+func (b *baselineRun) wantSheetsWork(printed []string) {
+	sealed := `{"offline": "sealed", ` + b.files["answers"][1:]
+	b.wantResponse(0, "PUT", "/v1/hunts/answers", sealed, http.StatusOK, "older codes")
+	for _, code := range printed {
+		b.wantResponse(0, "POST", "/v1/hunts/answers/teams/t0-0/submissions", `{"answer": "`+code+`"}`,
+			http.StatusOK, `"correct"`)
+	}
+}
