@@ -23,6 +23,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -58,15 +59,37 @@ func Mount(backing, mnt string, seed uint64) (*FS, error) {
 	l := &FS{files: map[uint64]*file{}, rng: rand.New(rand.NewPCG(seed, 0))}
 	root := &node{&fs.LoopbackNode{RootData: &fs.LoopbackRoot{Path: backing, Dev: st.Dev}}, l}
 	var noCache time.Duration
-	server, err := fs.Mount(mnt, root, &fs.Options{
+	server, err := mount(mnt, root, &fs.Options{
 		AttrTimeout: &noCache, EntryTimeout: &noCache,
-		MountOptions: fuse.MountOptions{FsName: "lazyfs", Name: "lazyfs", DirectMount: true, MaxWrite: 1 << 20},
+		MountOptions: fuse.MountOptions{FsName: "lazyfs", Name: "lazyfs", MaxWrite: 1 << 20},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("mount: %w", err)
 	}
 	l.server = server
 	return l, nil
+}
+
+// mount is fs.Mount, except that child processes do not inherit the connection. go-fuse opens /dev/fuse without
+// O_CLOEXEC for a direct mount. A child would keep the connection open after this process is killed, and every
+// access, including that of the child's own exit, would wait forever instead of failing with ENOTCONN.
+func mount(mnt string, root fs.InodeEmbedder, options *fs.Options) (*fuse.Server, error) {
+	direct := *options
+	direct.DirectMountStrict = true
+	syscall.ForkLock.RLock()
+	server, err := fs.Mount(mnt, root, &direct)
+	descriptors, _ := filepath.Glob("/proc/self/fd/*")
+	for _, path := range descriptors {
+		if target, _ := os.Readlink(path); target == "/dev/fuse" {
+			fd, _ := strconv.Atoi(filepath.Base(path))
+			syscall.CloseOnExec(fd)
+		}
+	}
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		return fs.Mount(mnt, root, options) // through fusermount, which needs the lock
+	}
+	return server, nil
 }
 
 // FailSyncs makes every file and directory sync fail with errno and drop the dirty pages. Zero

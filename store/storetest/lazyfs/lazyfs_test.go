@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -63,5 +64,17 @@ func TestDirectorySyncs(t *testing.T) {
 	}
 	if names, err := dir.Readdirnames(-1); err != nil || len(names) != 1 || names[0] != "file" {
 		t.Errorf("the directory lists %q (%v)", names, err)
+	}
+}
+
+func TestChildrenDoNotInheritConnection(t *testing.T) {
+	l, err := Mount(t.TempDir(), t.TempDir(), 1)
+	if err != nil {
+		t.Skipf("SKIPPED: lazyfs needs /dev/fuse and permission to mount: %v", err)
+	}
+	defer l.Unmount()
+	out, err := exec.CommandContext(t.Context(), "ls", "-l", "/proc/self/fd/").Output()
+	if err != nil || bytes.Contains(out, []byte("/dev/fuse")) {
+		t.Errorf("a child has these descriptors (%v):\n%s", err, out)
 	}
 }
