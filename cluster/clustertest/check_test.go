@@ -173,22 +173,6 @@ func TestOldKeysAreSentAgain(t *testing.T) {
 	})
 }
 
-func TestOnlyStaleReadsMayMissLateTeams(t *testing.T) {
-	for _, tt := range []struct {
-		kind     Kind
-		team     fsm.TeamID
-		findings int
-	}{{StaleRead, "late", 0}, {ReadTeam, "late", 1}, {StaleRead, "initial", 1}} {
-		got := checkResponses(newHistory([]Op{
-			{Kind: Register, Team: "late", Outcome: OK},
-			{Kind: tt.kind, Team: tt.team, Outcome: Unexpected, Code: "not_found", Call: 1, Return: 2},
-		}))
-		if len(got) != tt.findings {
-			t.Errorf("%+v: got %q", tt, got)
-		}
-	}
-}
-
 // TestRepeatedDocument checks that only the repair of a wrong time explains two versions of one edit.
 func TestRepeatedDocument(t *testing.T) {
 	for _, tt := range []struct {

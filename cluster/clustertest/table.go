@@ -119,9 +119,6 @@ func checkHashes(e *history) (findings []string) {
 func checkResponses(e *history) (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
-		if op.Kind == StaleRead && op.Code == "not_found" && e.registered[op.Team] != nil {
-			continue // the replica may be older than a late team, and an error reports no age
-		}
 		if op.Outcome == Unexpected || op.Code == "internal" {
 			findings = append(findings, fmt.Sprintf("node %d responded to a call (%s) at %v with %s: %s",
 				op.Node, op.Kind, op.Return, op.Code, op.Text))

@@ -133,7 +133,7 @@ func CheckGeneration(
 ) error {
 	check := view.CheckToken{Team: team, Generation: generation}
 	if c == engine.Stale {
-		_, age, err := query.Team(ctx, e, view.Scope{Hunt: h}, team, c, check)
+		_, age, err := query.Read(query.Owner(ctx, e, engine.Key{Hunt: h, Team: team}, c), view.Scope{Hunt: h}, check)
 		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
 			return err
 		}

@@ -18,12 +18,15 @@ func Read[R any](partition engine.ReadFunc, scope view.Scope, q view.Query[R]) (
 	return send[R](partition, game.EncodeQuery(scope, q))
 }
 
-// Team runs a query on the partition of a team.
+// Team runs a query on the partition of a team. NotFound is never stale, because an error reports no age.
 func Team[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency, q view.Query[R],
 ) (R, engine.Staleness, error) {
 	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
 	if fsm.KindOf(err) == fsm.NotFound {
+		if c == engine.Stale {
+			return Team(ctx, e, scope, team, engine.Default, q)
+		}
 		// Hunts are installed lazily, so the partition may report the hunt as
 		// missing although the caller has found it in the catalog.
 		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", scope.Hunt.ID, team)
