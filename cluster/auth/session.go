@@ -110,7 +110,7 @@ func (s *Service) renew(ctx context.Context, c credential) {
 }
 
 // RevokeSession ends a session, with the guarantees of [Service.RevokeToken]. For a secret that is not
-// a stored session's, it does nothing.
+// a stored session's, it changes nothing.
 func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 	if !IsSession(secret) {
 		return nil
@@ -119,8 +119,11 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 		return err
 	}
 	c, ok := s.find(secret)
-	if !ok {
+	if c.token.ID == "" {
 		return nil
+	}
+	if !ok { // an earlier attempt may have timed out before every member had the revocation
+		return s.awaitRevocation(ctx)
 	}
 	if _, err := s.meta.Propose(ctx, &controller.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
 		return err

@@ -48,6 +48,31 @@ func TestSignedOutEverywhere(t *testing.T) {
 	})
 }
 
+func TestRetriedSignOutWaits(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, secret := s.signIn(ctx, t)
+		for _, n := range s.nodes {
+			if _, err := n.node.Auth().Authenticate(ctx, secret); err != nil {
+				t.Fatalf("%s: %v", n.name, err)
+			}
+		}
+		lead, late := s.lagLeader()
+		short, stop := context.WithTimeout(ctx, 100*time.Millisecond)
+		defer stop()
+		if err := s.nodes[lead].node.Auth().RevokeSession(short, secret); !isKind(err, fsm.OutcomeUnknown) {
+			t.Fatalf("the first attempt: %v", err)
+		}
+		if err := s.nodes[lead].node.Auth().RevokeSession(ctx, secret); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.nodes[late].node.Auth().Authenticate(ctx, secret); err == nil {
+			t.Error("a lagging node accepted a revoked session")
+		}
+	})
+}
+
 func TestInvitationIsAcceptedOnce(t *testing.T) {
 	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
