@@ -228,7 +228,7 @@ func arbitrary[T any, P interface {
 }
 
 // TestRegistriesAreCovered fails if a new command or event is missing from the
-// golden files, which also seed the fuzzers, or from the random tests.
+// golden files, which also seed the fuzzers, or from TestNoCommandStops.
 func TestRegistriesAreCovered(t *testing.T) {
 	// these leave no record
 	kinds := map[partition.Kind]bool{kindOf(new(Tick)).number: true, kindOf(new(Claim)).number: true}
@@ -262,16 +262,6 @@ func TestRegistriesAreCovered(t *testing.T) {
 	}
 	if len(arbitraryCommands) != len(commandsByType) {
 		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commandsByType))
-	}
-	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
-	for range 10_000 {
-		if _, op := gen.nextOfAnyKind(); encode(op).ForTeam() {
-			generated[encode(op).Kind] = true
-		}
-	}
-	if len(generated) != len(commandsByType) {
-		t.Errorf("the generator, and so the model or TestRewrites, covers %d of %d commands",
-			len(generated), len(commandsByType))
 	}
 }
 

@@ -327,13 +327,13 @@ func countOutcomes(outcomes map[string]int, results []outcome) {
 // changes the hash or triggers the race detector.
 func TestFreezeWhileApplying(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	gen := newGenerator(rng.IntN, 2, 50, 500, 5)
 	m := newMachine()
+	h := &history{machine: m, gen: newGenerator(rng.IntN, 2, 50, 500, 5)}
 	var wg sync.WaitGroup
 	errs := make(chan error, 1000)
 	for range 60 {
 		var b batch
-		for b.Len() < 100 && b.Add(gen.nextOfAnyKind()) {
+		for b.Len() < 100 && b.Add(h.nextOfAnyKind()) {
 			continue
 		}
 		if _, err := m.Apply(b.Bytes()); err != nil {

@@ -42,26 +42,6 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	return now, erase
 }
 
-// nextOfAnyKind adds the commands that the model of a team does not know.
-func (g *generator) nextOfAnyKind() (fsm.Time, operation) {
-	now, op := g.nextOrRewrite()
-	if encode(op).ForTeam() && g.one(100) {
-		return now, &ImportVisits{Envelope: *op.Header(), Visits: someVisits}
-	}
-	if encode(op).ForTeam() && g.one(100) { // TestRestoreFromBackup covers whole journals
-		part := JournalPart{Records: []partition.Record{recordOfEvent(&registered{name: "Restored"})}}
-		return now, &RestoreTeam{Envelope: *op.Header(), IfVersion: op.Header().Version, Part: part}
-	}
-	if encode(op).ForTeam() && g.one(20) { // TestPrizeProtocol is their model
-		cmds := prizeCommands(*op.Header(), 1)
-		return now, cmds[g.pick(len(cmds))]
-	}
-	if encode(op).ForTeam() && g.one(20) {
-		return now, &SetPageState{Envelope: *op.Header(), Clue: g.clue(), Data: []byte(g.key())}
-	}
-	return now, op
-}
-
 // history is a random history of the hunt "hunt-0".
 type history struct {
 	*machine

@@ -1,0 +1,231 @@
+package controller
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/feature"
+)
+
+// TestEveryCommand applies random histories in which each command of the registry must change the state. A
+// replica that is often restored from its snapshot must agree, and a retry must have no effect.
+func TestEveryCommand(t *testing.T) {
+	var effective [len(commands)]int
+	for seed := range uint64(streamLength / 20_000) {
+		r := &random{now: 1}
+		r.src.Seed(seed, 0)
+		m := New()
+		replica := New()
+		for i := range 2_000 {
+			c := r.anyCommand(m.State())
+			if !r.often(20) {
+				c = &Audited{Act: audit.Act{Key: audit.Key{At: r.now, ID: fmt.Sprint(i)}}, Command: c}
+			}
+			res := applyAndRetry(t, m, c)
+			if res.Err == nil && res.Changed {
+				effective[numberOf(Unwrap(c))]++
+			}
+			if other := apply(t, replica, c); describe(other) != describe(res) {
+				t.Errorf("the result is %s, but %s after a restore", describe(res), describe(other))
+			}
+			if i%100 == 99 {
+				replica = reopen(t, replica)
+				if replica.State().Hash() != m.State().Hash() {
+					t.Error("the replicas differ")
+				}
+			}
+			if t.Failed() {
+				t.Fatalf("seed %d, command %d: %T %+[3]v", seed, i, Unwrap(c))
+			}
+		}
+	}
+	for number, c := range commands {
+		if c != nil && effective[number] == 0 {
+			t.Errorf("no %T had an effect; add it to anyCommand", c)
+		}
+	}
+}
+
+func applyAndRetry(t *testing.T, m *Machine, c Command) Result {
+	res := apply(t, m, c)
+	if res.Err != nil || !res.Changed {
+		return res
+	}
+	if err := m.State().check(); err != nil {
+		t.Error(err)
+	}
+	if !inEffect(m.State(), Unwrap(c)) {
+		t.Error("the state does not reflect the command")
+	}
+	if idempotent(Unwrap(c)) && apply(t, m, c).Changed {
+		t.Error("a retry changed the state")
+	}
+	return res
+}
+
+// idempotent is false for the commands that allocate new incarnations or versions each time.
+func idempotent(c Command) bool {
+	switch c := c.(type) {
+	case *RenewMember, *Resume:
+		return false
+	case *AdvanceHunt:
+		return !c.Suspend
+	}
+	return true
+}
+
+// inEffect is the postcondition of the commands that the model does not know.
+func inEffect(s *State, c Command) bool {
+	switch c := c.(type) {
+	case *CreateSession:
+		got, _ := s.Session(c.Token, c.Session.Hash)
+		return got == c.Session
+	case *RenewSession:
+		got, _ := s.Session(c.Token, c.Hash)
+		return got.Renewed == c.Now
+	case *RevokeSession:
+		_, exists := s.Session(c.Token, c.Hash)
+		return !exists
+	case *SignIn:
+		k, _ := s.Token(AccountToken(c.Account))
+		return k.Role == c.Role && inEffect(s, &CreateSession{k.ID, c.Session})
+	case *AcceptInvitation:
+		k, _ := s.TokenByHash(c.Hash)
+		_, reusable := s.TokenByHash(c.Invitation)
+		return k.Accepted == c.Now && c.Now < k.AcceptBy && !reusable
+	case *CreateHunt:
+		source, isRun := s.HuntByIncarnation(c.RunOf)
+		return !isRun || s.Runs(source.ID)[0].ID == c.Hunt
+	case *SetBudget:
+		h, _ := s.Hunt(c.Hunt.ID)
+		return h.Budget == c.Bytes
+	case *AdvanceHunt:
+		h, _ := s.Hunt(c.Hunt.ID)
+		return h.Version > c.Past && c.Suspend == (h.Recovered == h.Version)
+	case *SpreadHunt:
+		return !s.Layout(fsm.HuntRef{Incarnation: c.Hunt}).Small
+	case *PublishSplit:
+		return s.partitions[s.PartitionOf(c.At)].Seed == c.Seed && s.PartitionOf(c.At-1) == c.Seed.Parent
+	case *FinishSplit:
+		return !s.partitions[c.Partition].Splitting()
+	case *RestorePartition:
+		return s.PartitionOf(c.First) == c.Partition
+	case *BeginRotation:
+		return s.meta.Keys.Rotating() && !slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
+	case *SetKeys:
+		return s.meta.Keys.Compare(c.Keys) == 0
+	case *AdmitMember:
+		m, _ := s.Member(c.Member.ID)
+		return m.Level == c.Member.Level && m.Zone == c.Member.Zone
+	case *RecordUpgradeWait:
+		return s.Upgrade().Waited == c.To
+	case *RecordBackup:
+		return s.backups.Entries[len(s.backups.Entries)-1].ID == c.Backup.ID
+	case *RecordBackupFailure:
+		return s.backups.LastFailure == c.Failure
+	}
+	return true
+}
+
+// anyCommand is command with those that the model does not know.
+func (r *random) anyCommand(s *State) Command {
+	if !s.Bootstrapped() {
+		return randomBootstrap(r.now)
+	}
+	kinds := []func(*State) Command{r.accessCommand, r.huntCommand, r.clusterCommand, r.rare}
+	if n := r.n(2 * len(kinds)); n < len(kinds) {
+		return kinds[n](s)
+	}
+	return r.command(s)
+}
+
+func (r *random) secret() [32]byte { return sha256.Sum256(fmt.Append(nil, r.src.Uint64())) }
+
+func (r *random) accessCommand(s *State) Command {
+	k := s.Tokens()[r.n(len(s.Tokens()))]
+	session := Session{Hash: [32]byte{byte(r.n(2))}, Renewed: r.now, Expires: r.now + 50}
+	switch r.n(7) {
+	case 0:
+		return &CreateSession{Token: k.ID, Session: session}
+	case 1:
+		return &RenewSession{Now: r.now, Token: k.ID, Hash: session.Hash}
+	case 2:
+		return &RevokeSession{Token: k.ID, Hash: session.Hash}
+	case 3:
+		role := []string{"admin", "organizer", "judge"}[r.n(3)]
+		return &SignIn{Account: fmt.Sprint("a", r.n(2)), Name: "Ada", Role: role, Hash: r.secret(), Session: session}
+	case 4:
+		return &CreateToken{Now: r.now, Token: Token{
+			ID: r.token().ID, Role: []string{"organizer", "judge"}[r.n(2)], Hunt: r.hunt(), Name: "Ada",
+			Hash: r.secret(), Creator: k.ID, AcceptBy: r.now + fsm.Time(r.n(200)),
+		}}
+	case 5:
+		return &AcceptInvitation{
+			Now: r.now, Invitation: k.Hash, Hash: r.secret(), Account: []string{"", "a0"}[r.n(2)], Name: "Ada",
+		}
+	default: // a rotation revokes it
+		return &CreateToken{Now: r.now, Token: Token{ID: "join", Role: "join", Hash: r.secret()}}
+	}
+}
+
+func (r *random) huntCommand(s *State) Command {
+	h, _ := s.Hunt(r.hunt())
+	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+	switch r.n(4) {
+	case 0:
+		return &SetBudget{Hunt: ref, Bytes: MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
+	case 1:
+		return &AdvanceHunt{Hunt: ref, Past: h.Version - uint64(r.n(2)), Suspend: r.often(2)}
+	case 2:
+		return &SpreadHunt{Hunt: h.Incarnation, Layout: fsm.Layout{Home: h.Layout.Home + fsm.Slot(r.n(2))}}
+	default:
+		return &CreateHunt{
+			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),
+			RunOf: h.Incarnation, RunKey: fmt.Sprint("k", r.n(3)),
+		}
+	}
+}
+
+func (r *random) clusterCommand(s *State) Command {
+	node := r.node()
+	slot := fsm.Slot(r.n(16) * fsm.Slots / 16)
+	switch r.n(9) {
+	case 0:
+		return &PublishSplit{Seed{s.PartitionOf(slot), uint64(r.n(9))}, slot, []fsm.NodeID{node, r.node()}, node}
+	case 1:
+		return &FinishSplit{Partition: s.PartitionOf(slot)}
+	case 2:
+		voter := fsm.Replica{Node: node, Incarnation: uint64(r.n(40))}
+		return &RestorePartition{fsm.PartitionID(len(s.partitions) - r.n(2)), slot, []fsm.Replica{voter}, node}
+	case 3:
+		return r.rotation(s)
+	case 4:
+		return &RecordBackup{Backup{ID: fmt.Sprint("b", r.n(9)), Node: node, Started: r.now, Size: int64(r.n(9))}}
+	case 5:
+		return &RecordBackupFailure{BackupFailure{ID: "b", At: r.now, Node: node, Cause: "disk full"}}
+	case 6:
+		return &RecordUpgradeWait{From: s.Upgrade().Waited, To: s.Upgrade().Waited + 1}
+	default:
+		m := r.member()
+		m.Level = feature.Latest
+		return &AdmitMember{Now: r.now, Member: m, Token: "join", Replaces: "n1"}
+	}
+}
+
+func (r *random) rotation(s *State) Command {
+	keys := s.meta.Keys
+	if keys.Rotating() && r.often(4) {
+		return &SetKeys{keys.Advance()}
+	}
+	next := Generation{Number: keys.Latest.Number + 1, Created: r.now, CA: fmt.Append(nil, keys.Latest.Number)}
+	for _, m := range s.Members() {
+		if m.State != Left && r.often(10) {
+			next.Envelopes = append(next.Envelopes, Envelope{m.ID, []byte("key")})
+		}
+	}
+	return &BeginRotation{next}
+}
