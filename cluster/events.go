@@ -14,6 +14,8 @@ type Events struct {
 	// Committed reports a partition entry with n commands that this node committed as leader, and
 	// how long its oldest request was queued.
 	Committed func(n int, waited time.Duration)
+	// Applied reports an entry that a replica has applied, with its controller.Result or []partition.Result.
+	Applied func(entry []byte, result any)
 	// Admitted reports how long a request waited for its permit. Bulk requests are omitted.
 	Admitted func(waited time.Duration)
 	// Rejected reports a request that was shed, with one of RejectReasons.

@@ -185,6 +185,7 @@ func (n *Node) raftConfig(name string) raftgroup.Config {
 			n.log.Info("leadership changed", "group", name, "leads", leads, "term", term)
 			n.conf.Events.LeaderChanged(name, leads)
 		},
+		OnApplied:  n.conf.Events.Applied,
 		OnElected:  func() { n.conf.Events.Elected(name) },
 		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
 	}

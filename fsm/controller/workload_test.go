@@ -116,6 +116,8 @@ func inEffect(s *State, c Command) bool {
 		return s.PartitionOf(c.First) == c.Partition
 	case *BeginRotation:
 		return s.meta.Keys.Rotating() && !slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
+	case *SetReplicas:
+		return s.Replicas() == c.Replicas
 	case *SetKeys:
 		return s.meta.Keys.Compare(c.Keys) == 0
 	case *AdmitMember:
@@ -193,7 +195,7 @@ func (r *random) huntCommand(s *State) Command {
 func (r *random) clusterCommand(s *State) Command {
 	node := r.node()
 	slot := fsm.Slot(r.n(16) * fsm.Slots / 16)
-	switch r.n(9) {
+	switch r.n(10) {
 	case 0:
 		return &PublishSplit{Seed{s.PartitionOf(slot), uint64(r.n(9))}, slot, []fsm.NodeID{node, r.node()}, node}
 	case 1:
@@ -209,6 +211,8 @@ func (r *random) clusterCommand(s *State) Command {
 		return &RecordBackupFailure{BackupFailure{ID: "b", At: r.now, Node: node, Cause: "disk full"}}
 	case 6:
 		return &RecordUpgradeWait{From: s.Upgrade().Waited, To: s.Upgrade().Waited + 1}
+	case 7:
+		return &SetReplicas{3 + r.n(3)}
 	default:
 		m := r.member()
 		m.Level = feature.Latest

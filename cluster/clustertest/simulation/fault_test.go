@@ -44,6 +44,7 @@ type faultSize struct {
 	reassign    time.Duration // see Config.ReassignAfter
 	trailing    int           // see Config.Trailing
 	quiet       bool
+	accepted    *commandSet // optional
 	// script, if set, replaces the random faults. The workload ends with it.
 	script func(*faultWorld)
 }
@@ -344,9 +345,12 @@ func (w *faultWorld) heal() {
 	w.t.Errorf("liveness: the cluster is not healthy %v after the last fault. %s", healTime, w.unfinishedSplit())
 }
 
-// TestFaultSeeds runs consecutive seeds until its time limit.
+const shortSeedTime = 25 * time.Second
+
+// TestFaultSeeds runs consecutive seeds until its time limit. Except in a short run, every fifth is also one of
+// TestRepairsUnderFaults.
 func TestFaultSeeds(t *testing.T) {
-	limit, seed, single := 25*time.Second, rand.Uint64()>>32&^1, false // the first seed's hunt spreads
+	limit, seed, single := shortSeedTime, rand.Uint64()>>32&^1, false // the first seed's hunt spreads
 	if os.Getenv("CAIRN_LONG") == "1" {
 		limit = 10 * time.Minute
 	}
@@ -366,6 +370,9 @@ func TestFaultSeeds(t *testing.T) {
 	}
 	results := openSeedResults(t)
 	before := len(results.rows)
+	accepted := new(commandSet)
+	chosen := os.Getenv("NEMESIS") != "" || os.Getenv("LAYOUT") != ""
+	repairs := limit != shortSeedTime && !chosen
 	for begin := time.Now(); time.Since(begin) < limit && !t.Failed(); seed++ {
 		layout, err := clustertest.ChooseLayout(os.Getenv("LAYOUT"), seed)
 		if err != nil {
@@ -377,6 +384,7 @@ func TestFaultSeeds(t *testing.T) {
 		}
 		fmt.Printf("CAIRN_SEED=%d %d nodes, %d replicas, %d partitions, a %s hunt, %v\n",
 			seed, size.nodes, max(3, size.replicas), size.partitions, layout, size.kinds)
+		size.accepted = accepted
 		var res faultResult
 		ended := mustEnd(seed)
 		ok := t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { res = runFaults(t, size) })
@@ -385,12 +393,18 @@ func TestFaultSeeds(t *testing.T) {
 			Seed: seed, Nemesis: size.label(), Quiet: size.quiet, Failed: !ok, Virtual: res.virtual,
 			Elections: res.elections, Snapshots: res.snapshots, Caught: res.caught, Summary: res.Summary,
 		})
+		if repairs && ok && seed%5 == 0 {
+			t.Run(fmt.Sprint(seed, "-repairs"), func(t *testing.T) { runRepairs(t, seed, accepted) })
+		}
 		if single {
 			break
 		}
 	}
 	fmt.Print(results.table())
-	chosen := os.Getenv("NEMESIS") != "" || os.Getenv("LAYOUT") != ""
+	fmt.Println("commands that no run accepted:", accepted.missing())
+	if repairs && len(results.rows)-before >= seedsForAllCommands && !t.Failed() {
+		accepted.require(t, nil)
+	}
 	if missing := missingCoverage(results.rows[before:]); missing != "" && !t.Failed() && !chosen {
 		t.Errorf("precondition failed: %s", missing)
 	}

@@ -38,6 +38,7 @@ type faultWorld struct {
 	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
 	layout   clustertest.Layout
+	accepted *commandSet // may be nil
 
 	joinToken atomic.Pointer[string]                 // replaces the initial one after a rotation
 	onLog     atomic.Pointer[func(*simNode, string)] // called with each message that a node logs
@@ -91,6 +92,7 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 		churn: newChurn(&sim{t: t, partitions: s.partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1,
 		reassign: s.reassign, trailing: s.trailing, layout: s.play.Layout, begins: make(chan struct{}),
 		replicas: s.replicas,
+		accepted: s.accepted,
 	}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
 	for i := range s.nodes {
@@ -202,6 +204,9 @@ func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	}
 	w.useSecret(sn, c)
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
+	if w.accepted != nil {
+		c.Events.Applied = w.accepted.observe
+	}
 	c.Fatal = w.onFatal(sn, "fatal")
 	if token := w.joinToken.Load(); token != nil && c.JoinToken != "" {
 		c.JoinToken = *token

@@ -71,11 +71,12 @@ func (n *Node) engine() engine.Engine { return n.Hooks.(gameHooks).engine }
 type gameSession struct {
 	*access.Session
 	game *hunt.Service
+	node *Node
 }
 
 func (n *Node) authorize(ctx context.Context, req access.Request) (*gameSession, error) {
 	session, err := n.game().Access.Authorize(ctx, req)
-	return &gameSession{session, n.game()}, err
+	return &gameSession{session, n.game(), n}, err
 }
 
 // upload stores a small document in the catalog, deflated at the given level, and returns its hash.

@@ -74,6 +74,8 @@ type Config struct {
 	OnSuperseded func(as fsm.Replica, by fsm.NodeID)
 	// OnSnapshot, if set, receives the duration of each snapshot.
 	OnSnapshot func(time.Duration)
+	// OnApplied, if set, is called with each entry and the result of Machine.Apply.
+	OnApplied func(entry []byte, result any)
 }
 
 // Timing holds a group's election timeouts. Lease <= Heartbeat <= Election must hold.

@@ -67,7 +67,7 @@ func Open(c Config) (*Group, error) {
 		return nil, fmt.Errorf("start replica %s of %s: %w", c.Replica, c.Name, err)
 	}
 	g := &Group{
-		conf: c, fsm: &applier{machine: c.Machine, fatal: c.Fatal, snaps: c.Snapshots},
+		conf: c, fsm: &applier{machine: c.Machine, fatal: c.Fatal, snaps: c.Snapshots, onApplied: c.OnApplied},
 		snaps: newWatchedSnapshots(c.Snapshots), openedAt: time.Now(), closed: make(chan struct{}),
 	}
 	g.fsm.restored = g.snapshots.Store

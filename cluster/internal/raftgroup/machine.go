@@ -35,7 +35,8 @@ type applier struct {
 	snaps   raft.SnapshotStore // source of the snapshots passed to Restore
 	logs    raft.LogStore      // checked for conflicts after Restore; nil skips the check
 	// restored, if set, is called with the snapshot that was restored.
-	restored func(*raft.SnapshotMeta)
+	restored  func(*raft.SnapshotMeta)
+	onApplied func([]byte, any) // see Config.OnApplied
 
 	discarded   func() bool   // see Config.Discarded
 	discardedAt atomic.Uint64 // index of the last such entry, or of the restored snapshot
@@ -68,6 +69,9 @@ func (a *applier) Apply(l *raft.Log) any {
 			return err
 		}
 		a.bytes.Add(int64(len(l.Data)))
+		if a.onApplied != nil {
+			a.onApplied(l.Data, result)
+		}
 		if a.discarded != nil && a.discarded() {
 			a.discardedAt.Store(l.Index)
 		}

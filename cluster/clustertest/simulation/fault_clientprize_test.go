@@ -1,0 +1,137 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+
+	"cairn/cluster/hunt/play"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// fair is a hunt with one prize, and its model.
+type fair struct {
+	*serialClient
+	id          fsm.HuntID
+	count, left int
+	teams       int
+	issued      uint32
+	winners     []fairWinner
+}
+
+type fairWinner struct {
+	team               fsm.TeamID
+	number             uint32
+	collected, revoked bool
+}
+
+// playPrizes adds what the giveaway lacks: collection, a lowered count, and an import after which some are skipped.
+func playPrizes(c *serialClient) {
+	f := &fair{serialClient: c, id: "fair", count: 7, left: 7}
+	c.create(f.document())
+	f.solve()
+	c.shuffled(f.compare, f.solve, f.solve, f.collect, f.collect, f.revoke, f.lower, f.resumeCopy)
+	for range f.left + 1 {
+		f.solve()
+	}
+	f.compare()
+}
+
+func (f *fair) document() []byte {
+	return fmt.Appendf(nil, `{"id":%q,"clues":[{"id":"a","answers":["x"]}],
+		"prizes":[{"id":"mug","title":"Mug","clue":"a","count":%d}]}`, f.id, f.count)
+}
+
+func (f *fair) compare() {
+	want := []any{f.left, f.winners}
+	f.expect("the prize", asOrganizer(f.id, ""), want, func(ctx context.Context, s *gameSession) (any, error) {
+		list, err := s.game.Prizes.List(ctx, s.Session)
+		if err != nil || len(list) == 0 {
+			return nil, err
+		}
+		var winners []fairWinner
+		for _, w := range list[0].Winners {
+			winners = append(winners, fairWinner{w.Team, w.Number, w.CollectedAt != 0, w.Revoked})
+		}
+		return []any{list[0].Left, winners}, nil
+	})
+}
+
+// compareTeam waits until a decision has reached the team.
+func (f *fair) compareTeam(want fairWinner) {
+	f.expect("the prize", asOrganizer(f.id, want.team), want, func(ctx context.Context, s *gameSession) (any, error) {
+		t, _, err := s.node.Team(ctx, s.Ref(), want.team, Default)
+		if err != nil || len(t.Prizes) == 0 {
+			return nil, err
+		}
+		p := t.Prizes[0]
+		if p.State == view.PrizePending || want.collected && !p.Collected {
+			return nil, errNotYet
+		}
+		return fairWinner{t.ID, p.Number, p.Collected, p.Revoked}, nil
+	})
+}
+
+func (f *fair) solve() {
+	f.teams++
+	w := fairWinner{team: team(f.teams)}
+	f.guess(f.register(f.id, w.team), play.Guess{Clue: "a", Answer: "x"})
+	if f.left > 0 {
+		f.left--
+		f.issued++
+		w.number = f.issued
+		f.winners = append(f.winners, w)
+	}
+	f.compareTeam(w)
+}
+
+// collect requires that exactly one request is told to hand over the prize, however often it is retried.
+func (f *fair) collect() {
+	w := &f.winners[f.rng.IntN(len(f.winners))]
+	as := asOrganizer(f.id, w.team)
+	if w.revoked {
+		f.rejected("collect a revoked prize", as, fsm.Conflict, func(ctx context.Context, s *gameSession) error {
+			return onlyErr(s.game.Prizes.Collect(ctx, s.Session, "late", "mug", 0))
+		})
+		return
+	}
+	repeated := w.collected
+	f.keyed("collect", as, func(ctx context.Context, s *gameSession, key string) error {
+		got, err := s.game.Prizes.Collect(ctx, s.Session, key, "mug", 0)
+		if err == nil && got.Repeated != repeated {
+			return fmt.Errorf("got %+v, want Repeated %t", got, repeated)
+		}
+		return err
+	})
+	w.collected = true
+	f.compareTeam(*w)
+}
+
+func (f *fair) revoke() {
+	w := &f.winners[f.rng.IntN(len(f.winners))]
+	f.must("revoke", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Prizes.Revoke(ctx, s.Session, "mug", 0))
+	})
+	w.revoked = true
+	f.left++
+	f.compareTeam(fairWinner{team: w.team, revoked: true})
+}
+
+func (f *fair) lower() {
+	f.count--
+	f.left--
+	f.put(f.id, f.document())
+}
+
+// resumeCopy continues in an imported copy, whose prize is suspended as after a restore.
+func (f *fair) resumeCopy() {
+	f.copyHunt(f.id, "fair-copy")
+	f.id = "fair-copy"
+	f.awaitAbandoned() // each attempt of the import suspends the prize
+	skip := 1 + f.rng.IntN(2)
+	f.keyed("resume", asOrganizer(f.id, ""), func(ctx context.Context, s *gameSession, _ string) error {
+		return onlyErr(s.game.Prizes.Resume(ctx, s.Session, "mug", skip))
+	})
+	f.left -= skip
+	f.issued += uint32(skip)
+}
