@@ -100,6 +100,9 @@ func inEffect(s *State, c Command) bool {
 	case *CreateHunt:
 		source, isRun := s.HuntByIncarnation(c.RunOf)
 		return !isRun || s.Runs(source.ID)[0].ID == c.Hunt
+	case *RestoreHunt:
+		h, _ := s.Hunt(c.Hunt.ID)
+		return h.Restoring && h.Hash == c.Hunt.Hash && h.Incarnation > c.Hunt.Incarnation
 	case *SetBudget:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Budget == c.Bytes
@@ -115,7 +118,8 @@ func inEffect(s *State, c Command) bool {
 	case *RestorePartition:
 		return s.PartitionOf(c.First) == c.Partition
 	case *BeginRotation:
-		return s.meta.Keys.Rotating() && !slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
+		return s.meta.Keys.Rotating() &&
+			!slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
 	case *SetReplicas:
 		return s.Replicas() == c.Replicas
 	case *SetKeys:
@@ -177,13 +181,18 @@ func (r *random) accessCommand(s *State) Command {
 func (r *random) huntCommand(s *State) Command {
 	h, _ := s.Hunt(r.hunt())
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-	switch r.n(4) {
+	switch r.n(5) {
 	case 0:
 		return &SetBudget{Hunt: ref, Bytes: MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
 	case 1:
-		return &AdvanceHunt{Hunt: ref, Past: h.Version - uint64(r.n(2)), Suspend: r.often(2)}
+		return &AdvanceHunt{Hunt: ref, Past: h.Version - uint64(r.n(2)), Suspend: r.often(2), Restored: r.often(2)}
 	case 2:
 		return &SpreadHunt{Hunt: h.Incarnation, Layout: fsm.Layout{Home: h.Layout.Home + fsm.Slot(r.n(2))}}
+	case 3:
+		h.ID = r.hunt()
+		h.Run = Run{}
+		h.Backup = fmt.Sprint("b", r.n(2))
+		return &RestoreHunt{h}
 	default:
 		return &CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),

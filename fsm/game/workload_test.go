@@ -136,7 +136,11 @@ func (h *history) nextOfAnyKind() (fsm.Time, operation) {
 		return now, &CreateTeam{Envelope: e, Public: true, VisitDay: 20_000}
 	case 6, 7: // these seldom have an effect, so next has too few
 		return now, g.clockCommand(e)
-	case 8:
+	case 8: // TestRestoreFromBackup covers whole journals
+		e.Key = ""
+		part := JournalPart{Records: []partition.Record{recordOfEvent(&registered{name: "Restored"})}}
+		return now, &RestoreTeam{Envelope: e, IfVersion: current.Version - uint64(g.pick(2)), Part: part}
+	case 9:
 		return now, &SkipClue{Envelope: e, Clue: g.clue()}
 	}
 	if s, ok := op.(*Submit); ok && s.Match == Pending {
@@ -202,7 +206,10 @@ func (h *history) prizeCommand(team partition.Envelope, current *hunt) Command {
 // partitionCommand returns a step of a split, or a command for files.
 func (h *history) partitionCommand(now fsm.Time) operation {
 	g := h.gen
-	blob := partition.Blob{Hash: [32]byte{byte(g.pick(2))}, Owner: g.team(), Size: 1, Expires: now * fsm.Time(g.pick(2))}
+	blob := partition.Blob{Hash: [32]byte{byte(g.pick(2))}, Owner: g.team(), Size: 1}
+	if g.one(2) {
+		blob.Expires = now
+	}
 	slots := h.Info().Range
 	cmds := []operation{
 		partition.AddBlob(h.ref, blob, partition.BlobUsage{Files: 2, Bytes: 2}),

@@ -49,7 +49,8 @@ func asOrganizer(huntID fsm.HuntID, team fsm.TeamID) access.Request {
 }
 
 func asAdmin(huntID fsm.HuntID) access.Request {
-	return access.Request{Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Admin, Hunt: huntID, Fresh: true}
+	who := &access.Principal{Role: access.RoleAdmin}
+	return access.Request{Who: who, Level: access.Admin, Hunt: huntID, Fresh: true}
 }
 
 func isKind(err error, kinds ...fsm.Kind) bool {
@@ -221,7 +222,9 @@ func (c *serialClient) guess(as access.Request, g play.Guess) {
 
 func (c *serialClient) upload(as access.Request, content []byte) (b partition.Blob) {
 	c.must("upload", as, func(ctx context.Context, s *gameSession) (err error) {
-		b, err = s.game.Media.Upload(ctx, s.Session, media.Upload{Team: as.Team, Size: -1, Body: bytes.NewReader(content)})
+		b, err = s.game.Media.Upload(ctx, s.Session, media.Upload{
+			Team: as.Team, Size: -1, Body: bytes.NewReader(content),
+		})
 		return err
 	})
 	return b

@@ -1,17 +1,22 @@
 package simulation
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"time"
 
+	"cairn/cluster/backup"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
+	"cairn/cluster/restore"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -68,7 +73,8 @@ func (p *player) submit(g play.Guess, points int64) {
 	p.want.score += points
 }
 
-// playOnline has teams make the moves that need a connection.
+// playOnline has teams make the moves that need a connection. Between the teams, the hunt is
+// deleted and restored, which must preserve its state and its idempotency keys.
 func playOnline(c *serialClient) {
 	c.create(fmt.Appendf(nil, parkDocument, 0))
 	for i := range 2 {
@@ -80,7 +86,43 @@ func playOnline(c *serialClient) {
 		p.want.started = true
 		c.shuffled(p.compare, p.savePage, p.savePage, p.sendFlags, p.sendText, p.sendVideo, p.buy, p.adjust,
 			p.rotateToken)
+		if i == 0 {
+			p.as.Who.Hunt = c.deleteAndRestore("park")
+		}
 	}
+}
+
+// deleteAndRestore returns the hunt's new incarnation.
+func (c *serialClient) deleteAndRestore(id fsm.HuntID) (ref fsm.HuntRef) {
+	var whole, extract bytes.Buffer
+	c.must("back up", asAdmin(""), func(ctx context.Context, s *gameSession) error {
+		whole.Reset()
+		if _, err := s.node.Backups().Create(ctx, backup.Request{}, &whole); err != nil {
+			return fsm.Errorf(fsm.Unavailable, "%v", err) // a fault, or an earlier attempt that is still running
+		}
+		return nil
+	})
+	source := restore.Source{Archive: bytes.NewReader(whole.Bytes()), Game: game.NewHunt}
+	b, _, err := restore.ReadHunt(c.w.t.Context(), source, id)
+	if err == nil {
+		err = archive.WriteExtract(&extract, b)
+	}
+	if err != nil {
+		c.fatalf("extract %s: %v", id, err)
+	}
+	c.awaitAbandoned()
+	c.remove("the hunt", asAdmin(id), func(ctx context.Context, s *gameSession) error {
+		return s.game.Hunts.Delete(ctx, s.Session)
+	})
+	c.must("restore", asAdmin(""), func(ctx context.Context, s *gameSession) error {
+		in := io.NewSectionReader(bytes.NewReader(extract.Bytes()), 0, int64(extract.Len()))
+		return onlyErr(s.game.Archives.Restore(ctx, s.Session, in))
+	})
+	c.must("read the hunt", asAdmin(id), func(_ context.Context, s *gameSession) error {
+		ref = s.Ref()
+		return nil
+	})
+	return ref
 }
 
 func (p *player) savePage() {

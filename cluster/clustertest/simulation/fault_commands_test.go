@@ -24,7 +24,7 @@ var (
 		"partition.Split", "partition.FinishSplit", "controller.PublishSplit", "controller.FinishSplit",
 		"controller.SpreadHunt", "controller.RegisterSnapshots", "controller.SetReplicas",
 		"controller.NodeDown", "controller.NodeUp", "controller.SetAdminState", "controller.RemoveMember",
-		"controller.BeginRotation", "controller.SetKeys", "controller.RecordBackup",
+		"controller.BeginRotation", "controller.SetKeys",
 	}
 
 	// exemptCommands are required of no random run.
@@ -34,7 +34,7 @@ var (
 		"controller.MarkRecreated":       losesWrites + "TestRecreateThroughCrashes",
 		"controller.Resume":              losesWrites + "TestRecoverStaleController",
 		"controller.RestorePartition":    losesWrites + "TestRecoverControllerThatMissedSplit",
-		"controller.RenewMember":         "it follows damage to a disk, which fails a run; see recovery_corruption_test.go",
+		"controller.RenewMember":         "it needs a damaged disk; see recovery_corruption_test.go",
 		"controller.AddMember":           "it announces a new address or version; see membership_announce_test.go",
 		"controller.SetFeatureLevel":     "it needs two releases; see TestUpgrade",
 		"controller.RecordUpgradeWait":   "it needs two releases; see TestFinalizesAfterADay",
