@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"testing"
 	"time"
 
 	"cairn/cluster/backup"
 	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // maxRestores is the number of a run's latest backups that are restored.
@@ -86,4 +89,33 @@ func (w *faultWorld) withRestored(b takenBackup, audit func(context.Context, *fa
 	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
 	defer cancel()
 	audit(ctx, r)
+}
+
+func TestRestoredHuntOnLaggingNode(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		entry, _ := s.nodeAt(0).Meta.State().Hunt(clustertest.HuntID)
+		entry.ID = "restored"
+		entry.Backup = "b"
+		res, err := s.nodeAt(0).Meta.Propose(ctx, &controller.RestoreHunt{Hunt: entry})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second) // all nodes apply it
+		lead, late := s.lagLeader()
+		if _, err := s.nodeAt(lead).Meta.Propose(ctx, &controller.AdvanceHunt{
+			Hunt: fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation}, Past: res.Hunt.Version, Restored: true,
+		}); err != nil {
+			t.Fatal(err)
+		}
+		if h, _ := s.nodeAt(late).Meta.State().Hunt(entry.ID); !h.Restoring {
+			t.Fatal("precondition failed: the node does not lag")
+		}
+		as := asOrganizer(entry.ID, "")
+		as.Fresh = false
+		if _, err := s.nodeAt(late).authorize(ctx, as); isKind(err, fsm.NotFound) {
+			t.Errorf("after the restore: %v", err)
+		}
+	})
 }

@@ -213,6 +213,9 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 		return HiddenHunt(s.ref.ID)
 	}
 	h, err := lookup(ctx, s.ref.ID)
+	if err == nil && (h.Restoring || h.Incarnation < s.ref.Incarnation) { // a rejection must not be stale
+		h, err = s.authorizer.catalog.Fresh(ctx, s.ref.ID)
+	}
 	switch missing := fsm.KindOf(err) == fsm.NotFound; {
 	case missing && s.Organizes():
 		return fsm.Errorf(fsm.NotFound, "there is no hunt %s", s.ref.ID)
