@@ -95,7 +95,8 @@ func applyAndRetry(t *testing.T, m, replica *machine, now fsm.Time, op operation
 			return true
 		}
 	}
-	if err := both(c); m.Hash() != after {
+	err = both(c)
+	if m.Hash() != after {
 		t.Errorf("a retry changed the state (%v)", err)
 	}
 	return true

@@ -95,7 +95,8 @@ type commandSet struct{ names sync.Map }
 func (s *commandSet) observe(entry []byte, result any) {
 	switch result := result.(type) {
 	case controller.Result:
-		if c, _ := controller.Decode(entry); result.Err == nil && result.Changed {
+		if result.Err == nil && result.Changed {
+			c, _ := controller.Decode(entry)
 			s.names.Store(commandNames()[reflect.TypeOf(controller.Unwrap(c))], true)
 		}
 	case []partition.Result:
