@@ -85,9 +85,14 @@ export function Backups() {
             )}
           </div>
           <p>{text.contents}</p>
+          <p>{text.restoreHunt}</p>
+          <code className="backup-command">./cairn backup inspect {source}</code>
+          <code className="backup-command">
+            ./cairn backup restore-hunt {source} HUNT <span>--token TOKEN</span> <span>--addr</span> {location.origin}
+          </code>
           <p>{text.restore}</p>
           <code className="backup-command">
-            cairn backup restore {source} <span>--data restored</span> <span>--keep-webhooks</span>
+            ./cairn backup restore {source} <span>--data restored</span> <span>--keep-webhooks</span>
           </code>
         </div>
       </Panel>
