@@ -86,6 +86,8 @@ type Service struct {
 	writing chan struct{} // semaphore of capacity 1
 	// failure is why the last scheduled backup failed. It is nil after a success, and on a follower.
 	failure atomic.Pointer[string]
+	// unread is the name of the archive that was kept although it could not be read back, if any. Only Run uses it.
+	unread string
 }
 
 // New returns a Service and registers its methods. Its streams end with ctx.

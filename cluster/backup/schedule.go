@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"iter"
 	"regexp"
 	"slices"
@@ -119,11 +120,8 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	if err != nil {
 		return err
 	}
-	if err := readBack(ctx, schedule.To, name, entry); err != nil {
-		// Otherwise a restore would select this archive, and retention would count it.
-		ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
-		defer cancel()
-		return errors.Join(fmt.Errorf("read %s back: %w", name, err), schedule.To.Delete(ctx, name))
+	if err := s.verifyStored(ctx, schedule.To, name, entry); err != nil {
+		return fmt.Errorf("read %s back: %w", name, err)
 	}
 	entry.Destination = schedule.To.URL()
 	if err := s.propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
@@ -136,6 +134,31 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	}
 	return nil
 }
+
+// verifyStored reads an archive back. It deletes a damaged one, which a restore would select and retention would
+// count. One that cannot be read is probably intact, and may be the only recent one, so it stays until the next.
+func (s *Service) verifyStored(ctx context.Context, to Destination, name string, written controller.Backup) error {
+	err := readBack(ctx, to, name, written)
+	obsolete := s.unread
+	switch {
+	case err == nil:
+		s.unread = ""
+	case errors.Is(err, errDamaged), errors.Is(err, fs.ErrNotExist):
+		obsolete = name
+	default:
+		s.unread = name
+	}
+	if obsolete != "" {
+		ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
+		defer cancel()
+		if err := to.Delete(ctx, obsolete); err != nil {
+			s.conf.Log.Warn("cannot delete an unverified backup", "name", obsolete, "err", err)
+		}
+	}
+	return err
+}
+
+var errDamaged = errors.New("the archive is damaged")
 
 // readBack checks that a destination returns the bytes that were written, which needs no private
 // key. It reads them once, at up to maxRate, and in constant memory.
@@ -163,7 +186,7 @@ func readBack(ctx context.Context, from Destination, name string, written contro
 		return err
 	}
 	if [sha256.Size]byte(hash.Sum(nil)) != written.Hash {
-		return fmt.Errorf("its %d bytes differ from the %d that were written", size, written.Size)
+		return fmt.Errorf("%w: its %d bytes differ from the %d that were written", errDamaged, size, written.Size)
 	}
 	return nil
 }

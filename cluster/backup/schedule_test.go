@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"context"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"os"
@@ -71,6 +73,39 @@ func TestPrune(t *testing.T) {
 				t.Errorf("the directory has %q, not %q", names(t, d), want)
 			}
 		})
+	}
+}
+
+type unreadableDirectory struct{ Directory }
+
+func (unreadableDirectory) Open(context.Context, string) (io.ReadSeekCloser, error) {
+	return nil, errBroken
+}
+
+func TestNewestUnreadableArchiveIsKept(t *testing.T) {
+	d := Directory(t.TempDir())
+	written := controller.Backup{Size: 4, Hash: sha256.Sum256([]byte("good"))}
+	var s Service
+	for _, step := range []struct {
+		name, content string
+		to            Destination
+		ok            bool
+		want          string
+	}{
+		{"1", "good", d, true, "1"},
+		{"2", "good", unreadableDirectory{d}, false, "12"},
+		{"3", "good", unreadableDirectory{d}, false, "13"},
+		{"4", "bad", d, false, "13"},
+		{"5", "good", d, true, "15"},
+		{"6", "good", d, true, "156"},
+	} {
+		if err := d.Upload(t.Context(), step.name, strings.NewReader(step.content)); err != nil {
+			t.Fatal(err)
+		}
+		err := s.verifyStored(t.Context(), step.to, step.name, written)
+		if got := strings.Join(names(t, d), ""); got != step.want || (err == nil) != step.ok {
+			t.Fatalf("archive %s: %v; the directory has %s, not %s", step.name, err, got, step.want)
+		}
 	}
 }
 

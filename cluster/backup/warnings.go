@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"cairn/cluster/internal/heartbeat"
@@ -52,7 +53,7 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	}
 	if cause := s.failure.Load(); cause != nil {
 		warnings = append(warnings, heartbeat.Warning{
-			Code: "backup_failed", Message: "The latest backup failed: " + *cause + ".",
+			Code: "backup_failed", Message: "The latest backup failed: " + strings.TrimSuffix(*cause, ".") + ".",
 		})
 	}
 	if scheduled && len(schedule.Recipients) == 0 {
