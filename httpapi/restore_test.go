@@ -126,4 +126,14 @@ func TestRestoredRunKeepsItsPlace(t *testing.T) {
 	if a := h.do(t, "POST", restores, apitest.Admin, second); a.status != 409 {
 		t.Errorf("a run joined the series of another hunt: %d %s", a.status, a.body)
 	}
+	h.expect(201, "POST", "/runs", `{"id":"other"}`)
+	h.expect(204, "DELETE", "", "")
+	for _, extract := range []string{first, second} {
+		if a := h.do(t, "POST", restores, apitest.Admin, extract); a.status != 409 {
+			t.Errorf("the sheets lead to a run of another hunt: %d %s", a.status, a.body)
+		}
+	}
+	h.must(t, nil, "DELETE", "/v1/hunts/other", apitest.Organizer, "")
+	h.must(t, nil, "POST", restores, apitest.Admin, second)
+	h.must(t, nil, "POST", restores, apitest.Admin, first)
 }

@@ -182,7 +182,7 @@ func goldenResults() []Result {
 				"token/a", DefaultBudget, true,
 				fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
 				3,
-				Run{"first", 2, "key"},
+				Run{"first", 2, "key", [32]byte{1}},
 				true, 2, "b", true,
 			}, Created: true, Changed: true,
 		},

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"cairn/fsm"
 	"cairn/fsm/feature"
 )
@@ -24,7 +26,8 @@ func (c *RestoreHunt) apply(t *tx) Result {
 		h.Recovered = h.Version
 	}
 	old := t.hunts.get(h.ID)
-	first := t.hunts.get(h.Series())
+	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))
+	unrelated := slices.IndexFunc(linked, func(run Hunt) bool { return run.seriesSalt() != h.seriesSalt() })
 	switch {
 	case !h.valid() || !validName(h.Backup):
 		return reject(fsm.Invalid, "the backup's entry for hunt %.80q is not valid", h.ID)
@@ -32,9 +35,9 @@ func (c *RestoreHunt) apply(t *tx) Result {
 		return huntResult(old, false)
 	case old != nil:
 		return reject(fsm.Conflict, "hunt %s exists, and a restore never replaces a hunt: delete it first", h.ID)
-	case first != nil && first.Created > h.Created:
-		return reject(fsm.Conflict, "the printed sheets of hunt %s link to %s, which is now another hunt: "+
-			"delete that first", h.ID, first.ID)
+	case unrelated >= 0:
+		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
+			"delete that first", h.ID, linked[unrelated].ID)
 	case t.hunts.len() >= MaxHunts:
 		return rejected(errTooManyHunts)
 	}

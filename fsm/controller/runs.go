@@ -15,10 +15,14 @@ type Run struct {
 	Series fsm.HuntID `cbor:"1,keyasint,omitempty"`
 	Number int        `cbor:"2,keyasint,omitempty"` // from 2
 	Key    string     `cbor:"3,keyasint,omitempty"` // of the request that created it
+	// SeriesSalt is the Salt of the first run. It distinguishes series that have had the same id.
+	SeriesSalt [32]byte `cbor:"4,keyasint,omitzero"`
 }
 
 // Series returns the id of the hunt's first run, which may be its own.
 func (h *Hunt) Series() fsm.HuntID { return cmp.Or(h.Run.Series, h.ID) }
+
+func (h *Hunt) seriesSalt() [32]byte { return cmp.Or(h.Run.SeriesSalt, h.Salt) }
 
 // RunNumber returns the hunt's position in its series, from 1.
 func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
@@ -56,5 +60,7 @@ func (c *CreateHunt) nextRun(s *State) (next Run, earlier *Hunt, _ *fsm.Error) {
 	if i := slices.IndexFunc(runs, func(h Hunt) bool { return h.Run.Key == c.RunKey }); i >= 0 {
 		return Run{}, &runs[i], nil
 	}
-	return Run{Series: source.Series(), Number: runs[0].RunNumber() + 1, Key: c.RunKey}, nil, nil
+	return Run{
+		Series: source.Series(), Number: runs[0].RunNumber() + 1, Key: c.RunKey, SeriesSalt: source.seriesSalt(),
+	}, nil, nil
 }

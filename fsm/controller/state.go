@@ -140,7 +140,7 @@ type Hunt struct {
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 	Opened fsm.Time   `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
 
-	Run Run `cbor:"50,keyasint,omitempty" level:"2"` // zero for a first run
+	Run Run `cbor:"50,keyasint,omitzero" level:"2"` // zero for a first run
 
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"` // in its document
 	// Recovered is the Version that followed the last possible loss of winners, or 0. It suspends the prizes.
