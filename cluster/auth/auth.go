@@ -19,6 +19,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/internal/clock"
@@ -65,6 +66,8 @@ type Service struct {
 	log   *slog.Logger
 
 	renewing sync.Map // the hashes of the sessions that are being renewed
+	// enforced is an index of the controller's log up to which no member can miss a revocation.
+	enforced atomic.Uint64
 }
 
 // New returns a Service.

@@ -176,15 +176,20 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 
 // awaitRevocation returns nil once no member can miss a revocation that this node has applied.
 func (s *Service) awaitRevocation(ctx context.Context) error {
+	applied := s.meta.Raft().Applied()
+	if applied <= s.enforced.Load() {
+		return nil // a sign-out needs no valid session, so repeating it must not cost a call to every member
+	}
 	committed := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, Lease)
 	defer cancel()
-	s.awaitMembers(ctx, s.meta.Here(s.meta.Raft().Applied()))
+	s.awaitMembers(ctx, s.meta.Here(applied))
 	if ctx.Err() != nil && time.Since(committed) < Lease {
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"the token is revoked, but not every member confirmed that in time; it stops working everywhere within %v",
 			Lease)
 	}
+	s.enforced.Store(applied)
 	return nil
 }
 
