@@ -26,7 +26,7 @@ export class Server {
     });
     const flags = [
       '--data=data --partitions=2 --http=127.0.0.1:0 --cluster=127.0.0.1:0 --ready-file=ready --admin-token-file=token',
-      `--tls-cert=cert.pem --tls-key=key.pem --public-url=https://${HOST}`,
+      `--backup-to=none --tls-cert=cert.pem --tls-key=key.pem --public-url=https://${HOST}`,
     ];
     this.process = spawn(binary, ['serve', ...flags.join(' ').split(' ')], { cwd: this.dir, stdio: 'ignore' });
     await expect.poll(() => existsSync(join(this.dir, 'ready')), { timeout: 60_000 }).toBe(true);
