@@ -53,7 +53,7 @@ func (c *churn) inspect(n *Node) {
 			c.t.Errorf("%s: partition %d went from epoch %d back to %d", n.Config.Name, i, old[i], row.Epoch)
 		}
 		now = append(now, row.Epoch)
-		c.wellFormed(row)
+		c.wellFormed(row, st.Replicas())
 		for _, t := range row.Target {
 			if _, known := c.started[t.Replica]; row.Splitting() && !known {
 				c.started[t.Replica] = false
@@ -149,8 +149,9 @@ func (c *churn) leads(group string, term uint64, id fsm.NodeID) {
 	c.leaders[key] = id
 }
 
-// wellFormed checks that a row has distinct nodes and an odd number of voters.
-func (c *churn) wellFormed(row controller.Partition) {
+// wellFormed checks that a row has distinct nodes and an odd number of voters. With five replicas, a row
+// has four on its way to or from three, because it changes by one at a time. isHealthy requires that this ends.
+func (c *churn) wellFormed(row controller.Partition, replicas int) {
 	seen, voters := map[fsm.NodeID]bool{}, 0
 	for _, t := range row.Target {
 		if seen[t.Replica.Node] {
@@ -161,7 +162,7 @@ func (c *churn) wellFormed(row controller.Partition) {
 			voters++
 		}
 	}
-	if voters%2 == 0 {
+	if voters%2 == 0 && (voters != 4 || replicas != 5) {
 		c.t.Errorf("partition %d has %d desired voters", row.ID, voters)
 	}
 }

@@ -93,7 +93,7 @@ func TestGrowth(t *testing.T) {
 // newSingleNode starts a rig of one node on loopback, without fault injection or restarts. It may grow
 // to maxNodes.
 func newSingleNode(t *testing.T, maxNodes int) *rig {
-	r := &rig{t: t, log: clustertest.NewLog(time.Now(), nil), nodes: []*member{{want: true}}}
+	r := &rig{t: t, log: clustertest.NewLog(time.Now(), nil), nodes: []*member{{want: true}}, replicas: 3}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	r.useDialer((&net.Dialer{}).DialContext)
 	dir := t.TempDir()
