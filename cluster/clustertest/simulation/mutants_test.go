@@ -65,7 +65,7 @@ var (
 		"split-discards":     {"", "TestSplitAwaitsAMajority", ""},
 		"split-unsaved":      {"", "TestSplitAwaitsAMajority", ""},
 		"split-starts-empty": {"", "TestSeedingAwaitsTheParent", ""},
-		"split-no-inherit":   {"", "TestRecoverFromReplicaThatMissedSplit/together", ""},
+		"split-no-inherit":   {"", "TestRecoverFromReplicaThatMissedSplit", ""},
 		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
 		"split-moves-early":  {"", "TestLateVoterKeepsItsName", ""},
 		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
