@@ -61,7 +61,7 @@ func Mount(backing, mnt string, seed uint64) (*FS, error) {
 	var noCache time.Duration
 	server, err := mount(mnt, root, &fs.Options{
 		AttrTimeout: &noCache, EntryTimeout: &noCache,
-		MountOptions: fuse.MountOptions{FsName: "lazyfs", Name: "lazyfs", MaxWrite: 1 << 20},
+		MountOptions: fuse.MountOptions{FsName: "lazyfs", Name: "lazyfs", MaxWrite: 1 << 20, DisableSplice: true},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("mount: %w", err)
