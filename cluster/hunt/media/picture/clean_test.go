@@ -68,6 +68,7 @@ func FuzzClean(f *testing.F) {
 	for _, pair := range huntSamples() {
 		f.Add(pair[0])
 	}
+	f.Add("\xff\xd8\xff\xdb\x40\x00") // ends inside a segment
 	f.Fuzz(func(t *testing.T, in string) {
 		if out, err := clean(in); err != nil && !IsRejection(err) || len(out) > 2*len(in) {
 			t.Errorf("%q, %v", out, err)

@@ -102,7 +102,7 @@ func (c *copier) run(format func(*copier)) error {
 	return c.w.Flush()
 }
 
-// copier records its first error. After that, reads return zeros.
+// copier records its first error. After that, reads return zeros and writes do nothing.
 type copier struct {
 	r                *bufio.Reader
 	w                *bufio.Writer
@@ -136,8 +136,9 @@ func (c *copier) read(n int) []byte {
 }
 
 func (c *copier) write(b ...byte) {
-	_, err := c.w.Write(b)
-	c.fail(err)
+	if c.err == nil {
+		_, c.err = c.w.Write(b)
+	}
 }
 
 // pass copies n bytes, or discards them unless keep is set.
