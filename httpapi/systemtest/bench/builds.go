@@ -13,12 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-const (
-	// defaultBaseline is a commit in which each node polls every partition for all changes, and
-	// computes each leaderboard that it serves.
-	defaultBaseline = "6a37e449"
-	thisBuild       = "this build"
-)
+const thisBuild = "this build"
 
 // build is a cairn binary to measure.
 type build struct{ name, binary string }
@@ -32,7 +27,7 @@ type builds struct {
 
 func (o *builds) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.baseline, "baseline", defaultBaseline, "also build and measure this `COMMIT`; empty for none")
+	f.StringVar(&o.baseline, "baseline", "", "also build and measure this `COMMIT`")
 	f.DurationVar(&o.duration, "for", 6*time.Second,
 		"duration of each measurement; idle connections send a ping every 3 s, so use a multiple of that")
 }

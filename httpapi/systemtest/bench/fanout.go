@@ -46,7 +46,7 @@ type figure struct {
 func fanoutCommand(o *options) *cobra.Command {
 	p := &fanout{builds: builds{options: o}}
 	cmd := o.command("fanout", "Count the messages between nodes that a guess and a leaderboard cause",
-		`Measures the baseline and this build. Messages are summed over the nodes, and net of the idle
+		`Measures this build and any --baseline. Messages are summed over the nodes, and net of the idle
 cluster with the same streams of other hunts. The rows for idle nodes are not net.
 
 For "streams", each node has one event stream, of a small hunt in which nothing happens. For a

@@ -32,7 +32,7 @@ type scale struct {
 func scaleCommand(o *options) *cobra.Command {
 	p := &scale{builds: builds{options: o}}
 	cmd := o.command("scale", "Measure a node's work with the same crowd on each node, in clusters of growing size",
-		`Grows a cluster of the baseline, and then one of this build. At each size, the crowd first plays
+		`Grows a cluster of this build, and one of --baseline if given. At each size, the crowd first plays
 one hunt of 1,000 teams, and then 200 hunts of 30, from which its teams are taken in turn.
 A team has four phones, on different nodes. They make the requests of the player app: each has an
 event stream, and reads its team and clues after the team's guesses. A quarter of the guesses are
