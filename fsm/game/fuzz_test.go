@@ -35,7 +35,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		var again batch
+		var again partition.Batch
 		for _, c := range cmds {
 			if !again.Add(c.Now, &c.Command) {
 				t.Fatal("the decoded commands do not fit in an entry")
@@ -45,7 +45,7 @@ func FuzzDecode(f *testing.F) {
 				t.Fatalf("body %x is encoded again as %x", c.Command.Body, Encode(cmd).Body)
 			}
 		}
-		if !bytes.Equal(again.Bytes(), entry) {
+		if len(cmds) > 0 && !bytes.Equal(again.Bytes(), entry) { // only commands carry the level
 			t.Fatalf("%x is encoded again as %x", entry, again.Bytes())
 		}
 		m := newMachine()

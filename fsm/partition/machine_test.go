@@ -328,7 +328,8 @@ func FuzzDecode(f *testing.F) {
 		f.Add(encode(Timed{Command: *c}))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if cmds, err := Decode(b); err == nil && !bytes.Equal(encode(cmds...), b) {
+		// Only commands carry the level.
+		if cmds, err := Decode(b); err == nil && len(cmds) > 0 && !bytes.Equal(encode(cmds...), b) {
 			t.Fatalf("%x is encoded again as %x", b, encode(cmds...))
 		}
 	})

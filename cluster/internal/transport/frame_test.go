@@ -138,14 +138,15 @@ func FuzzFrame(f *testing.F) {
 	})
 }
 
-// checkError checks that an error body of a known kind is canonical.
+// checkError checks that an error of a known kind can be forwarded unchanged. Its bytes may differ,
+// because the fields of later releases are ignored.
 func checkError(t *testing.T, body []byte) {
 	e, err := decodeError(body)
 	if err != nil || e.Kind == fsm.Internal {
 		return
 	}
-	if again := encodeError(e); !bytes.Equal(again, body) {
-		t.Fatalf("%x was read as %#v, which is %x", body, e, again)
+	if again, err := decodeError(encodeError(e)); err != nil || *again != *e {
+		t.Fatalf("%x was read as %#v, and then as %#v, %v", body, e, again, err)
 	}
 }
 
