@@ -28,6 +28,13 @@ var stateMutants = []Mutant{
 		}},
 	},
 	{
+		"state-old-values", "a phone keeps the values that a failed read fell back to",
+		[]Change{{
+			"cluster/hunt/standings/values.go", "	fallback.Outdated = true\n",
+			"	fallback.Outdated = !mutant.On(\"state-old-values\")\n",
+		}},
+	},
+	{
 		"state-keeps-clues", "a phone keeps a clue that is locked again",
 		[]Change{{
 			"cluster/hunt/live/state.go", "	if reordered {\n",

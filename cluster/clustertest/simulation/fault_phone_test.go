@@ -392,6 +392,38 @@ func TestPhonesFollowEachStep(t *testing.T) {
 	})
 }
 
+// TestPhoneRereadsOutdatedValues delays the one read that a rival's solve causes, so that it falls back to the
+// values from before that solve.
+func TestPhoneRereadsOutdatedValues(t *testing.T) {
+	runLayoutScenario(t, 1, 1, func(t *testing.T, s *layoutScenario) {
+		trail := clustertest.NewTrail(s, 0)
+		p := s.newPhone("only", trail, clustertest.TrailTeam)
+		defer s.connect(p, s.late)()
+		dynamic := false
+		err := trail.Play(t.Context(), 8*time.Second, func(step string) {
+			if dynamic {
+				time.Sleep(7800 * time.Millisecond) // the next read is due 10 s after the team's guess
+				s.net.hold(s.nodes[s.control].name, s.nodes[s.late].name, true)
+				s.net.hold(s.nodes[s.lead].name, s.nodes[s.late].name, true)
+				time.Sleep(1900 * time.Millisecond)
+				s.net.repair()
+				s.requireCurrent(p, "after the step "+step)
+			}
+			dynamic = step == "make values dynamic"
+			if dynamic {
+				time.Sleep(time.Minute) // placement moves the leaders back, which causes reads
+				if err := s.Guess(s.ctx, s.control, clustertest.TrailTeam, "free", "wrong", "k"); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(2 * time.Second)
+			}
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // TestPhoneReconnectsToLaggingNode moves a phone to a node whose replica or catalog lacks the last change.
 func TestPhoneReconnectsToLaggingNode(t *testing.T) {
 	for _, lagging := range []string{"replica", "catalog"} {

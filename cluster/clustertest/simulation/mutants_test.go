@@ -96,6 +96,7 @@ var (
 		"state-stale-read":  {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-old-catalog": {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-no-timer":    {"", "TestPhonesFollowEachStep", ""},
+		"state-old-values":  {"", "TestPhoneRereadsOutdatedValues", ""},
 		"state-keeps-clues": {"", "TestPhonesFollowEachStep", ""},
 		"state-live-values": {"", "TestPhonesFollowEachStep", ""},
 	}

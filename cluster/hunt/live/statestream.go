@@ -190,9 +190,10 @@ func (s *StateStream) isOutdated() bool {
 }
 
 // valuesDue returns when the team must be read for the solves of other teams. The cached values of the last read
-// were up to cache.MaxAge old.
+// were up to cache.MaxAge old, unless they were outdated.
 func (s *StateStream) valuesDue() time.Time {
-	if s.revalued.Before(s.readAt.Add(-cache.MaxAge)) {
+	outdated := s.state.view.Dynamic && s.state.values.Outdated
+	if !outdated && s.revalued.Before(s.readAt.Add(-cache.MaxAge)) {
 		return time.Now().Add(maxSleep)
 	}
 	return s.readAt.Add(valuesInterval)

@@ -34,6 +34,7 @@ const (
 type Values struct {
 	solves    []view.ClueSolves // by clue
 	Valuation *view.Valuation   // nil if each partition can compute its scores alone
+	Outdated  bool              // they are the last known ones, because a read of newer ones has failed
 	version   uint64            // of the hunt
 }
 
@@ -175,8 +176,13 @@ func (c *ValueCache) Shared(
 	if !ok {
 		last.Values = newValues(h, cutoff, nil)
 	}
-	if time.Since(last.began) < cache.MaxAge || time.Since(last.failed) < cache.MaxAge {
+	if time.Since(last.began) < cache.MaxAge {
 		return last.under(h, cutoff), nil
+	}
+	fallback := *last.under(h, cutoff)
+	fallback.Outdated = true
+	if time.Since(last.failed) < cache.MaxAge {
+		return &fallback, nil
 	}
 	wait := countsWait
 	if h.Summary.Dynamic && time.Since(last.failed) > cache.FetchTimeout {
@@ -191,7 +197,7 @@ func (c *ValueCache) Shared(
 		last.failed = time.Now()
 		c.remember(key, last)
 	}
-	return last.under(h, cutoff), nil
+	return &fallback, nil
 }
 
 // under returns the values of the same solves under another version of the hunt.
