@@ -1,7 +1,7 @@
 /** The panes of the editor. A wide screen shows the outline, the form and a view; a narrow one shows one of them. */
 
 import { Maximize2, Minimize2 } from 'lucide-preact';
-import { lazy, Suspense, useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
+import { lazy, Suspense, useCallback, useLayoutEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
 import { editor as catalog } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
@@ -106,14 +106,16 @@ export function Workspace({ navigation, ...state }: Props) {
       itemsOf(document, 'clues').some((clue) => pointsOf(clue)[0]),
   );
   const root = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (!focus) return undefined;
+  // The field may be missing until the next render. A later frame would take the focus from a user who is typing.
+  const [revealed, setRevealed] = useState<typeof focus>();
+  useLayoutEffect(() => {
+    if (!focus) return;
     setExpanded(false);
     // The path of a translation's problem ends with its language.
     setLanguage(languages.find((code) => focus.path.endsWith(`.${code}`)) ?? chosen);
-    const frame = requestAnimationFrame(() => focusPath(root.current!, focus.path));
-    return () => cancelAnimationFrame(frame);
+    setRevealed(focus);
   }, [focus]);
+  useLayoutEffect(() => revealed && focusPath(root.current!, revealed.path), [revealed]);
 
   const { list, id } = navigation.selection ?? {};
   const item = list && list !== 'settings' ? itemsOf(document, list).find((item) => idOf(item) === id) : undefined;
