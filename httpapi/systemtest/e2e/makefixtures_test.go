@@ -67,7 +67,7 @@ func makeFixture(t *testing.T) string {
 	f := fixture{Key: rand.Text() + rand.Text(), Responses: map[string]any{}}
 	provider, flags := startProvider(t)
 	flags = append(flags, exactly(2)...)
-	c := start(t, 1, flags...)
+	c := start(t, 1, append(flags, "--replicas=5")...)
 	reads := c.playScript(moduleRoot, "snapshot")
 	c.signInStaff(provider, "snapshot")
 	first := filepath.Join(t.TempDir(), "first.backup")
@@ -75,7 +75,7 @@ func makeFixture(t *testing.T) string {
 	c.KillAll()
 
 	keyFlag := f.keyFlag(t)
-	c = startRestored(t, 1, []string{first, keyFlag}, append(flags, keyFlag, smallHunts)...)
+	c = startRestored(t, 1, []string{first, keyFlag}, append(flags, keyFlag, smallHunts, "--replicas=3")...)
 	reads = append(reads, c.playScript(moduleRoot, "log")...)
 	c.signInStaff(provider, "log")
 	c.mustSend("DELETE", "/v1/hunts/snapshot-page", "")
