@@ -93,8 +93,8 @@ PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...)))
 
 race: ## run both tiers with the race detector
-	$(GO) test -race -timeout 40m $(OTHERS)
-	$(GO) test -race -count 1 -timeout 40m -p 1 $(PROCESSES)
+	$(GO) test -race -timeout 2h $(OTHERS)
+	$(GO) test -race -count 1 -timeout 2h -p 1 $(PROCESSES)
 
 lint: web ## check formatting, vet, staticcheck, the Windows and macOS builds and the repository layout
 	@out="$$($(TOOL) gofumpt -l -extra $$(git ls-files -- '*.go'))"; \

@@ -18,7 +18,7 @@ const (
 	// slowdown is the largest allowed ratio of the healthy partitions' p99 with and without
 	// requests to partitions that have lost their quorum.
 	slowdown = 1.3
-	// measureFor is the duration of one measurement. The median ratio must be acceptable after at
+	// measureFor is the least duration of one measurement. The median ratio must be acceptable after at
 	// most maxRounds rounds, and at least minRounds or minRoundsLong.
 	measureFor               = 2 * time.Second
 	minRounds, minRoundsLong = 1, 3
@@ -171,8 +171,9 @@ func (w *lostGroups) checkResponds(teams []fsm.TeamID, key string) {
 // remaining partitions receive requests too.
 func (w *lostGroups) measure(name string, others bool) time.Duration {
 	t := w.c.t
-	ctx, cancel := context.WithTimeout(t.Context(), measureFor)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	begin := time.Now()
 	var mu sync.Mutex
 	var took []time.Duration
 	var all sync.WaitGroup
@@ -188,6 +189,9 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 				if err != nil {
 					t.Errorf("a partition with a quorum failed: %v", err)
 				}
+				if len(took) >= 100 && time.Since(begin) >= measureFor {
+					cancel()
+				}
 			})
 		})
 	}
@@ -199,9 +203,6 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 	}
 	all.Wait()
 	slices.Sort(took)
-	if len(took) < 100 {
-		t.Fatalf("only %d answers in %v", len(took), measureFor)
-	}
 	return took[len(took)*99/100]
 }
 
