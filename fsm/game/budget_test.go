@@ -178,6 +178,9 @@ func TestAccountedMemory(t *testing.T) {
 
 // TestAccountedRules compares the usage with the heap for rules with many prices, and for their past revisions.
 func TestAccountedRules(t *testing.T) {
+	if raceEnabled {
+		t.Skip("the race detector pads short strings to 16 bytes")
+	}
 	compiled := tenClues()
 	compiled.Clues[0].Unlock = rules.Cond{Op: rules.MinScore, K: 1}
 	for i := range 1_000 {
