@@ -88,7 +88,7 @@ func (s *Service) openStream(
 ) (in *receiver, _ error) {
 	try := func(ctx context.Context, conn net.Conn) (err error) {
 		in = newReceiver(conn)
-		defer context.AfterFunc(ctx, in.close)()
+		defer context.AfterFunc(ctx, func() { conn.Close() })()
 		if err = newSender(conn).send(req); err != nil {
 			err = errBroken
 		} else {
@@ -211,7 +211,7 @@ func (c *pacedConn) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// receiver reads frames. It is not safe for concurrent use, except for close.
+// receiver reads frames. It is not safe for concurrent use.
 type receiver struct {
 	conn   net.Conn
 	detach func() bool // from the context that closes conn; may be nil
