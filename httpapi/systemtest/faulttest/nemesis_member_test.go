@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -114,6 +115,9 @@ func (r *rig) leave(rng *rand.Rand, target int) {
 	err := r.poll(leaveWithin, func() error {
 		_, err := client.Call(r.ctx, r.admin(1, r.randomNode(rng)), rest.DecommissionNode,
 			rest.NodePath{Node: name}, nil)
+		if fsm.KindOf(err) == fsm.NotFound {
+			return nil // an attempt with an unknown outcome took effect; the exit is checked below
+		}
 		return err
 	})
 	if err != nil {
