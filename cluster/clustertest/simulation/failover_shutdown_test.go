@@ -53,16 +53,11 @@ func TestConcurrentShutdown(t *testing.T) {
 		h := s.create(4)
 		for _, stop := range [][]int{{0, 1}, {0, 1, 2}} {
 			start := time.Now()
-			// A node can receive groups from a peer that polled it just before it began to stop.
-			// The second call, which Close makes in a real shutdown, transfers those.
-			for range 2 {
-				var all sync.WaitGroup
-				for _, i := range stop {
-					all.Go(s.nodes[i].node.BeginShutdown)
-				}
-				all.Wait()
-				synctest.Wait()
+			var all sync.WaitGroup
+			for _, i := range stop {
+				all.Go(s.nodes[i].node.BeginShutdown)
 			}
+			all.Wait()
 			if took := time.Since(start); took > time.Second {
 				t.Errorf("%d nodes took %v to transfer leadership", len(stop), took)
 			}
