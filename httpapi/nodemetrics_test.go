@@ -45,6 +45,7 @@ var atStart = map[string]bool{
 	"cairn_reassignments_total reason=repair,leave,join,zone,balance,leader,load":                               true,
 	"cairn_partition_leader partition=0,1":                                                                      false,
 	"cairn_partition_applied_index partition=0,1":                                                               false,
+
 	"cairn_partitions": false,
 	"cairn_raft_elections_total group=controller,p0000,p0001":                           true,
 	"cairn_raft_leader_changes_total group=controller,p0000,p0001":                      true,
