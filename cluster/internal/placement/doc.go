@@ -33,4 +33,7 @@
 // in its favor was measured [Noise] too high and every other one [Noise] too low. It therefore
 // lowers the true sum of squared rates, which can happen only finitely often. Rates that vary by
 // no more than Noise cannot keep the table changing.
+//
+// Below a mean of [QuietRate], these rates include the share that is assigned by slots. Close to
+// that mean, the share can vary by more than Noise, and only [MinGain] damps the variation.
 package placement

@@ -125,6 +125,20 @@ func drawBusy(t *rapid.T) (*world, []float64, *rand.Rand) {
 	return w, drawRates(t, r, len(w.table)), r
 }
 
+// padded returns the rates that Plan balances. If the mean is below QuietRate, the difference is
+// added to every partition; all partitions of a world have the same number of slots.
+func padded(rate []float64) []float64 {
+	mean := 0.0
+	for _, r := range rate {
+		mean += r / float64(len(rate))
+	}
+	out := slices.Clone(rate)
+	for i := range out {
+		out[i] += max(0, QuietRate-mean)
+	}
+	return out
+}
+
 // potential returns a value that every plan must lower in lexicographic order: the sums of squares
 // of the nodes' replica counts, true replica rates, leadership counts and true leadership rates.
 func (w *world) potential(rate []float64) (out []float64) {
@@ -133,7 +147,7 @@ func (w *world) potential(rate []float64) (out []float64) {
 		ones[i] = 1
 	}
 	counts, leads := w.measure(ones)
-	rates, leadRates := w.measure(rate)
+	rates, leadRates := w.measure(padded(rate))
 	for _, x := range [][]float64{counts, rates, leads, leadRates} {
 		sum := 0.0
 		for _, v := range x {
