@@ -99,6 +99,30 @@ func TestStoppingNodeDeclinesLeadership(t *testing.T) {
 	})
 }
 
+// TestStoppingNodeTransfersLateGroups checks that a stopping node gives up a group that it receives
+// after BeginShutdown has returned, from a leader that had found it fit just before.
+func TestStoppingNodeTransfersLateGroups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		defer s.close()
+		s.until("it leads something", func() bool { return s.member(1).Leading > 0 })
+		n := s.nodes[1].node
+		n.BeginShutdown()
+		time.Sleep(time.Second)
+		for _, r := range n.Replicas.All() {
+			g := r.Raft()
+			leader := s.nodes[s.number(g.Leader().Node)].node.Replicas.Get(r.ID()).Raft()
+			if err := leader.TransferTo(g.Replica()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if g.Leads() {
+				t.Errorf("it still leads %s", g.Name())
+			}
+		}
+	})
+}
+
 // TestSlowNodeTransfers checks that a node reported as slow transfers its groups at once, and
 // leads again after the bar expires.
 func TestSlowNodeTransfers(t *testing.T) {

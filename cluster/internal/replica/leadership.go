@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,8 @@ const (
 	BarDuration = 15 * time.Second
 	// transferAllTimeout limits the transfer of all groups. The remaining ones hold an election.
 	transferAllTimeout = 5 * time.Second
+	// drainInterval is how often a draining node checks whether it has become a leader again.
+	drainInterval = 100 * time.Millisecond
 )
 
 // Leadership moves leadership away from this node when it stops or is unhealthy, and toward it when
@@ -32,6 +35,9 @@ type Leadership struct {
 	tasks    sync.WaitGroup
 	draining atomic.Bool
 
+	drainOnce    sync.Once
+	transferring chan struct{} // held by transferAll, because a group allows one transfer at a time
+
 	mu          sync.Mutex
 	barredUntil time.Time
 	transferred time.Time // when Bar last started to transfer all groups
@@ -41,7 +47,10 @@ type Leadership struct {
 
 // NewLeadership registers the ping and nominate methods. Background work ends with the set's context.
 func NewLeadership(s *Set) *Leadership {
-	l := &Leadership{set: s, router: s.conf.Router, log: s.log, ctx: s.ctx, probing: map[fsm.NodeID]bool{}}
+	l := &Leadership{
+		set: s, router: s.conf.Router, log: s.log, ctx: s.ctx,
+		transferring: make(chan struct{}, 1), probing: map[fsm.NodeID]bool{},
+	}
 	pingMethod.Handle(l.router, l.servePing)
 	nominateMethod.Handle(l.router, l.serveNominate)
 	return l
@@ -50,11 +59,22 @@ func NewLeadership(s *Set) *Leadership {
 // Wait blocks until all background work has ended. No other method may be running.
 func (l *Leadership) Wait() { l.tasks.Wait() }
 
-// Drain sets Draining and transfers the leadership of all groups, for up to five seconds. It may be
-// called again for groups that have elected this node since.
+// Drain sets Draining and transfers the leadership of all groups, for up to five seconds. Groups that
+// the node gains later are transferred in the background. Drain may be called more than once.
 func (l *Leadership) Drain() {
 	l.SetDraining(true)
 	l.transferAll()
+	l.drainOnce.Do(func() { l.tasks.Go(l.keepDrained) })
+}
+
+// keepDrained transfers the groups that a draining node gains: by an election, or from a leader that
+// asked for its fitness just before it started to drain.
+func (l *Leadership) keepDrained() {
+	for delay.Sleep(l.ctx, drainInterval) {
+		if slices.ContainsFunc(l.set.Groups(), (*raftgroup.Group).Leads) {
+			l.transferAll()
+		}
+	}
 }
 
 // SetDraining sets the result of Draining without transferring anything.
@@ -128,6 +148,12 @@ func (l *Leadership) servePing(context.Context, fsm.NodeID, uint32, struct{}) (p
 func (l *Leadership) transferAll() {
 	ctx, cancel := context.WithTimeout(l.ctx, transferAllTimeout)
 	defer cancel()
+	select {
+	case l.transferring <- struct{}{}:
+		defer func() { <-l.transferring }()
+	case <-ctx.Done():
+		return
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -137,7 +163,9 @@ func (l *Leadership) transferAll() {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		l.log.Warn("leadership transfer timed out; the remaining groups will hold elections")
+		if l.ctx.Err() == nil {
+			l.log.Warn("leadership transfer timed out; the remaining groups will hold elections")
+		}
 	}
 }
 
