@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -268,6 +270,7 @@ type memEnd struct {
 	dialed        bool // this end initiated the connection
 	out           chan sent
 	closed, other chan struct{} // closed by the Close of this end and of the other
+	closing       sync.Mutex    // orders Close and SetReadDeadline
 	once          sync.Once
 	dead          chan struct{} // closed when the process at either end crashes
 	died          sync.Once
@@ -370,6 +373,18 @@ func (e *memEnd) SetDeadline(t time.Time) error {
 	return errors.Join(e.SetReadDeadline(t), e.SetWriteDeadline(t))
 }
 
+// SetReadDeadline fails after Close, as on a socket, and keeps the deadline with which Close stops reads.
+func (e *memEnd) SetReadDeadline(t time.Time) error {
+	e.closing.Lock()
+	defer e.closing.Unlock()
+	select {
+	case <-e.closed:
+		return net.ErrClosed
+	default:
+		return e.Conn.SetReadDeadline(t)
+	}
+}
+
 func (e *memEnd) SetWriteDeadline(t time.Time) error {
 	e.deadline.Store(0)
 	if !t.IsZero() {
@@ -380,10 +395,28 @@ func (e *memEnd) SetWriteDeadline(t time.Time) error {
 
 // Close stops reads at once. Writes stop when all are delivered or the other end closes.
 func (e *memEnd) Close() error {
+	e.closing.Lock()
+	defer e.closing.Unlock()
 	e.once.Do(func() {
 		e.Conn.SetReadDeadline(time.Unix(1, 0))
 		e.Conn.SetWriteDeadline(time.Now().Add(time.Second)) // the other end may have stopped reading
 		close(e.closed)
 	})
 	return nil
+}
+
+// TestMemNetReadAfterClose checks that clearing the deadline does not make a closed end block again.
+func TestMemNetReadAfterClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMemNet()
+		defer m.close()
+		m.silence("a", true)
+		near, _ := m.pipe("a", "b")
+		near.Write([]byte("held, so that the pipe stays open"))
+		near.Close()
+		near.SetReadDeadline(time.Time{})
+		if _, err := near.Read(make([]byte, 1)); err == nil {
+			t.Error("read from a closed connection")
+		}
+	})
 }
