@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
+	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -38,10 +39,20 @@ func (s *sim) addTeams(h HuntRef, first, end int) {
 	}
 }
 
+// caughtUpLeader returns a replica that has applied every acknowledged command of a partition. A new
+// leader has done so only once it has committed an entry.
+func (s *sim) caughtUpLeader(id fsm.PartitionID) (r *replica.Replica) {
+	s.until("a leader commits an entry", func() bool {
+		r = s.nodes[s.leads(rpc.GroupOf(id))].node.Replicas.Get(id)
+		return r != nil && onlyErr(r.Propose(s.t.Context(), partition.ConsistencyCheck())) == nil
+	})
+	return r
+}
+
 // partitionsWith returns the partitions in which a hunt is installed.
 func (s *sim) partitionsWith(h HuntRef) (ids []fsm.PartitionID) {
 	for _, row := range s.live(0).Meta.State().Partitions() {
-		s.nodes[s.leads(rpc.GroupOf(row.ID))].node.Replicas.Get(row.ID).View(func(m *partition.Machine) {
+		s.caughtUpLeader(row.ID).View(func(m *partition.Machine) {
 			if _, ok := m.Layout(h); ok {
 				ids = append(ids, row.ID)
 			}
