@@ -173,6 +173,12 @@ func wrongClockLeads(t *testing.T, nodes int) {
 	}
 	w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
 	for n := range 90 {
+		if n >= 45 && led == 0 { // others may have won every election
+			for _, r := range w.nodes[wrong].node.Replicas.All() {
+				r.Raft().Campaign(r.Raft().Term(), r.Raft().Leader())
+			}
+			synctest.Wait()
+		}
 		for i := range teams {
 			sub, err := w.submit(lead, h, team(i), "a", "no", fmt.Sprint("k", n))
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unavailable && k != fsm.OutcomeUnknown {
