@@ -29,6 +29,7 @@ func TestForeignDirectory(t *testing.T) {
 		}
 		other.start(0)
 		defer other.crash(0)
+		s.until("it has its member list", func() bool { return len(s.nodes[0].node.Book.List().Address) == 1 })
 		for _, tt := range []struct {
 			via  []string
 			runs bool
