@@ -22,6 +22,7 @@ type nodeEngine struct {
 	keyring   engine.Keyring
 	blobs     engine.Blobs
 	hooks     engine.Hooks
+	tasks     *engine.Tasks
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
@@ -86,7 +87,11 @@ func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []
 	return e.client.Aggregate(ctx, hunt, request)
 }
 
-func (e *nodeEngine) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+func (e *nodeEngine) Go(ctx context.Context, task func(context.Context)) { e.tasks.Go(ctx, task) }
+
+func (e *nodeEngine) Subscribe(
+	only partition.Tags, handle func(context.Context, engine.Changes) error,
+) engine.Subscription {
 	return e.client.Subscribe(only, handle)
 }
 

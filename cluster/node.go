@@ -41,6 +41,7 @@ type Node struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	tasks   *engine.Tasks // of the application
 
 	link        *transport.Link
 	book        *identity.AddressBook
@@ -88,6 +89,7 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 	}
 	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.tasks = engine.NewTasks(n.ctx)
 	err := n.start(ctx)
 	if err == nil && n.id.Bootstrapping {
 		err = n.bootstrap(ctx, deliver)
@@ -251,6 +253,7 @@ func (n *Node) stop() {
 		n.router.Wait()
 	}
 	n.running.Wait()
+	n.tasks.Wait()
 	if n.blobs != nil {
 		n.blobs.Wait()
 	}

@@ -48,7 +48,7 @@ func (n *Node) build() error {
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
 		metadata: &metadata{Group: n.meta, version: n.conf.Version, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
-		keyring:  n.auth, blobs: n.blobs,
+		keyring:  n.auth, blobs: n.blobs, tasks: n.tasks,
 	}
 	n.hooks = n.conf.Attach(n.engine)
 	n.engine.hooks = n.hooks

@@ -169,3 +169,21 @@ func TestScreensReportOutage(t *testing.T) {
 		s.until("the screen is current", func() bool { return screen.state() == screenState{solves: 8} })
 	})
 }
+
+// TestFetchEndsWithItsNode stops the nodes while a leaderboard is still being read for a request that has
+// given up. The bubble panics if that read is left waiting to retry.
+func TestFetchEndsWithItsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.create(1)
+		s.crash(1)
+		s.crash(2)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := s.live(0).board(ctx, h); fsm.KindOf(err) != fsm.Unavailable {
+			t.Errorf("a read without a quorum: %v", err)
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 )
 
@@ -24,6 +25,7 @@ const (
 
 // countCache caches the results of a scan of all wrong answers. It is safe for concurrent use.
 type countCache[T any] struct {
+	start   cache.StartFunc
 	compute countFunc[T]
 	running *admission.Pool
 
@@ -33,8 +35,8 @@ type countCache[T any] struct {
 
 type countFunc[T any] = func(source, context.Context, fsm.ClueID) (*T, error)
 
-func newCountCache[T any](running *admission.Pool, compute countFunc[T]) *countCache[T] {
-	return &countCache[T]{running: running, compute: compute, cached: map[countKey]*count[T]{}}
+func newCountCache[T any](start cache.StartFunc, running *admission.Pool, compute countFunc[T]) *countCache[T] {
+	return &countCache[T]{start: start, running: running, compute: compute, cached: map[countKey]*count[T]{}}
 }
 
 type countKey struct {
@@ -67,11 +69,11 @@ func (c *countCache[T]) Get(
 		if c.cached[key] != nil || len(c.cached) < maxCounts {
 			c.cached[key] = result
 		}
-		go func() {
-			c.run(countCtx, s, key, result)
+		c.start(countCtx, func(ctx context.Context) {
+			c.run(ctx, s, key, result)
 			release()
 			close(result.done)
-		}()
+		})
 	}
 	c.mu.Unlock()
 	select {

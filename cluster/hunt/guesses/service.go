@@ -35,8 +35,8 @@ func New(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)
 	})
 	return &Service{
 		engine: e, catalog: catalog,
-		wrongAnswers:  newCountCache(running, source.CountWrongAnswers),
-		sharedAnswers: newCountCache(running, source.FindSharedAnswers),
+		wrongAnswers:  newCountCache(e.Go, running, source.CountWrongAnswers),
+		sharedAnswers: newCountCache(e.Go, running, source.FindSharedAnswers),
 	}
 }
 

@@ -99,6 +99,9 @@ func (bareHooks) Prepare(
 	return cmd, nil
 }
 
+// Go implements engine.Engine. This engine never stops.
+func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx) }
+
 // SetSecret changes Secret while requests may be running.
 func (e *Engine) SetSecret(secret string) {
 	e.mu.Lock()

@@ -13,7 +13,7 @@ import (
 type subscriber struct {
 	e      *Engine
 	only   partition.Tags
-	handle func(engine.Changes) error
+	handle func(context.Context, engine.Changes) error
 
 	topics    map[engine.Topic]bool // true while a gap is due
 	pending   []partition.Change
@@ -22,7 +22,7 @@ type subscriber struct {
 }
 
 // Subscribe implements engine.Engine. Calls and Fault know its reads as "Feed".
-func (e *Engine) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+func (e *Engine) Subscribe(only partition.Tags, handle func(context.Context, engine.Changes) error) engine.Subscription {
 	s := &subscriber{e: e, only: only, handle: handle, topics: map[engine.Topic]bool{}}
 	e.update(func() { e.subscribers = append(e.subscribers, s) })
 	return s
@@ -70,7 +70,7 @@ func (s *subscriber) start() {
 	s.reporting = true
 	go func() {
 		for c, ok := s.next(); ok; c, ok = s.next() {
-			if s.handle(c) != nil || c.Err != nil {
+			if s.handle(context.Background(), c) != nil || c.Err != nil {
 				s.e.update(func() { s.interrupt(nil) })
 			}
 		}

@@ -19,7 +19,7 @@ const maxTailReads = 16
 
 // dispatch passes one partition's changes to the streams that they concern. It
 // makes one query per hunt, however many teams and streams there are.
-func (h *Hub) dispatch(c engine.Changes) error {
+func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 	var requests map[*watchedHunt][]view.TailRange
 	h.mu.Lock()
 	if len(c.Gaps) > 0 {
@@ -34,7 +34,7 @@ func (h *Hub) dispatch(c engine.Changes) error {
 		for len(list) > 0 {
 			part := list[:min(len(list), view.MaxTails)]
 			list = list[len(part):]
-			reads.Go(func() error { return h.deliver(w, part, c) })
+			reads.Go(func() error { return h.deliver(ctx, w, part, c) })
 		}
 	}
 	return reads.Wait()
@@ -135,9 +135,9 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
 }
 
 // deliver reads the tails and leaves them in the streams' mailboxes.
-func (h *Hub) deliver(w *watchedHunt, requests []view.TailRange, c engine.Changes) error {
+func (h *Hub) deliver(ctx context.Context, w *watchedHunt, requests []view.TailRange, c engine.Changes) error {
 	now := h.meta.Now()
-	tails, live, err := h.readTails(w, requests, now, c.Read)
+	tails, live, err := h.readTails(ctx, w, requests, now, c.Read)
 	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
 		return nil
 	} else if err != nil {
@@ -162,9 +162,9 @@ func (h *Hub) deliver(w *watchedHunt, requests []view.TailRange, c engine.Change
 
 // readTails returns the tails at the values that teams see, and at those that organizers see.
 func (h *Hub) readTails(
-	w *watchedHunt, requests []view.TailRange, now fsm.Time, read engine.ReadFunc,
+	ctx context.Context, w *watchedHunt, requests []view.TailRange, now fsm.Time, read engine.ReadFunc,
 ) (public, live []view.Tail, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), cache.FetchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
 	hunt, err := h.catalog.Load(ctx, w.ref)
 	if err != nil {

@@ -134,7 +134,7 @@ func (h *Hub) join(s *subscriber, session *access.Session) {
 	if len(h.hunts) == 0 {
 		ctx, stop := context.WithCancel(context.Background())
 		h.stop = stop
-		go h.followCatalog(ctx)
+		h.engine.Go(ctx, h.followCatalog)
 	}
 	w := h.hunts[s.session.Ref()]
 	if w == nil {
@@ -145,7 +145,7 @@ func (h *Hub) join(s *subscriber, session *access.Session) {
 			stop:  stop, version: s.session.Version(), interrupt: func() {},
 		}
 		h.hunts[w.ref] = w
-		go h.followBoard(ctx, w)
+		h.engine.Go(ctx, func(ctx context.Context) { h.followBoard(ctx, w) })
 	}
 	s.hunt = w
 	w.all[s] = struct{}{}

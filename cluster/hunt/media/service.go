@@ -42,7 +42,7 @@ func New(
 	s := &Service{
 		engine: e, meta: e.Metadata(), catalog: catalog, play: play, notices: notices, log: log,
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
-		files:      cache.NewRecent[huntFile, []partition.Blob](rejected),
+		files:      cache.NewRecent[huntFile, []partition.Blob](e.Go, rejected),
 		icons:      newIconCache(),
 		active:     map[engine.Key]int{},
 	}

@@ -66,11 +66,11 @@ func NewSnapshots(
 	s := &Snapshots{
 		engine: e, catalog: hunts,
 		logs:         cache.NewStates[fsm.Slot, rowLog](),
-		rounds:       cache.NewRecent[fetchKey, merged](rejected),
+		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
 		aggregations: cache.NewStates[bool, aggregation](),
 		watches:      newWatches(e),
 		waits:        make(chan struct{}, maxWaits),
-		fetches:      cache.NewRecent[fetchKey, *fetched](rejected),
+		fetches:      cache.NewRecent[fetchKey, *fetched](e.Go, rejected),
 		copies:       cache.NewStates[bool, localCopy](),
 	}
 	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))

@@ -57,7 +57,7 @@ func (ws *watches) mark() changeMark {
 	return ws.now
 }
 
-func (ws *watches) handle(c engine.Changes) error {
+func (ws *watches) handle(_ context.Context, c engine.Changes) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.now.Count++

@@ -41,14 +41,14 @@ func (s *Service) Maintain(ctx context.Context) {
 		if _, running := s.running.LoadOrStore(stored.ID, true); running {
 			continue
 		}
-		go func() {
+		s.engine.Go(ctx, func(ctx context.Context) {
 			defer s.running.Delete(stored.ID)
 			if w, err := Decode(s.cipher, stored); err != nil {
 				s.log.Error("cannot deliver a webhook", "err", err)
 			} else {
 				s.run(ctx, w)
 			}
-		}()
+		})
 	}
 }
 

@@ -32,7 +32,7 @@ type topicSet map[engine.Topic]bool
 type subscription struct {
 	client *Client
 	only   partition.Tags
-	handle func(engine.Changes) error
+	handle func(context.Context, engine.Changes) error
 
 	mu         sync.Mutex
 	topics     topicSet
@@ -56,7 +56,7 @@ type source struct {
 }
 
 // Subscribe implements engine.Engine.Subscribe.
-func (c *Client) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+func (c *Client) Subscribe(only partition.Tags, handle func(context.Context, engine.Changes) error) engine.Subscription {
 	return &subscription{
 		client: c, only: only, handle: handle, topics: topicSet{}, sources: map[fsm.PartitionID]*source{},
 	}
@@ -225,7 +225,7 @@ func (src *source) follow(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		_ = s.handle(engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
+		_ = s.handle(ctx, engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
 		return
 	}
 	loops, ctx := errgroup.WithContext(ctx)
@@ -312,7 +312,7 @@ func (src *source) report(ctx context.Context, session subscribeResponse, c engi
 	}
 	src.handling <- struct{}{}
 	defer func() { <-src.handling }()
-	return src.sub.handle(c)
+	return src.sub.handle(ctx, c)
 }
 
 // takeTopics removes up to maxFeedBatch topics from a set.

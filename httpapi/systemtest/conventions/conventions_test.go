@@ -99,6 +99,19 @@ func purity(s *source) (problems []string) {
 	return problems
 }
 
+// goroutines reports go statements in the game service, because nothing would end them with their node.
+func goroutines(s *source) (problems []string) {
+	if s.isTest() || !within(s.name, "cluster/hunt") || within(s.name, "cluster/hunt/hunttest") {
+		return nil
+	}
+	for n := range ast.Preorder(s.file) {
+		if _, ok := n.(*ast.GoStmt); ok {
+			problems = append(problems, s.at(n.Pos(), "starts a goroutine that can outlive its node: use Engine.Go"))
+		}
+	}
+	return problems
+}
+
 // sleeps reports tests that call time.Sleep to wait for something. Sleeping is allowed in a
 // polling loop, and in directories whose tests use synctest's virtual time.
 func sleeps(s *source) (problems []string) {
@@ -236,7 +249,7 @@ func TestSources(t *testing.T) {
 		t.Fatalf("only %d files found: is %s the repository?", len(all), repository)
 	}
 	for _, s := range all {
-		for _, rule := range []func(*source) []string{width, statements, imports, purity, sleeps, names} {
+		for _, rule := range []func(*source) []string{width, statements, imports, purity, goroutines, sleeps, names} {
 			for _, problem := range rule(s) {
 				t.Error(problem)
 			}
@@ -304,6 +317,9 @@ func TestRules(t *testing.T) {
 		{"the clock", "fsm/a.go", `package a; import t "time"; var _ = t.Now(); var _ = t.After`, purity, 2},
 		{"a test may", "fsm/a_test.go", `package a; import ("os"; "time"); var _ = time.Now()`, purity, 0},
 		{"not fsm", "cluster/a.go", `package a; import ("os"; "time"); var _ = time.Now()`, purity, 0},
+
+		{"a goroutine", "cluster/hunt/live/a.go", `package a; func f() { go f() }`, goroutines, 1},
+		{"one of the engine", "cluster/a.go", `package a; func f() { go f() }`, goroutines, 0},
 
 		{"sleeps", "cluster/a_test.go", `package a; import "time"; func f() { time.Sleep(1) }`, sleeps, 1},
 		{"sleeps in a bubble", "cluster/a_test.go", `package a; import ("time"; "testing/synctest"); func f() { time.Sleep(1) }`, sleeps, 0},

@@ -61,8 +61,8 @@ func NewShared[A comparable, V any](
 ) *Shared[A, V] {
 	shared := &Shared[A, V]{
 		server: s, read: read,
-		computed: cache.NewRecent[sharedKey[A], encoded](s.rejected),
-		fetched:  cache.NewRecent[sharedKey[A], *V](s.rejected),
+		computed: cache.NewRecent[sharedKey[A], encoded](s.engine.Go, s.rejected),
+		fetched:  cache.NewRecent[sharedKey[A], *V](s.engine.Go, s.rejected),
 		kept:     cache.NewLRU[sharedKey[A]](maxKept, maxKeptBytes, func(e encoded) int { return len(e.body) }),
 	}
 	shared.call = NewMethod(s, id, shared.serve)

@@ -28,6 +28,7 @@ const (
 // at most one successful fetch per key every MaxAge, however many requests
 // arrive, so keys must not contain anything that a client can choose freely.
 type Recent[K comparable, V any] struct {
+	start            StartFunc
 	fetches, waiters *admission.Pool
 
 	mu     sync.Mutex
@@ -44,9 +45,13 @@ type Fetched[V any] struct {
 	err     error
 }
 
+// StartFunc runs a task that may outlive its request; see engine.Engine.Go.
+type StartFunc func(ctx context.Context, task func(context.Context))
+
 // NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
-func NewRecent[K comparable, V any](rejected func(reason string)) *Recent[K, V] {
+func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) *Recent[K, V] {
 	return &Recent[K, V]{
+		start: start,
 		fetches: admission.NewPool(admission.PoolConfig{
 			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
 		}),
@@ -61,7 +66,7 @@ type AgedFetch[V any] func(context.Context) (value V, age time.Duration, err err
 
 // Get returns a result whose fetch began at most MaxAge before the call, and
 // whether another request had begun it. A fetch continues when its request is
-// canceled, because others may be waiting for it. Errors are not cached.
+// canceled, because others may be waiting for it, but ends with its node. Errors are not cached.
 func (r *Recent[K, V]) Get(
 	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
 ) (f *Fetched[V], hit bool, err error) {
@@ -141,11 +146,12 @@ func (r *Recent[K, V]) join(
 		}
 		f = &Fetched[V]{holder: holder, Began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
 		r.latest[key] = f
-		go func(f *Fetched[V]) {
-			r.run(fetchCtx, key, f, fetch)
+		begun := f // the caller's variable is overwritten if its wait fails
+		r.start(fetchCtx, func(ctx context.Context) {
+			r.run(ctx, key, begun, fetch)
 			release()
-			close(f.done)
-		}(f)
+			close(begun.done)
+		})
 	}
 	r.mu.Unlock()
 	if err := r.wait(ctx, f.holder, f.done); err != nil {

@@ -18,7 +18,7 @@ import (
 func TestRecentLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var rejected []string
-		b := NewRecent[string, []byte](func(reason string) { rejected = append(rejected, reason) })
+		b := NewRecent[string, []byte](start, func(reason string) { rejected = append(rejected, reason) })
 		release := make(chan struct{})
 		get := func(key string) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
@@ -64,7 +64,7 @@ func TestRecentLimits(t *testing.T) {
 // TestAgeCountsBothCaches lets nodes ask one server at all phases of its cache, through a slow network.
 func TestAgeCountsBothCaches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := NewRecent[int, time.Time](nil)
+		server := NewRecent[int, time.Time](start, nil)
 		reads := 0
 		fetch := func(ctx context.Context) (time.Time, time.Duration, error) {
 			time.Sleep(20 * time.Millisecond)
@@ -78,7 +78,7 @@ func TestAgeCountsBothCaches(t *testing.T) {
 		end := time.Now().Add(duration)
 		var clients sync.WaitGroup
 		for n := range 5 {
-			node := NewRecent[int, time.Time](nil)
+			node := NewRecent[int, time.Time](start, nil)
 			for _, pause := range []time.Duration{13, 170, 1310} {
 				clients.Go(func() {
 					for time.Sleep(time.Duration(n) * 230 * time.Millisecond); time.Now().Before(end); {
@@ -103,3 +103,5 @@ func TestAgeCountsBothCaches(t *testing.T) {
 		}
 	})
 }
+
+func start(ctx context.Context, task func(context.Context)) { go task(ctx) }
