@@ -5,9 +5,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
+	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
 
@@ -71,29 +70,28 @@ type position struct {
 //  2. No stream exceeds MaxStream, and no pool MaxPool.
 //  3. Records are never modified, so clones can share them.
 type Log struct {
-	records   *btree.BTreeG[*Record] // by key; nil until the first record
-	positions *btree.BTreeG[position]
-	streams   *btree.BTreeG[stream]
+	records   ordered.Set[*Record] // by key; nil until the first record
+	positions ordered.Set[position]
+	streams   ordered.Set[stream]
 	pools     [2]int
 	dropped   fsm.Time // like stream.dropped, for streams that lost all of their records
 }
 
 func (l *Log) init() {
-	options := btree.Options{NoLocks: true}
-	l.records = btree.NewBTreeGOptions(func(a, b *Record) bool { return a.Compare(b.Key) < 0 }, options)
-	l.streams = btree.NewBTreeGOptions(func(a, b stream) bool { return a.compare(b.streamID) < 0 }, options)
-	l.positions = btree.NewBTreeGOptions(func(a, b position) bool {
+	l.records = ordered.NewSet(func(a, b *Record) bool { return a.Compare(b.Key) < 0 })
+	l.streams = ordered.NewSet(func(a, b stream) bool { return a.compare(b.streamID) < 0 })
+	l.positions = ordered.NewSet(func(a, b position) bool {
 		return cmp.Or(a.stream.compare(b.stream), a.key.Compare(b.key)) < 0
-	}, options)
+	})
 }
 
 // Clone returns an independent copy, in constant time.
 func (l *Log) Clone() Log {
 	c := *l
 	if l.records != nil {
-		c.records = l.records.Copy()
-		c.positions = l.positions.Copy()
-		c.streams = l.streams.Copy()
+		c.records = ordered.Clone(l.records)
+		c.positions = ordered.Clone(l.positions)
+		c.streams = ordered.Clone(l.streams)
 	}
 	return c
 }

@@ -6,13 +6,12 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -28,11 +27,11 @@ import (
 //  5. The invariants of index.Hunt hold.
 type hunt struct {
 	index.Hunt
-	encoded []byte                           // of Durable
-	deleted *btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
+	encoded []byte                            // of Durable
+	deleted ordered.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
 
-	ledgers *btree.Map[fsm.TeamID, *prizeLedger] // by owner; nor are these
-	gone    gonePrizes                           // under the installed version
+	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by owner; nor are these
+	gone    gonePrizes                            // under the installed version
 
 	teamsMemory int64 // bytes of the teams, tombstones and ledgers
 
@@ -66,8 +65,8 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 func emptyHunt() *hunt {
 	return &hunt{
 		Hunt:    index.New(),
-		deleted: new(btree.Map[fsm.TeamID, *deleted]),
-		ledgers: new(btree.Map[fsm.TeamID, *prizeLedger]),
+		deleted: ordered.NewMap[fsm.TeamID, *deleted](),
+		ledgers: ordered.NewMap[fsm.TeamID, *prizeLedger](),
 	}
 }
 

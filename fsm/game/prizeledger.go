@@ -1,11 +1,10 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
-
-	"github.com/tidwall/btree"
 
 	"cairn/fsm"
 	"cairn/fsm/feature"
@@ -13,6 +12,7 @@ import (
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -29,9 +29,9 @@ func init() {
 //  2. No number exceeds Issued, which never decreases.
 type prizeLedger struct {
 	view.PrizeStatus
-	winners     btree.Map[uint32, view.Winner] // by number
-	numbers     map[fsm.TeamID][]uint32        // several if the id was used again
-	undelivered btree.Set[uint32]
+	winners     ordered.Map[uint32, view.Winner] // by number
+	numbers     map[fsm.TeamID][]uint32          // several if the id was used again
+	undelivered ordered.Set[uint32]
 	fencedAt    fsm.Time
 
 	records, entries, bytes int // in the journal
@@ -42,7 +42,15 @@ func (h *hunt) ledgerOf(owner fsm.TeamID) *prizeLedger {
 	if l, ok := h.ledgers.Get(owner); ok {
 		return l
 	}
-	return new(prizeLedger)
+	return newPrizeLedger()
+}
+
+func newPrizeLedger() *prizeLedger {
+	return &prizeLedger{
+		winners:     ordered.NewMap[uint32, view.Winner](),
+		numbers:     map[fsm.TeamID][]uint32{},
+		undelivered: ordered.NewSet(cmp.Less[uint32]),
+	}
 }
 
 func (l *prizeLedger) find(c view.Claimant) (view.Winner, bool) {
@@ -66,7 +74,7 @@ func (l *prizeLedger) estimateMemory() int64 {
 
 func (l *prizeLedger) equal(other *prizeLedger) bool {
 	return l.PrizeStatus == other.PrizeStatus && slices.Equal(l.winners.Values(), other.winners.Values()) &&
-		slices.Equal(l.undelivered.Keys(), other.undelivered.Keys())
+		slices.Equal(l.undelivered.Items(), other.undelivered.Items())
 }
 
 // ledgerChanged is the only event of an owner's journal. It sets the counters, and adds or replaces winners.
@@ -135,7 +143,6 @@ func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) e
 		return errors.New("the record is not a valid change of a prize's ledger")
 	}
 	if l.records == 0 {
-		l.numbers = map[fsm.TeamID][]uint32{}
 		h.ledgers.Set(owner, l)
 	}
 	h.teamsMemory -= l.estimateMemory()
@@ -187,7 +194,7 @@ func (l *prizeLedger) put(w view.Winner) {
 	if w.Delivered {
 		l.undelivered.Delete(w.Number)
 	} else {
-		l.undelivered.Insert(w.Number)
+		l.undelivered.Set(w.Number)
 	}
 }
 

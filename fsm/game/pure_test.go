@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"cairn/fsm/ordered"
 )
 
 // TestPure enforces the contract of package fsm by restricting what this package and package

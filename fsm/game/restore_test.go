@@ -118,7 +118,7 @@ func TestRestoreLargeJournals(t *testing.T) {
 		}
 	}
 	from := m.hunt("h", 1)
-	ledger := &prizeLedger{numbers: map[fsm.TeamID][]uint32{}}
+	ledger := newPrizeLedger()
 	for ledger.Issued < 4000 {
 		ledger.Issued++
 		team := fsm.TeamID(fmt.Sprint(strings.Repeat("t", 60), ledger.Issued))

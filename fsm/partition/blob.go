@@ -7,9 +7,8 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
+	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
 
@@ -86,24 +85,24 @@ func compareBlobs(a, b Blob) int {
 
 // blobs holds the references of one incarnation of a hunt. Only refs is durable.
 type blobs struct {
-	refs    *btree.BTreeG[Blob] // by hash, then owner
-	byOwner *btree.BTreeG[Blob] // the same, by owner and then hash
-	usage   btree.Map[fsm.TeamID, BlobUsage]
+	refs    ordered.Set[Blob] // by hash, then owner
+	byOwner ordered.Set[Blob] // the same, by owner and then hash
+	usage   ordered.Map[fsm.TeamID, BlobUsage]
 	owned   BlobUsage // by all teams
 
-	byExpiry  *btree.BTreeG[Blob] // the temporary references
-	temporary int64               // their bytes
+	byExpiry  ordered.Set[Blob] // the temporary references
+	temporary int64             // their bytes
 }
 
 func newBlobs() *blobs {
 	byHash := func(a, b Blob) bool { return compareBlobs(a, b) < 0 }
 	byOwner := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Owner, b.Owner), compareBlobs(a, b)) < 0 }
 	byExpiry := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Expires, b.Expires), compareBlobs(a, b)) < 0 }
-	options := btree.Options{NoLocks: true}
 	return &blobs{
-		refs:     btree.NewBTreeGOptions(byHash, options),
-		byOwner:  btree.NewBTreeGOptions(byOwner, options),
-		byExpiry: btree.NewBTreeGOptions(byExpiry, options),
+		refs:     ordered.NewSet(byHash),
+		byOwner:  ordered.NewSet(byOwner),
+		byExpiry: ordered.NewSet(byExpiry),
+		usage:    ordered.NewMap[fsm.TeamID, BlobUsage](),
 	}
 }
 
@@ -272,10 +271,10 @@ func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).o
 // Blobs returns the references of all hunts, including Outgoing ones. It takes constant time per hunt
 // and, like Freeze, needs exclusive access. The result is unaffected by later entries.
 func (m *Machine) Blobs() iter.Seq[Blob] {
-	var trees []*btree.BTreeG[Blob]
+	var trees []ordered.Set[Blob]
 	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
 		if h.blobs != nil && h.blobs.refs.Len() > 0 {
-			trees = append(trees, h.blobs.refs.Copy())
+			trees = append(trees, ordered.Clone(h.blobs.refs))
 		}
 		return true
 	})

@@ -8,11 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/feature"
+	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
 
@@ -32,7 +31,7 @@ type Machine struct {
 	game  Game
 	info  Info
 	level feature.Level // the highest of all entries since Init; 0 before it
-	hunts *btree.Map[fsm.HuntID, *hunt]
+	hunts ordered.Map[fsm.HuntID, *hunt]
 	audit audit.Log // outlives hunts and teams
 
 	outgoing *outgoing // nil unless a split is unfinished
@@ -74,7 +73,7 @@ type hunt struct {
 
 // New returns the state that precedes the first entry of a log.
 func New(g Game) *Machine {
-	return &Machine{game: g, hunts: btree.NewMap[fsm.HuntID, *hunt](0)}
+	return &Machine{game: g, hunts: ordered.NewMap[fsm.HuntID, *hunt]()}
 }
 
 // Apply applies a log entry and returns one Result per command, in order. It

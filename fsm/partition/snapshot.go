@@ -9,11 +9,10 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/feature"
+	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
 
@@ -83,8 +82,8 @@ type frozenHunt struct {
 	shareOffset          int64
 	layout               fsm.Layout
 	rules, state         []byte
-	teams                []frozenTeam        // in any order; WriteTo sorts them, which need not delay Apply
-	blobs                *btree.BTreeG[Blob] // nil if incarnation is 0
+	teams                []frozenTeam      // in any order; WriteTo sorts them, which need not delay Apply
+	blobs                ordered.Set[Blob] // nil if incarnation is 0
 }
 
 type frozenTeam struct {
@@ -99,7 +98,7 @@ func (m *Machine) Freeze() *Frozen {
 	f.audit = m.audit.Clone()
 	for i := range f.hunts {
 		if h := &f.hunts[i]; h.blobs != nil {
-			h.blobs = h.blobs.Copy()
+			h.blobs = ordered.Clone(h.blobs)
 		}
 	}
 	return f

@@ -1,9 +1,8 @@
 package partition
 
 import (
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
+	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
 
@@ -65,7 +64,7 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 	child.info.Range.First = at
 	m.info.Range.Last = at - 1
 	all := m.hunts
-	m.hunts = btree.NewMap[fsm.HuntID, *hunt](0)
+	m.hunts = ordered.NewMap[fsm.HuntID, *hunt]()
 	all.Scan(func(id fsm.HuntID, h *hunt) bool {
 		if h.layout.Small {
 			m.keepSmall(id, h)

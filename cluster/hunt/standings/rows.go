@@ -6,10 +6,9 @@ import (
 	"reflect"
 	"sync"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // Rows travel in two hops: from each partition's leader to the hunt's aggregator, and from there to the nodes
@@ -71,7 +70,7 @@ type rowLog struct {
 	summary    *summary
 	summarySeq uint64
 	byTeam     map[fsm.TeamID]*logEntry
-	bySeq      btree.Map[uint64, *logEntry]
+	bySeq      ordered.Map[uint64, *logEntry]
 	pass       uint64 // counts the calls of replace
 	bytes      int
 }
@@ -92,6 +91,7 @@ func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
 	if l.byTeam == nil {
 		l.end.Log = rand.Uint64() | 1
 		l.byTeam = map[fsm.TeamID]*logEntry{}
+		l.bySeq = ordered.NewMap[uint64, *logEntry]()
 	}
 	if !reflect.DeepEqual(s, l.summary) {
 		l.end.Seq++
@@ -155,6 +155,9 @@ func (l *rowLog) since(from position) delta {
 	if l.summarySeq > from.Seq {
 		d.Summary = l.summary
 	}
+	if l.bySeq == nil {
+		return d
+	}
 	size := 0
 	l.bySeq.Ascend(from.Seq+1, func(seq uint64, e *logEntry) bool {
 		size += sizeOf(&e.row)
@@ -186,7 +189,7 @@ type mirror struct {
 	at      position
 	summary summary
 	byTeam  map[fsm.TeamID]*view.Row
-	byPlace *btree.BTreeG[*view.Row]
+	byPlace ordered.Set[*view.Row]
 	bytes   int
 }
 
@@ -210,7 +213,7 @@ func (m *mirror) size() int { return m.bytes + m.summary.size() }
 func (m *mirror) apply(d *delta) {
 	if d.End.Log != m.at.Log {
 		less := func(a, b *view.Row) bool { return a.Less(b.Place) }
-		*m = mirror{byTeam: map[fsm.TeamID]*view.Row{}, byPlace: btree.NewBTreeG(less)}
+		*m = mirror{byTeam: map[fsm.TeamID]*view.Row{}, byPlace: ordered.NewSet(less)}
 	}
 	m.at = d.End
 	if d.Summary != nil {

@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
@@ -15,6 +13,7 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 const (
@@ -95,7 +94,7 @@ func (s *Snapshots) Maintain(context.Context) {
 type snapshot struct {
 	at      position
 	summary summary
-	rows    *btree.BTreeG[*view.Row] // of all competing teams, by place
+	rows    ordered.Set[*view.Row] // of all competing teams, by place
 
 	boards sync.Map // a func() *Leaderboard by boardKey
 }
@@ -155,7 +154,7 @@ func (s *Snapshots) fetch(
 			return c.size(), err
 		}
 		if c.last == nil || c.last.at != c.at {
-			c.last = &snapshot{at: c.at, summary: c.summary, rows: c.byPlace.Copy()}
+			c.last = &snapshot{at: c.at, summary: c.summary, rows: ordered.Clone(c.byPlace)}
 		}
 		f = &fetched{
 			snapshot: c.last, values: newValues(h, key.cutoff, c.summary.Solves), mark: resp.Mark,

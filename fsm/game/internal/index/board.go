@@ -4,25 +4,28 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
-type board = btree.BTreeG[view.Place]
+type board = ordered.Set[view.Place]
 
 // newBoard returns a tree with small nodes, because each solve shifts the rows of two of them.
-func newBoard() *board {
-	return btree.NewBTreeGOptions(view.Place.Less, btree.Options{NoLocks: true, Degree: 8})
+func newBoard() board {
+	return ordered.NewSetOfDegree(8, view.Place.Less)
 }
 
 // boards holds the overall leaderboard, and one per division that has rows.
 type boards struct {
 	unlisted  bool // the rows are the teams that are not listed
-	All       *board
-	Divisions btree.Map[string, *board]
+	All       board
+	Divisions ordered.Map[string, board]
+}
+
+func newBoards(unlisted bool) boards {
+	return boards{unlisted: unlisted, All: newBoard(), Divisions: ordered.NewMap[string, board]()}
 }
 
 func (b *boards) holds(s state.Standing) bool { return s.HasRow && s.Listed != b.unlisted }
@@ -52,7 +55,7 @@ func (b *boards) move(before, after state.Standing) {
 }
 
 // of returns the overall leaderboard for "", and nil for an empty division.
-func (b *boards) of(division string) *board {
+func (b *boards) of(division string) board {
 	if division == "" {
 		return b.All
 	}
@@ -62,7 +65,7 @@ func (b *boards) of(division string) *board {
 
 // names returns the first MaxDivisions divisions.
 func (b *boards) names() (names []string) {
-	b.Divisions.Scan(func(name string, _ *board) bool {
+	b.Divisions.Scan(func(name string, _ board) bool {
 		names = append(names, name)
 		return len(names) < view.MaxDivisions
 	})
@@ -71,7 +74,7 @@ func (b *boards) names() (names []string) {
 
 // countUntil returns the position of the first row that satisfies the monotonic
 // predicate past.
-func countUntil(b *board, past func(view.Place) bool) int {
+func countUntil(b board, past func(view.Place) bool) int {
 	return sort.Search(b.Len(), func(i int) bool {
 		row, _ := b.GetAt(i)
 		return past(row)
@@ -79,7 +82,7 @@ func countUntil(b *board, past func(view.Place) bool) int {
 }
 
 // Better counts the rows whose key is strictly better.
-func Better(b *board, key view.RankKey) int {
+func Better(b board, key view.RankKey) int {
 	return countUntil(b, func(row view.Place) bool { return !row.Key.Less(key) })
 }
 

@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // Hunt holds the teams of a hunt under its installed rules.
@@ -28,11 +27,11 @@ import (
 //  5. pending has exactly the teams for which IsPending holds.
 type Hunt struct {
 	state.Ruleset
-	Teams     *btree.Map[fsm.TeamID, *state.Team]
+	Teams     ordered.Map[fsm.TeamID, *state.Team]
 	Boards    boards
 	Unlisted  boards
 	Tally     tally
-	JoinCodes *btree.BTreeG[*state.Team]
+	JoinCodes ordered.Set[*state.Team]
 	Inbox     inbox
 	Claims    Claims // not derived, but stored; some may no longer be in effect
 
@@ -53,8 +52,8 @@ func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
 // Rescore derives all scores, statistics and leaderboards from the installed rules.
 func (h *Hunt) Rescore() {
 	h.Tally = newTally(&h.Ruleset)
-	h.Boards = boards{All: newBoard()}
-	h.Unlisted = boards{unlisted: true, All: newBoard()}
+	h.Boards = newBoards(false)
+	h.Unlisted = newBoards(true)
 	for t := range h.AllTeams() {
 		h.RescoreTeam(t, state.Standing{})
 	}
@@ -85,7 +84,9 @@ func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
 func New() Hunt {
 	return Hunt{
 		Ruleset:   state.Ruleset{Number: map[fsm.ClueID]uint32{}},
-		Teams:     btree.NewMap[fsm.TeamID, *state.Team](0),
+		Teams:     ordered.NewMap[fsm.TeamID, *state.Team](),
+		Boards:    newBoards(false),
+		Unlisted:  newBoards(true),
 		JoinCodes: newJoinIndex(),
 		Inbox:     newInbox(),
 		Visitors:  newVisitors(),
@@ -228,7 +229,7 @@ func (h *Hunt) RescoreSolves(t *state.Team) {
 
 // newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
 // does not depend on the order of folding if codes collide.
-func newJoinIndex() *btree.BTreeG[*state.Team] {
+func newJoinIndex() ordered.Set[*state.Team] {
 	less := func(a, b *state.Team) bool { return a.JoinCode < b.JoinCode || a.JoinCode == b.JoinCode && a.ID < b.ID }
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+	return ordered.NewSet(less)
 }

@@ -3,17 +3,16 @@ package index
 import (
 	"cmp"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // inbox indexes the items of all teams of a partition, so that a page costs the same with any
 // number of teams. It is derived from the teams.
 type inbox struct {
-	Keys *btree.BTreeG[view.ItemKey]
+	Keys ordered.Set[view.ItemKey]
 	Open [view.ItemKinds]int
 }
 
@@ -72,7 +71,7 @@ func (x *inbox) Scan(kind view.ItemKind, query view.ListInbox) (keys []view.Item
 }
 
 func newInbox() inbox {
-	return inbox{Keys: btree.NewBTreeGOptions(itemKeyLess, btree.Options{NoLocks: true})}
+	return inbox{Keys: ordered.NewSet(itemKeyLess)}
 }
 
 func itemKeyLess(k, other view.ItemKey) bool {

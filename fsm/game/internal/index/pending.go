@@ -3,16 +3,15 @@ package index
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // pendingClaims holds the teams for which one prize is pending.
 type pendingClaims struct {
-	ordered *btree.BTreeG[view.PendingClaim]
+	ordered ordered.Set[view.PendingClaim]
 	byTeam  map[fsm.TeamID]view.PendingClaim
 }
 
@@ -47,7 +46,7 @@ func (h *Hunt) rebuildPending() {
 	less := func(a, b view.PendingClaim) bool { return a.Compare(b) < 0 }
 	for range h.Rules.Prizes {
 		h.pending = append(h.pending, pendingClaims{
-			ordered: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true}),
+			ordered: ordered.NewSet(less),
 			byTeam:  map[fsm.TeamID]view.PendingClaim{},
 		})
 	}

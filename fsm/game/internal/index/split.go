@@ -3,11 +3,10 @@ package index
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // MoveTeams moves teams to child, which has the same rules. The indexes are divided in order, without
@@ -29,9 +28,9 @@ func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
 	child.rebuildPending()
 }
 
-func SplitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved *btree.Map[fsm.TeamID, V]) {
-	kept = new(btree.Map[fsm.TeamID, V])
-	moved = new(btree.Map[fsm.TeamID, V])
+func SplitMap[V any](m ordered.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved ordered.Map[fsm.TeamID, V]) {
+	kept = ordered.NewMap[fsm.TeamID, V]()
+	moved = ordered.NewMap[fsm.TeamID, V]()
 	m.Scan(func(id fsm.TeamID, v V) bool {
 		if moves(id) {
 			moved.Load(id, v)
@@ -44,8 +43,8 @@ func SplitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (
 }
 
 func splitTree[T any](
-	tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool,
-) (kept, moved *btree.BTreeG[T]) {
+	tree ordered.Set[T], empty func() ordered.Set[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool,
+) (kept, moved ordered.Set[T]) {
 	kept = empty()
 	moved = empty()
 	for item := range tree.Scan {
@@ -60,10 +59,10 @@ func splitTree[T any](
 
 func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
 	team := func(p view.Place) fsm.TeamID { return p.Team }
-	kept.unlisted = b.unlisted
-	moved.unlisted = b.unlisted
+	kept = newBoards(b.unlisted)
+	moved = newBoards(b.unlisted)
 	kept.All, moved.All = splitTree(b.All, newBoard, team, moves)
-	b.Divisions.Scan(func(name string, division *board) bool {
+	b.Divisions.Scan(func(name string, division board) bool {
 		lower, upper := splitTree(division, newBoard, team, moves)
 		if lower.Len() > 0 {
 			kept.Divisions.Load(name, lower)

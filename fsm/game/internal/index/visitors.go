@@ -5,11 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 const (
@@ -34,13 +33,13 @@ const (
 type visitors [groups]visitorGroup
 
 type visitorGroup struct {
-	byIdle *btree.BTreeG[*state.Team]
+	byIdle ordered.Set[*state.Team]
 	memory int64
 }
 
 func newVisitors() (v visitors) {
 	for i := range v {
-		v[i].byIdle = btree.NewBTreeGOptions(idleLonger, btree.Options{NoLocks: true})
+		v[i].byIdle = ordered.NewSet(idleLonger)
 	}
 	return v
 }
