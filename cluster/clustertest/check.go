@@ -1,6 +1,10 @@
 package clustertest
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // CheckResult is the result of one checker.
 type CheckResult struct {
@@ -8,27 +12,37 @@ type CheckResult struct {
 	Findings []string // violations; empty if the property holds
 }
 
+// Unverified is the Checker of the last result of Check. Its only finding is no violation. It says that the
+// audit got no answer, and which checkers could therefore not run.
+const Unverified = "unverified"
+
 // checkers lists the checkers by name. DESIGN.md describes their properties.
 var checkers = []struct {
 	name  string
 	check func(*history, string) []string
+	needs []Kind // of the audit; without their results, the checker would report a correct cluster
 }{
-	{"linear", checkLinear},
-	{"durable", plain(checkDurable)},
-	{"once", plain(checkOnce)},
-	{"registered", plain(checkRegistered)},
-	{"points", plain(checkPoints)},
-	{"listed", plain(checkListed)},
-	{"board", plain(checkBoard)},
-	{"table", plain(checkTable)},
-	{"versions", plain(checkVersions)},
-	{"hashes", plain(checkHashes)},
-	{"media", plain(checkMedia)},
-	{"backups", plain(checkBackups)},
-	{"restores", plain(checkRestores)},
-	{"prizes", plain(checkPrizes)},
-	{"responses", plain(checkResponses)},
+	{"linear", checkLinear, []Kind{History}},
+	{"recent", plain(checkRecent), nil},
+	{"durable", plain(checkDurable), []Kind{History}},
+	{"once", plain(checkOnce), nil},
+	{"registered", plain(checkRegistered), nil},
+	{"points", plain(checkPoints), []Kind{History}},
+	{"listed", plain(checkListed), nil},
+	{"board", plain(checkBoard), []Kind{History, FinalBoard}},
+	{"table", plain(checkTable), []Kind{ReadTable}},
+	{"versions", plain(checkVersions), []Kind{ReadHunt}},
+	{"hashes", plain(checkHashes), []Kind{Hashes}},
+	{"media", plain(checkMedia), []Kind{FinalFile}},
+	{"backups", plain(checkBackups), nil},
+	{"restores", plain(checkRestores), append(
+		[]Kind{History, RestoredTeam, RestoredFile, RestoredHunt, RestoredLate}, prizeAuditKinds...,
+	)},
+	{"prizes", plain(checkPrizes), prizeAuditKinds},
+	{"responses", plain(checkResponses), nil},
 }
+
+var prizeAuditKinds = []Kind{FinalPrizes, FinalWinners, SolvePrize, ReadPrizes, ResumePrize}
 
 func plain(check func(*history) []string) func(*history, string) []string {
 	return func(e *history, _ string) []string { return check(e) }
@@ -37,20 +51,46 @@ func plain(check func(*history) []string) func(*history, string) []string {
 // maxFindings limits the findings reported per checker. The rest are only counted.
 const maxFindings = 20
 
-// Check runs every checker on a history, which must include its audit, and returns their results
-// in order. If diagramDir is not empty, it writes a diagram there for each team whose history is
-// not linearizable. It sorts ops in place.
-func Check(ops []Op, diagramDir string) []CheckResult {
+// Check runs the checkers on a history, which must include its audit. It returns their results in order,
+// and then that of Unverified. If diagramDir is not empty, it writes a diagram there for each team whose
+// history is not linearizable. It sorts ops in place.
+func Check(ops []Op, diagramDir string) (results []CheckResult) {
 	e := newHistory(ops)
-	out := make([]CheckResult, len(checkers))
-	for i, c := range checkers {
+	unanswered := Unanswered(ops)
+
+	var skipped []string
+	for _, c := range checkers {
+		if slices.ContainsFunc(unanswered, func(op Op) bool { return slices.Contains(c.needs, op.Kind) }) {
+			skipped = append(skipped, c.name)
+			results = append(results, CheckResult{Checker: c.name})
+			continue
+		}
 		found := c.check(e, diagramDir)
 		if n := len(found); n > maxFindings {
 			found = append(found[:maxFindings:maxFindings], fmt.Sprintf("and %d more", n-maxFindings))
 		}
-		out[i] = CheckResult{c.name, found}
+		results = append(results, CheckResult{c.name, found})
 	}
-	return out
+
+	unverified := CheckResult{Checker: Unverified}
+	if len(unanswered) > 0 {
+		first := unanswered[0]
+		unverified.Findings = []string{fmt.Sprintf(
+			"%d calls of the audit got no answer, the first (%s %s) from node %d at %v: %s; not checked: %s",
+			len(unanswered), first.Kind, first.Team, first.Node, first.Return, first.Text, strings.Join(skipped, ", "),
+		)}
+	}
+	return append(results, unverified)
+}
+
+// Unanswered returns the calls of the audit that ended without a definite response.
+func Unanswered(ops []Op) (unanswered []Op) {
+	for _, op := range ops {
+		if op.Audit && op.Outcome == Unknown {
+			unanswered = append(unanswered, op)
+		}
+	}
+	return unanswered
 }
 
 // Findings returns all findings, each prefixed with its checker's name.

@@ -353,7 +353,9 @@ func runWorkload(t *testing.T, c Cluster) []Op {
 	}
 	log := NewLog(time.Now(), nil)
 	w.Run(t.Context(), c, log, w.Clients)
-	w.Audit(t.Context(), c, log, []int{0, 1, 2})
+	audit, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	w.Audit(audit, c, log, []int{0, 1, 2})
 	ops, err := log.Ops()
 	if err != nil {
 		t.Fatal(err)
@@ -398,7 +400,7 @@ func TestCheckersDetectBugs(t *testing.T) {
 		"judges by an old document":      {"versions"},
 		"judges under an old version":    {"versions"},
 		"moves time backward":            {"durable"},
-		"serves stale default reads":     {"linear"},
+		"serves stale default reads":     {"linear", "recent"},
 		"understates staleness":          {"linear"},
 		"ignores If-Match":               {"versions"},
 		"rejects an applied edit":        {"versions"},
@@ -422,5 +424,44 @@ func TestCheckersDetectBugs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// failingAudit is a cluster whose teams cannot be read after the workload.
+type failingAudit struct {
+	*fakeCluster
+	err error
+}
+
+func (c failingAudit) History(context.Context, int, fsm.TeamID) ([]Result, error) { return nil, c.err }
+
+// TestUnansweredAudit checks that a cluster that does not answer is not reported as incorrect, and that
+// it can still be told from one that is.
+func TestUnansweredAudit(t *testing.T) {
+	silent := fsm.Errorf(fsm.Unavailable, "no quorum")
+	for _, tc := range []struct {
+		name, bug string
+		err       error
+		want      []string // the checkers with findings
+	}{
+		{"correct", "", silent, []string{Unverified}},
+		{"stale reads", "serves stale default reads", silent, []string{"recent", Unverified}},
+		{"lost teams", "", fsm.Errorf(fsm.NotFound, "no such team"), nil},
+	} {
+		var ops []Op
+		synctest.Test(t, func(t *testing.T) { ops = runWorkload(t, failingAudit{newFakeCluster(tc.bug), tc.err}) })
+
+		var got []string
+		for _, result := range Check(ops, "") {
+			if len(result.Findings) > 0 {
+				got = append(got, result.Checker)
+			}
+		}
+		switch {
+		case tc.want == nil && (!slices.Contains(got, "durable") || slices.Contains(got, Unverified)):
+			t.Errorf("%s: an error that is an answer has the findings of %v", tc.name, got)
+		case tc.want != nil && !slices.Equal(got, tc.want):
+			t.Errorf("%s: findings of %v, want %v", tc.name, got, tc.want)
+		}
 	}
 }

@@ -124,3 +124,32 @@ func (e *history) submission(attempts []*Op, kept map[string]Result, key string)
 		ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return),
 	}, true
 }
+
+// checkRecent verifies that a default read of a team counts the attempts that were acknowledged before it
+// began. checkLinear implies this, but needs the audit.
+func checkRecent(e *history) (findings []string) {
+	for i := range e.ops {
+		read := &e.ops[i]
+		if read.Kind != ReadTeam || read.Outcome != OK {
+			continue
+		}
+		if missed := e.missedBy(read); missed != nil {
+			findings = append(findings, fmt.Sprintf("%s: the read through node %d at %v lacks %s, acknowledged at %v",
+				read.Team, read.Node, read.Call, missed.Key, missed.Return))
+		}
+	}
+	return findings
+}
+
+// missedBy returns a submission that was acknowledged before a read of its team, but is not in it.
+func (e *history) missedBy(read *Op) *Op {
+	for _, attempts := range e.attempts[read.Team] {
+		for _, op := range attempts {
+			lacks := func(c ClueState) bool { return c.ID == op.Result.Clue && c.Attempts < op.Result.Attempts }
+			if op.Outcome == OK && op.Return < read.Call && slices.ContainsFunc(read.State.Clues, lacks) {
+				return op
+			}
+		}
+	}
+	return nil
+}

@@ -76,6 +76,7 @@ type Op struct {
 	Call   time.Duration `json:"call"`
 	Return time.Duration `json:"return"`
 
+	Audit   bool    `json:"audit,omitempty"` // the call was made after the faults, and repeated until it succeeded
 	Outcome Outcome `json:"outcome,omitempty"`
 	Code    string  `json:"code,omitempty"` // of the error
 	Text    string  `json:"text,omitempty"` // error message or description of the fault

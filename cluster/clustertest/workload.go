@@ -3,6 +3,7 @@ package clustertest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -349,8 +350,8 @@ func (c *client) observe(ctx context.Context) {
 }
 
 // Audit reads the final state through each of the given nodes, for the checkers to compare with
-// the earlier responses. It retries until ctx is done. Check reports any read that did not
-// succeed.
+// the earlier responses. It retries until ctx is done. If a read is unanswered by then, Check reports
+// the run as Unverified.
 func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
 	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
 	c.joinAll(ctx, cluster, Op{Kind: Register, Node: slices.Min(nodes)})
@@ -387,28 +388,35 @@ func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []
 	})
 }
 
-// callUntilOK retries a call until it succeeds or ctx is done, and records only the last attempt.
+// callUntilOK makes a call of the audit. It retries until the call succeeds, and records only the last attempt.
+// The outcome is Unknown if ctx ends first, and Unexpected if a node keeps returning a definite error.
 func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context, *Op) error) {
 	op.Client = c.id
-	for {
+	op.Audit = true
+	for began := c.log.Now(); op.Outcome == ""; {
 		op.Call = c.log.Now()
 		call, cancel := context.WithTimeout(ctx, c.Timeout)
 		err := do(call, &op)
 		cancel()
-		if err == nil {
-			op.Return = c.log.Now()
+		op.Return = c.log.Now()
+
+		// An error such as NotFound is an answer. Waiting for another one until the end would leave the
+		// rest of the audit without time.
+		answer, definite := errors.AsType[*fsm.Error](err)
+		definite = definite && !answer.Kind.Public().Info().Transient && answer.Kind != fsm.OutcomeUnknown
+		switch {
+		case err == nil:
 			op.Outcome = OK
-			c.log.Add(op)
-			return
-		}
-		if !delay.Sleep(ctx, 100*time.Millisecond) {
-			op.Return = c.log.Now()
+		case definite && op.Return-began >= c.Timeout:
+			op.Outcome = Unexpected
+			op.Code = answer.Kind.String()
+			op.Text += err.Error()
+		case !delay.Sleep(ctx, 100*time.Millisecond):
 			op.Outcome = Unknown
-			op.Text = op.Text + err.Error()
-			c.log.Add(op)
-			return
+			op.Text += err.Error()
 		}
 	}
+	c.log.Add(op)
 }
 
 // String summarizes the workload for reports.

@@ -50,6 +50,9 @@ func runPrizes(t *testing.T, nodes, partitions int, script func(t *testing.T, r 
 		w.heal()
 		w.giveaway.Audit(ctx, w.running())
 		ops, _ := w.log.Ops() // it has no file
+		if unanswered := clustertest.Unanswered(ops); len(unanswered) > 0 {
+			t.Fatalf("%s: the audit got no answer: %s", clustertest.Unverified, unanswered[0].Text)
+		}
 		for _, finding := range clustertest.CheckPrizes(ops) {
 			t.Error(finding)
 		}

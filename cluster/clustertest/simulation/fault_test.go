@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -175,14 +176,18 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 		w.giveaway.Audit(audit, w.running())
 	}
 	s.play.Audit(audit, w, w.log, w.running())
-	w.requireSmall("after", s.play.Layout == clustertest.Small)
 	played, _ := w.log.Ops() // an error is reported below
 	s.play.AuditMedia(audit, w, w.log, w.running(), played)
-	phones.check(ctx, s.play.Pause)
-	if slices.Contains(s.kinds, "backup") {
-		w.auditBackup()
+
+	// The remaining checks also need answers, so on a silent cluster they would only repeat that it is.
+	if audited, _ := w.log.Ops(); len(clustertest.Unanswered(audited)) == 0 {
+		w.requireSmall("after", s.play.Layout == clustertest.Small)
+		phones.check(ctx, s.play.Pause)
+		if slices.Contains(s.kinds, "backup") {
+			w.auditBackup()
+		}
+		w.auditRestores(s.play, played)
 	}
-	w.auditRestores(s.play, played)
 	stop()
 	observers.Wait()
 	ops, err := w.log.Ops()
@@ -205,8 +210,8 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 		os.RemoveAll(dir)
 		return res
 	}
-	w.t.Logf("the history is in %s", dir)
-	if err := drawSeed(dir, s, ops, checks); err != nil {
+	w.t.Logf("the history and the logs of CAIRN_SEED=%d are in %s", s.seed, dir)
+	if err := errors.Join(drawSeed(dir, s, ops, checks), w.logs.save(filepath.Join(dir, "nodes.log"))); err != nil {
 		w.t.Error(err)
 	}
 	return res

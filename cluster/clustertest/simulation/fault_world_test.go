@@ -29,6 +29,7 @@ import (
 type faultWorld struct {
 	*churn
 	log      *clustertest.Log
+	logs     nodeLogs
 	root     string // parent of all data directories
 	elect    atomic.Int64
 	snaps    atomic.Int64  // snapshots taken
@@ -211,8 +212,8 @@ func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	if token := w.joinToken.Load(); token != nil && c.JoinToken != "" {
 		c.JoinToken = *token
 	}
-	if os.Getenv("CAIRN_SEED") == "" { // log only when a single seed runs
-		c.Logger = slog.New(slog.DiscardHandler)
+	if os.Getenv("CAIRN_SEED") == "" { // a single seed prints its logs instead
+		c.Logger = slog.New(slog.NewTextHandler(&w.logs, nil))
 	}
 	c.Logger = slog.New(watchedLog{c.Logger.Handler(), w, sn})
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(sn.skew.Load())) }
@@ -535,4 +536,23 @@ func documentOf(t *testing.T, info *HuntInfo) int {
 		return -1
 	}
 	return clustertest.NumberOf(doc.Title)
+}
+
+// nodeLogs collects the logs of all nodes, which a run that fails writes to its directory.
+type nodeLogs struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+func (l *nodeLogs) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.text = append(l.text, line...)
+	return len(line), nil
+}
+
+func (l *nodeLogs) save(path string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return os.WriteFile(path, l.text, 0o600)
 }

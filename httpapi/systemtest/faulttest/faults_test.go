@@ -174,16 +174,20 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	if p.mutant != "" {
 		r.requireKilled(row)
 	} else if len(row.Findings) > 0 {
-		t.Fatalf("%d findings, see %s:\n%s", len(row.Findings), dir, strings.Join(row.Findings, "\n"))
+		verdict := "UNVERIFIED"
+		if n := len(row.Findings) - row.Anomalies[clustertest.Unverified]; n > 0 {
+			verdict = fmt.Sprintf("%d findings", n)
+		}
+		t.Fatalf("%s with SEED=%d, see %s:\n%s", verdict, p.seed, dir, strings.Join(row.Findings, "\n"))
 	}
 	r.discardFiles = !t.Failed() && os.Getenv("CAIRN_FAULTS_KEEP") == ""
 }
 
 // requireKilled fails the test unless the run detected the mutant. Findings about minimums or logs
-// do not count.
+// do not count, nor does an unanswered audit.
 func (r *rig) requireKilled(row *row) {
 	r.t.Logf("the mutant %s:\n%s", row.Mutant, strings.Join(row.Findings, "\n"))
-	if len(row.Findings) == row.Anomalies["minimums"]+row.Anomalies["logs"] {
+	if len(row.Findings) == row.Anomalies["minimums"]+row.Anomalies["logs"]+row.Anomalies[clustertest.Unverified] {
 		r.t.Errorf("the mutant %s survived", row.Mutant)
 	}
 }
@@ -264,29 +268,20 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	if err := r.awaitKeys(); err != nil {
 		report("keys", "%v", err)
 	}
-	if err := r.phones.awaitScripts(timeout); err != nil {
-		report("scripts", "%v", err)
-	}
+	scriptErr := r.phones.awaitScripts(timeout)
+
+	begun = time.Now()
 	r.audit(p, w, timeout)
-	if err := r.poll(auditTimeout, r.deleteGiveaway); err != nil {
-		report("scripts", "%v", err)
-	}
-	teams := len(r.clusterInfo.Tokens)
-	for n := range w.Teams() {
-		if w.Late(n) {
-			teams++
+	row.Audited = time.Since(begun).Round(100 * time.Millisecond).String()
+
+	// The remaining checks also need answers, so on a silent cluster they would only repeat that it is.
+	if audit, _ := r.log.Ops(); len(clustertest.Unanswered(audit)) == 0 {
+		if scriptErr != nil {
+			report("scripts", "%v", scriptErr)
 		}
+		r.checkClients(w, timeout, report)
 	}
-	small := w.Layout == clustertest.Small
-	if err := r.poll(auditTimeout, func() error { return r.checkPlacement(teams, small) }); err != nil {
-		report("minimums", "%v", err)
-	}
-	if err := r.phones.check(timeout); err != nil {
-		report("phones", "%v", err)
-	}
-	for _, f := range r.streams.check(timeout) {
-		report("events", "%s", f)
-	}
+
 	ops, err := r.histories()
 	if err != nil {
 		report("history", "%v", err)
@@ -310,6 +305,34 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	}
 	return row
 }
+
+// checkClients compares the phones and the streams with the final state, and checks the hunt's layout.
+func (r *rig) checkClients(w clustertest.Workload, timeout time.Duration, report reportFunc) {
+	if err := r.poll(auditTimeout, r.deleteGiveaway); err != nil {
+		report("scripts", "%v", err)
+	}
+
+	teams := len(r.clusterInfo.Tokens)
+	for n := range w.Teams() {
+		if w.Late(n) {
+			teams++
+		}
+	}
+	small := w.Layout == clustertest.Small
+	if err := r.poll(auditTimeout, func() error { return r.checkPlacement(teams, small) }); err != nil {
+		report("minimums", "%v", err)
+	}
+
+	if err := r.phones.check(timeout); err != nil {
+		report("phones", "%v", err)
+	}
+	for _, f := range r.streams.check(timeout) {
+		report("events", "%s", f)
+	}
+}
+
+// reportFunc adds a finding to the row of a run.
+type reportFunc func(checker, format string, args ...any)
 
 // audit reads the final state through every node that should be running.
 func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
@@ -349,7 +372,7 @@ func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
 }
 
 // finish collects the fault counts and checks the nodes' exits and logs.
-func (r *rig) finish(p *plan, row *row, report func(checker, format string, args ...any)) {
+func (r *rig) finish(p *plan, row *row, report reportFunc) {
 	for _, what := range []string{"leader changes", dropped, delayed, "packets passed"} {
 		row.Counts[what] = r.counted(what)
 	}

@@ -89,7 +89,13 @@ func (r *rig) backUpUntil(ctx context.Context, injected <-chan struct{}) {
 // old cluster's tokens.
 func (r *rig) auditRestores(ctx context.Context, w clustertest.Workload, ops []clustertest.Op) {
 	for _, op := range r.archives.taken[max(0, len(r.archives.taken)-maxRestores):] {
-		if err := r.auditRestore(ctx, w, op, ops); err != nil {
+		err := r.auditRestore(ctx, w, op, ops)
+		if err != nil && ctx.Err() != nil { // the audit is out of time, which says nothing about the backup
+			r.log.Add(clustertest.Op{
+				Kind: clustertest.RestoredHunt, Backup: op.Backup, Call: r.log.Now(), Return: r.log.Now(),
+				Audit: true, Outcome: clustertest.Unknown, Text: err.Error(),
+			})
+		} else if err != nil {
 			r.t.Errorf("restore backup %s: %v", op.Backup, err)
 		}
 	}

@@ -30,7 +30,8 @@ type row struct {
 	Layout  string              `json:"layout"`
 	Date    string              `json:"date"`
 	Wall    string              `json:"wall"`
-	Healed  string              `json:"healed"` // time until the cluster was healthy after the last fault
+	Healed  string              `json:"healed"`  // time until the cluster was healthy after the last fault
+	Audited string              `json:"audited"` // the duration of the audit
 	Summary clustertest.Summary `json:"summary"`
 
 	Workloads map[clustertest.Kind]clustertest.Tally `json:"workloads"`
