@@ -35,7 +35,7 @@ func kill(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
 		list := target(r, rng)
 		r.down(list...)
-		if rng.IntN(3) > 0 {
+		if rng.IntN(3) > 0 || len(list) == 0 { // two running nodes have no minority
 			return "kill " + r.name(list), func() { r.up(list...) }, nil
 		}
 		early := list[:1+rng.IntN(len(list))]

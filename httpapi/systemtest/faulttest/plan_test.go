@@ -218,6 +218,9 @@ func (r *rig) runNemesis(p *plan, end time.Duration) {
 		}
 		var heals []func()
 		for range n {
+			if len(r.wanted()) == 0 { // the first fault has stopped every node, so the second has no target
+				break
+			}
 			if heal := r.inject(p, rng); heal != nil {
 				heals = append(heals, heal)
 			}
