@@ -16,7 +16,7 @@ export function Markdown({ text }: { text: string }) {
     const formulas = fragment.querySelectorAll<HTMLElement>('[data-math]');
     ref.current?.replaceChildren(fragment);
     // If the module cannot be loaded, formulas stay as they were written.
-    if (formulas.length > 0) import('./math').then(({ renderMath }) => formulas.forEach(renderMath)).catch(() => {});
+    if (formulas.length > 0) import('./math').then(({ renderMath }) => renderMath(formulas)).catch(() => {});
   }, [text, mediaUrl]);
 
   function enlarge({ target }: MouseEvent) {

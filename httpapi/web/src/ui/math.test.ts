@@ -36,7 +36,7 @@ test.each([
 
 test('a formula becomes MathML', () => {
   const [element] = formulas('$\\frac{a}{b}$');
-  renderMath(element!);
+  renderMath([element!]);
   expect(element!.querySelector('math mfrac')?.textContent).toBe('ab');
 });
 
@@ -44,7 +44,7 @@ test.each(['$\\frac{$', '$\\def\\a{x}\\a$', '$\\href{javascript:alert(1)}{x}$', 
   '%j stays as it was written',
   (text) => {
     const [element] = formulas(text);
-    renderMath(element!);
+    renderMath([element!]);
     expect(element!.innerHTML).toBe(text);
   },
 );
@@ -63,6 +63,28 @@ test.each([
   const [element] = formulas(`$$${tex}$$`);
   // In jsdom, MathML elements have no style, so a displayed formula cannot be inserted.
   const render = vi.spyOn(temml, '__renderToMathMLTree').mockClear();
-  renderMath(element!);
+  renderMath([element!]);
   expect(render.mock.results.map(({ type }) => type)).toEqual(want ? ['return'] : []);
+});
+
+test('the formulas of a page share one budget', () => {
+  const show = (count: number) => {
+    const elements = formulas(`$${'x+'.repeat(500)}x$ `.repeat(count));
+    document.body.append(...elements);
+    renderMath(elements);
+    return elements.filter((element) => element.querySelector('math')).length;
+  };
+  expect(show(15)).toBe(15);
+  expect(show(15)).toBe(4);
+  expect(show(1)).toBe(0);
+
+  document.body.replaceChildren();
+  expect(show(1)).toBe(1);
+  document.body.replaceChildren();
+});
+
+test('repetitions count towards the budget before anything is rendered', () => {
+  const render = vi.spyOn(temml, '__renderToMathMLTree').mockClear();
+  renderMath(formulas(`$${'\\cancelto{0}{'.repeat(4)}${'x'.repeat(300)}}}}}$`));
+  expect(render).not.toHaveBeenCalled();
 });

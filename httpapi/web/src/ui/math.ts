@@ -14,8 +14,29 @@ const unboundedEnvironment = /\\begin(?![a-z]|\s*\{((?!align(ed)?at)[a-z]+\*?|al
 const repeating = /\\(cancelto|(math)?llap|equilibrium)|<=>>|<<=>/g;
 const maxRepeating = 4;
 
-function isTooCostly(tex: string): boolean {
-  return definition.test(tex) || unboundedEnvironment.test(tex) || (tex.match(repeating) ?? []).length > maxRepeating;
+/**
+ * What all formulas on a page may cost together. One costs its characters or its MathML elements, whichever are
+ * more. A limit for each formula would not do, because a text can have any number of them.
+ */
+const pageBudget = 20_000;
+
+/** What the formulas on the page have cost, including those that were not valid. */
+const costs = new Map<HTMLElement, number>();
+
+function remainingBudget(): number {
+  let remaining = pageBudget;
+  for (const [element, cost] of costs) {
+    if (element.isConnected) remaining -= cost;
+    else costs.delete(element);
+  }
+  return remaining;
+}
+
+/** Returns how many characters Temml may have to render for a formula, counting repetitions. */
+function worstCase(tex: string): number {
+  const repetitions = (tex.match(repeating) ?? []).length;
+  if (definition.test(tex) || unboundedEnvironment.test(tex) || repetitions > maxRepeating) return Infinity;
+  return tex.length * 3 ** repetitions;
 }
 
 /** The largest size that a formula can ask for, in em and in pt. */
@@ -35,20 +56,39 @@ function restrict(node: TreeNode): void {
   node.children?.forEach(restrict);
 }
 
-/** Renders the formula in an element. One that is not valid stays as it was written. */
-export function renderMath(element: HTMLElement): void {
+function countNodes(node: TreeNode): number {
+  return (node.children ?? []).reduce((sum, child) => sum + countNodes(child), node.attributes ? 1 : 0);
+}
+
+/** Renders the formula in an element if the budget allows it, and returns what the attempt has cost. */
+function renderFormula(element: HTMLElement, budget: number): number {
   const [, signs, tex] = /^(\$\$?)([^]{1,4000})\1$/.exec(element.textContent) ?? [];
-  if (!tex || isTooCostly(tex)) return;
+  if (!tex || worstCase(tex) > budget) return 0;
+
   const displayMode = signs === '$$';
   try {
     const tree = temml.__renderToMathMLTree(tex, { displayMode, maxSize, throwOnError: true, trust: false });
+    const cost = Math.max(tex.length, countNodes(tree));
+    if (cost > budget) return cost;
+
     restrict(tree);
     element.replaceChildren(tree.toNode());
+    if (displayMode) {
+      element.className = 'math-display';
+      element.tabIndex = 0; // it may scroll
+    }
+    return cost;
   } catch {
-    return;
+    return worstCase(tex);
   }
-  if (displayMode) {
-    element.className = 'math-display';
-    element.tabIndex = 0; // it may scroll
+}
+
+/** Renders the formulas of a text. One that is not valid, or exceeds the page's budget, stays as it was written. */
+export function renderMath(elements: Iterable<HTMLElement>): void {
+  let budget = remainingBudget();
+  for (const element of elements) {
+    const cost = renderFormula(element, budget);
+    budget -= cost;
+    if (cost > 0) costs.set(element, cost);
   }
 }
