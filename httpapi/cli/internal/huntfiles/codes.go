@@ -15,7 +15,8 @@ import (
 )
 
 // Load is Resolve for a hunt file whose prizes may name files of codes. The codes become part of the
-// document. It is an error if such a file would also be uploaded, because teams could download it.
+// document, and their files are in the listing. It is an error if such a file would also be uploaded, because
+// teams could download it.
 func Load(draft *document.Draft, dir fs.FS) (*document.Document, *Set, error) {
 	var codeFiles []string
 	doc, err := draft.WithCodeFiles(context.Background(), func(name string) ([]string, error) {
@@ -34,6 +35,10 @@ func Load(draft *document.Draft, dir fs.FS) (*document.Document, *Set, error) {
 			detail := fmt.Sprintf("%q has voucher codes, so it must not be among the files that teams get", name)
 			return nil, nil, &document.Error{Problems: document.Problems{{Path: "prizes", Detail: detail}}}
 		}
+
+		// A hunt file from someone else can name any text file, so the organizer must see that it is published.
+		info, _ := fs.Stat(dir, name) // it has just been read
+		s.list(file{path: name, use: document.UseDownload, size: info.Size()}, "teams that win a prize, one line each")
 	}
 	return doc, s, nil
 }

@@ -277,7 +277,7 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 
 // listFiles prints the files of a hunt, and who will see them, on stderr.
 func listFiles(a *command.App, files *huntfiles.Set) {
-	if files.Len() == 0 {
+	if len(files.Listing) == 0 {
 		return
 	}
 	t := term.NewTable("=FILE", ">SIZE", "METADATA", "=VISIBLE TO")
