@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"testing"
@@ -103,5 +104,36 @@ func TestCheckAllReported(t *testing.T) {
 	table["a"] = heartbeat.Received{Message: heartbeat.Message{Node: "a"}, Age: time.Minute}
 	if err := checkAllReported(row, members, table); err == nil {
 		t.Error("a minute-old heartbeat was accepted")
+	}
+}
+
+func TestWarnsNearALimit(t *testing.T) {
+	m := controller.New()
+	apply := func(c controller.Command) {
+		t.Helper()
+		if res, err := m.Apply(controller.Encode(c)); err != nil || res.Err != nil {
+			t.Fatal(err, res.Err)
+		}
+	}
+	apply(&controller.Bootstrap{
+		Cluster: "c", Now: 1, Partitions: 1, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		CA: []byte("ca"), Secrets: []byte("sealed"), Member: controller.Member{ID: "n", Name: "n", Address: "a:1"},
+	})
+	warningsAfter := func(from, to int) string {
+		for i := from; i < to; i++ {
+			id := fmt.Sprintf("k%05d", i)
+			token := controller.Token{ID: id, Role: "organizer", Hash: sha256.Sum256([]byte(id))}
+			apply(&controller.CreateToken{Now: 2, Token: token})
+		}
+		v := View{State: m.State()}
+		v.checkLimits()
+		return fmt.Sprint(v.Warnings)
+	}
+
+	if got := warningsAfter(0, 7999); got != "[]" {
+		t.Errorf("below 80 %%: %s", got)
+	}
+	if got := warningsAfter(7999, 8000); !strings.Contains(got, "8000 of at most 10000 tokens") {
+		t.Errorf("at 80 %%: %s", got)
 	}
 }

@@ -29,6 +29,7 @@ func (s *Service) diagnose(v *View, table heartbeat.Table) {
 	v.checkReplicas(table)
 	v.checkStores(table)
 	v.checkUpgrade()
+	v.checkLimits()
 }
 
 // warn adds a warning. Each code is listed in docs/operations.md.
@@ -161,5 +162,16 @@ func (v *View) checkUpgrade() {
 		v.warn("upgrade_pending", `The upgrade to feature level %d is finalized in %dh%02dm, or by "cairn operator finalize". `+
 			"Until then its new features are unavailable, and nodes can be rolled back.",
 			u.Level, int(left.Hours()), int(left.Minutes())%60)
+	}
+}
+
+// limitWarningPercent is the use of a cluster-wide limit from which operators are warned.
+const limitWarningPercent = 80
+
+func (v *View) checkLimits() {
+	for _, use := range v.State.Uses() {
+		if use.Used*100 >= use.Limit*limitWarningPercent {
+			v.warn("limit_near", "The cluster has %d of at most %d %s. %s", use.Used, use.Limit, use.What, use.Remedy)
+		}
 	}
 }

@@ -48,7 +48,7 @@ func (c *SignIn) apply(t *tx) Result {
 		k.Hash = old.Hash
 		k.Created = old.Created
 		t.putToken(&k)
-	case countAccounts(&t.State) >= MaxAccounts:
+	case countAccounts(&t.State) >= t.capacity(MaxAccounts, k.adminMade()):
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d accounts: an admin must revoke one",
 			MaxAccounts)
 	default:

@@ -58,13 +58,13 @@ func (c *CreateHunt) apply(t *tx) Result {
 		return reject(fsm.Conflict,
 			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
 	}
-	if t.hunts.len() >= MaxHunts {
+	if t.hunts.len() >= t.capacity(MaxHunts, c.Creator == "") {
 		return rejected(errTooManyHunts)
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
 		return rejected(err)
 	}
-	if err := t.retain(c.Hash); err != nil {
+	if err := t.retain(c.Hash, c.Creator == ""); err != nil {
 		return rejected(err)
 	}
 	h := &Hunt{
@@ -107,7 +107,7 @@ func (c *PutHunt) apply(t *tx) Result {
 		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
 			c.Hunt, old.Version, c.IfVersion)
 	}
-	if err := t.retain(c.Hash); err != nil {
+	if err := t.retain(c.Hash, old.Creator == ""); err != nil {
 		return rejected(err)
 	}
 	t.release(old.Hash)

@@ -201,7 +201,8 @@ func (s *State) checkHunts() error {
 			return broken(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if s.byIncarnation.len() != s.hunts.len() || s.hunts.len() > MaxHunts || s.deleted.len() > MaxDeleted {
+	if s.byIncarnation.len() != s.hunts.len() || s.hunts.len() > s.capacity(MaxHunts, true) ||
+		s.deleted.len() > MaxDeleted {
 		return broken(7, "%d hunts, %d deleted, %d by incarnation",
 			s.hunts.len(), s.deleted.len(), s.byIncarnation.len())
 	}
@@ -233,7 +234,7 @@ func (s *State) checkDocuments() error {
 	if len(idle) > MaxUploads || !distinctBelow(idle, s.meta.Version+1) {
 		return broken(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
 	}
-	if held != s.held || held > MaxDocuments {
+	if held != s.held || held > s.capacity(MaxDocuments, true) {
 		return broken(9, "%d bytes of documents are held, %d counted", held, s.held)
 	}
 	return nil
@@ -250,7 +251,7 @@ func (s *State) checkTokens() error {
 			return broken(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
-	if s.byHash.len() != s.tokens.len() || s.tokens.len() > MaxTokens {
+	if s.byHash.len() != s.tokens.len() || s.tokens.len() > s.capacity(MaxTokens, true) {
 		return broken(10, "%d tokens, %d by hash", s.tokens.len(), s.byHash.len())
 	}
 	return nil

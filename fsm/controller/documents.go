@@ -100,8 +100,8 @@ func (t *tx) dropUploads() {
 	}
 }
 
-// retain adds a reference to a document, which must be complete.
-func (t *tx) retain(hash [32]byte) *fsm.Error {
+// retain adds a reference to a document, which must be complete. An admin's hunt may use the reserve.
+func (t *tx) retain(hash [32]byte, admin bool) *fsm.Error {
 	old := t.documents.get(string(hash[:]))
 	if old == nil || !old.complete() {
 		return errUploadAgain("the hunt's document is missing or incomplete: upload it again")
@@ -110,7 +110,7 @@ func (t *tx) retain(hash [32]byte) *fsm.Error {
 	if d.refs == 0 {
 		t.held += d.Total
 	}
-	if t.held > MaxDocuments {
+	if t.held > t.capacity(MaxDocuments, admin) {
 		return fsm.Errorf(fsm.TooLarge,
 			"hunt documents would total %d bytes deflated; the limit is %d: delete a hunt first",
 			t.held, MaxDocuments)

@@ -258,3 +258,39 @@ func TestRaiseLevel(t *testing.T) {
 	}
 	wantKind(t, member("n2", feature.Latest), fsm.Conflict)
 }
+
+// TestAdminsHaveAReserve fills the tokens as organizers can, and then creates those that an operator needs.
+func TestAdminsHaveAReserve(t *testing.T) {
+	m := New()
+	bootstrap := randomBootstrap(1)
+	bootstrap.Member.Level = feature.Latest
+	apply(t, m, bootstrap)
+	data := []byte("one document for all")
+	apply(t, m, &PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
+
+	create := func(role string, hunt fsm.HuntID) Result {
+		k := Token{ID: fmt.Sprint("k", m.State().tokens.len()), Role: role, Hunt: hunt}
+		k.Hash = sha256.Sum256([]byte(k.ID))
+		return apply(t, m, &CreateToken{Now: 2, Token: k})
+	}
+	for i := 0; m.State().tokens.len() < MaxTokens; i++ {
+		hunt := fsm.HuntID(fmt.Sprint("h", i/100))
+		if i%100 == 0 {
+			apply(t, m, &CreateHunt{Now: 2, Hunt: hunt, Hash: sha256.Sum256(data), State: "open"})
+		}
+		if res := create("judge", hunt); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, create("display", "h0"), fsm.TooLarge)
+
+	for i := range MaxTokens * ReservePercent / 100 {
+		if res := create([]string{"admin", "join", "organizer"}[i%3], ""); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, create("admin", ""), fsm.TooLarge)
+	if err := reopen(t, m).State().check(); err != nil {
+		t.Error(err)
+	}
+}

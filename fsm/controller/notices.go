@@ -80,7 +80,7 @@ func (c *AddNotice) apply(t *tx) Result {
 	case int64(l.size+n.size()) > h.NoticeBudget() && !h.Restoring:
 		return reject(fsm.BudgetExceeded,
 			"the notices have used their part of the hunt's storage budget; an admin can raise it")
-	case t.noticeBytes()+n.size() > MaxNoticeBytes:
+	case t.noticeBytes()+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
 			MaxNoticeBytes>>20)
 	case len(l.Notices) > 0: // the nodes' clocks differ

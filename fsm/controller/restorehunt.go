@@ -38,10 +38,10 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case t.hunts.len() >= MaxHunts:
+	case t.hunts.len() >= t.capacity(MaxHunts, true): // only admins restore
 		return rejected(errTooManyHunts)
 	}
-	if err := t.retain(h.Hash); err != nil {
+	if err := t.retain(h.Hash, true); err != nil {
 		return rejected(err)
 	}
 	t.meta.NextHunt++

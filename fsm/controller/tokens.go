@@ -58,7 +58,7 @@ func (c *CreateToken) apply(t *tx) Result {
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
-	if t.tokens.len() >= MaxTokens {
+	if t.tokens.len() >= t.capacity(MaxTokens, k.adminMade()) {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {

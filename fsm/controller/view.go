@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -41,7 +42,7 @@ import (
 //     Bootstrapper.
 //  14. A list of notices belongs to a hunt in the catalog, and has 1 to
 //     MaxNotices of them.
-//  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks.
+//  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks and the reserve.
 //  16. The backup catalog has at most MaxBackups entries, all valid.
 //  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
@@ -184,6 +185,18 @@ func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 
 // Hunts returns the catalog sorted by ID.
 func (s *State) Hunts() []Hunt { return s.hunts.values() }
+
+// HuntsAfter yields the hunts with ids greater than after, in order.
+func (s *State) HuntsAfter(after fsm.HuntID) iter.Seq[Hunt] {
+	return func(yield func(Hunt) bool) {
+		first, _ := s.hunts.find(after)
+		for _, r := range s.hunts.rows[first:] {
+			if r.key != after && !yield(*r.val) {
+				return
+			}
+		}
+	}
+}
 
 // HuntCount returns the length of Hunts without copying them.
 func (s *State) HuntCount() int { return len(s.hunts.rows) }

@@ -58,7 +58,7 @@ func (c *AddWebhook) apply(t *tx) Result {
 		return Result{}
 	case siblings >= MaxHuntWebhooks:
 		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
-	case t.webhooks.len() >= MaxWebhooks:
+	case t.webhooks.len() >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
 	t.webhooks = t.webhooks.with(w.ID, &w)
@@ -102,7 +102,7 @@ func (c *SetWebhookProgress) apply(t *tx) Result {
 
 func (s *State) checkWebhooks() error {
 	for id, w := range s.webhooks.all() {
-		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > MaxWebhooks {
+		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > s.capacity(MaxWebhooks, true) {
 			return broken(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
 		}
 		if !s.validCreator(w.Creator) {

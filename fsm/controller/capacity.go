@@ -1,0 +1,52 @@
+package controller
+
+import "cairn/fsm/feature"
+
+// Organizers fill the same tables as admins do. If they could fill one completely, an admin could no longer
+// create the token that a new node or an emergency needs. Admins therefore have a reserve beyond each limit
+// that the whole cluster shares.
+const (
+	// ReservePercent is the size of the reserve, relative to its limit.
+	ReservePercent = 10
+	// reserveLevel introduced the reserve. An older node would reject the entries that use it.
+	reserveLevel feature.Level = 3
+)
+
+// capacity returns how much of a cluster-wide limit an admin, or anyone else, may use.
+func (s *State) capacity(limit int, admin bool) int {
+	if admin && s.meta.Level >= reserveLevel {
+		return limit + limit/100*ReservePercent
+	}
+	return limit
+}
+
+// adminMade reports whether only an admin can have created the token. Organizers create dependent tokens, and
+// create their own by signing in.
+func (k *Token) adminMade() bool { return k.Role == "admin" || !k.Dependent() && k.Account == "" }
+
+// isAdmin reports whether the Creator of a webhook is an admin. A token from the cluster's key has no id.
+func (s *State) isAdmin(token string) bool {
+	k := s.tokens.get(token)
+	return token == "" || k != nil && k.Role == "admin"
+}
+
+// Use is how much of a cluster-wide limit is used.
+type Use struct {
+	What        string // a plural, such as "hunts"
+	Used, Limit int    // Used exceeds Limit while admins use their reserve
+	Remedy      string // a sentence that says how to free some
+}
+
+// Uses returns the use of each cluster-wide limit that grows with what people create.
+func (s *State) Uses() []Use {
+	const deleteHunts = "Export and then delete old hunts."
+	return []Use{
+		{"hunts", s.hunts.len(), MaxHunts, deleteHunts},
+		{"MiB of hunt files", s.held >> 20, MaxDocuments >> 20, deleteHunts},
+		{"MiB of notices", s.noticeBytes() >> 20, MaxNoticeBytes >> 20, deleteHunts},
+		{"tokens", s.tokens.len(), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
+		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},
+		{"webhooks", s.webhooks.len(), MaxWebhooks, "Delete those of finished hunts."},
+		{"unfinished deletions", s.deleted.len(), MaxDeleted, "They finish once all partitions are available."},
+	}
+}
