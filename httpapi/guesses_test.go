@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -255,4 +256,30 @@ func TestNoFinish(t *testing.T) {
 		t.Errorf("the rejected code was recorded: %+v", got)
 	}
 	w.send(guarded("HOME-CODE-2"), "already_solved")
+}
+
+// TestUnrecordedRejectionsRevealNothing sends guesses that are rejected without a record, from the hidden place and
+// from elsewhere. Any difference would let a team search for the place without a trace or a cooldown.
+func TestUnrecordedRejectionsRevealNothing(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"out","attempts":{"cooldown":"none"},"clues":[
+		{"id":"hidden","location":{"show":"none"},"answers":[{"kind":"geo","lat":47,"lon":8}]},
+		{"id":"quiz","location":{"lat":47,"lon":8,"show":"none","required_within_m":40},
+		 "choices":[{"id":"a","text":"Ash"},{"id":"b","text":"Birch"}],"answers":[{"kind":"choice","value":["b"]}]},
+		{"id":"filler","answers":["x"]}]}`)
+	w := newWalker(t, s, "red")
+	here, elsewhere := positionAt(47, 8, 5), positionAt(47.1, 8, 5)
+
+	w.send(`{"clue":"quiz","answer":"c",`+here+`}`, "invalid")
+	w.send(`{"clue":"quiz","answer":"c",`+elsewhere+`}`, "invalid")
+
+	// Close to its quota, a team may no longer repeat itself. A miss at a new place is no repetition.
+	w.send(`{"clue":"hidden",`+elsewhere+`}`, "incorrect")
+	for i := range rules.MaxSubmissions * 3 / 4 {
+		w.send(fmt.Sprintf(`{"clue":"filler","answer":"%d"}`, i), "incorrect")
+	}
+	w.send(`{"clue":"filler","answer":"0"}`, "attempts_exhausted")
+	w.send(`{"clue":"hidden",`+elsewhere+`}`, "attempts_exhausted")
+	w.send(`{"clue":"hidden",`+positionAt(47.2, 8, 5)+`}`, "duplicate")
+	w.send(`{"clue":"hidden",`+here+`}`, "correct")
 }

@@ -202,7 +202,7 @@ func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Prog
 
 // sentPhoto reports whether the photo has been accepted or queued for review before.
 func sentPhoto(t *state.Team, d *guessDecoder, clue uint32, digest uint64) bool {
-	for e := range sameAnswers(t, d, clue, digest) {
+	for e := range sameAnswers(t, d, clue, digest, "") {
 		if e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial || e.verdict == view.VerdictPending {
 			return true
 		}
@@ -218,9 +218,12 @@ func (r Reader) NearQuota(e *partition.Envelope) bool {
 }
 
 // CheckRepeat returns AttemptsExhausted if a team that has used three quarters of
-// its storage repeats an answer or answers a solved clue. This reserves the rest
+// its storage repeats a miss or answers a solved clue. This reserves the rest
 // for new answers when a faulty client resends under new keys. It returns nil for
 // a known key, and for a submission that Apply would reject anyway.
+//
+// The rejection is not recorded and starts no cooldown. It therefore depends only on what the team has
+// sent and was told before, and never on c.Match, which would let it try answers or places for free.
 func (r Reader) CheckRepeat(c *Submit) error {
 	h, t, err := r.lookup(c.Team, c.Generation)
 	if err != nil || !t.NearQuota(c.Generation) {
@@ -233,16 +236,23 @@ func (r Reader) CheckRepeat(c *Submit) error {
 		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
-	repeats := t.Progress(n).Solved
-	if c.Match != Correct && c.Match != Arrived {
-		for range sameAnswers(t, new(guessDecoder), n, c.Digest) {
-			repeats = true
-			break
-		}
-	}
-	if repeats {
+	if t.Progress(n).Solved || c.repeatsMiss(t, n) {
 		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
 			"and is too close to its submission limit for repetitions to be accepted")
 	}
 	return nil
+}
+
+// repeatsMiss reports whether the team has sent exactly this guess before, and it has missed under the same version
+// of the hunt. An equal digest is not enough, because all check-ins at a clue have the same one.
+func (cmd *Submit) repeatsMiss(t *state.Team, clue uint32) bool {
+	for e := range sameAnswers(t, new(guessDecoder), clue, cmd.Digest, cmd.Answer) {
+		same := e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media
+		advanced := e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial ||
+			e.verdict == view.VerdictPending || e.verdict == view.VerdictArrived
+		if same && e.version == cmd.Version && !advanced && !e.erased {
+			return true
+		}
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"iter"
@@ -542,11 +543,14 @@ func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
 
 // sameAnswers yields the team's submissions with this clue and digest, oldest first. It decodes
 // them with d, so each is valid until the next.
-func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64) iter.Seq[*submitted] {
+//
+// Unless text is empty, it may omit those with another answer. A team can have thousands of spellings of one answer,
+// and searching a record for the text takes a fraction of the time of decoding it.
+func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64, text string) iter.Seq[*submitted] {
 	return func(yield func(*submitted) bool) {
 		want := state.AnswerMark(clue, digest)
 		for i := range t.Journal.Len() {
-			if t.Mark(i).Answer() != want {
+			if t.Mark(i).Answer() != want || !bytes.Contains(t.Journal.At(i).Data, []byte(text)) {
 				continue
 			}
 			if e, _ := d.decode(t, uint32(i+1)); e.clue == clue && e.digest == digest && !yield(e) {
@@ -556,17 +560,23 @@ func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64) ite
 	}
 }
 
-// repeats reports whether t has had an incorrect answer with cmd's digest for a clue, and whether
-// it has sent the very same text.
+// repeats reports whether t has had an incorrect answer with cmd's digest for a clue. If so, it also reports
+// whether it has sent the very same text.
 func (cmd *Submit) repeats(h *hunt, t *state.Team, clue uint32) (incorrect, verbatim bool) {
-	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest) {
-		incorrect = incorrect || e.verdict == view.VerdictIncorrect
-		verbatim = verbatim || e.answer == cmd.Answer
-		if incorrect && verbatim {
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, "") {
+		if incorrect = e.verdict == view.VerdictIncorrect; incorrect {
 			break
 		}
 	}
-	return incorrect, verbatim
+	if !incorrect {
+		return false, false
+	}
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, cmd.Answer) {
+		if e.answer == cmd.Answer {
+			return true, true
+		}
+	}
+	return true, false
 }
 
 func codeSubmission(c *wire.Codec, s *view.Submission) {

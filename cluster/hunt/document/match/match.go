@@ -173,10 +173,15 @@ func (c *clueMatcher) match(s *game.Submit) {
 	if c.matchArrival(s, g) {
 		return
 	}
-	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
-		return
-	}
 	r := c.answers.Match(g)
+
+	// A guess that cannot be judged is rejected without a record, so it must be wherever it comes from.
+	// Otherwise that rejection would tell a team, without a trace, that it has found the place.
+	if r.Match != game.Malformed && r.Match != game.PoorFix {
+		if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
+			return
+		}
+	}
 	s.Match = r.Match
 	s.Digest = r.Digest
 	s.Reply = r.Reply
