@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
-	"compress/gzip"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/cluster/hunt/standings"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // Results of a lookup in the leaderboard cache, the label of their metric.
@@ -69,8 +68,9 @@ func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boar
 		return p
 	}
 	p := newBoardPage(b.encode(page, list))
-	if page.Cache != standings.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
-		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
+	isKept := page.Cache != standings.CacheBypassed && (b.size < maxPageBytes || page.Whole)
+	if isKept && len(p.plain) >= pipeline.MinGzip {
+		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
 		b.pages[key] = p
 		b.size = b.size + len(p.plain)
 	}
@@ -119,27 +119,8 @@ type boardPage struct {
 	mediaType string // empty for JSON
 }
 
-// minGzip is the size of the smallest page that is compressed: a smaller one fits into a packet.
-const minGzip = 1 << 10
-
 func newBoardPage(body []byte) *boardPage {
 	return &boardPage{plain: body, tag: fmt.Sprintf(`"%016x"`, xxhash.Sum64(body))}
-}
-
-// gzipWriters take a megabyte each.
-var gzipWriters = sync.Pool{New: func() any {
-	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return w
-}}
-
-func gzipped(body []byte) []byte {
-	var out bytes.Buffer
-	w := gzipWriters.Get().(*gzip.Writer)
-	defer gzipWriters.Put(w)
-	w.Reset(&out)
-	_, _ = w.Write(body) // writing to a Buffer cannot fail
-	_ = w.Close()
-	return out.Bytes()
 }
 
 // writePage responds with a page, or with 304 if the client has it.
@@ -157,6 +138,7 @@ func (c *call) writePage(p *boardPage) error {
 		h.Set("Content-Encoding", "gzip")
 		body = p.gzipped()
 	}
+	c.unload()
 	if p.mediaType != "" {
 		return c.WriteAs(p.mediaType, http.StatusOK, body)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/results"
 	"cairn/httpapi/rest"
@@ -51,8 +52,8 @@ func (b *encodedBoard) formatted(
 	}
 	p := newBoardPage(f.encode(doc, board.Results(division)))
 	p.mediaType = f.mediaType
-	if len(p.plain) >= minGzip { // which also keeps made-up divisions out of the cache
-		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
+	if len(p.plain) >= pipeline.MinGzip { // which also keeps made-up divisions out of the cache
+		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
 		b.pages[key] = p
 	}
 	return p

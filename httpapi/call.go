@@ -129,7 +129,15 @@ func (c *call) respond(out any) error {
 		return nil
 	}
 	c.setStaleness()
+	c.unload()
 	return c.Write(status, out)
+}
+
+// unload must be called before a response that may have to wait for its client; see access.Session.Unload.
+func (c *call) unload() {
+	if c.session != nil {
+		c.session.Unload()
+	}
 }
 
 // setStaleness reports the maximum age of a stale read of a partition.

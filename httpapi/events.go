@@ -49,6 +49,11 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 		release()
 		return err
 	}
+	if err := c.StreamReservation()(stream.Size()); err != nil {
+		stream.Close()
+		release()
+		return err
+	}
 	h := c.W.Header()
 	h["Content-Type"] = eventStreamType
 	h["Cache-Control"] = noTransform

@@ -111,7 +111,7 @@ func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	return c.WriteLarge(c.presentHunt(v), len(v.Document))
+	return c.respond(c.presentHunt(v))
 }
 
 func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {

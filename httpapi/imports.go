@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/importer"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
@@ -19,6 +21,8 @@ var importRoutes = []route{
 const (
 	// maxImport bounds the bytes of an imported file, and those of its attachments.
 	maxImport = 64 << 20
+	// importWork is for converting a byte of a file, or for producing one of a hunt.
+	importWork admission.Work = 200 * time.Nanosecond
 )
 
 // readImport takes a lease for an import, and reads its file of at most limit bytes.
@@ -47,6 +51,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	// The request's timeout starts again, because the upload may have taken all of it.
 	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 	defer cancel()
+	c.Account().Spend(importWork * admission.Work(len(data)))
 	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), importer.Options{
 		Name: p.Name, Course: p.Course,
 	})
@@ -64,6 +69,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 		Format: r.Format, Document: r.Document.JSON(), YAML: string(r.Document.YAML()), Courses: r.Courses,
 		Notes: []rest.ImportNote{},
 	}
+	c.Account().Spend(importWork * admission.Work(len(out.Document))) // the file may have been compressed
 	for _, u := range uploads {
 		out.Files = append(out.Files, rest.ImportFile(u))
 	}

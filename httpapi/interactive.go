@@ -5,7 +5,9 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/bundle"
 	cluepages "cairn/cluster/hunt/pages"
 	"cairn/fsm"
@@ -63,6 +65,9 @@ func (a *api) restPageLink(link *cluepages.Link) rest.PageLink {
 	return rest.PageLink{URL: a.site.Prefix + rest.PageFilesPrefix + link.Token + "/", ExpiresAt: link.Expires}
 }
 
+// bundleEntryWork is the work for each file of a bundle, whose directory every request reads.
+const bundleEntryWork admission.Work = 2 * time.Microsecond
+
 func getPageFile(c *call) error {
 	if err := sandbox.CheckRequest(c.R); err != nil {
 		return err
@@ -91,5 +96,6 @@ func getPageFile(c *call) error {
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "the clue's upload %v", err)
 	}
+	c.Account().Spend(bundleEntryWork * admission.Work(len(files.File)))
 	return sandbox.ServeFile(c.Download(), c.R, files, strings.TrimPrefix(c.R.URL.Path, root), grant.Remaining)
 }

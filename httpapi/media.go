@@ -39,12 +39,23 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
 		Picture: p.Picture,
 		Team:    p.Team, Size: c.R.ContentLength,
-		Body: in,
+		Body: unloadingReader{in, c.session},
 	})
 	if err != nil {
 		return nil, err
 	}
 	return &rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size}, nil
+}
+
+// unloadingReader is the body of an upload, whose session does not keep its hunt while the client sends it.
+type unloadingReader struct {
+	io.Reader
+	session *access.Session
+}
+
+func (r unloadingReader) Read(p []byte) (int, error) {
+	r.session.Unload()
+	return r.Reader.Read(p)
 }
 
 func deleteMedia(c *call, p rest.MediaPath, _ rest.None) (*rest.None, error) {
@@ -100,6 +111,7 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 	if r := c.R.Header.Get("Range"); strings.Contains(r, ",") || c.R.Method == http.MethodHead {
 		c.R.Header.Del("Range") // each range could cost a block read; RFC 9110 allows ignoring the header
 	}
+	c.unload()
 	http.ServeContent(c.Download(), c.R, "", time.Time{}, content)
 	return nil
 }

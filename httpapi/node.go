@@ -87,7 +87,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	}
 	out := &rest.Cluster{
 		ID: v.State.Cluster(), FeatureLevel: uint32(v.State.Level()), ControllerLeader: v.Leader, Nodes: []rest.Node{},
-		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
+		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: v.State.HuntCount(),
 		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
 		Time: v.Now, LogTime: optionalTime(v.LogTime), Replicas: v.State.Replicas(),
 	}

@@ -1,12 +1,17 @@
 package httpapi
 
 import (
+	"bufio"
+	"bytes"
 	"encoding/base64"
 	"io"
 	"net/http"
+	"strconv"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/offline"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -32,12 +37,37 @@ func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	out := rest.Pack{ID: p.ID, Data: base64.StdEncoding.EncodeToString(p.Data), Files: []rest.PackFile{}}
-	for _, f := range p.Files {
-		out.Files = append(out.Files, rest.PackFile{Name: f.Name, Size: f.Size})
+	return writePack(c, p)
+}
+
+// writePack responds with a rest.Pack. Its data is encoded while it is sent, because a JSON encoder would hold two
+// more copies of it.
+func writePack(c *call, p *offline.Pack) error {
+	files := convert(p.Files, func(f **offline.File) rest.PackFile {
+		return rest.PackFile{Name: (*f).Name, Size: (*f).Size}
+	})
+	envelope := append(appendJSON(nil, rest.Pack{ID: p.ID, Files: files}), '\n')
+	const dataField = `"data":"`
+	at := bytes.Index(envelope, []byte(dataField)) + len(dataField)
+	data := p.Data
+	if err := c.ReserveResponse(cap(envelope) + cap(data)); err != nil {
+		return err
 	}
+
+	c.unload()
 	c.Extend(packTimeout)
-	return c.respond(&out)
+	h := c.W.Header()
+	h.Set("Content-Type", "application/json")
+	h.Set("Content-Length", strconv.Itoa(len(envelope)+base64.StdEncoding.EncodedLen(len(data))))
+
+	// Both writers keep their first error, and Flush returns it.
+	out := bufio.NewWriterSize(c.W, admission.SmallBytes)
+	encoder := base64.NewEncoder(base64.StdEncoding, out)
+	_, _ = out.Write(envelope[:at])
+	_, _ = encoder.Write(data)
+	_ = encoder.Close()
+	_, _ = out.Write(envelope[at:])
+	return out.Flush()
 }
 
 func getCheckpoint(c *call, _ rest.TeamPath, _ rest.None) (*rest.Checkpoint, error) {

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"cairn/cluster/hunt/hunttest"
 	"cairn/cluster/hunt/offline/payload"
 	"cairn/cluster/hunt/offline/seal"
+	"cairn/fsm"
 	tagged "cairn/fsm/wire"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -236,4 +239,22 @@ func TestPackIsWithheld(t *testing.T) {
 	h.organize("PUT", "", strings.Replace(packedDocument("", ""), `"offline": "sealed",`, "", 1))
 	expectAll(404)
 	h.expect(404, "GET", file, "")
+}
+
+// TestCheckpointHidesWhenRivalsPlay compares two frozen hunts that differ only in the time of a rival's guess.
+func TestCheckpointHidesWhenRivalsPlay(t *testing.T) {
+	checkpointAfter := func(rivalPlays time.Duration) string {
+		h := newPackedHunt(t, "")
+		blue := h.team(t, "wood", "blue")
+		h.organize("POST", "/freeze", "{}")
+
+		now := hunttest.Start + fsm.Time(rivalPlays.Microseconds())
+		h.cluster.Clock = func() fsm.Time { return now }
+		h.must(t, nil, "POST", packedPath+"/teams/blue/submissions", blue, `{"clue":"great-oak","answer":"acorn"}`)
+		now = hunttest.Start + fsm.Time(time.Hour.Microseconds())
+		return h.checkpoint().Data
+	}
+	if checkpointAfter(time.Minute) != checkpointAfter(2*time.Minute) {
+		t.Error("the checkpoint depends on when the rival has played")
+	}
 }

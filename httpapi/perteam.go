@@ -4,7 +4,9 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"io"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/media"
 	"cairn/httpapi/rest"
@@ -22,6 +24,9 @@ func listSharedAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.S
 	return &rest.SharedAnswers{SharedAnswers: list, Total: report.Total}, nil
 }
 
+// personalizeWork is the work for a byte of a file that varies by team, which every request reads and hashes.
+const personalizeWork admission.Work = 5 * time.Nanosecond
+
 // servePersonalized responds with the caller's form of a file that varies by team. The ETag, the length and
 // ranges refer to that form.
 func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) error {
@@ -34,6 +39,7 @@ func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) erro
 		return err
 	}
 	defer file.Close()
+	c.Account().Spend(personalizeWork * admission.Work(f.Size))
 	content, err := media.Personalize(c.InTurns(file), replacements)
 	if err != nil {
 		return err

@@ -152,6 +152,9 @@ type Handler struct {
 // SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
 func (h *Handler) SetLimits(l pipeline.Limits) { h.pipeline.SetLimits(l) }
 
+// Usage returns what the clients of this handler have been granted.
+func (h *Handler) Usage() pipeline.Usage { return h.pipeline.Usage() }
+
 // New returns the API's handler. It panics if cfg is not valid.
 func New(cfg Config) *Handler {
 	cfg = cfg.WithDefaults()

@@ -6,6 +6,8 @@ import (
 	"time"
 	_ "time/tzdata" // a container may have no time zone database
 
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
@@ -20,6 +22,9 @@ var sheetRoutes = []route{
 
 // maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.
 const maxCards = 300
+
+// sheetByteWork is the work for a byte of a page, most of which is QR codes.
+const sheetByteWork admission.Work = 300 * time.Nanosecond
 
 func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
 	set, err := c.api.newSheets(c, nil, time.UTC, p.Lang)
@@ -83,6 +88,11 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 }
 
 func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {
+	// A page is built in one piece, from a copy of the document and with the brand's pictures.
+	if err := c.Acquire(c.Pools.Archives); err != nil {
+		return nil, err
+	}
+	c.Account().Spend(document.ReadWork(c.session.Hunt().JSON))
 	h := a.restHunt(c.game.Hunts.Get(c.session))
 	return sheets.New(&h, teams, a.site.BaseURL(c.R)+"/h/"+string(h.ID), zone, language)
 }
@@ -95,9 +105,7 @@ func writeSheets(c *call, set *sheets.Set) error {
 	if err := set.Write(&page); err != nil {
 		return err
 	}
-	if err := c.ReserveResponse(page.Len()); err != nil {
-		return err
-	}
+	c.Account().Spend(sheetByteWork * admission.Work(page.Len()))
 	h := c.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy",

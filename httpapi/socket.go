@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
@@ -19,7 +20,7 @@ import (
 )
 
 // partSize is about the most bytes of clues or notices in one message. A browser reports only whole messages, so on a
-// slow link a larger one would look like silence. It also bounds what a client that does not read makes a node hold.
+// slow link a larger one would look like silence.
 const partSize = 32 << 10
 
 // otherFields is about the size of a clue or a notice without its texts, in bytes.
@@ -74,6 +75,7 @@ func (s *socket) run(ctx context.Context) error {
 		select {
 		case <-s.stream.Ready():
 			err = s.stream.poll(ctx, s)
+			_ = admission.Reserve(ctx, 0) // the changes have been sent; releasing cannot fail
 		case <-s.keepAlive.C:
 			if err = s.stream.checkToken(ctx); err == nil {
 				err = s.send(&rest.ServerMessage{})
@@ -93,11 +95,7 @@ func (s *socket) run(ctx context.Context) error {
 
 func (s *socket) send(m *rest.ServerMessage) error {
 	s.keepAlive.Reset(keepAliveInterval)
-	body, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return s.conn.Send(body)
+	return s.conn.Send(m)
 }
 
 // State sends the clues and the notices in parts. Everything else is in the last.
@@ -185,5 +183,5 @@ func (s *socket) submit(in *rest.Submit) error {
 	}
 	out := appendJSON(append(make([]byte, 0, 256+len(body)), `{"result":{"key":`...), in.Key)
 	out = append(append(out, field...), bytes.TrimSpace(body)...)
-	return s.conn.Send(append(out, "}}"...))
+	return s.conn.SendEncoded(append(out, "}}"...))
 }

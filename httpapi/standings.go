@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -49,8 +50,8 @@ func historyPages(h *standings.History) []func() *boardPage {
 				AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory),
 			}
 			p := newBoardPage(append(appendJSON(nil, out), '\n'))
-			if len(p.plain) >= minGzip {
-				p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
+			if len(p.plain) >= pipeline.MinGzip {
+				p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
 			}
 			return p
 		})

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/standings"
@@ -26,6 +27,7 @@ const pollTimeout = 20 * time.Second
 type stateStream struct {
 	*live.StateStream
 	checkToken func(context.Context) error
+	reserve    func(bytes int) error // for what the stream holds between two polls
 	release    func()
 }
 
@@ -40,7 +42,7 @@ func openState(c *call, version string) (*stateStream, error) {
 		release()
 		return nil, err
 	}
-	return &stateStream{stream, c.tokenCheck(), release}, nil
+	return &stateStream{stream, c.tokenCheck(), c.StreamReservation(), release}, nil
 }
 
 func (s *stateStream) close() {
@@ -52,19 +54,38 @@ func (s *stateStream) poll(ctx context.Context, sink live.StateSink) error {
 	if err := s.checkToken(ctx); err != nil {
 		return err
 	}
-	return s.Poll(ctx, sink)
+	if err := s.Poll(ctx, sink); err != nil {
+		return err
+	}
+	return s.reserve(s.Size())
 }
 
 func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
-	stream, err := openState(c, p.Version)
+	changes, err := nextChanges(c, p.Version)
 	if err != nil {
 		return err
+	}
+	c.unload()
+	c.vary("Accept-Encoding")
+	if takesGzip(c.R.Header.Get("Accept-Encoding")) {
+		return c.WriteCompressed(changes)
+	}
+	return c.Write(http.StatusOK, changes)
+}
+
+// nextChanges waits up to pollTimeout for the state to differ from a version.
+func nextChanges(c *call, version string) (*rest.Changes, error) {
+	stream, err := openState(c, version)
+	if err != nil {
+		return nil, err
 	}
 	defer stream.close()
 	ctx, cancel := c.Hold(pollTimeout)
 	defer cancel()
+
 	var sink lastChanges
-	for err == nil && (sink.Changes == nil || sink.Version == p.Version) {
+	for err == nil && (sink.Changes == nil || sink.Version == version) {
+		_ = admission.Reserve(ctx, 0) // the last poll has found nothing to send; releasing cannot fail
 		select {
 		case <-stream.Ready():
 			err = stream.poll(ctx, &sink)
@@ -73,19 +94,14 @@ func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 		}
 	}
 	if err != nil && (sink.Changes == nil || ctx.Err() == nil) {
-		return err
+		return nil, err
 	}
+
 	var notices []rest.Notice
 	for n := range sink.Notices {
 		notices = append(notices, restNotice(n))
 	}
-	body := append(appendJSON(nil, c.api.restChanges(sink.Changes, sink.Clues, notices)), '\n')
-	c.vary("Accept-Encoding")
-	if len(body) >= minGzip && takesGzip(c.R.Header.Get("Accept-Encoding")) {
-		c.W.Header().Set("Content-Encoding", "gzip")
-		body = gzipped(body)
-	}
-	return c.WriteBody(http.StatusOK, body)
+	return c.api.restChanges(sink.Changes, sink.Clues, notices), nil
 }
 
 // lastChanges is the live.StateSink of a stream that watches no leaderboard.

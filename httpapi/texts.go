@@ -17,7 +17,7 @@ func exportTexts(c *call, p rest.HuntPath, _ rest.None) error {
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return err
 	}
-	texts, err := c.game.Hunts.ExportTexts(c.session)
+	texts, err := c.game.Hunts.ExportTexts(c.Ctx, c.session)
 	if err != nil {
 		return err
 	}

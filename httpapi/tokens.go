@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
@@ -54,10 +55,18 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 	return &rest.TokenCreated{Token: restToken(&t), Secret: secret}, nil
 }
 
+// allTokens returns a copy of the cluster's tokens, and charges for it.
+func (c *call) allTokens() ([]controller.Token, error) {
+	const perToken = time.Microsecond
+	tokens, err := c.cluster.ListTokens(c.Ctx)
+	c.Account().Spend(perToken * admission.Work(len(tokens)))
+	return tokens, err
+}
+
 // delegatedTokens returns the hunt's dependent tokens of the roles by id, which is the order of their creation.
 func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
-	all, err := c.cluster.ListTokens(c.Ctx)
-	tokens := slices.DeleteFunc(slices.Clone(all), func(t controller.Token) bool {
+	all, err := c.allTokens()
+	tokens := slices.DeleteFunc(all, func(t controller.Token) bool {
 		return !t.Dependent() || !slices.Contains(roles, t.Role) || t.Hunt != c.session.Ref().ID
 	})
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
@@ -184,12 +193,12 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := c.cluster.ListTokens(c.Ctx)
+	tokens, err := c.allTokens()
 	if err != nil {
 		return nil, err
 	}
 	dependents := countDependents(tokens, c.game.Webhooks.CountByCreator())
-	tokens = slices.DeleteFunc(slices.Clone(tokens), func(t controller.Token) bool { return t.ID <= from })
+	tokens = slices.DeleteFunc(tokens, func(t controller.Token) bool { return t.ID <= from })
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
 	out := rest.Tokens{Tokens: convert(tokens[:min(len(tokens), p.PageSize)], restToken)}
 	for i := range out.Tokens {

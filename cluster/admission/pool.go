@@ -154,6 +154,13 @@ func (p *Pool) await(ctx context.Context, l *Lease) bool {
 	return l.state != leaseInactive
 }
 
+// Held returns the units of all leases that have not been released.
+func (p *Pool) Held() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.held + p.displaced
+}
+
 // Evict displaces the oldest lease of the largest holder, whether or not the pool is full. It
 // returns false if there is none.
 func (p *Pool) Evict() bool {

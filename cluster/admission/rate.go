@@ -3,6 +3,7 @@ package admission
 import (
 	"hash/maphash"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
@@ -13,23 +14,32 @@ import (
 // recently seen principal is evicted and starts again with a full quota.
 const MaxPrincipals = 1 << 16
 
-// RateLimiter keeps one token bucket per principal. It is safe for concurrent use.
+// RateLimiter keeps a token bucket of requests and a Quota of work for each principal. It is safe for concurrent use.
 type RateLimiter struct {
-	quota int
-	rate  rate.Limit
-	seed  maphash.Seed
+	quota  int
+	window time.Duration
+	rate   rate.Limit
+	seed   maphash.Seed
+	spent  atomic.Int64 // Work, of all quotas
 
 	mu sync.Mutex
 	// buckets is keyed by a hash, because a principal may be identified by its secret.
-	buckets *simplelru.LRU[uint64, *rate.Limiter]
+	buckets *simplelru.LRU[uint64, *bucket]
+}
+
+// bucket is the state of one principal.
+type bucket struct {
+	requests *rate.Limiter
+	work     Quota
 }
 
 // NewRateLimiter returns a limiter that allows each principal quota requests per
 // window, all of which may arrive at once. Both arguments must be positive.
 func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
-	buckets, _ := simplelru.NewLRU[uint64, *rate.Limiter](MaxPrincipals, nil) // fails only for a size below 1
+	buckets, _ := simplelru.NewLRU[uint64, *bucket](MaxPrincipals, nil) // fails only for a size below 1
 	return &RateLimiter{
-		quota: quota, rate: rate.Limit(float64(quota) / window.Seconds()), seed: maphash.MakeSeed(), buckets: buckets,
+		quota: quota, window: window, rate: rate.Limit(float64(quota) / window.Seconds()),
+		seed: maphash.MakeSeed(), buckets: buckets,
 	}
 }
 
@@ -44,18 +54,54 @@ type Decision struct {
 }
 
 // Take charges one request to principal. A request that is not allowed costs nothing.
-func (l *RateLimiter) Take(principal string) Decision {
+func (l *RateLimiter) Take(principal string) Decision { return l.take(l.bucketOf(principal)) }
+
+// TakeWork is Take for a request whose further work is charged to the quota that it returns. The request is not
+// allowed while the quota's Debt exceeds credit.
+func (l *RateLimiter) TakeWork(principal string, credit time.Duration) (Decision, *Quota) {
+	b := l.bucketOf(principal)
+	if debt := b.work.Debt(); debt > credit {
+		return Decision{Reset: debt - credit}, &b.work
+	}
+	d := l.take(b)
+	if !d.Allowed {
+		return d, &b.work
+	}
+
+	// The client is told of whichever runs out first. A request's share of the work takes as long to be paid for
+	// as the request, so the two differ only after large requests.
+	b.work.Spend(RequestWork)
+	if backlog := b.work.backlog(); backlog > d.Reset+l.refillTime(1) {
+		d.Reset = backlog
+		d.Remaining = min(d.Remaining, int(max(l.window+credit-backlog, 0).Seconds()*float64(l.rate)))
+	}
+	return d, &b.work
+}
+
+// Quota returns the quota of work of a principal.
+func (l *RateLimiter) Quota(principal string) *Quota { return &l.bucketOf(principal).work }
+
+// Spent returns the work that has been charged to all principals.
+func (l *RateLimiter) Spent() Work { return Work(l.spent.Load()) }
+
+func (l *RateLimiter) bucketOf(principal string) *bucket {
 	key := maphash.String(l.seed, principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	bucket, ok := l.buckets.Get(key)
+	b, ok := l.buckets.Get(key)
 	if !ok {
-		bucket = rate.NewLimiter(l.rate, l.quota)
-		l.buckets.Add(key, bucket)
+		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), work: Quota{limiter: l}}
+		l.buckets.Add(key, b)
 	}
+	return b
+}
+
+func (l *RateLimiter) take(b *bucket) Decision {
+	l.mu.Lock() // a bucket must see the times of its requests in order
+	defer l.mu.Unlock()
 	now := time.Now()
-	allowed := bucket.AllowN(now, 1)
-	tokens := bucket.TokensAt(now)
+	allowed := b.requests.AllowN(now, 1)
+	tokens := b.requests.TokensAt(now)
 	if !allowed {
 		return Decision{Reset: l.refillTime(1 - tokens)}
 	}
@@ -67,10 +113,10 @@ func (l *RateLimiter) Refund(principal string) {
 	key := maphash.String(l.seed, principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if bucket, ok := l.buckets.Peek(key); ok {
+	if b, ok := l.buckets.Peek(key); ok {
 		// Reservation.Cancel ignores a reservation whose time has passed, so charge a
 		// negative amount instead.
-		bucket.AllowN(time.Now(), -1)
+		b.requests.AllowN(time.Now(), -1)
 	}
 }
 

@@ -47,3 +47,60 @@ func TestRateLimiterEvictsIdlePrincipals(t *testing.T) {
 		t.Errorf("%d principals are tracked, including the idle one", n)
 	}
 }
+
+func TestLargeRequestsLeaveADebt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewRateLimiter(10, time.Second)
+		_, quota := l.TakeWork("a", 0)
+		var account Account
+		account.SetQuota(quota)
+		ctx := WithAccount(t.Context(), &account)
+
+		Spend(ctx, includedWork)
+		if l.Spent() != RequestWork {
+			t.Errorf("an ordinary request has cost %v", l.Spent())
+		}
+		Spend(WithoutAccount(ctx), time.Hour)
+		Spend(ctx, 39*RequestWork)
+
+		// The rate pays for 40 requests in 4 s, of which the window covers the first.
+		if d, _ := l.TakeWork("a", 0); d != (Decision{Reset: 3 * time.Second}) || Debt(ctx) != d.Reset {
+			t.Errorf("in debt: %+v, and the debt is %v", d, Debt(ctx))
+		}
+		if d, _ := l.TakeWork("b", 0); !d.Allowed {
+			t.Error("another principal pays for the debt")
+		}
+		if d, _ := l.TakeWork("a", 3*time.Second); !d.Allowed {
+			t.Error("the credit is ignored")
+		}
+		time.Sleep(Debt(ctx))
+		if d, _ := l.TakeWork("a", 0); !d.Allowed {
+			t.Errorf("after the debt was paid: %+v", d)
+		}
+	})
+}
+
+func TestReservationsShareAPool(t *testing.T) {
+	pool := NewPool(PoolConfig{Name: "bytes", Size: 4 * SmallBytes})
+	var first, second Account
+	displaced := false
+	first.Memory.Bind(pool, Holder{Tenant: "a"}, func() { displaced = true })
+	second.Memory.Bind(pool, Holder{Tenant: "b"}, nil)
+	reserve := func(a *Account, bytes, held int) {
+		t.Helper()
+		if err := a.Reserve(bytes); err != nil || pool.Held() != held {
+			t.Fatalf("reserving %d: %v, and %d are held instead of %d", bytes, err, pool.Held(), held)
+		}
+	}
+
+	reserve(&first, SmallBytes-1, 0)
+	reserve(&first, SmallBytes, SmallBytes)
+	reserve(&first, 4*SmallBytes, 4*SmallBytes)
+	reserve(&second, SmallBytes, SmallBytes)
+	if !displaced {
+		t.Error("the larger holder was not displaced")
+	}
+
+	second.Memory.Close()
+	reserve(&second, SmallBytes, 0) // by work that has outlasted its request
+}

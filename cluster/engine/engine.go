@@ -20,6 +20,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -141,6 +142,10 @@ type Keyring interface {
 	Cipher() *atrest.Cipher
 }
 
+// MetadataWork is the work of a change of the controller's state. Every node applies it, and copies the table that
+// it changes.
+const MetadataWork admission.Work = time.Millisecond
+
 // Metadata reads and changes the controller's state.
 type Metadata interface {
 	// State returns this node's copy of the state. It is immutable and may lag.
@@ -154,7 +159,7 @@ type Metadata interface {
 	// start, when State may come from an old snapshot. Later it does nothing.
 	AwaitStartup(ctx context.Context)
 	// Propose commits a command and returns once State includes it. A rejection
-	// by the state machine is returned as the error.
+	// by the state machine is returned as the error. The caller is charged MetadataWork.
 	Propose(ctx context.Context, cmd controller.Command) (controller.Result, error)
 	// CheckLevel returns Conflict if v needs a higher feature level than the cluster's; see feature.Check.
 	// Every proposal is checked, so this is only for a value that a command holds as bytes.
@@ -192,7 +197,8 @@ type Hooks interface {
 	Contents(cmd *partition.Command) (any, error)
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
-	// Query evaluates a query, in one or more calls of view.
+	// Query evaluates a query, in one or more calls of view. The work that it spends, by admission.Spend, is
+	// charged to the caller of Engine.Read or Engine.Scatter.
 	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
 	// Aggregate serves a call of Engine.Aggregate. ctx also ends when the node stops leading.
 	Aggregate(ctx context.Context, request []byte) ([]byte, error)

@@ -27,6 +27,7 @@ func (r Reader) page(unlisted bool, division string, after *view.Place, limit in
 		return view.Page{}
 	}
 	if v := r.valuer(); v != nil {
+		r.countAllTeams(true)
 		return v.Page(unlisted, division, after, limit)
 	}
 	if unlisted {
@@ -41,6 +42,7 @@ func (r Reader) CountBetter(q view.CountBetter) (int, error) {
 		return 0, nil
 	}
 	if v := r.valuer(); v != nil {
+		r.countAllTeams(true)
 		return v.Better(q.Place), nil
 	}
 	n := index.Better(h.Boards.All, q.Place.Key)
@@ -52,7 +54,12 @@ func (r Reader) CountBetter(q view.CountBetter) (int, error) {
 	return n, nil
 }
 
-func (r Reader) valuer() *index.Valuer { return r.hunt.Valuer(r.scope.Valuation, r.now()) }
+func (r Reader) valuer() *index.Valuer {
+	for _, clue := range deref(r.scope.Valuation).Clues { // they have also been encoded and decoded
+		r.count(recordSteps * (1 + len(clue.Bonuses)))
+	}
+	return r.hunt.Valuer(r.scope.Valuation, r.now())
+}
 
 func (r Reader) GetStats(view.GetStats) (view.Stats, error) {
 	if h := r.hunt; h != nil {
@@ -66,5 +73,6 @@ func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
 	if h == nil {
 		return nil, nil
 	}
+	r.countAllTeams(true)
 	return h.Solves(q.Cutoff), nil
 }

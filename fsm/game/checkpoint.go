@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/fsm"
@@ -65,7 +66,15 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 	if h.RulesMemory > maxCheckpointRules {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's rules are too large for offline play; play with a connection")
 	}
-	s := checkpointState{Team: t.ID, LogTime: r.logTime(), Level: r.m.Level()}
+	r.countUnlocks(4) // the rules are also copied, and evaluated twice
+	r.count(recordSteps * (t.Journal.Len() + len(h.Numbers)))
+
+	// The log time is that of the last write by any team, which a frozen leaderboard must not reveal. The
+	// present serves as well, up to the team's next change by time, which only the log time can bring about.
+	shown := viewTeam(h, t, r.valuer(), r.logTime(), r.now())
+	at := max(r.logTime(), min(r.now(), cmp.Or(shown.NextChange, fsm.Never)-1))
+
+	s := checkpointState{Team: t.ID, LogTime: at, Level: r.m.Level()}
 	removed := removedParts{}
 	inTimeline := map[fsm.ClueID]bool{}
 	for i := range t.Journal.Len() {
@@ -94,9 +103,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 			s.Values = append(s.Values, v)
 		}
 	}
-	return &Checkpoint{
-		Team: viewTeam(h, t, r.valuer(), s.LogTime, r.now()), State: wire.Marshal(&s), Parts: foundParts(h, t),
-	}, nil
+	return &Checkpoint{Team: shown, State: wire.Marshal(&s), Parts: foundParts(h, t)}, nil
 }
 
 func foundParts(h *hunt, t *state.Team) map[fsm.ClueID][]uint32 {

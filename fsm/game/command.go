@@ -56,6 +56,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		}
 		switch {
 		case rec.rewrite != nil:
+			h.countRewrite(t)
 			err = h.commitRewrite(tx, c, rec)
 		case rules.IsPrizeOwner(c.Team) && len(rec.events) > 0:
 			err = h.commitLedger(tx, c, rec)
@@ -133,7 +134,12 @@ func (h *hunt) handle(
 	if fatal != nil {
 		return partition.Result{}, fatal
 	}
-	defer func() { h.scratch = scratch{} }()
+	h.Visited = &h.scratch.visited
+	defer func() {
+		h.scratch = scratch{}
+		h.Visited = nil
+	}()
+
 	cmd, malformed := h.scratch.decodeCommand(c)
 	if errors.Is(malformed, wire.ErrUnknownField) {
 		return partition.Result{}, malformed
@@ -144,11 +150,12 @@ func (h *hunt) handle(
 	if err := h.authorize(kind, cmd, t); err != nil {
 		return partition.Result{Err: err}, nil
 	}
+
 	v, err := run(cmd)
 	if err != nil {
-		return partition.Result{Err: err}, nil
+		return partition.Result{Err: err, Steps: h.commandSteps(nil)}, nil
 	}
-	return partition.Result{Body: h.scratch.encodeResult(v)}, nil
+	return partition.Result{Body: h.scratch.encodeResult(v), Steps: h.commandSteps(v)}, nil
 }
 
 // authorize validates cmd and its token.

@@ -110,6 +110,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		}
 		x.Records = append(x.Records, out)
 		size += len(stored.Key) + len(stored.Data)
+		r.count(2 * entrySteps) // the caller walks its fields again, and compresses them
 	}
 	for i := range x.Clues {
 		clue := &x.Clues[i]

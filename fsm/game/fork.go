@@ -3,7 +3,6 @@ package game
 import (
 	"cmp"
 	"errors"
-	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -95,7 +94,7 @@ func (s *checkpointState) restoreNames(names []ClueNames) error {
 // ClueID returns the id or the placeholder of clue i of the hunt.
 func (f *Fork) ClueID(i int) fsm.ClueID { return f.hunt.Rules.Clues[i].ID }
 
-// Advance moves the time forward to now, unless it is already later. It starts at the partition's log time.
+// Advance moves the time forward to now, unless it is already later. It starts at the time of the checkpoint.
 func (f *Fork) Advance(now fsm.Time) { f.now = max(f.now, now) }
 
 // Contains reports whether the team has a record with the kind and key of cmd.
@@ -172,8 +171,11 @@ func (f *Fork) Team() *view.Team {
 }
 
 // Timeline returns all of the team's entries.
-func (f *Fork) Timeline() []view.Entry {
-	return listEntries(f.hunt, f.team, f.valuer(), 0, math.MaxInt)
+func (f *Fork) Timeline() (entries []view.Entry) {
+	for entry := range timelineOf(f.hunt, f.team, f.valuer(), 0, func(int) {}) {
+		entries = append(entries, *entry)
+	}
+	return entries
 }
 
 func (f *Fork) valuer() *index.Valuer {

@@ -21,6 +21,7 @@ func (r Reader) ListGallery(q view.ListGallery) (items []view.Item, _ error) {
 		if q.Team != "" && id != q.Team {
 			return false
 		}
+		r.count(teamSteps + len(t.Items))
 		for i := 0; i < len(t.Items) && len(items) < q.Limit; i++ {
 			it := &t.Items[i]
 			selected := it.Kind == view.KindPhoto && (q.Clue == "" || h.ClueID(it.Clue) == q.Clue)

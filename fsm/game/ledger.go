@@ -160,8 +160,9 @@ func (l *ledger) scoreRecords() []uint32 {
 	return seqs
 }
 
-// seek positions a new ledger of t after n records. It decodes only those that can change the score.
-func (l *ledger) seek(t *state.Team, n uint32) {
+// seek positions a new ledger of t after n records. It decodes only those that can change the score, and returns
+// their number.
+func (l *ledger) seek(t *state.Team, n uint32) (decoded int) {
 	defer l.settle()
 	changes := l.scoreRecords()
 	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only free answers follow
@@ -169,14 +170,16 @@ func (l *ledger) seek(t *state.Team, n uint32) {
 			t = l.valuer.Value(t, fsm.Never)
 		}
 		l.resume(t)
-		return
+		return 0
 	}
 	for _, seq := range changes {
 		if seq > n {
 			break
 		}
 		l.apply(recordAt(t, seq), seq)
+		decoded++
 	}
+	return decoded
 }
 
 // post applies the next record, and sets its effect in its entry.

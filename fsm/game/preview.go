@@ -41,6 +41,10 @@ func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, e
 		if err != nil {
 			return nil, err
 		}
+		for i := range each.Clues {
+			r.countScore(t)
+			r.count(recordSteps * (len(each.Clues[i].Right) + len(each.Clues[i].Rivals)))
+		}
 		list, rejected := previewTeam(h, t, each.Clues, r.logTime())
 		if rejected != nil {
 			return nil, rejected

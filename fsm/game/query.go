@@ -28,11 +28,13 @@ type Query struct {
 	Number    uint16     `cbor:"1,keyasint,omitempty"`
 	Scope     view.Scope `cbor:"2,keyasint,omitempty"`
 	Arguments []byte     `cbor:"3,keyasint,omitempty"`
+
+	steps int `cbor:"-"`
 }
 
 // EncodeQuery returns the input of DecodeQuery.
 func EncodeQuery[R any](scope view.Scope, q view.Query[R]) []byte {
-	return wire.Marshal(Query{uint16(q.Number()), scope, wire.Marshal(q)})
+	return wire.Marshal(Query{Number: uint16(q.Number()), Scope: scope, Arguments: wire.Marshal(q)})
 }
 
 // DecodeQuery returns Internal for a malformed query, which is the fault of a node and not of a client.
@@ -85,5 +87,6 @@ func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	}
 	r := NewReader(m, ref)
 	r.scope = q.Scope
+	r.steps = &q.steps
 	return r, nil
 }

@@ -28,7 +28,7 @@ func FuzzEvaluate(f *testing.F) {
 	scope := view.Scope{Hunt: hunt}
 	for number := range evaluators {
 		for _, arguments := range []map[int]string{{}, {1: "red"}} {
-			f.Add(wire.Marshal(Query{number, scope, wire.Marshal(arguments)}))
+			f.Add(wire.Marshal(Query{Number: number, Scope: scope, Arguments: wire.Marshal(arguments)}))
 		}
 	}
 	f.Add(EncodeQuery(scope, view.ScanGuesses{Team: "red", After: 1, Version: 1}))

@@ -16,6 +16,7 @@ type Reader struct {
 	m     *partition.Machine
 	scope view.Scope
 	hunt  *hunt // nil if the incarnation is not installed
+	steps *int  // of the query, if any; see count
 }
 
 // NewReader returns a Reader of m, which must have been created with NewHunt.

@@ -23,8 +23,10 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 			return true
 		}
 		if q.Filter.Division == "" || t.Division == q.Filter.Division {
+			r.countUnlocks(1)
 			state.ScanTeam(&s, &state.Unlocks{H: &h.Ruleset, T: t}, q.Filter.NotBack, now)
 		}
+		r.count(teamSteps)
 		left--
 		if left <= 0 {
 			s.Next = id
@@ -38,6 +40,7 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ error) {
 	for _, id := range q.Teams {
 		if h, t, err := r.lookup(id, 0); err == nil {
+			r.countUnlocks(1)
 			u := &state.Unlocks{H: &h.Ruleset, T: t}
 			row := reportTeam(u, r.now())
 			if q.WithKeys {

@@ -62,7 +62,10 @@ func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
 		return view.TimeSurvey{}, nil
 	}
 	s := view.TimeSurvey{Log: r.logTime()}
-	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) { s.AddRecorded(t, q.Horizon) })
+	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) {
+		r.count(recordSteps)
+		s.AddRecorded(t, q.Horizon)
+	})
 	s.Future = fsm.Breakpoints(s.Future)
 	for _, t := range []fsm.Time{h.Scoring.Starts, h.Scoring.Ends, h.Scoring.GraceEnds} {
 		s.AddScheduled(t, q.Horizon)

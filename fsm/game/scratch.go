@@ -24,6 +24,9 @@ type scratch struct {
 	decided submitted
 	guesses guessDecoder
 	result  view.Submission
+
+	visited int // teams; see commandSteps
+	records int // that were folded or rewritten
 }
 
 // foldScratch is the temporary memory of one call of Fold, under the same terms.

@@ -75,6 +75,7 @@ func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {
 	if r.hunt == nil {
 		return starts, nil
 	}
+	r.countAllTeams(false)
 	for t := range r.hunt.AllTeams() {
 		if t.AwaitsStart() {
 			starts.Add(view.Starts{Teams: 1, First: t.StartsAt, Last: t.StartsAt})

@@ -136,6 +136,8 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.countUnlocks(1)
+	r.countScore(t)
 	return viewTeam(h, t, r.valuer(), r.logTime(), r.now()), nil
 }
 
@@ -157,8 +159,10 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	var out []view.Team
 	v := r.valuer()
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
+		r.count(teamSteps + (len(id)+len(t.Name)+len(t.Division))/16)
 		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
 			out = append(out, *h.View(t, r.now()))
+			r.countScore(t)
 			v.Revise(&out[len(out)-1], t)
 		}
 		return len(out) < q.Limit

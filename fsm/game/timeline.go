@@ -1,6 +1,7 @@
 package game
 
 import (
+	"iter"
 	"math"
 
 	"cairn/fsm"
@@ -18,23 +19,50 @@ func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
 }
 
 // entries returns up to limit of t's entries that follow position after.
-func (r Reader) entries(t *state.Team, after uint32, limit int) []view.Entry {
-	return listEntries(r.hunt, t, r.valuer(), after, limit)
-}
-
-func listEntries(h *hunt, t *state.Team, v *index.Valuer, after uint32, limit int) (out []view.Entry) {
-	l := newLedger(h, t, v)
-	l.seek(t, after)
-	for i := after; i < uint32(t.Journal.Len()) && len(out) < limit; i++ {
-		rec := mustDecode(t.Journal.At(int(i)))
-		entry := view.Entry{Seq: i + 1, At: rec.at}
-		for _, e := range rec.events {
-			e.describe(h, t, &entry)
+func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entry) {
+	if limit <= 0 {
+		return nil
+	}
+	for entry := range timelineOf(r.hunt, t, r.valuer(), after, r.count) {
+		if out = append(out, *entry); len(out) == limit {
+			break
 		}
-		l.post(rec, &entry)
-		out = append(out, entry)
 	}
 	return out
+}
+
+// digest returns the digest of t's first n entries.
+func (r Reader) digest(t *state.Team, n uint32) (d view.Digest) {
+	for entry := range timelineOf(r.hunt, t, r.valuer(), 0, r.count) {
+		if entry.Seq > n {
+			break
+		}
+		r.count(entrySteps + len(t.Journal.At(int(entry.Seq-1)).Data)/textBytesPerStep)
+		d = d.Append([]view.Entry{*entry})
+	}
+	return d
+}
+
+// timelineOf yields t's entries that follow position after. Each is valid until the next. count receives the
+// steps that it takes to get there.
+func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32, count func(int)) iter.Seq[*view.Entry] {
+	return func(yield func(*view.Entry) bool) {
+		l := newLedger(h, t, v)
+		count(t.Journal.Len()/marksPerStep + recordSteps*l.seek(t, after))
+
+		var entry view.Entry
+		for i := after; i < uint32(t.Journal.Len()); i++ {
+			rec := mustDecode(t.Journal.At(int(i)))
+			entry = view.Entry{Seq: i + 1, At: rec.at}
+			for _, e := range rec.events {
+				e.describe(h, t, &entry)
+			}
+			l.post(rec, &entry)
+			if !yield(&entry) {
+				return
+			}
+		}
+	}
 }
 
 // abbreviate shortens a player's text, so that players cannot make a page of the
@@ -81,7 +109,9 @@ func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 		return view.Tail{}, err
 	}
 	tail := view.Tail{Generation: t.Generation, Epoch: t.Epoch, Len: uint32(t.Journal.Len())}
-	if q.Verify && (q.After > tail.Len || view.Digest(0).Append(r.entries(t, 0, int(q.After))) != q.Digest) {
+	// Only the last page is verified, which covers the earlier ones. Verifying each would take quadratic time.
+	isLast := int64(q.After)+int64(q.Limit) >= int64(tail.Len)
+	if q.Verify && isLast && (q.After > tail.Len || r.digest(t, q.After) != q.Digest) {
 		q.After = 0
 		q.Digest = 0
 	}

@@ -237,7 +237,10 @@ func (d *device) Fresh(ctx context.Context, i int) (screen *clustertest.Screen, 
 		if err != nil {
 			return err
 		}
-		list := play.ListClues(s.Hunt(), team, values)
+		list, err := play.ListClues(ctx, s.Hunt(), team, values)
+		if err != nil {
+			return err
+		}
 		c := teamCopy{Hunt: s.game.Hunts.Get(s.Session), Team: *team, Rounds: list.Rounds, Clues: list.Clues}
 		if c.Notices, err = s.game.Notices.List(ctx, s.Session); err != nil {
 			return err

@@ -205,6 +205,10 @@ func (s *Session) Load(ctx context.Context) error {
 	return s.bind(ctx, s.authorizer.catalog.Get)
 }
 
+// Unload drops the session's hunt until the next Load. A request calls it before it waits for its client, which
+// can take hours. Each request could otherwise keep another old version of a large hunt in memory.
+func (s *Session) Unload() { s.hunt = nil }
+
 // Refresh loads a version of the hunt that includes every acknowledged change.
 func (s *Session) Refresh(ctx context.Context) error { return s.bind(ctx, s.authorizer.catalog.Fresh) }
 

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
+	"time"
 
 	"golang.org/x/sync/singleflight"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/internal/atrest"
@@ -26,6 +29,13 @@ const (
 	maxCachedHuntBytes = 128 << 20
 )
 
+// A hunt that was evicted is compiled again by its next request. One organizer's large hunts can evict each other,
+// so that every guess would do that. Each tenant therefore has a quota for it: an eighth of a core.
+const (
+	recompileWindow = 30 * time.Second
+	recompileQuota  = int(recompileWindow / 8 / admission.RequestWork)
+)
+
 // huntCache holds the newest compiled version of recently used hunts. Every
 // submission needs one, and compiling takes milliseconds.
 type huntCache struct {
@@ -37,6 +47,10 @@ type huntCache struct {
 	// a list does not evict the hunts that are being played.
 	summaries *cache.LRU[[32]byte, *Summary] // by document hash
 	parsing   chan struct{}                  // semaphore: documents are large, so lists parse one at a time
+	public    *publicIndex
+
+	compiled   sync.Map               // the last version that was compiled, by fsm.Incarnation
+	recompiles *admission.RateLimiter // by tenant
 }
 
 func newHuntCache(cipher *atrest.Cipher) *huntCache {
@@ -46,6 +60,9 @@ func newHuntCache(cipher *atrest.Cipher) *huntCache {
 		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
 		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, func(s *Summary) int { return s.memory }),
 		parsing:   make(chan struct{}, 1),
+		public:    newPublicIndex(),
+
+		recompiles: admission.NewRateLimiter(recompileQuota, recompileWindow),
 	}
 }
 
@@ -68,16 +85,35 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 			return nil, err
 		}
 		h, err := compile(entry, raw)
-		if err == nil {
-			c.put(h)
+		if err != nil {
+			return nil, err
 		}
-		return h, err
+		c.put(h)
+		// The first compilation of a version is paid for by the request that has made it.
+		if last, _ := c.compiled.Swap(entry.Incarnation, entry.Version); last == entry.Version {
+			c.recompiles.Quota(entry.Tenant()).Spend(h.work)
+		}
+		return h, nil
 	})
 	if err != nil {
 		// Not %w: a stored document that fails to parse is this node's fault, not the client's.
 		return nil, fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
 	}
 	return v.(*Hunt), nil
+}
+
+// admit returns Overloaded if a hunt would have to be compiled again, and its tenant has used up its quota for that.
+func (c *huntCache) admit(entry controller.Hunt) error {
+	if last, _ := c.compiled.Load(entry.Incarnation); last != entry.Version {
+		return nil
+	}
+	if debt := c.recompiles.Quota(entry.Tenant()).Debt(); debt > 0 {
+		return &fsm.Error{
+			Kind: fsm.Overloaded, After: debt,
+			Msg: "this organizer's hunts are too large for the node to keep all of them ready; retry later",
+		}
+	}
+	return nil
 }
 
 func (c *huntCache) cached(entry controller.Hunt) *Hunt {
@@ -100,12 +136,20 @@ func (c *huntCache) dropDeleted(st *controller.State) {
 		_, exists := st.HuntByIncarnation(inc)
 		return !exists
 	})
+	for inc := range c.compiled.Range {
+		if _, exists := st.HuntByIncarnation(inc.(fsm.Incarnation)); !exists {
+			c.compiled.Delete(inc)
+		}
+	}
 }
 
-// Summary returns a hunt's summary without compiling it.
+// Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
 func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
 	if s, ok := c.cache.summaries.Get(entry.Hash); ok {
 		return s, nil
+	}
+	if h := c.cache.cached(entry); h != nil {
+		return h.Summary, nil
 	}
 	select {
 	case c.cache.parsing <- struct{}{}:
@@ -120,6 +164,7 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 	if err != nil {
 		return nil, err
 	}
+	admission.Spend(ctx, document.ReadWork(raw))
 	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err

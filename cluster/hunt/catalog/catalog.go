@@ -60,12 +60,19 @@ func (c *Catalog) Fresh(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 	return c.Get(ctx, id)
 }
 
-// Load returns the current version of a hunt. An incarnation of 0 matches any.
+// Load returns the current version of a hunt. An incarnation of 0 matches any. It is Overloaded
+// beyond recompileQuota.
 func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	for synced := false; ; synced = true {
 		st := c.meta.State()
 		entry, ok := st.Hunt(ref.ID)
 		if ok && (ref.Incarnation == 0 || entry.Incarnation == ref.Incarnation) {
+			if h := c.cache.cached(entry); h != nil {
+				return h, nil
+			}
+			if err := c.cache.admit(entry); err != nil {
+				return nil, err
+			}
 			return c.Compile(st, entry)
 		}
 		if synced || ok && entry.Incarnation > ref.Incarnation {

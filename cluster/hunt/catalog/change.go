@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
@@ -200,6 +201,7 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 // leader supplies the rules, in PrepareInstall. It returns h even if a later
 // version exists, so that the caller cannot overwrite a version it has not read.
 func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
+	c.chargeVersion(ctx, h)
 	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
 	if command.Unconfirmed(err) {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
@@ -209,6 +211,21 @@ func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
 		return nil, err
 	}
 	return h, nil
+}
+
+// chargeVersion charges the caller for a new version of a hunt, which the nodes compile, and under which the
+// partitions score every team again.
+func (c *Catalog) chargeVersion(ctx context.Context, h *Hunt) {
+	admission.Spend(ctx, h.work)
+
+	// An installation is a broadcast, whose results do not come back. Its work follows from the teams' storage.
+	const storedByteWork admission.Work = 2 * time.Nanosecond
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	usages, _, _ := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetUsage{})
+	for _, usage := range usages { // there are none if a partition does not respond, and nothing is charged then
+		admission.Spend(ctx, storedByteWork*admission.Work(usage.Used))
+	}
 }
 
 // Delete deletes a hunt and all of its teams.

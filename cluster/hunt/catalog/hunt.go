@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
@@ -27,8 +28,9 @@ type Hunt struct {
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
 	Matcher *match.Matcher
-	Rules   []byte // encoded rules.Rules
-	memory  int    // see compiledMemory
+	Rules   []byte         // encoded rules.Rules
+	memory  int            // see compiledMemory
+	work    admission.Work // of compiling it
 
 	variants *variants[*Hunt]          // shared by all of them; nil unless the hunt has several languages
 	replies  map[document.Reply]string // nil in the default language
@@ -78,9 +80,9 @@ func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
 
 // IsPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
 // enters the teams before checking the settings.
-func IsPublic(entry *controller.Hunt, sum *Summary) bool {
-	return sum.Public && !IsDraft(entry) && !entry.Restoring
-}
+func IsPublic(entry *controller.Hunt, sum *Summary) bool { return sum.Public && mayBePublic(entry) }
+
+func mayBePublic(entry *controller.Hunt) bool { return !IsDraft(entry) && !entry.Restoring }
 
 // IsDraft reports whether a hunt is a draft.
 func IsDraft(entry *controller.Hunt) bool {
@@ -125,6 +127,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	h := &Hunt{
 		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,
 		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw),
+		work: document.ReadWork(raw),
 	}
 	h.variants = newVariants(doc.Languages, h, h.translate)
 	return h, nil

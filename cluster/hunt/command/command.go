@@ -3,6 +3,7 @@ package command
 
 import (
 	"context"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -11,13 +12,24 @@ import (
 	"cairn/fsm/partition"
 )
 
+// proposalWork is for a command that is proposed on its own.
+const proposalWork admission.Work = 25 * time.Microsecond
+
+// Work returns the work of a command or a query that has taken some of game.Query.Steps, and has this result.
+func Work(steps int, result []byte) admission.Work {
+	const perStep = 50 * time.Nanosecond
+	const perByte = 40 * time.Nanosecond // to build, encode and decode the result, and to convert it for the client
+	return perStep*admission.Work(steps) + perByte*admission.Work(len(result))
+}
+
 // Propose commits a command and decodes its result.
 func Propose[T any](
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (result *T, replayed bool, err error) {
 	res, err := e.Propose(ctx, Encode(class, cmd))
+	admission.Spend(ctx, proposalWork+Work(res.Steps, res.Body))
 	if err == nil {
-		result, err = Result[T](&res)
+		result, err = decode[T](res.Body)
 	}
 	return result, err == nil && res.Replayed, err
 }
@@ -29,12 +41,17 @@ func Encode(class admission.Class, cmd game.Command) *partition.Command {
 	return encoded
 }
 
-// Result returns the value or the error of a command's result.
-func Result[T any](res *partition.Result) (*T, error) {
+// Result returns the value or the error of a result of engine.Engine.ProposeAll, and charges for its work.
+func Result[T any](ctx context.Context, res *partition.Result) (*T, error) {
+	admission.Spend(ctx, Work(res.Steps, res.Body))
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	result, err := game.DecodeResult[T](res.Body)
+	return decode[T](res.Body)
+}
+
+func decode[T any](body []byte) (*T, error) {
+	result, err := game.DecodeResult[T](body)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
 	}

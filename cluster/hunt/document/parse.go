@@ -3,12 +3,15 @@ package document
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -50,6 +53,27 @@ func ParseStored(data []byte) (*Document, error) {
 	return d, nil
 }
 
+// IsStoredPublic returns the field Public of a result of [Document.Stored], in a fraction of the time of parsing it.
+func IsStoredPublic(data []byte) bool {
+	var settings struct {
+		Public bool `json:"public"`
+	}
+	return json.Unmarshal(data, &settings) == nil && settings.Public
+}
+
+// ReadWork estimates the work of parsing and compiling a stored document. Short values cost far more than their
+// text, and each ends with a comma or a line break.
+func ReadWork(data []byte) admission.Work {
+	const perByte, perValue = 25 * time.Nanosecond, 4 * time.Microsecond
+	const perDocument = 500 * time.Microsecond // to set up the compressor of its rules
+	values := min(bytes.Count(data, []byte(","))+bytes.Count(data, []byte("\n")), MaxValues)
+	return perDocument + perByte*admission.Work(len(data)) + perValue*admission.Work(values)
+}
+
+// checksPerRead is how many times its ReadWork a client's document costs. It is also checked for warnings,
+// written, read back and compressed.
+const checksPerRead = 4
+
 // errInterrupted replaces the error of a context, which would mean that the outcome is unknown.
 var errInterrupted = fsm.Errorf(fsm.Unavailable,
 	"the hunt could not be checked in time; repeat the request with a longer timeout, or simplify the hunt")
@@ -78,6 +102,7 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	if !utf8.Valid(data) {
 		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
 	}
+	admission.Spend(ctx, checksPerRead*ReadWork(data))
 	root, problem := syntax(ctx, data)
 	if ctx.Err() != nil {
 		return nil, errInterrupted

@@ -66,6 +66,18 @@ func (c *Clue) Personalize(text string, team fsm.TeamID) string {
 	return text
 }
 
+// PersonalizedSize returns about the bytes that TeamContent copies for each team.
+func (c *Clue) PersonalizedSize() int {
+	if c.Secret == "" {
+		return 0
+	}
+	size := len(c.Prompt) + len(c.After) + len(c.Solution)
+	for i := range c.Hints {
+		size += len(c.Hints[i].Text)
+	}
+	return size
+}
+
 // TeamContent is ClueContent with the placeholders replaced.
 func (d *Document) TeamContent(c *Clue, team fsm.TeamID) content.Clue {
 	out := d.ClueContent(c)

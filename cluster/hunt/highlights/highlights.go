@@ -61,7 +61,7 @@ func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen,
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
-	general, err := s.generalNotices(session.Ref())
+	general, err := s.generalNotices(ctx, session.Ref())
 	if err != nil {
 		return nil, err
 	}
@@ -102,10 +102,10 @@ func seesSlideshow(session *access.Session) bool {
 	return session.Hunt().Document.Photos.Slideshow && atVenue(session)
 }
 
-func (s *Service) generalNotices(ref fsm.HuntRef) (list []notices.Notice, _ error) {
+func (s *Service) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []notices.Notice, _ error) {
 	stored := s.engine.Metadata().State().Notices(ref.Incarnation)
 	for i := len(stored) - 1; i >= 0 && len(list) < maxNotices; i-- {
-		n, err := notices.Decode(stored, i)
+		n, err := notices.Decode(ctx, stored, i)
 		if err != nil {
 			return nil, err
 		}

@@ -2,17 +2,23 @@ package hunts
 
 import (
 	"context"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 )
 
+// textByteWork is for a byte of a table of texts. Most of it is the search for spreadsheet formulas.
+const textByteWork admission.Work = 150 * time.Nanosecond
+
 // ExportTexts returns the hunt's texts as CSV; see document.Document.ExportTexts. It needs access.Organize.
-func (s *Service) ExportTexts(session *access.Session) ([]byte, error) {
+func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]byte, error) {
 	if err := session.Require(access.Organize); err != nil {
 		return nil, err
 	}
+	admission.Spend(ctx, textByteWork*admission.Work(len(session.Hunt().JSON)))
 	return session.Hunt().Document.ExportTexts()
 }
 
@@ -24,6 +30,7 @@ func (s *Service) ImportTexts(
 	if err := session.Require(access.Organize); err != nil {
 		return nil, 0, err
 	}
+	admission.Spend(ctx, document.ReadWork(session.Hunt().JSON)+textByteWork*admission.Work(len(file)))
 	result, err = session.Hunt().Document.ImportTexts(ctx, file)
 	if err != nil || result.Changed == 0 {
 		return result, session.Version(), err

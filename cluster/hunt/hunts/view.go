@@ -2,7 +2,9 @@ package hunts
 
 import (
 	"context"
+	"iter"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
@@ -83,31 +85,48 @@ func (s *Service) List(
 	} else if err := meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
 	}
+
 	st := meta.State()
+	candidates, err := s.candidates(ctx, session.Who(), st, after)
+	if err != nil {
+		return nil, false, errListTimeout
+	}
 	size := 0
-	for _, entry := range st.Hunts() {
-		if entry.ID <= after {
-			continue
+	for entry := range candidates {
+		// Parsing large documents can use up the caller's quota, and the page then ends early too.
+		if len(page) == limit || size > maxListBytes || len(page) > 0 && admission.Debt(ctx) > 0 {
+			return page, true, nil
 		}
 		sum, err := s.catalog.Summary(ctx, st, entry)
 		if ctx.Err() != nil {
-			return nil, false, fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
+			return nil, false, errListTimeout
 		}
 		if err != nil { // one unreadable hunt must not hide the others
 			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
 			continue
 		}
-		if !catalog.IsPublic(&entry, sum) && !session.Who().Can(access.Read, entry.ID, "") {
-			continue
+		if catalog.IsPublic(&entry, sum) || session.Who().Can(access.Read, entry.ID, "") {
+			sum = sum.In(session.Language())
+			page = append(page, s.view(session, &entry, sum))
+			size += sum.Size()
 		}
-		if len(page) == limit || size > maxListBytes {
-			return page, true, nil
-		}
-		sum = sum.In(session.Language())
-		page = append(page, s.view(session, &entry, sum))
-		size += sum.Size()
 	}
 	return page, false, nil
+}
+
+var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
+
+// candidates yields the hunts that a caller may see, without visiting the others.
+func (s *Service) candidates(
+	ctx context.Context, who *access.Principal, st *controller.State, after fsm.HuntID,
+) (iter.Seq[controller.Hunt], error) {
+	switch {
+	case who == nil:
+		return s.catalog.PublicHunts(ctx, st, after, "")
+	case who.Hunt.ID != "":
+		return s.catalog.PublicHunts(ctx, st, after, who.Hunt.ID)
+	}
+	return st.HuntsAfter(after), nil // an admin, or an organizer of all hunts
 }
 
 // view hides what the caller may not see: the reason, and rounds that are locked at the start.

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
@@ -383,6 +384,7 @@ func (m metadata) Propose(ctx context.Context, cmd controller.Command) (controll
 	if err := m.e.Begin(ctx, typeName(controller.Unwrap(cmd))); err != nil {
 		return controller.Result{}, err
 	}
+	admission.Spend(ctx, engine.MetadataWork)
 	return m.e.applyController(cmd)
 }
 

@@ -22,7 +22,9 @@ type subscriber struct {
 }
 
 // Subscribe implements engine.Engine. Calls and Fault know its reads as "Feed".
-func (e *Engine) Subscribe(only partition.Tags, handle func(context.Context, engine.Changes) error) engine.Subscription {
+func (e *Engine) Subscribe(
+	only partition.Tags, handle func(context.Context, engine.Changes) error,
+) engine.Subscription {
 	s := &subscriber{e: e, only: only, handle: handle, topics: map[engine.Topic]bool{}}
 	e.update(func() { e.subscribers = append(e.subscribers, s) })
 	return s

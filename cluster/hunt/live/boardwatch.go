@@ -1,12 +1,21 @@
 package live
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+)
+
+// The cost of a row that a stream watches.
+const (
+	perWatchedRow                 = 64 // bytes, while it is compared with later ones
+	watchedRowWork admission.Work = 200 * time.Nanosecond
 )
 
 // Watch selects the first rows of a leaderboard, including teams without a solve.
@@ -43,7 +52,7 @@ func (s *StateStream) Watch(w Watch) {
 	s.mailbox.wake()
 }
 
-func (s *StateStream) pollBoard(sink StateSink) error {
+func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 	b := &s.board
 	if w := b.request.Swap(nil); w != nil {
 		b.watch = *w
@@ -70,6 +79,7 @@ func (s *StateStream) pollBoard(sink StateSink) error {
 		c.Page = head.Page(s.session, standings.BoardQuery{Division: c.Division, Limit: c.Size, Unlisted: true})
 		changed := c.diff(b.sent)
 		s.pause(len(c.Page.Rows))
+		admission.Spend(ctx, watchedRowWork*admission.Work(len(c.Page.Rows)))
 		b.sent = c
 		if changed || recovered {
 			b.outdated = false

@@ -52,7 +52,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 		if c.sent.Bit(c.examined) == 1 {
 			continue
 		}
-		n, err := notices.Decode(stored, c.examined)
+		n, err := notices.Decode(ctx, stored, c.examined)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 		if !slices.Contains(clues, w.clue) {
 			return false
 		}
-		n, _ := notices.Decode(stored, w.index) // it was decoded above
+		n, _ := notices.Decode(ctx, stored, w.index) // it was decoded above
 		deliver(n)
 		return true
 	})

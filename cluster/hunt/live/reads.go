@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -13,10 +14,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
-
-// pausePerEntry is the pause after a read of a team, for each entry of its timeline. A partition needs about a
-// tenth of that to verify one, so no number of streams lets a team occupy it.
-const pausePerEntry = 20 * time.Microsecond
 
 var errNotInstalled = fsm.Errorf(fsm.Unavailable, "the team's partition does not have the hunt's latest version yet")
 
@@ -35,9 +32,9 @@ type teamRead struct {
 // sharedReads makes the reads of one team's streams, one at a time. The streams usually need the same at the
 // same moment, so they share the result.
 type sharedReads struct {
-	lock chan struct{} // capacity 1
-	last *teamRead
-	next time.Time // the earliest start of another
+	lock    chan struct{} // capacity 1
+	waiting atomic.Int32  // callers of get
+	last    *teamRead     // nil unless one of them may use it
 }
 
 // get returns the result of a linearizable read that began after the call.
@@ -47,17 +44,27 @@ func (s *sharedReads) get(
 	called := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
+
+	s.waiting.Add(1)
 	select {
 	case s.lock <- struct{}{}:
-		defer func() { <-s.lock }()
 	case <-ctx.Done():
+		s.waiting.Add(-1)
 		return nil, ctx.Err()
 	}
+	defer func() {
+		if s.waiting.Add(-1) == 0 {
+			s.last = nil
+		}
+		<-s.lock
+	}()
+
 	if r := s.last; r != nil && r.began.After(called) && r.want == want && r.generation == session.Generation() &&
 		r.hunt.Version >= session.Version() {
 		return r, nil
 	}
-	if !delay.Sleep(ctx, time.Until(s.next)) {
+	// The reads ahead of this one may have used up the team's quota.
+	if !delay.Sleep(ctx, admission.Debt(ctx)) {
 		return nil, ctx.Err()
 	}
 	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
@@ -70,7 +77,6 @@ func (s *sharedReads) get(
 		return nil, err
 	}
 	r.hunt = session.Hunt()
-	s.next = time.Now().Add(pausePerEntry * time.Duration(r.tail.Len))
 	if r.tail.Team.Version != r.hunt.Version { // a clue that is now locked would be shown with its new text
 		return nil, errNotInstalled
 	}

@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -133,12 +132,21 @@ func (s *state) nextChange() fsm.Time {
 	return next
 }
 
-// diff sets the changes from old, which may be nil, to s, whose clues are given. It leaves out Notices.
-func (s *state) diff(c *Changes, old *state, clues *content.ClueList) {
-	before := new(content.ClueList)
-	if old != nil {
-		before = play.ListClues(old.hunt, old.team, old.values)
+// size estimates the bytes of s, without its hunt and its values, which are shared.
+func (s *state) size() (bytes int) {
+	const perClue, perHint, perGuess = 256, 96, 128
+	for i := range s.team.Clues {
+		c := &s.team.Clues[i]
+		bytes += perClue + perHint*len(c.Hints)
+		for _, g := range c.Accepted {
+			bytes += perGuess + len(g.Answer) + len(g.Player)
+		}
 	}
+	return bytes + perClue/4*len(s.team.Offers()) + 8*len(s.notices)
+}
+
+// diff sets the changes from old, which may be nil, to s. before and clues are their clues. It leaves out Notices.
+func (s *state) diff(c *Changes, old *state, before, clues *content.ClueList) {
 	c.Team = s.team
 	if old == nil || !reflect.DeepEqual(old.view, s.view) {
 		c.Hunt = s.view

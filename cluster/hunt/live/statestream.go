@@ -5,11 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/play"
@@ -112,8 +114,22 @@ func (s *StateStream) Close() {
 	s.hub.leave(&s.subscriber)
 }
 
-// Poll sends the pending changes to sink. It repeats a read that has no result later, by itself. Its errors
-// are those of Stream.Poll and of the sink.
+// Size estimates the bytes that the stream holds between two calls of Poll.
+func (s *StateStream) Size() int {
+	const perNotice = 64
+	size := perNotice * len(s.addressed)
+	if s.state != nil {
+		size += s.state.size()
+	}
+	if s.board.sent != nil {
+		size += perWatchedRow * s.board.watch.Size
+	}
+	return size
+}
+
+// Poll sends the pending changes to sink. It repeats a read that has no result later, by itself. It charges
+// its work to the account of ctx, and reserves the memory of the changes there, which the caller must release
+// once they are sent. Its errors are those of Stream.Poll and of the sink, and Overloaded.
 func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	if !s.subscribed {
 		// The first gap of the topic would otherwise cause a second read.
@@ -122,7 +138,8 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref, Team: s.session.Team()})
 		s.subscribed = true
 	}
-	if wait := time.Until(s.resumeAt); wait > 0 {
+	// A team that has used up its quota gets its changes later, and several at once.
+	if wait := max(time.Until(s.resumeAt), admission.Debt(ctx)); wait > 0 {
 		s.timer.Reset(wait)
 		return s.mailbox.failure()
 	}
@@ -140,7 +157,7 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	if s.state == nil { // the token may not have been checked
 		return nil
 	}
-	return s.pollBoard(sink)
+	return s.pollBoard(ctx, sink)
 }
 
 func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink) error {
@@ -153,10 +170,10 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 		case len(entries) > 0:
 			tail := &view.Tail{Team: s.hub.teams.Present(s.session, d.team), Entries: entries}
 			tail.Digest = s.sent.digest.Append(entries)
-			return s.send(&teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}, sink)
+			return s.send(ctx, &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}, sink)
 		case s.examined < len(s.hub.meta.State().Notices(s.hunt.ref.Incarnation)):
 			tail := &view.Tail{Team: s.state.team, Digest: s.sent.digest}
-			return s.send(&teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: s.state.at}, sink)
+			return s.send(ctx, &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: s.state.at}, sink)
 		}
 	}
 	if !s.dirty || time.Now().Before(s.retryAt) {
@@ -173,7 +190,7 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 	s.failures = 0
 	s.readAt = r.began
 	s.retryAt = time.Time{}
-	return s.send(r, sink)
+	return s.send(ctx, r, sink)
 }
 
 // isOutdated reports whether the state may have changed without an entry in the timeline.
@@ -235,8 +252,11 @@ func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
 		view.TailRange{After: s.sent.length, Limit: catchUpPage, Verify: true, Digest: s.sent.digest})
 }
 
+// entrySize is about the bytes of an entry of a timeline, as it was read and as it is sent.
+const entrySize = 768
+
 // send passes the differences between r and the client's copy to sink.
-func (s *StateStream) send(r *teamRead, sink StateSink) error {
+func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) error {
 	s.session.SetHunt(r.hunt)
 	c := &Changes{Timeline: r.tail.Entries, Notices: func(func(*notices.Notice) bool) {}}
 	last := s.sent
@@ -253,16 +273,23 @@ func (s *StateStream) send(r *teamRead, sink StateSink) error {
 		s.sent.rest = 0
 		c.More = true
 		c.Version = s.sent.String()
+		if err := admission.Reserve(ctx, entrySize*len(c.Timeline)); err != nil {
+			return err
+		}
 		return sink.State(c)
 	}
+
 	hunt := s.session.Hunt() // r may have been read for a phone with another language
 	next := &state{hunt: hunt, view: s.hub.views.Get(s.session), team: r.tail.Team, values: r.values, at: r.at}
-	if err := s.findNotices(next); err != nil {
+	if err := s.findNotices(ctx, next); err != nil {
 		return err
 	}
 	old := s.state
 	s.state = next
-	clues := play.ListClues(next.hunt, next.team, next.values)
+	clues, err := play.ListClues(ctx, next.hunt, next.team, next.values)
+	if err != nil {
+		return err
+	}
 	s.pause(len(clues.Clues))
 	s.sent.hunt = next.hunt.Version
 	s.sent.notice = slices.Max(append([]int{0}, next.notices...))
@@ -270,11 +297,23 @@ func (s *StateStream) send(r *teamRead, sink StateSink) error {
 	if s.sent == last && old != nil {
 		return nil
 	}
+
 	c.Version = s.sent.String()
 	if s.sent.rest != last.rest {
-		next.diff(c, old, clues)
+		before := new(content.ClueList)
+		if old != nil {
+			if before, err = play.ListClues(ctx, old.hunt, old.team, old.values); err != nil {
+				return err
+			}
+		}
+		next.diff(c, old, before, clues)
 	}
-	if err := s.addNotices(c, old); err != nil {
+	if err := s.addNotices(ctx, c, old); err != nil {
+		return err
+	}
+
+	size := next.size() + play.ListSize(next.hunt, next.team) + entrySize*len(c.Timeline)
+	if err := admission.Reserve(ctx, size); err != nil {
 		return err
 	}
 	return sink.State(c)
@@ -287,9 +326,9 @@ func (s *StateStream) pause(items int) {
 }
 
 // findNotices sets the notices of a state.
-func (s *StateStream) findNotices(next *state) error {
+func (s *StateStream) findNotices(ctx context.Context, next *state) error {
 	for stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation); s.examined < len(stored); s.examined++ {
-		n, err := notices.Decode(stored, s.examined)
+		n, err := notices.Decode(ctx, stored, s.examined)
 		if err != nil {
 			return err
 		}
@@ -306,17 +345,19 @@ func (s *StateStream) findNotices(next *state) error {
 }
 
 // addNotices adds those of c.NoticeIDs that old lacks.
-func (s *StateStream) addNotices(c *Changes, old *state) error {
+func (s *StateStream) addNotices(ctx context.Context, c *Changes, old *state) error {
 	stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation)
 	if len(stored) < s.examined {
 		return catalog.Deleted(s.hunt.ref.ID)
 	}
 	c.Notices = func(yield func(*notices.Notice) bool) {
 		for _, id := range c.NoticeIDs {
-			if old != nil && slices.Contains(old.notices, id) {
-				continue
+			if old != nil {
+				if _, known := slices.BinarySearch(old.notices, id); known {
+					continue
+				}
 			}
-			n, _ := notices.Decode(stored, id-1) // findNotices has decoded it
+			n, _ := notices.Decode(ctx, stored, id-1) // findNotices has decoded it
 			if !yield(notices.Redact(s.session, n)) {
 				return
 			}

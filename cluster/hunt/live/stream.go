@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/internal/cache"
@@ -25,8 +26,9 @@ const (
 	// subscribeWait is how long an organizer's new stream waits for the node's
 	// subscription. A partition that it reaches later causes a reset.
 	subscribeWait = 2 * time.Second
-	// catchUpPage is how many entries a stream that is behind reads at a time.
-	catchUpPage = 256
+	// catchUpPage is how many entries a StateStream that is behind reads at a time. A Stream reserves no memory
+	// for them, and reads fewer.
+	catchUpPage, streamPage = 256, 64
 )
 
 // Sink receives the events of a Stream. The arguments must not be modified.
@@ -178,6 +180,19 @@ func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
 	return &tails[0], nil
 }
 
+// Size estimates the most bytes that the stream holds while its client does not read.
+func (s *Stream) Size() int {
+	// A mailbox fills again while the stream sends what it has taken. The entries themselves are shared.
+	const perPending = 2 * 48
+	switch {
+	case s.session.Judges():
+		return perPending * maxStaffBacklog
+	case s.team != nil:
+		return entrySize / 2 * streamPage
+	}
+	return 0
+}
+
 // Close releases the stream.
 func (s *Stream) Close() {
 	s.notices.stop()
@@ -273,7 +288,12 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 	if s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
 		return nil
 	}
-	tail, err := s.readTail(ctx, catchUpPage)
+	if debt := admission.Debt(ctx); debt > 0 {
+		s.retryAt = time.Now().Add(debt)
+		time.AfterFunc(debt, s.mailbox.wake)
+		return nil
+	}
+	tail, err := s.readTail(ctx, streamPage)
 	if fsm.KindOf(err) == fsm.Overloaded { // ending the stream would add a reconnection to the load
 		wait := time.Second + rand.N(time.Second)
 		s.retryAt = time.Now().Add(wait)

@@ -39,6 +39,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	} else if closed != nil {
 		return b, closed
 	}
+	session.Unload() // Upload has made a copy
 	body, mediaType, err := sniff(u, MaxPhoto,
 		fsm.Errorf(fsm.TooLarge, "a photo or video may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
 	switch {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
@@ -54,7 +56,10 @@ type Notice struct {
 }
 
 // Decode decodes stored[i]. An unknown field is an error, because it may restrict the audience.
-func Decode(stored []controller.Notice, i int) (*Notice, error) {
+func Decode(ctx context.Context, stored []controller.Notice, i int) (*Notice, error) {
+	const perNotice, perByte = 2 * time.Microsecond, 8 * time.Nanosecond
+	admission.Spend(ctx, perNotice+perByte*admission.Work(len(stored[i].Body)))
+
 	n := &Notice{ID: i + 1, At: stored[i].At}
 	if err := wire.UnmarshalStrict(stored[i].Body, n); err != nil {
 		return nil, fmt.Errorf("decode notice %d: %w", i+1, err)
@@ -63,6 +68,15 @@ func Decode(stored []controller.Notice, i int) (*Notice, error) {
 		n.Teams = nil
 	}
 	return n, nil
+}
+
+// Size estimates the bytes of notices once they are decoded.
+func Size(stored []controller.Notice) (bytes int) {
+	const perNotice = 96
+	for i := range stored {
+		bytes += perNotice + len(stored[i].Body)
+	}
+	return bytes
 }
 
 // clean validates the fields and sorts the teams.
@@ -122,7 +136,7 @@ func (s *Service) Send(
 	if i < 0 {
 		return nil, false, catalog.Deleted(session.Ref().ID)
 	}
-	sent, err = Decode(stored, i)
+	sent, err = Decode(ctx, stored, i)
 	return sent, res.Created, err
 }
 
@@ -157,10 +171,13 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 		}
 	}
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
+	if err := admission.Reserve(ctx, Size(stored)); err != nil {
+		return nil, err
+	}
 	var list []Notice
 	var team *view.Team
 	for i := range stored {
-		n, err := Decode(stored, i)
+		n, err := Decode(ctx, stored, i)
 		if err != nil {
 			return nil, err
 		}

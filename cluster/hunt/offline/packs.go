@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
@@ -58,6 +59,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	var packErr error
 	err = s.packing.run(ctx, session.Holder(), func() time.Duration {
 		p.Data, media, packErr = c.prepared.Pack(t)
+		admission.Spend(ctx, time.Duration(len(p.Data))*packByteCost)
 		return time.Duration(len(p.Data)) * packByteCost
 	})
 	if err := cmp.Or(err, packErr); err != nil {
@@ -100,7 +102,10 @@ func (s *Service) Checkpoint(ctx context.Context, session *access.Session) (*Che
 	if err != nil {
 		return nil, err
 	}
-	shown := play.ListClues(h, s.teams.Present(session, state.Team), values)
+	shown, err := play.ListClues(ctx, h, s.teams.Present(session, state.Team), values)
+	if err != nil {
+		return nil, err
+	}
 	data := c.prepared.Checkpoint(state.Team, pack.State{Game: state, Shown: shown, Closed: play.Closed(h, state.Team)})
 	return &Checkpoint{Pack: c.id(state.Team), Data: data}, nil
 }

@@ -3,7 +3,9 @@ package play
 import (
 	"context"
 	"slices"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
@@ -23,7 +25,7 @@ func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.C
 	if err != nil {
 		return nil, err
 	}
-	return ListClues(session.Hunt(), t, values), nil
+	return ListClues(ctx, session.Hunt(), t, values)
 }
 
 // ShowsFile reports whether the result of Clues links to a media id in any language.
@@ -33,8 +35,23 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 		return false, err
 	}
 	h := session.Hunt()
-	shows := func(language string) bool { return ListClues(h.In(language), t, values).RefersTo(id) }
-	return shows("") || slices.ContainsFunc(h.Document.Languages, shows), nil
+	chargeSearch(ctx, h)
+	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
+		list, err := ListClues(ctx, h.In(language), t, values)
+		if err != nil {
+			return false, err
+		}
+		if list.RefersTo(id) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// chargeSearch charges for searching the texts of a hunt, in all of its languages.
+func chargeSearch(ctx context.Context, h *catalog.Hunt) {
+	const bytesPerNanosecond = 2
+	admission.Spend(ctx, admission.Work(len(h.JSON)/bytesPerNanosecond))
 }
 
 // readTeam returns the arguments of ListClues.
@@ -56,8 +73,31 @@ func (s *Service) readTeam(
 	return t, values, nil
 }
 
-// ListClues adds texts and values to the clues of a team that teams.Service has returned.
-func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content.ClueList {
+// listByteWork is the work of building a byte of a content.ClueList, and of comparing it with an earlier one.
+const listByteWork admission.Work = 4 * time.Nanosecond
+
+// ListSize estimates the bytes of a result of ListClues. Most texts are shared with the hunt, and do not count.
+func ListSize(h *catalog.Hunt, t *view.Team) (bytes int) {
+	const perClue, perHint, perRound = 768, 160, 96
+	for i := range t.Clues {
+		if c := h.Document.Clue(t.Clues[i].ID); c != nil {
+			bytes += perClue + perHint*len(c.Hints) + perHint/4*(len(c.Choices)+len(c.Files)) + c.PersonalizedSize()
+		}
+	}
+	return bytes + perClue/8*len(t.Offers()) + perRound*len(h.Document.Rounds)
+}
+
+// ListClues adds texts and values to the clues of a team that teams.Service has returned. It charges the caller
+// for that and reserves the list's memory, or returns Overloaded.
+func ListClues(
+	ctx context.Context, h *catalog.Hunt, t *view.Team, values *standings.Values,
+) (*content.ClueList, error) {
+	size := ListSize(h, t)
+	if err := admission.Reserve(ctx, size); err != nil {
+		return nil, err
+	}
+	admission.Spend(ctx, listByteWork*admission.Work(size))
+
 	texts := h.Document.Content()
 	texts.Closed = Closed(h, t)
 	list := texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
@@ -78,7 +118,7 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *content
 			})
 		}
 	}
-	return list
+	return list, nil
 }
 
 // Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer

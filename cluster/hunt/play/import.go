@@ -85,7 +85,7 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 	results := im.service.engine.ProposeAll(ctx, cmds)
 	for _, l := range lines {
 		if l.Err == nil {
-			l.Result, l.Err = command.Result[view.Submission](&results[0])
+			l.Result, l.Err = command.Result[view.Submission](ctx, &results[0])
 			results = results[1:]
 		}
 		if l.Err == nil { // pending prizes are settled in the background, in the order of time

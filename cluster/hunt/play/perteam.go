@@ -24,10 +24,15 @@ func (s *Service) FileReplacements(
 		return nil, err
 	}
 	h := session.Hunt()
+	chargeSearch(ctx, h)
 	var selected *document.Clue
 	selectedUnsolved := false
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
-		for _, shown := range ListClues(h.In(language), t, values).Clues {
+		list, err := ListClues(ctx, h.In(language), t, values)
+		if err != nil {
+			return nil, err
+		}
+		for _, shown := range list.Clues {
 			clue := h.Document.Clue(shown.ID)
 			switch {
 			case clue.PerTeam() == nil || !shown.RefersTo(id):

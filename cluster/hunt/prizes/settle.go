@@ -156,7 +156,7 @@ func (o owner) recordClaim(
 	}
 	outcomes := map[view.Claimant]view.TeamPrize{}
 	for i, res := range o.record(ctx, l.Version, decisions) {
-		list, err := command.Result[[]view.TeamPrize](&res)
+		list, err := command.Result[[]view.TeamPrize](ctx, &res)
 		if err != nil {
 			continue
 		}

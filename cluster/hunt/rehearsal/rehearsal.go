@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -23,6 +24,8 @@ const (
 	// maxSteps limits the work; beyond it the result is incomplete. A step is about one evaluation of a clue or of
 	// a condition.
 	maxSteps = 20_000_000
+	// stepWork is what the caller is charged for a step.
+	stepWork admission.Work = 50 * time.Nanosecond
 	// maxAlike limits the findings with the same advice. The last one says that there are more.
 	maxAlike = 3
 )
@@ -98,6 +101,7 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 		return nil, err
 	}
 	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[string][]int{}}
+	defer func() { admission.Spend(ctx, stepWork*admission.Work(steps-max(r.steps, 0))) }()
 	if err := r.setTeams(teams); err != nil {
 		return nil, err
 	}

@@ -74,7 +74,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	reads.SetLimit(maxImportReads)
 	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
 		t := teams[i]
-		created, err := command.Result[view.Team](&res)
+		created, err := command.Result[view.Team](ctx, &res)
 		switch {
 		case err != nil:
 			t.Err = err

@@ -3,9 +3,11 @@ package teams
 import (
 	"context"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -21,7 +23,7 @@ const maxJoinRuns = 8
 func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.HuntID, error) {
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
-	runs := st.Runs(id)
+	runs := runsOf(ctx, st, id)
 	if len(runs) == 1 && runs[0].ID == id {
 		return id, nil
 	}
@@ -29,7 +31,7 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	if err != nil || open == nil {
 		return id, err
 	}
-	h, err := s.catalog.Compile(st, *open)
+	h, err := s.catalog.Load(ctx, fsm.HuntRef{ID: open.ID, Incarnation: open.Incarnation})
 	if err != nil {
 		return "", err
 	}
@@ -37,6 +39,13 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 		return h.ID, nil
 	}
 	return id, nil
+}
+
+// runsOf returns the runs of a hunt, and charges for the search, which visits every hunt.
+func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []controller.Hunt {
+	const perHunt = 20 * time.Nanosecond
+	admission.Spend(ctx, perHunt*admission.Work(st.HuntCount()))
+	return st.Runs(id)
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
@@ -75,7 +84,7 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 	if err != nil || !fsm.ValidID(string(id)) {
 		return id, err
 	}
-	runs := slices.DeleteFunc(s.meta.State().Runs(id), isClosed)
+	runs := slices.DeleteFunc(runsOf(ctx, s.meta.State(), id), isClosed)
 	if len(runs) == 0 {
 		runs = []controller.Hunt{{ID: id}}
 	}

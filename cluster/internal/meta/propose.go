@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -27,6 +29,7 @@ type committed struct {
 // Propose commits a command through the controller's leader and returns once this node has applied
 // it. The error is the state machine's rejection, or one of [rpc.Router.Route].
 func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
+	admission.Spend(ctx, engine.MetadataWork)
 	at, res, err := g.Commit(ctx, cmd)
 	if err != nil {
 		return res, err

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/rpc"
@@ -88,7 +89,8 @@ func (c *Client) reader(
 // read calls a partition's leader. A stale read first tries the local replica, then one other replica.
 func (c *Client) read(
 	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
-) (queryResponse, error) {
+) (resp queryResponse, err error) {
+	defer func() { admission.Spend(ctx, resp.Work) }()
 	req.Stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
@@ -100,7 +102,7 @@ func (c *Client) read(
 			}
 		}
 	}
-	resp, err := queryMethod.CallLeader(ctx, c.router, group, req)
+	resp, err = queryMethod.CallLeader(ctx, c.router, group, req)
 	return resp, rpc.ReadError(err)
 }
 

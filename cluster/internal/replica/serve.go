@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/raftgroup"
@@ -85,6 +86,7 @@ type queryResponse struct {
 	Age   engine.Staleness `cbor:"1,keyasint,omitempty"`
 	Index uint64           `cbor:"2,keyasint,omitempty"` // applied by the replica
 	Body  []byte           `cbor:"3,keyasint,omitempty"`
+	Work  admission.Work   `cbor:"4,keyasint,omitempty"` // that the evaluation has spent
 }
 
 var queryMethod = rpc.Method[queryRequest, queryResponse]{ID: rpc.IDQuery, Large: true}
@@ -120,7 +122,10 @@ func (s *Set) serveQuery(
 		})
 		return err
 	}
-	resp.Body, err = r.hooks.Query(ctx, view, req.Body)
+	// The caller's account may be on another node, so the work is counted here and charged there.
+	var counted admission.Account
+	resp.Body, err = r.hooks.Query(admission.WithAccount(ctx, &counted), view, req.Body)
+	resp.Work = counted.Spent()
 	resp.Index = r.group.Applied()
 	return resp, err
 }

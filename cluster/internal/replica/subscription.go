@@ -56,7 +56,9 @@ type source struct {
 }
 
 // Subscribe implements engine.Engine.Subscribe.
-func (c *Client) Subscribe(only partition.Tags, handle func(context.Context, engine.Changes) error) engine.Subscription {
+func (c *Client) Subscribe(
+	only partition.Tags, handle func(context.Context, engine.Changes) error,
+) engine.Subscription {
 	return &subscription{
 		client: c, only: only, handle: handle, topics: topicSet{}, sources: map[fsm.PartitionID]*source{},
 	}

@@ -156,8 +156,8 @@ type TailRange struct {
 	After    uint32     `cbor:"2,keyasint,omitempty"`
 	Limit    int        `cbor:"3,keyasint,omitempty"`
 	WithTeam bool       `cbor:"4,keyasint,omitempty"` // sets Tail.Team
-	// Verify sets Tail.Digest, and starts at the first entry instead unless those up to After have this
-	// Digest. It takes time linear in After.
+	// Verify sets Tail.Digest. If the range reaches the end of the timeline, it starts at the first entry
+	// instead, unless those up to After have this Digest. That takes time linear in After.
 	Verify bool   `cbor:"5,keyasint,omitempty"`
 	Digest Digest `cbor:"6,keyasint,omitempty"`
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -54,6 +55,7 @@ func (c *Cluster) CreateToken(
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return controller.Token{}, "", err
 	}
+	admission.Spend(ctx, engine.MetadataWork)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := len(c.tokens)
@@ -216,7 +218,7 @@ func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Clus
 			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, CPU: 0.5},
 			Disk: &rest.Disk{FreeBytes: 20 << 30, State: "ok"},
 		}},
-		Partitions: 1, TableVersion: 1, Hunts: len(c.Metadata().State().Hunts()), Time: Start, LogTime: new(Start),
+		Partitions: 1, TableVersion: 1, Hunts: c.Metadata().State().HuntCount(), Time: Start, LogTime: new(Start),
 	}, c.Begin(ctx, "Cluster")
 }
 

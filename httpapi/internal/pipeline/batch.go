@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -29,6 +30,9 @@ const (
 	// bufferedShare is how many bytes of its body any batch may buffer. A larger one needs a
 	// lease of pools.batches, or is Overloaded.
 	bufferedShare = 1 << 20
+
+	// lineWork is for judging and committing a line. It is a fraction of a request, because lines share those.
+	lineWork admission.Work = 20 * time.Microsecond
 )
 
 // Lines executes the lines of a batch. In is a line as it was sent, and T a line together with its result.
@@ -61,6 +65,8 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 	if err != nil {
 		return err
 	}
+	c.Account().Spend(decodeWork * admission.Work(len(body.data)))
+
 	c.W.Header().Set("Content-Type", "application/x-ndjson")
 	c.W.WriteHeader(http.StatusOK)
 	w := &window[In, T]{lines: lines, size: c.pipeline.cfg.Window, last: map[fsm.TeamID]*slot[T]{}}
@@ -69,7 +75,9 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 		defer cancel()
 		err := allowed(ctx)
 		if err == nil {
-			return lines.Run(ctx, round)
+			done = lines.Run(ctx, round)
+			c.Account().Spend(lineWork * admission.Work(done))
+			return done
 		}
 		if fsm.KindOf(err) == fsm.Unauthenticated {
 			body.stop(nil)

@@ -2,13 +2,11 @@ package pipeline
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -39,8 +37,9 @@ type Call struct {
 	pipeline   *Pipeline
 	handler    Handler
 	limits     *rateLimits
-	logger     *slog.Logger // without the request's attributes; see Log
-	trace      string       // the trace id, if this node records a span
+	logger     *slog.Logger  // without the request's attributes; see Log
+	trace      string        // the trace id, if this node records a span
+	credit     time.Duration // the debt with which the request is still admitted
 	authorized bool
 	unreadable bool      // reading the body failed, which is no failure of the cluster
 	opened     time.Time // when an event stream began, which ends the measured duration
@@ -148,53 +147,9 @@ func (c *Call) setHeaders() {
 	}
 }
 
-// Write responds with v as JSON.
-func (c *Call) Write(status int, v any) error {
-	body, err := json.Marshal(v)
-	if err != nil {
-		return fmt.Errorf("encode the response: %w", err)
-	}
-	return c.WriteBody(status, append(body, '\n'))
-}
-
-// WriteLarge is Write for the result of a read that has about size bytes. Large ones are encoded one at a
-// time, because encoding takes several times their size in memory.
-func (c *Call) WriteLarge(v any, size int) error {
-	var lease *admission.Lease
-	var err error
-	if size >= smallBody {
-		lease, err = c.Pools.encoding.Acquire(c.Ctx, admission.Claim{Holder: c.Holder})
-		if err != nil {
-			return err
-		}
-	}
-	body, err := json.Marshal(v)
-	lease.Release()
-	if err != nil {
-		return fmt.Errorf("encode the response: %w", err)
-	}
-	return c.WriteBody(http.StatusOK, append(body, '\n'))
-}
-
-// WriteBody responds with encoded JSON.
-func (c *Call) WriteBody(status int, body []byte) error {
-	return c.WriteAs("application/json", status, body)
-}
-
-// WriteAs responds with a body of any type.
-func (c *Call) WriteAs(contentType string, status int, body []byte) error {
-	if err := c.ReserveResponse(len(body)); err != nil {
-		return err
-	}
-	h := c.W.Header()
-	h.Set("Content-Type", contentType)
-	if len(body) > 1<<10 { // net/http adds it to a smaller one
-		h.Set("Content-Length", strconv.Itoa(len(body)))
-	}
-	c.W.WriteHeader(status)
-	_, err := c.W.Write(body)
-	return err
-}
+// Account returns the account of the request, which c.Ctx and the context of c.R have too. It stays valid
+// after the handler has returned, and does not retain the request.
+func (c *Call) Account() *admission.Account { return &c.leases.account }
 
 // Problem returns the body for the error of a request or of a batch's line. It logs an internal
 // error with the request id.

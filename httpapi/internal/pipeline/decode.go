@@ -16,6 +16,7 @@ import (
 
 	jsonv2 "github.com/go-json-experiment/json"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -43,6 +44,7 @@ func (c *Call) readBody() ([]byte, error) {
 		defer func() { _ = rc.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
+	c.Account().Spend(decodeWork * admission.Work(len(body)))
 	if err != nil {
 		c.unreadable = true
 		c.closeConnection() // net/http would otherwise reuse a connection whose read failed

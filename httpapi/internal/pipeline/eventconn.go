@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"runtime/debug"
 	"time"
+
+	"cairn/cluster/admission"
 )
 
 // EventConn is the response body of an event stream. Each Write is sent at once.
@@ -56,8 +58,9 @@ func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
 		run(c.R.Context(), flushingBody{c.W, control})
 		return
 	}
+	account := c.Account()
 	c.detach(conn, func() {
-		ctx, cancel := context.WithCancel(context.Background())
+		ctx, cancel := context.WithCancel(admission.WithAccount(context.Background(), account))
 		defer cancel()
 		go func() {
 			_, _ = conn.Read(make([]byte, 1)) // a client sends nothing more, so this returns when it disconnects
@@ -89,6 +92,7 @@ func (p *Pipeline) runDetached(conn net.Conn, held *leases, run func()) {
 // Hold returns a context that ends after d, for a request that waits by design. The wait does not count toward
 // its measured duration.
 func (c *Call) Hold(d time.Duration) (context.Context, context.CancelFunc) {
+	c.leases.endTurn()
 	c.opened = time.Now()
 	// Both fail only if there is no connection, which then has no deadlines.
 	_ = c.W.SetReadDeadline(c.opened.Add(d + readTimeout))

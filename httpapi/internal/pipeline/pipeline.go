@@ -104,6 +104,17 @@ func (p *Pipeline) SetLimits(l Limits) {
 	}
 }
 
+// Usage is what the clients of a node have been granted.
+type Usage struct {
+	Reserved int            // bytes of memory that the leases of all pools stand for, at present
+	Charged  admission.Work // to the rate limits, since they were set
+}
+
+// Usage returns the current usage.
+func (p *Pipeline) Usage() Usage {
+	return Usage{Reserved: p.pools.reserved(), Charged: p.limits.Load().spent()}
+}
+
 // Server returns a server for h at addr, with timeouts that disconnect slow clients.
 func Server(addr string, h http.Handler) *http.Server {
 	return &http.Server{
@@ -123,10 +134,14 @@ func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 	observe := p.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request) {
 		c := &Call{
-			response: Response{ResponseWriter: w, unread: r.ContentLength != 0, http1: r.ProtoMajor == 1},
-			R:        r, Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
+			response: Response{
+				ResponseWriter: w, unread: r.ContentLength != 0, http1: r.ProtoMajor == 1, file: rt.Page,
+			},
+			Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
 			pipeline: p, limits: p.limits.Load(), logger: p.cfg.Logger, leases: new(leases),
 		}
+		c.R = r.WithContext(admission.WithAccount(r.Context(), c.Account()))
+		c.response.leases = c.leases
 		c.W = &c.response
 		c.handler = rt.Begin(c)
 		defer c.W.finish()
@@ -172,6 +187,7 @@ func (p *Pipeline) run(c *Call) (err error) {
 	})
 	c.displace = c.leases.displace
 	defer func() {
+		c.leases.endTurn()
 		if !c.detached {
 			c.leases.release()
 		}

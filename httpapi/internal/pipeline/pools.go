@@ -27,10 +27,11 @@ const (
 	// maxImports bounds the imports in progress. Each holds its file, attachments and response in memory.
 	maxImports = 2
 
-	// smallBody is the size from which a response counts as large.
-	smallBody = 16 << 10
-	// maxResponseBytes bounds the large responses being written.
+	// maxResponseBytes bounds the memory of large responses and messages, from before they are built until their
+	// clients have read them.
 	maxResponseBytes = 256 << 20
+	// streamBytes is the state that one lease of Pools.Events covers. A stream with more takes several.
+	streamBytes = 64 << 10
 )
 
 // Pools bounds what HTTP requests occupy, and shares it fairly; see admission.Pool. A request has a
@@ -39,47 +40,66 @@ const (
 type Pools struct {
 	authorizing, requests    *admission.Pool
 	Events                   *admission.Pool
-	documents, encoding      *admission.Pool // of hunts
+	documents                *admission.Pool // of hunts
 	streams, batches         *admission.Pool
 	Photos, Files, Downloads *admission.Pool
 	Archives, Imports        *admission.Pool
 	responses                *admission.Pool // in bytes
 	turns                    *admission.Pool // see Call.awaitTurn
+
+	unitBytes map[*admission.Pool]int // the most memory that a request holds for one unit
 }
 
 func newPools(cfg Config) *Pools {
-	pool := func(name string, size int, wait time.Duration) *admission.Pool {
-		return admission.NewPool(admission.PoolConfig{Name: name, Size: size, Wait: wait, Rejected: cfg.Rejected})
+	const KiB, MiB = 1 << 10, 1 << 20
+	unitBytes := map[*admission.Pool]int{}
+	pool := func(name string, size, bytes int, wait time.Duration) *admission.Pool {
+		p := admission.NewPool(admission.PoolConfig{Name: name, Size: size, Wait: wait, Rejected: cfg.Rejected})
+		unitBytes[p] = bytes
+		return p
 	}
+
 	// The large pools are full only when the node is overloaded, and reject at once. The
 	// small pools fill in normal use. A batch waits as long as the lines that it carries.
 	return &Pools{
-		authorizing: pool("new requests", maxAuthorizing, 0),
-		requests:    pool("requests", cfg.MaxRequests, 0),
-		Events:      pool("event streams", cfg.MaxEventStreams, 0),
-		responses:   pool("large responses", maxResponseBytes, 0),
-		documents:   pool("hunt uploads", cfg.MaxUploads, admission.MaxWait),
-		encoding:    pool("reads of large hunts", 1, MaxTimeout),
-		streams:     pool("streams", cfg.MaxStreams, DefaultTimeout),
-		batches:     pool("large batches", maxBatches, admission.MaxWait),
-		Photos:      pool("photo uploads", maxPhotoUploads, admission.MaxWait),
-		Files:       pool("file uploads", maxFileUploads, admission.MaxWait),
-		Downloads:   pool("downloads", maxDownloads, admission.MaxWait),
-		Archives:    pool("exports and imports of archives", maxArchives, admission.MaxWait),
-		Imports:     pool("imports", maxImports, admission.MaxWait),
+		authorizing: pool("new requests", maxAuthorizing, 32*KiB, 0),
+		requests:    pool("requests", cfg.MaxRequests, 32*KiB+admission.SmallBytes, 0),
+		Events:      pool("event streams", cfg.MaxEventStreams, streamBytes, 0),
+		responses:   pool("large responses", maxResponseBytes, 1, 0),
+		documents:   pool("hunt uploads", cfg.MaxUploads, 128*MiB, admission.MaxWait),
+		streams:     pool("streams", cfg.MaxStreams, 4*MiB, DefaultTimeout),
+		batches:     pool("large batches", maxBatches, rest.MaxBatch, admission.MaxWait),
+		Photos:      pool("photo uploads", maxPhotoUploads, 128*KiB, admission.MaxWait),
+		Files:       pool("file uploads", maxFileUploads, 4*MiB, admission.MaxWait),
+		Downloads:   pool("downloads", maxDownloads, 128*KiB, admission.MaxWait),
+		Archives:    pool("exports, printouts and imports of archives", maxArchives, 128*MiB, admission.MaxWait),
+		Imports:     pool("imports", maxImports, 256*MiB, admission.MaxWait),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
 		turns: admission.NewPool(admission.PoolConfig{
 			Name: "downloads", Size: turnsPerCPU * runtime.GOMAXPROCS(0), Wait: TransferIdle,
 		}),
+		unitBytes: unitBytes,
 	}
+}
+
+// reserved returns the bytes that all leases stand for.
+func (p *Pools) reserved() (bytes int) {
+	for pool, unit := range p.unitBytes {
+		bytes += pool.Held() * unit
+	}
+	return bytes
 }
 
 // leases is what one request holds. It is separate from Call, which an event stream outlives.
 type leases struct {
 	// Only the request's goroutine uses these.
-	request *admission.Lease // of pools.requests
-	others  []*admission.Lease
-	turn    int // bytes that are left of a download's turn
+	request    *admission.Lease // of pools.requests
+	others     []*admission.Lease
+	turn       int              // bytes that are left of a download's turn
+	evaluating *admission.Quota // whose turn the request has; see Call.awaitEvaluation
+
+	account admission.Account
+	state   admission.Reservation // further units of Pools.Events; see Call.StreamReservation
 
 	mu        sync.Mutex
 	displaced bool
@@ -132,11 +152,21 @@ func (l *leases) unpin() {
 	}
 }
 
+// endTurn lets the principal's next request be evaluated.
+func (l *leases) endTurn() {
+	if l.evaluating != nil {
+		l.evaluating.EndTurn()
+		l.evaluating = nil
+	}
+}
+
 func (l *leases) release() {
 	l.mu.Lock()
 	l.abort = nil
 	l.unpin()
 	l.mu.Unlock()
+	l.account.Memory.Close()
+	l.state.Close()
 	l.request.Release()
 	for _, lease := range l.others {
 		lease.Release()
@@ -181,6 +211,11 @@ func (c *Call) admit() error {
 	}
 	c.leases.request = lease
 	c.leases.pin(connOf(c.R))
+	c.Account().Memory.Bind(c.Pools.responses, c.Holder, c.displace)
+	if err := c.awaitEvaluation(); err != nil {
+		return err
+	}
+
 	if c.Route.MaxBody == rest.MaxHuntBody {
 		return c.Acquire(c.Pools.documents)
 	}
@@ -190,17 +225,12 @@ func (c *Call) admit() error {
 	return nil
 }
 
-// ReserveResponse accounts for a response of size bytes. It returns Overloaded for a read that
-// exceeds the caller's share. The response to a write is never withheld.
-func (c *Call) ReserveResponse(size int) error {
-	if size < smallBody {
-		return nil
-	}
-	err := c.hold(c.Ctx, c.Pools.responses, size)
-	if !c.IsRead() {
-		return nil
-	}
-	return err
+// StreamReservation returns the function with which a stream declares the bytes that it holds between two
+// messages. Its error is Overloaded. It does not retain the request.
+func (c *Call) StreamReservation() func(bytes int) error {
+	state := &c.leases.state
+	state.Bind(c.Pools.Events, c.Holder, c.displace)
+	return func(bytes int) error { return state.Set(bytes / streamBytes) } // the stream has a first unit already
 }
 
 // IsRead reports whether the method is GET or HEAD.

@@ -1,9 +1,7 @@
 package pipeline
 
 import (
-	"context"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,42 +10,26 @@ import (
 	"cairn/fsm"
 )
 
-// TestLargeDocumentsOneByOne checks that reads of large hunt documents are encoded one at a time.
-// Small documents do not wait.
-func TestLargeDocumentsOneByOne(t *testing.T) {
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	for size, waits := range map[int]bool{smallBody: true, 9: false} {
-		p := newPools(Config{})
-		p.encoding.Acquire(t.Context(), admission.Claim{}) // another document is being encoded
-		w := httptest.NewRecorder()
-		c := &Call{W: &Response{ResponseWriter: w}, Ctx: ended, Pools: p}
-		err := c.WriteLarge(strings.Repeat("x", size), size)
-		if (err != nil) != waits || !waits && w.Body.Len() <= size {
-			t.Errorf("%d bytes: %d bytes, %v", size, w.Body.Len(), err)
-		}
-	}
-}
-
 // TestReserveResponse checks which responses are sent while one tenant's use up the budget.
 func TestReserveResponse(t *testing.T) {
 	for _, tt := range []struct {
-		method, tenant      string
-		size                int
-		rejected, displaces bool
+		method, tenant               string
+		size                         int
+		rejected, hurried, displaces bool
 	}{
-		{method: "GET", size: smallBody - 1},
-		{method: "GET", size: smallBody, rejected: true},
-		{method: "POST", size: smallBody},
-		{method: "GET", size: smallBody, tenant: "other", displaces: true},
+		{method: "GET", size: admission.SmallBytes - 1},
+		{method: "GET", size: admission.SmallBytes, rejected: true},
+		{method: "POST", size: admission.SmallBytes, hurried: true},
+		{method: "GET", size: admission.SmallBytes, tenant: "other", displaces: true},
 	} {
 		p := newPools(Config{})
 		unread := new(leases)
 		p.responses.Acquire(t.Context(), admission.Claim{Units: maxResponseBytes, Displace: unread.displace})
 		c := &Call{R: httptest.NewRequest(tt.method, "/", nil), Ctx: t.Context(), Pools: p, leases: new(leases)}
-		c.Holder.Tenant = tt.tenant
+		c.W = &Response{ResponseWriter: httptest.NewRecorder()}
+		c.Account().Memory.Bind(p.responses, admission.Holder{Tenant: tt.tenant}, c.leases.displace)
 		err := c.ReserveResponse(tt.size)
-		if (err != nil) != tt.rejected || unread.displaced != tt.displaces {
+		if (err != nil) != tt.rejected || unread.displaced != tt.displaces || c.W.interrupted != tt.hurried {
 			t.Errorf("%+v: error %v, displaced %t", tt, err, unread.displaced)
 		}
 	}

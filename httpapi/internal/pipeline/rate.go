@@ -3,6 +3,7 @@ package pipeline
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -17,8 +18,8 @@ import (
 )
 
 // Limits are the rate limits of one node; other nodes count separately. A request beyond
-// its limit fails with RateLimited and has no effect. Zero disables a limit. A batch
-// counts as one request.
+// its limit fails with RateLimited and has no effect. Zero disables a limit. A request whose work grows
+// with a size counts as several; see admission.Account.
 type Limits struct {
 	// Team is the requests per second for each team, averaged over RateWindow.
 	Team int
@@ -52,6 +53,10 @@ const (
 	// phones at one address may load the app at once, and a page that fails to load cannot retry.
 	pageRateFactor = 10
 
+	// writeCredit is the debt of work up to which a principal may still write. A team can thus guess just after
+	// its phones have loaded a large hunt, and an organizer can pause one just after exporting it.
+	writeCredit = time.Minute
+
 	// maxForwarded is how many addresses are examined at the end of X-Forwarded-For.
 	maxForwarded = 16
 )
@@ -70,7 +75,8 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	perSecond := func(name string, rate int) *ratePolicy {
 		return newRatePolicy(name, rate*seconds, RateWindow,
 			fmt.Sprintf(
-				"rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied",
+				"rate limit exceeded: more than %d requests per second over %d seconds, of which a large one counts "+
+					"as several; the request was not applied",
 				rate, seconds,
 			))
 	}
@@ -90,25 +96,84 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	return limits
 }
 
-// Charge charges a request whose authentication ended with authErr. It returns nil or
-// RateLimited.
+// spent returns the work that has been charged.
+func (l *rateLimits) spent() (work admission.Work) {
+	for _, p := range []*ratePolicy{l.team, l.staff, l.address, l.pages} {
+		if p != nil {
+			work += p.limiter.Spent()
+		}
+	}
+	return work
+}
+
+// Charge charges a request whose authentication ended with authErr, and directs its further work to the
+// same principal. It returns nil or RateLimited.
 func (c *Call) Charge(authErr error) error {
-	switch {
-	case authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated:
+	if authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated {
 		return nil // the principal is unknown
-	case authErr != nil || c.Principal == nil:
-		return c.take(c.limits.address, c.Holder.Address)
-	case c.Principal.Role != access.RoleTeam:
-		return c.take(c.limits.staff, c.Principal.Token) // a token's sessions share its quota
+	}
+
+	switch {
+	case c.Principal != nil && c.Principal.Role == access.RoleAdmin:
+		c.credit = math.MaxInt64 / 2 // an operator must be able to act, whatever its last request has cost
+	case !c.IsRead():
+		c.credit = writeCredit
+	}
+	if authErr != nil {
+		return c.takeWork(c.limits.address, c.Holder.Address)
+	}
+	return c.takeWork(c.policy())
+}
+
+// takeWork is take, and directs the request's further work to the same principal.
+func (c *Call) takeWork(p *ratePolicy, principal string) error {
+	if p == nil {
+		return nil
+	}
+	d, quota := p.limiter.TakeWork(principal, c.credit)
+	c.Account().SetQuota(quota)
+	return c.enforce(p, d)
+}
+
+// policy returns the rate limit of the request, which may be nil, and the key of its principal.
+func (c *Call) policy() (*ratePolicy, string) {
+	p := c.Principal
+	switch {
+	case p == nil:
+		return c.limits.address, c.Holder.Address
+	case p.Role != access.RoleTeam:
+		return c.limits.staff, p.Token // a token's sessions share its quota
 	case c.limits.address != nil && c.Route.Access == rest.AccessRegister:
 		// Otherwise each new team would bring a new quota for registering more teams.
-		return c.take(c.limits.address, c.Holder.Address)
+		return c.limits.address, c.Holder.Address
 	}
 	// The players of a team have different tokens, and share one quota.
-	p := c.Principal
 	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
 		uint64(p.Generation))
-	return c.take(c.limits.team, string(append(key, p.Team...)))
+	return c.limits.team, string(append(key, p.Team...))
+}
+
+// awaitEvaluation lets only a few requests of one principal be evaluated at a time, so that each is admitted
+// knowing what the earlier ones have cost. The turn ends when the response begins. The error is RateLimited.
+func (c *Call) awaitEvaluation() error {
+	quota := c.Account().Quota()
+	switch p := c.Principal; {
+	case quota == nil || c.Route.TakesFile(): // an upload is as slow as its client
+		return nil
+	case p == nil: // one address may stand for many hunts, and its reads are shared by all callers
+		return nil
+	case p.Role == access.RoleAdmin, p.Role == access.RoleTeam && !c.IsRead(): // a guess never waits for a read
+		return nil
+	}
+
+	if quota.AwaitTurn(c.Ctx) {
+		c.leases.evaluating = quota
+		if quota.Debt() <= c.credit {
+			return nil
+		}
+	}
+	policy, _ := c.policy()
+	return c.enforce(policy, admission.Decision{Reset: max(quota.Debt()-c.credit, time.Second)})
 }
 
 // ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and
@@ -122,13 +187,17 @@ func (c *Call) ChargeRegistration() (refund func(), err error) {
 }
 
 // ChargePage charges a request for a page or one of its files. It returns nil or RateLimited.
-func (c *Call) ChargePage() error { return c.take(c.limits.pages, c.Holder.Address) }
+func (c *Call) ChargePage() error { return c.takeWork(c.limits.pages, c.Holder.Address) }
 
 func (c *Call) take(p *ratePolicy, principal string) error {
 	if p == nil {
 		return nil
 	}
-	d := p.limiter.Take(principal)
+	return c.enforce(p, p.limiter.Take(principal))
+}
+
+// enforce reports a decision to the client. It returns nil or RateLimited.
+func (c *Call) enforce(p *ratePolicy, d admission.Decision) error {
 	p.setHeaders(c.W.Header(), d)
 	if d.Allowed {
 		return nil

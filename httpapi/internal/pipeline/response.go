@@ -5,15 +5,19 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"cairn/cluster/admission"
 )
 
 // Response records the status and size of a response.
 type Response struct {
 	http.ResponseWriter
-	status  int // 0 until the response begins
+	leases  *leases // of the request; nil in tests of the writer alone
+	status  int     // 0 until the response begins
 	bytes   int64
 	http1   bool
 	unread  bool // the request body may not have been read to its end
+	file    bool // the body is sent in turns or has a limit of its own, and is not charged by size
 	Private bool // the response depends on a cookie
 
 	mu          sync.Mutex
@@ -27,6 +31,9 @@ type Response struct {
 func (w *Response) begin(status int) {
 	if w.status != 0 {
 		return
+	}
+	if w.leases != nil { // from here on, the request waits for its client
+		w.leases.endTurn()
 	}
 	if w.Private {
 		makePrivate(w.Header())
@@ -48,6 +55,9 @@ func (w *Response) WriteHeader(status int) {
 }
 
 func (w *Response) Write(b []byte) (int, error) {
+	if w.leases != nil && !w.file {
+		w.leases.account.Spend(sendWork * admission.Work(len(b)))
+	}
 	w.begin(http.StatusOK)
 	n, err := w.ResponseWriter.Write(b)
 	w.bytes += int64(n)

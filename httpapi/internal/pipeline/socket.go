@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -44,6 +46,10 @@ type Socket struct {
 	client    *clientConn
 	remote    string
 	forwarded []string
+
+	account  *admission.Account
+	holder   admission.Holder
+	displace func()
 }
 
 // upgrader gives websocket.Accept a connection with small buffers, and keeps it from writing errors.
@@ -90,10 +96,11 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 	s := &Socket{
 		ws: ws, conn: u.conn, pipeline: c.pipeline, route: c.Route, principal: c.Principal, client: connOf(c.R),
 		remote: c.R.RemoteAddr, forwarded: c.R.Header["X-Forwarded-For"],
+		account: c.Account(), holder: c.Holder, displace: c.displace,
 	}
 	c.opened = time.Now()
 	c.detach(s.conn, func() {
-		run(context.Background(), s)
+		run(admission.WithAccount(context.Background(), s.account), s)
 		// Close waits for 5 s otherwise, in which the socket would count against no limit but that of connections.
 		abort := time.AfterFunc(closeTimeout, func() { closeAbruptly(s.conn) })
 		defer abort.Stop()
@@ -102,12 +109,64 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 	return nil
 }
 
-// Send writes a text message. It fails if the client has not taken it within WriteTimeout.
-func (s *Socket) Send(message []byte) error {
+// Send writes v as a message in JSON. It returns Overloaded if the node has no memory for it, and fails if the
+// client has not taken it within WriteTimeout.
+func (s *Socket) Send(v any) error {
+	if f := measure(v, s.account); f.bytes > maxWhole {
+		return s.send(f.whileStreamed(), func() error { return s.stream(v) })
+	}
+	message, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	s.account.Spend(encodeWork * admission.Work(len(message)))
+	return s.SendEncoded(message)
+}
+
+// SendEncoded is Send for a short message that is encoded already.
+func (s *Socket) SendEncoded(message []byte) error {
+	size := 0
+	if len(message) >= minDeflate {
+		size = 2 * cap(message) // with its compressed copy; the compressor is free again before the write blocks
+		s.account.Spend(compressWork * admission.Work(len(message)))
+	}
+	return s.send(size, func() error { return s.ws.Write(context.Background(), websocket.MessageText, message) })
+}
+
+// send calls write with a reservation of size bytes.
+func (s *Socket) send(size int, write func() error) error {
 	if err := s.conn.SetWriteDeadline(time.Now().Add(WriteTimeout)); err != nil {
 		return err
 	}
-	return s.ws.Write(context.Background(), websocket.MessageText, message)
+	if size == 0 {
+		return write()
+	}
+	var message admission.Reservation
+	message.Bind(s.pipeline.pools.responses, s.holder, s.displace)
+	defer message.Close()
+	if err := message.Set(size); err != nil {
+		return err
+	}
+	return write()
+}
+
+// stream writes a large message in fragments (RFC 6455, section 5.4).
+func (s *Socket) stream(v any) error {
+	w, err := s.ws.Writer(context.Background(), websocket.MessageText)
+	if err != nil {
+		return err
+	}
+	// A compressor takes a megabyte, and would be held for as long as the client does not read. The size of the
+	// first fragment decides whether there is one, so that is empty.
+	if _, err := w.Write(nil); err != nil {
+		return err
+	}
+	if err := streamJSON(chargedWriter{w, s.account, sendWork}, v, s.account); err != nil {
+		closeAbruptly(s.conn) // no other message can follow an unfinished one
+		_ = w.Close()         // it only unlocks the socket now
+		return err
+	}
+	return w.Close()
 }
 
 // Receive starts a goroutine that passes one message at a time to handle, and then the first error to ended.
@@ -140,7 +199,7 @@ func (s *Socket) receive(handle func([]byte) error) error {
 func (s *Socket) Charge() error {
 	c := &Call{
 		W: &Response{ResponseWriter: &recorder{header: http.Header{}}}, Route: s.route, Principal: s.principal,
-		limits: s.pipeline.limits.Load(),
+		R: &http.Request{Method: http.MethodPost}, limits: s.pipeline.limits.Load(), leases: new(leases),
 	}
 	return c.Charge(nil)
 }

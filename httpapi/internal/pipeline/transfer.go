@@ -24,7 +24,11 @@ func (c *Call) Upload() io.Reader { return &uploadBody{call: c} }
 
 // Download returns the writer of a response that is a file. It takes turns with other downloads between writes, so
 // these should be small, as with io.Copy.
-func (c *Call) Download() http.ResponseWriter { return &downloadWriter{c.W, c, newPace(c)} }
+func (c *Call) Download() http.ResponseWriter {
+	c.W.file = true
+	_ = c.Account().Reserve(0) // what was built to authorize the download is garbage now; releasing cannot fail
+	return &downloadWriter{c.W, c, newPace(c)}
+}
 
 // InTurns makes the reads of a file take turns, too. It is for a response that reads more than it sends.
 func (c *Call) InTurns(file io.ReadSeeker) io.ReadSeeker { return turnReader{file, c} }
@@ -102,6 +106,7 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	b.pace.advance(0)
 	n, err := b.call.R.Body.Read(p)
 	b.pace.bytes += int64(n)
+	b.call.Account().Spend(uploadWork * admission.Work(n))
 	if errors.Is(err, io.EOF) {
 		b.call.W.unread = false
 		b.pace.extend(storeTimeout)

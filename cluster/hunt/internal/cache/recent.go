@@ -139,7 +139,7 @@ func (r *Recent[K, V]) join(
 	f = r.latest[key]
 	hit = f != nil && time.Since(f.Began) < MaxAge
 	if !hit {
-		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
+		fetchCtx, release, err := r.fetches.Start(admission.WithoutAccount(context.WithoutCancel(ctx)), holder)
 		if err != nil {
 			r.mu.Unlock()
 			return nil, false, err

@@ -38,7 +38,18 @@ type Hunt struct {
 	Visitors   visitors
 	PastVisits view.Visits // of the visitors that were deleted; stored, like Claims
 
+	// Visited counts the teams that the current command has gone through. It is nil between commands.
+	Visited *int
+
 	pending []pendingClaims // for each prize of the rules
+}
+
+// countAllTeams must be called by a change that goes through all teams. Queries run concurrently, and count for
+// themselves.
+func (h *Hunt) countAllTeams() {
+	if h.Visited != nil {
+		*h.Visited += h.Teams.Len()
+	}
 }
 
 func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
@@ -54,6 +65,7 @@ func (h *Hunt) Rescore() {
 	h.Tally = newTally(&h.Ruleset)
 	h.Boards = newBoards(false)
 	h.Unlisted = newBoards(true)
+	h.countAllTeams()
 	for t := range h.AllTeams() {
 		h.RescoreTeam(t, state.Standing{})
 	}
@@ -158,7 +170,10 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 // AllTeams yields the teams in the order of their ids.
 func (h *Hunt) AllTeams() iter.Seq[*state.Team] {
 	return func(yield func(*state.Team) bool) {
-		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { return yield(t) })
+		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
+			state.CountSteps(1)
+			return yield(t)
+		})
 	}
 }
 

@@ -28,7 +28,9 @@ func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
 	child.rebuildPending()
 }
 
-func SplitMap[V any](m ordered.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved ordered.Map[fsm.TeamID, V]) {
+func SplitMap[V any](
+	m ordered.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool,
+) (kept, moved ordered.Map[fsm.TeamID, V]) {
 	kept = ordered.NewMap[fsm.TeamID, V]()
 	moved = ordered.NewMap[fsm.TeamID, V]()
 	m.Scan(func(id fsm.TeamID, v V) bool {

@@ -1,0 +1,162 @@
+package admission
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Work is an estimate of CPU time on one core of a small server. It is computed from sizes, such as the bytes
+// encoded or the records visited, and never read from a clock: on a busy machine a clock would charge a client
+// for the load of the others.
+type Work = time.Duration
+
+// RequestWork is the work of an ordinary request, and the unit of every rate limit.
+const RequestWork Work = 150 * time.Microsecond
+
+// includedWork is the part of RequestWork that pays for the sizes of a request. The rest pays for what every
+// request needs, such as routing, the check of its token and a read barrier.
+const includedWork = RequestWork / 3
+
+// Account pays for one request or stream. It travels in the context, so that the code that knows a size can
+// charge for it, at any depth. The zero value only counts. It is safe for concurrent use.
+type Account struct {
+	// Memory holds what is being built or sent. Its pool is nil until the caller is known.
+	Memory Reservation
+
+	mu    sync.Mutex
+	quota *Quota // nil if the caller has no rate limit
+	spent Work
+}
+
+type accountKey struct{}
+
+// WithAccount returns a context whose work and memory are charged to a.
+func WithAccount(ctx context.Context, a *Account) context.Context {
+	return context.WithValue(ctx, accountKey{}, a)
+}
+
+// WithoutAccount returns the context for work that many callers share, and that has a limit of its own. The
+// caller that happens to start it does not pay for the others.
+func WithoutAccount(ctx context.Context) context.Context { return WithAccount(ctx, nil) }
+
+func accountOf(ctx context.Context) *Account {
+	a, _ := ctx.Value(accountKey{}).(*Account)
+	return a
+}
+
+// Spend charges work to the account of ctx, if it has one. It never fails or waits: a caller that has
+// exceeded its quota is in debt, and its next requests are rejected.
+func Spend(ctx context.Context, work Work) {
+	if a := accountOf(ctx); a != nil {
+		a.Spend(work)
+	}
+}
+
+// Reserve must be called before something large is built for the caller. The reservation replaces the
+// previous one, and lasts until the response is written. The error is Overloaded.
+func Reserve(ctx context.Context, bytes int) error {
+	if a := accountOf(ctx); a != nil {
+		return a.Reserve(bytes)
+	}
+	return nil
+}
+
+// Debt returns how long a stream must wait before it does more work.
+func Debt(ctx context.Context) time.Duration {
+	if a := accountOf(ctx); a != nil {
+		return a.Quota().Debt()
+	}
+	return 0
+}
+
+// SetQuota directs further charges to a quota, which may be nil.
+func (a *Account) SetQuota(q *Quota) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.quota = q
+}
+
+// Quota returns the argument of SetQuota.
+func (a *Account) Quota() *Quota {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.quota
+}
+
+// Spend charges work. The quota pays for what exceeds includedWork.
+func (a *Account) Spend(work Work) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.spent += work
+	if extra := min(work, a.spent-includedWork); extra > 0 {
+		a.quota.Spend(extra)
+	}
+}
+
+// Spent returns the work so far.
+func (a *Account) Spent() Work {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.spent
+}
+
+// SmallBytes is the memory that a request or a stream may hold without a reservation. Its lease in the pool
+// of requests covers that.
+const SmallBytes = 16 << 10
+
+// Reserve sets the memory that the account holds; see the function Reserve. Zero releases it.
+func (a *Account) Reserve(bytes int) error {
+	if bytes < SmallBytes {
+		bytes = 0
+	}
+	return a.Memory.Set(bytes)
+}
+
+// Reservation is a lease whose size changes. The zero value has no pool, and grants everything. It is safe for
+// concurrent use.
+type Reservation struct {
+	mu    sync.Mutex
+	pool  *Pool
+	claim Claim // Units is 0 while there is no lease
+	lease *Lease
+}
+
+// Bind sets the pool, which must not wait, and the holder. For displace, see Claim.
+func (r *Reservation) Bind(pool *Pool, holder Holder, displace func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.pool = pool
+	r.claim.Holder = holder
+	r.claim.Displace = displace
+}
+
+// Set replaces the lease with one of that many units, or with none. The error is Overloaded, and nothing is
+// then held.
+func (r *Reservation) Set(units int) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.pool == nil || units == r.claim.Units {
+		return nil
+	}
+
+	r.lease.Release()
+	r.lease = nil
+	r.claim.Units = units
+	if units == 0 {
+		return nil
+	}
+	if r.lease, err = r.pool.Acquire(context.Background(), r.claim); err != nil {
+		r.claim.Units = 0
+	}
+	return err
+}
+
+// Close releases the lease for good, so that work which outlasts its request cannot leave one behind.
+func (r *Reservation) Close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lease.Release()
+	r.lease = nil
+	r.pool = nil
+}

@@ -1,0 +1,76 @@
+package admission
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// minTurns is the least number of requests that one principal can have evaluated at once.
+const minTurns = 8
+
+// Quota is the work that one principal may cause: RequestWork for each request that its rate limit allows. A nil
+// *Quota is unlimited. It is safe for concurrent use.
+//
+// The size of a request is known only once it has run, so work is charged afterwards, and can leave the quota in
+// debt. This is the virtual scheduling form of the generic cell rate algorithm (ITU-T I.371).
+type Quota struct {
+	limiter *RateLimiter
+
+	mu     sync.Mutex
+	paidAt time.Time     // when the rate will have paid for all work so far
+	turns  chan struct{} // a semaphore; nil until it is needed
+}
+
+// Spend charges work.
+func (q *Quota) Spend(work Work) {
+	if q == nil {
+		return
+	}
+	q.limiter.spent.Add(int64(work))
+	takes := q.limiter.refillTime(float64(work) / float64(RequestWork))
+
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if now := time.Now(); q.paidAt.Before(now) {
+		q.paidAt = now
+	}
+	q.paidAt = q.paidAt.Add(takes)
+}
+
+// backlog returns how long the rate needs to pay for the work so far.
+func (q *Quota) backlog() time.Duration {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return max(time.Until(q.paidAt), 0)
+}
+
+// Debt returns how long it takes until the principal is within its quota again, or 0 if it is.
+func (q *Quota) Debt() time.Duration {
+	if q == nil {
+		return 0
+	}
+	return max(q.backlog()-q.limiter.window, 0)
+}
+
+// AwaitTurn blocks while a tenth of a second's worth of the principal's requests are being evaluated. Without it,
+// a burst of expensive requests would all start before the first has been charged. It returns false if ctx
+// ends first. Otherwise the caller must call EndTurn.
+func (q *Quota) AwaitTurn(ctx context.Context) bool {
+	q.mu.Lock()
+	if q.turns == nil {
+		q.turns = make(chan struct{}, max(minTurns, int(q.limiter.rate/10)))
+	}
+	turns := q.turns
+	q.mu.Unlock()
+
+	select {
+	case turns <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// EndTurn ends a turn of AwaitTurn.
+func (q *Quota) EndTurn() { <-q.turns }

@@ -1,0 +1,129 @@
+package pipeline
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"sync"
+
+	"cairn/cluster/admission"
+)
+
+const jsonType = "application/json"
+
+// Write responds with v as JSON. The error is that of ReserveResponse, or of the connection.
+func (c *Call) Write(status int, v any) error { return c.write(status, v, false) }
+
+// WriteCompressed is Write with status 200, for a client that accepts gzip.
+func (c *Call) WriteCompressed(v any) error { return c.write(http.StatusOK, v, true) }
+
+func (c *Call) write(status int, v any, compress bool) error {
+	if f := measure(v, c.Account()); f.bytes > maxWhole {
+		return c.stream(status, v, f, compress)
+	}
+
+	body, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode the response: %w", err)
+	}
+	body = append(body, '\n')
+	c.Account().Spend(encodeWork * admission.Work(len(body)))
+
+	if compress && len(body) >= MinGzip {
+		c.Account().Spend(compressWork * admission.Work(len(body)))
+		c.W.Header().Set("Content-Encoding", "gzip")
+		body = Gzip(body)
+	}
+	return c.WriteBody(status, body)
+}
+
+// stream is write for a large value. The response has no Content-Length.
+func (c *Call) stream(status int, v any, f footprint, compress bool) error {
+	size := f.whileStreamed()
+	if compress {
+		size += gzipWriterSize
+	}
+	if err := c.ReserveResponse(size); err != nil {
+		return err
+	}
+
+	c.W.Header().Set("Content-Type", jsonType)
+	var out io.Writer = c.W
+	finish := func() error { return nil }
+	if compress {
+		c.W.Header().Set("Content-Encoding", "gzip")
+		compressor := gzipWriters.Get().(*gzip.Writer)
+		defer gzipWriters.Put(compressor)
+		compressor.Reset(c.W)
+		out = chargedWriter{compressor, c.Account(), compressWork}
+		finish = compressor.Close
+	}
+
+	c.W.WriteHeader(status)
+	if err := streamJSON(out, v, c.Account()); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(out, "\n"); err != nil {
+		return err
+	}
+	return finish()
+}
+
+// WriteBody responds with encoded JSON.
+func (c *Call) WriteBody(status int, body []byte) error { return c.WriteAs(jsonType, status, body) }
+
+// WriteAs responds with a body of any type.
+func (c *Call) WriteAs(contentType string, status int, body []byte) error {
+	if err := c.ReserveResponse(cap(body)); err != nil {
+		c.W.Header().Del("Content-Encoding") // the problem that follows has none
+		return err
+	}
+	h := c.W.Header()
+	h.Set("Content-Type", contentType)
+	if len(body) > 1<<10 { // net/http adds it to a smaller one
+		h.Set("Content-Length", strconv.Itoa(len(body)))
+	}
+	c.W.WriteHeader(status)
+	_, err := c.W.Write(body)
+	return err
+}
+
+// ReserveResponse reserves the bytes that the request holds until its client has read the response. It returns
+// Overloaded for a read that exceeds the caller's share.
+func (c *Call) ReserveResponse(size int) error {
+	err := c.Account().Reserve(size)
+	if err == nil || c.IsRead() {
+		return err
+	}
+	// A write has been applied, so an error would be untrue. Its response is sent without a reservation,
+	// but only to a client that takes it at once.
+	c.W.interrupt()
+	return nil
+}
+
+const (
+	// MinGzip is the size of the smallest body that is compressed: a smaller one fits into a packet.
+	MinGzip = 1 << 10
+	// gzipWriterSize is the memory of a gzip.Writer in bytes.
+	gzipWriterSize = 1280 << 10
+)
+
+var gzipWriters = sync.Pool{New: func() any {
+	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return w
+}}
+
+// Gzip returns a compressed copy of a body.
+func Gzip(body []byte) []byte {
+	var out bytes.Buffer
+	w := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(w)
+	w.Reset(&out)
+	_, _ = w.Write(body) // writing to a Buffer cannot fail
+	_ = w.Close()
+	return out.Bytes()
+}
