@@ -191,6 +191,7 @@ func TestCachedPages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, b := withSlowBoard(t, func() error { return nil })
 		s.rankTeams(t, 230)
+		b.asked.Store(0)
 		queries := []string{"paginate=false", "paginate=false&division=d1", "division=none"}
 		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
 			queries = append(queries, "page_size="+size, "division=d0&page_size="+size)

@@ -280,6 +280,6 @@ func TestUnrecordedRejectionsRevealNothing(t *testing.T) {
 	}
 	w.send(`{"clue":"filler","answer":"0"}`, "attempts_exhausted")
 	w.send(`{"clue":"hidden",`+elsewhere+`}`, "attempts_exhausted")
-	w.send(`{"clue":"hidden",`+positionAt(47.2, 8, 5)+`}`, "duplicate")
+	w.send(`{"clue":"hidden",`+positionAt(47.2, 8, 5)+`}`, "incorrect")
 	w.send(`{"clue":"hidden",`+here+`}`, "correct")
 }

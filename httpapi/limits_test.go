@@ -85,10 +85,11 @@ func TestRateLimits(t *testing.T) {
 	})
 }
 
-// TestLinesAreNotCounted checks that a batch counts as one request.
+// TestLinesAreNotCounted checks that the rate limit admits a batch as a whole. Later requests pay for its lines.
 func TestLinesAreNotCounted(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Staff: 1} })
+	s := newServer(t)
 	s.withMaze(t)
+	s.Handler.(*httpapi.Handler).SetLimits(pipeline.Limits{Staff: 1})
 	var lines strings.Builder
 	for i := range 50 {
 		lines.WriteString(batchLine("k"+string(rune('a'+i%26))+string(rune('a'+i/26)), "red", "gate", "y"))

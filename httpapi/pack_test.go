@@ -252,9 +252,13 @@ func TestCheckpointHidesWhenRivalsPlay(t *testing.T) {
 		h.cluster.Clock = func() fsm.Time { return now }
 		h.must(t, nil, "POST", packedPath+"/teams/blue/submissions", blue, `{"clue":"great-oak","answer":"acorn"}`)
 		now = hunttest.Start + fsm.Time(time.Hour.Microseconds())
-		return h.checkpoint().Data
+		h.cluster.Tick()
+
+		var checkpoint payload.Checkpoint
+		h.decodeData(h.checkpoint().Data, &checkpoint)
+		return string(checkpoint.State)
 	}
-	if checkpointAfter(time.Minute) != checkpointAfter(2*time.Minute) {
-		t.Error("the checkpoint depends on when the rival has played")
+	if a, b := checkpointAfter(time.Minute), checkpointAfter(2*time.Minute); a != b {
+		t.Errorf("the checkpoint depends on when the rival has played:\n%x\n%x", a, b)
 	}
 }

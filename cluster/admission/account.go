@@ -32,8 +32,20 @@ type Account struct {
 type accountKey struct{}
 
 // WithAccount returns a context whose work and memory are charged to a.
-func WithAccount(ctx context.Context, a *Account) context.Context {
-	return context.WithValue(ctx, accountKey{}, a)
+func WithAccount(ctx context.Context, a *Account) context.Context { return &Context{ctx, a} }
+
+// Context is the result of WithAccount. Every request has one, so it can be a field, which saves an allocation.
+type Context struct {
+	context.Context
+	Account *Account
+}
+
+// Value implements context.Context.
+func (c *Context) Value(key any) any {
+	if key == (accountKey{}) {
+		return c.Account
+	}
+	return c.Context.Value(key)
 }
 
 // WithoutAccount returns the context for work that many callers share, and that has a limit of its own. The

@@ -96,10 +96,11 @@ func TestReservationsShareAPool(t *testing.T) {
 	reserve(&first, SmallBytes-1, 0)
 	reserve(&first, SmallBytes, SmallBytes)
 	reserve(&first, 4*SmallBytes, 4*SmallBytes)
-	reserve(&second, SmallBytes, SmallBytes)
+	reserve(&second, SmallBytes, 5*SmallBytes)
 	if !displaced {
 		t.Error("the larger holder was not displaced")
 	}
+	reserve(&first, 0, SmallBytes)
 
 	second.Memory.Close()
 	reserve(&second, SmallBytes, 0) // by work that has outlasted its request

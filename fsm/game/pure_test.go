@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"cairn/fsm/ordered"
 )
 
 // TestPure enforces the contract of package fsm by restricting what this package and package
@@ -19,7 +17,7 @@ func TestPure(t *testing.T) {
 		"errors": true, "fmt": true, "io": true, "math": true, "reflect": true, "slices": true, "sort": true,
 		"strings": true, "time": true, "cmp": true, "iter": true, "encoding/hex": true,
 		"cairn/fsm": true, "cairn/fsm/wire": true, "cairn/fsm/partition": true, "cairn/fsm/audit": true,
-		"cairn/fsm/feature":        true,
+		"cairn/fsm/feature": true, "cairn/fsm/ordered": true,
 		"github.com/tidwall/btree": true, "github.com/cespare/xxhash/v2": true,
 	}
 	onlyOf := map[string]map[string]bool{
@@ -27,7 +25,7 @@ func TestPure(t *testing.T) {
 		"reflect": {"DeepEqual": true, "Type": true, "TypeOf": true},
 	}
 	var paths []string
-	for _, dir := range []string{".", "*", "internal/*", "../partition", "../audit"} {
+	for _, dir := range []string{".", "*", "internal/*", "../partition", "../audit", "../ordered"} {
 		found, err := filepath.Glob(dir + "/*.go")
 		if err != nil {
 			t.Fatal(err)

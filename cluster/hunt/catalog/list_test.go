@@ -26,13 +26,13 @@ func listHunts(ctx context.Context, e engine.Engine, c *catalog.Catalog, limit i
 }
 
 // TestListReadsLittle checks that a list, which anyone may request, compiles
-// nothing, parses no document twice, and parses at most one beyond its page.
+// nothing, parses no document twice, and parses none beyond its page.
 func TestListReadsLittle(t *testing.T) {
 	e := hunttest.NewBareEngine()
 	c := catalog.NewForTest(e)
 	catalog.CreateHunts(t, c, 9)
 	seen := map[*catalog.Summary]bool{}
-	for _, step := range []struct{ limit, parsed int }{{1, 2}, {1, 2}, {100, 9}, {100, 9}} {
+	for _, step := range []struct{ limit, parsed int }{{1, 1}, {1, 1}, {100, 9}, {100, 9}} {
 		if _, err := listHunts(t.Context(), e, c, step.limit); err != nil {
 			t.Fatal(err)
 		}

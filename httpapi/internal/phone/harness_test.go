@@ -91,10 +91,15 @@ func decode[T any](w *world, response *httptest.ResponseRecorder) (out T) {
 	return out
 }
 
-// read gets a resource of the team.
+// read gets a resource of the team. Preparing packs is limited to a share of the real time, which a busy machine
+// uses up. Such a request waits for its turn, fails as overloaded, and is repeated, as a phone would.
 func read[T any](w *world, path string) T {
 	w.t.Helper()
-	return decode[T](w, w.do("GET", w.teamPath+path, w.token, nil))
+	response := w.do("GET", w.teamPath+path, w.token, nil)
+	for tries := 0; response.Code == http.StatusServiceUnavailable && tries < 50; tries++ {
+		response = w.do("GET", w.teamPath+path, w.token, nil)
+	}
+	return decode[T](w, response)
 }
 
 // put creates or replaces the hunt.

@@ -33,12 +33,16 @@ type Call struct {
 	Principal *access.Principal // nil: no token was sent
 	Holder    admission.Holder
 
-	response   Response // W points to it
+	response Response          // W points to it
+	request  http.Request      // R points to it
+	charged  admission.Context // that of request
+
 	pipeline   *Pipeline
 	handler    Handler
 	limits     *rateLimits
 	logger     *slog.Logger  // without the request's attributes; see Log
 	trace      string        // the trace id, if this node records a span
+	policy     *ratePolicy   // that the request is charged to
 	credit     time.Duration // the debt with which the request is still admitted
 	authorized bool
 	unreadable bool      // reading the body failed, which is no failure of the cluster

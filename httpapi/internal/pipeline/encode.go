@@ -75,10 +75,10 @@ func (f *footprint) add(v reflect.Value) {
 			f.add(v.Field(i))
 		}
 	case reflect.Map:
-		for key, value := range v.Seq2() {
-			f.bytes += int(key.Type().Size() + value.Type().Size())
-			f.add(key)
-			f.add(value)
+		f.bytes += v.Len() * int(v.Type().Key().Size()+v.Type().Elem().Size())
+		for entry := v.MapRange(); entry.Next(); {
+			f.add(entry.Key())
+			f.add(entry.Value())
 		}
 	case reflect.Slice:
 		f.addSlice(v)

@@ -63,7 +63,7 @@ func fill(v reflect.Value, rng *rand.Rand, raw string, depth int) {
 			v.SetMapIndex(key, reflect.Zero(t.Elem()))
 		}
 	case t.Kind() == reflect.String:
-		v.SetString("<é>\u2028\x00\xff\""[rng.Intn(9):])
+		v.SetString(string([]rune("<é>\u2028\x00\"")[rng.Intn(7):]))
 	case v.CanInt():
 		v.SetInt(rng.Int63n(100))
 	case t.Kind() != reflect.Interface:

@@ -140,7 +140,9 @@ func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 			Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
 			pipeline: p, limits: p.limits.Load(), logger: p.cfg.Logger, leases: new(leases),
 		}
-		c.R = r.WithContext(admission.WithAccount(r.Context(), c.Account()))
+		c.charged = admission.Context{Context: r.Context(), Account: c.Account()}
+		c.request = *r.WithContext(&c.charged)
+		c.R = &c.request
 		c.response.leases = c.leases
 		c.W = &c.response
 		c.handler = rt.Begin(c)

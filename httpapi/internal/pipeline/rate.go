@@ -119,10 +119,21 @@ func (c *Call) Charge(authErr error) error {
 	case !c.IsRead():
 		c.credit = writeCredit
 	}
-	if authErr != nil {
+
+	p := c.Principal
+	switch {
+	case authErr != nil || p == nil:
+		return c.takeWork(c.limits.address, c.Holder.Address)
+	case p.Role != access.RoleTeam:
+		return c.takeWork(c.limits.staff, p.Token) // a token's sessions share its quota
+	case c.limits.address != nil && c.Route.Access == rest.AccessRegister:
+		// Otherwise each new team would bring a new quota for registering more teams.
 		return c.takeWork(c.limits.address, c.Holder.Address)
 	}
-	return c.takeWork(c.policy())
+	// The players of a team have different tokens, and share one quota.
+	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
+		uint64(p.Generation))
+	return c.takeWork(c.limits.team, string(append(key, p.Team...)))
 }
 
 // takeWork is take, and directs the request's further work to the same principal.
@@ -131,26 +142,9 @@ func (c *Call) takeWork(p *ratePolicy, principal string) error {
 		return nil
 	}
 	d, quota := p.limiter.TakeWork(principal, c.credit)
+	c.policy = p
 	c.Account().SetQuota(quota)
 	return c.enforce(p, d)
-}
-
-// policy returns the rate limit of the request, which may be nil, and the key of its principal.
-func (c *Call) policy() (*ratePolicy, string) {
-	p := c.Principal
-	switch {
-	case p == nil:
-		return c.limits.address, c.Holder.Address
-	case p.Role != access.RoleTeam:
-		return c.limits.staff, p.Token // a token's sessions share its quota
-	case c.limits.address != nil && c.Route.Access == rest.AccessRegister:
-		// Otherwise each new team would bring a new quota for registering more teams.
-		return c.limits.address, c.Holder.Address
-	}
-	// The players of a team have different tokens, and share one quota.
-	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
-		uint64(p.Generation))
-	return c.limits.team, string(append(key, p.Team...))
 }
 
 // awaitEvaluation lets only a few requests of one principal be evaluated at a time, so that each is admitted
@@ -172,8 +166,7 @@ func (c *Call) awaitEvaluation() error {
 			return nil
 		}
 	}
-	policy, _ := c.policy()
-	return c.enforce(policy, admission.Decision{Reset: max(quota.Debt()-c.credit, time.Second)})
+	return c.enforce(c.policy, admission.Decision{Reset: max(quota.Debt()-c.credit, time.Second)})
 }
 
 // ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and

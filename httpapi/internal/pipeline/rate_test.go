@@ -19,8 +19,8 @@ func TestRateUnknownSender(t *testing.T) {
 	const quota = int(RateWindow / time.Second)
 	count := func(authErr error) (http.Header, error) {
 		c := &Call{
-			limits: l,
-			R:      httptest.NewRequest("GET", "/v1/hunts", nil), W: &Response{ResponseWriter: httptest.NewRecorder()},
+			limits: l, leases: new(leases),
+			R: httptest.NewRequest("GET", "/v1/hunts", nil), W: &Response{ResponseWriter: httptest.NewRecorder()},
 		}
 		err := c.Charge(authErr)
 		return c.W.Header(), err
@@ -39,7 +39,7 @@ func TestRateUnknownSender(t *testing.T) {
 		t.Errorf("one guess more than the quota: %v", err)
 	}
 	team := &Call{
-		limits:    l,
+		limits: l, leases: new(leases),
 		R:         httptest.NewRequest("POST", "/v1/hunts/h/teams", nil),
 		W:         &Response{ResponseWriter: httptest.NewRecorder()},
 		Principal: &access.Principal{Role: access.RoleTeam}, Route: &Route{Operation: rest.CreateTeam.Operation},
@@ -55,9 +55,9 @@ func TestRegistrationRate(t *testing.T) {
 	l := newRateLimits(Limits{Register: 3}, func(string) {})
 	register := func(from string) (func(), error) {
 		c := &Call{
-			limits: l,
-			R:      httptest.NewRequest("POST", "/v1/hunts/h/teams", nil),
-			W:      &Response{ResponseWriter: httptest.NewRecorder()},
+			limits: l, leases: new(leases),
+			R: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil),
+			W: &Response{ResponseWriter: httptest.NewRecorder()},
 		}
 		c.Holder.Address = from
 		return c.ChargeRegistration()

@@ -58,7 +58,9 @@ func churn(r *rig, rng *rand.Rand) (string, func(), error) {
 	}
 	return "join " + r.Name(target), func() {
 		list := slices.DeleteFunc(r.some(rng, len(r.nodes)), func(i int) bool { return i == 0 })
-		r.leave(rng, list[0])
+		if len(list) > 0 { // a second fault may have stopped them all
+			r.leave(rng, list[0])
+		}
 	}, nil
 }
 

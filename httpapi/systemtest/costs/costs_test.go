@@ -1,0 +1,211 @@
+//go:build !race
+
+package costs
+
+import (
+	"fmt"
+	"net/http"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"cairn/cluster/admission"
+	"cairn/fsm/game"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/rest"
+)
+
+// What a request may do for each unit that it is charged. An ordinary read allocates about a quarter of that, and
+// takes a few steps.
+const (
+	maxBytesPerUnit = 192 << 10
+	maxStepsPerUnit = 3000
+	// maxBytesPerFileByte is what a download may allocate besides, to read and encrypt a file.
+	maxBytesPerFileByte = 3
+)
+
+// connectionBytes is the memory of both ends of a connection, which the limit on connections bounds.
+const connectionBytes = 16 << 10
+
+// roles are those of hunt.tokens, and none.
+var roles = []string{"stranger", "team", "display", "judge", "organizer", "admin"}
+
+// TestCosts is described in the package's comment. With -v it prints every measurement.
+func TestCosts(t *testing.T) {
+	// The limits cannot all be reached in one hunt. Each state also has a node of its own, to keep the heap small.
+	states := []struct {
+		name  string
+		build func(*node) *hunt
+	}{
+		{"texts", (*node).textsHunt},
+		{"play", (*node).playHunt},
+		{"cluster", (*node).huntInFullCluster},
+	}
+
+	succeeded := map[*rest.Operation]bool{}
+	ran := 0
+	for _, state := range states {
+		t.Run(state.name, func(t *testing.T) {
+			ran++
+			synctest.Test(t, func(t *testing.T) {
+				// The limits are never reached, so that the requests are charged but not rejected.
+				const rate = pipeline.MaxRate
+				n := newNode(t, pipeline.Limits{Team: rate, Staff: rate, Address: rate})
+				h := state.build(n)
+				h.values["archive"] = string(n.must("GET", h.path("/export?results=true"), apitest.Organizer, ""))
+				for _, op := range operations() {
+					succeeded[op] = n.checkOperation(h, op) || succeeded[op]
+				}
+			})
+		})
+	}
+
+	for _, op := range rest.Operations() {
+		if _, excused := neverSucceed[op]; succeeded[op] == excused && ran == len(states) {
+			t.Errorf("%s: succeeded is %t; give it what it needs, or correct neverSucceed", op.ID, succeeded[op])
+		}
+	}
+}
+
+// checkOperation calls an operation in every way, and reports whether a call has succeeded.
+func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
+	body := n.bodyOf(op)
+	unread := map[int64]bool{} // the sizes of the responses whose memory has been checked
+	for i, url := range n.urlsOf(op) {
+		for _, role := range roles {
+			if i > 0 && role == "admin" && op.Access != rest.AccessAdmin { // the organizer has tried this variant
+				continue
+			}
+			next := func() request {
+				return request{op.Method, n.expand(h, url), h.tokens[role], n.expand(h, body)}
+			}
+			name := fmt.Sprintf("%s %.120s as %s", op.Method, n.expand(h, url), role)
+
+			_, uncharged := wholeNode[op]
+			w := n.checkWork(name, h, next, uncharged)
+			succeeded = succeeded || w.status < http.StatusMultipleChoices
+			if uncharged && role != "admin" && w.status < http.StatusMultipleChoices {
+				n.t.Errorf("%s: only an operator's requests can be in wholeNode", name)
+			}
+
+			// net/http buffers a small response, whose request then ends whether or not its client reads.
+			isStream := w.status == http.StatusSwitchingProtocols || op.Media == "text/event-stream"
+			lasts := w.received > 4<<10 || isStream && w.status < http.StatusMultipleChoices || w.status == 0
+			if lasts && !uncharged && !unread[w.received] {
+				unread[w.received] = true
+				n.checkMemory(name, next)
+			}
+		}
+	}
+	return succeeded
+}
+
+// work is what requests have done, and what they were charged.
+type work struct {
+	bytes, steps float64 // allocated, and taken in the game's state
+	units        float64 // of the rate limits
+	status       int64   // of the first; 0 if it is still waiting, as a long poll may
+	received     int64   // bytes, by the first
+}
+
+func (w work) inProportion() bool {
+	units := max(w.units, 1)
+	return w.bytes <= units*maxBytesPerUnit && w.steps <= units*maxStepsPerUnit
+}
+
+// measure sends a request several times at once, with clients that read.
+func (n *node) measure(r request, count int) (w work) {
+	var before, after runtime.MemStats
+	charged := n.api.Usage().Charged
+	runtime.ReadMemStats(&before)
+
+	var clients []*client
+	w.steps = float64(game.CountSteps(func() {
+		clients = n.openAll(r, count, true)
+		closeAll(clients)
+	}))
+
+	runtime.ReadMemStats(&after)
+	w.bytes = float64(after.TotalAlloc - before.TotalAlloc)
+	w.units = float64(n.api.Usage().Charged-charged) / float64(admission.RequestWork)
+	w.status = clients[0].status.Load()
+	if w.status == http.StatusBadRequest || w.status == http.StatusConflict {
+		n.t.Log(clients[0].problem.Load())
+	}
+	w.received = clients[0].received.Load()
+	if clients[0].isFile.Load() { // a download pays with turns, which the node shares fairly
+		w.bytes -= float64(count) * maxBytesPerFileByte * float64(w.received)
+	}
+	return w
+}
+
+// checkWork fails the test if a request does more than it is charged for.
+func (n *node) checkWork(name string, h *hunt, next func() request, uncharged bool) work {
+	r := next()
+	if r.method != "GET" {
+		// After a change, the first reader computes the standings and the hunt's list of files for all others.
+		n.do(request{"GET", h.path("/teams/heavy/clues"), apitest.Admin, ""})
+		n.do(request{"GET", h.path("/media/" + h.values["bundle"]), h.tokens["team"], ""})
+	}
+	w := n.measure(r, 1)
+
+	// A node does some work once for all callers, at most once a second or once for each change. What counts is
+	// therefore the work that a further request adds. That may still include filling a sync.Pool, but not each time.
+	for range 3 {
+		switch {
+		case w.inProportion():
+		case w.status == http.StatusCreated:
+			w = n.measure(next(), 1)
+		case r.method == "GET":
+			const further = 4
+			one, several := n.measure(r, 1), n.measure(r, 1+further)
+			w.bytes = (several.bytes - one.bytes) / further
+			w.steps = (several.steps - one.steps) / further
+			w.units = (several.units - one.units) / further
+		}
+	}
+
+	report := fmt.Sprintf("%s: %d, charged %.1f units, allocates %.0f KiB, takes %.0f steps",
+		name, w.status, w.units, w.bytes/1024, w.steps)
+	if w.inProportion() || uncharged {
+		n.t.Log(report)
+	} else {
+		n.t.Errorf("%s; charge for its size with admission.Spend", report)
+	}
+	return w
+}
+
+// checkMemory fails the test if requests whose clients do not read hold memory without a lease.
+func (n *node) checkMemory(name string, next func() request) {
+	r := next()
+	count := 4 // several, so that they outweigh the noise of the heap
+	if r.method != "GET" || strings.Contains(r.url, "/export") {
+		count = 1
+	}
+
+	reserved, heap := n.api.Usage().Reserved, liveHeap()
+	clients := n.openAll(r, count, false)
+	reserved, heap = n.api.Usage().Reserved-reserved, liveHeap()-heap
+	closeAll(clients)
+
+	// What is still in use afterwards is the hunt's own state, or is in a cache, and both have limits.
+	report := fmt.Sprintf("%s: %d unread hold %d KiB, and have reserved %d", name, count, heap>>10, reserved>>10)
+	if heap <= reserved+count*connectionBytes {
+		n.t.Log(report)
+	} else {
+		n.t.Errorf("%s; reserve it with admission.Reserve", report)
+	}
+	if left := n.api.Usage().Reserved; left != 0 {
+		n.t.Fatalf("%s: %d bytes stay reserved after the clients have gone", name, left)
+	}
+}
+
+func liveHeap() int {
+	runtime.GC()
+	runtime.GC() // the second empties every sync.Pool
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int(stats.HeapAlloc)
+}

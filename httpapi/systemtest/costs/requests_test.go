@@ -1,0 +1,251 @@
+//go:build !race
+
+package costs
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+// In the tables below, $NAME is one of hunt.values, and $N a number that differs for each request.
+
+// queryValues are the expensive values of the query parameters that are texts or times. A search is most
+// expensive if it finds nothing. Numbers, flags and enumerations need no entry.
+var queryValues = map[string][]string{
+	"version":       {"$current_version", "$outdated_version"},
+	"last_event_id": {"0"},
+	"team":          {"$team"},
+	"clue":          {"text", "photo"},
+	"hunt":          {"$hunt"},
+	"lang":          {"de"},
+	"search":        {"absent"},
+	"answer":        {"absent"},
+	"division":      {"absent"},
+	"action":        {"absent"},
+	"actor":         {"absent"},
+	"target":        {"absent"},
+	"since":         {"2020-01-01T00:00:00Z"},
+	"from":          {"2020-05-01T14:00:00Z"},
+	"until":         {"2020-05-01T15:00:00Z"},
+	"name":          {"clues.csv"},
+	"id":            {"copy"},
+
+	"page_token": nil, "time_zone": nil, "verbose": nil, "reason": nil, "course": nil, "q": nil,
+}
+
+// pathValues replace the value of a parameter in the path of one operation.
+var pathValues = map[*rest.Operation]map[string]string{
+	rest.PreviewPage.Operation:      {"media": "$bundle"},
+	rest.ImportResults.Operation:    {"hunt": "copy"},
+	rest.DeleteMedia.Operation:      {"media": "$unused"},
+	rest.AcceptPhoto.Operation:      {"item": "$good_photo"},
+	rest.RejectInboxItem.Operation:  {"item": "$bad_photo"},
+	rest.AnswerQuestion.Operation:   {"item": "$question"},
+	rest.ClaimInboxItem.Operation:   {"item": "$question"},
+	rest.ReleaseInboxItem.Operation: {"item": "$question"},
+}
+
+// bodies are the expensive bodies of the operations that take one.
+var bodies = map[*rest.Operation]string{
+	rest.CreateHunt.Operation:   "$document",
+	rest.ReplaceHunt.Operation:  "$document",
+	rest.ValidateHunt.Operation: "$document",
+	rest.RehearseHunt.Operation: `{"document":$document}`,
+	rest.TryGuess.Operation:     `{"document":$document,"clue":"text","answer":"no"}`,
+	rest.PreviewClue.Operation:  `{"document":$document,"clue":"text"}`,
+	rest.ImportHunt.Operation:   "title,answer\n" + numbered(1000, "Clue %d,yes\n"),
+	rest.ImportTexts.Operation:  "key,de\ntitle,Titel $N\n",
+
+	rest.ImportArchive.Operation: "$archive",
+	rest.ImportResults.Operation: "$archive",
+	rest.RestoreHunt.Operation:   "$archive",
+	rest.UploadMedia.Operation:   "$logo",
+
+	rest.SetHuntState.Operation:  `{"state":"open","reason":"Reason $N"}`,
+	rest.AddPause.Operation:      `{"from":"2020-05-01T14:00:00Z","until":"2020-05-01T15:00:00Z"}`,
+	rest.SetBudget.Operation:     `{"bytes":268435456}`,
+	rest.FreezeHunt.Operation:    `{}`,
+	rest.CreateRun.Operation:     `{}`,
+	rest.FindRun.Operation:       `{"join_code":"$join_code"}`,
+	rest.RejudgeHunt.Operation:   `{"revoke":true}`,
+	rest.SendNotice.Operation:    `{"text":"Lunch"}`,
+	rest.CreateWebhook.Operation: `{"url":"https://example.org/$N"}`,
+	rest.EraseHunt.Operation:     `{"photos":true,"positions":true}`,
+
+	rest.CreateTeam.Operation:        `{"name":"Team $N"}`,
+	rest.UpdateTeam.Operation:        `{"name":"Heavy $N"}`,
+	rest.ShiftTeams.Operation:        `{"by":"30m"}`,
+	rest.AdjustTeam.Operation:        adjustment,
+	rest.ImportTeams.Operation:       numbered(200, `{"id":"b$N-%d","name":"Team"}`+"\n"),
+	rest.ImportSubmissions.Operation: numbered(200, `{"key":"$N","team":"t%d","clue":"text","answer":"no"}`+"\n"),
+	rest.JoinTeam.Operation:          `{"code":"$join_code"}`,
+
+	rest.SubmitGuess.Operation:  `{"clue":"text","answer":"no"}`,
+	rest.StartClock.Operation:   `{}`,
+	rest.TakeHint.Operation:     `{"clue":"text","hint":"hint"}`,
+	rest.SkipClue.Operation:     `{"clue":"skipped"}`,
+	rest.BuyClue.Operation:      `{"clue":"bought"}`,
+	rest.AskQuestion.Operation:  `{"text":"Where?"}`,
+	rest.SetPageState.Operation: `{"version":0,"state":"` + prose(8000) + `"}`,
+	rest.ConfirmPack.Operation:  `{"pack":"$pack"}`,
+
+	rest.AnswerQuestion.Operation:    `{"text":"There."}`,
+	rest.RedeemPrizeTicket.Operation: `{"ticket":"$ticket"}`,
+
+	rest.CreateToken.Operation:      `{"role":"organizer"}`,
+	rest.CreateJudge.Operation:      `{"name":"Judge"}`,
+	rest.CreateDisplay.Operation:    `{"name":"Hall"}`,
+	rest.InviteColleague.Operation:  `{"name":"Ada","role":"judge"}`,
+	rest.AcceptInvitation.Operation: `{"invitation":"$invitation","nonce":"` + strings.Repeat("n", 32) + `"}`,
+	rest.SignIn.Operation:           `{"token":"` + apitest.Organizer + `"}`,
+	rest.StartSignIn.Operation:      `{}`,
+	rest.FinishSignIn.Operation:     `{"code":"a","state":"b"}`,
+
+	rest.SplitPartition.Operation:     `{"at":100}`,
+	rest.TransferLeadership.Operation: `{"to":"n1"}`,
+	rest.CheckConsistency.Operation:   `{}`,
+	rest.RecoverPartitions.Operation:  `{}`,
+}
+
+// last are the operations that remove what others need, in the order in which they are called.
+var last = []*rest.Operation{
+	rest.ReplaceHunt.Operation, rest.ImportTexts.Operation,
+	rest.RevokePrize.Operation, rest.RevokeJudge.Operation, rest.RevokeDisplay.Operation,
+	rest.RevokeColleague.Operation, rest.DeleteMedia.Operation, rest.EraseHunt.Operation,
+	rest.ReplaceJoinCode.Operation, rest.RotateTeamToken.Operation, rest.ResetTeam.Operation, rest.DeleteTeam.Operation,
+	rest.DeleteHunt.Operation,
+}
+
+// neverSucceed are the operations that this test can only make fail, each with the reason.
+var neverSucceed = map[*rest.Operation]string{
+	rest.StartSignIn.Operation:  "it needs an identity provider, and reads no hunt",
+	rest.FinishSignIn.Operation: "it needs an identity provider, and reads no hunt",
+	rest.RestoreHunt.Operation:  "it needs a backup, and only admins may call it",
+}
+
+// wholeNode are an operator's requests that must work during an overload, and whose cost is that of the whole node.
+var wholeNode = map[*rest.Operation]string{
+	rest.GetMetrics.Operation:       "it reports on every partition",
+	rest.CheckConsistency.Operation: "it hashes every partition",
+}
+
+// numbered returns count lines, each with its number in a format.
+func numbered(count int, format string) string {
+	var b strings.Builder
+	for i := range count {
+		fmt.Fprintf(&b, format, i)
+	}
+	return b.String()
+}
+
+// operations returns all operations in the order in which they are called: reads, writes, and then last.
+func operations() []*rest.Operation {
+	rank := func(op *rest.Operation) int {
+		switch {
+		case op.Method == "GET":
+			return -4
+		case op == rest.ImportArchive.Operation: // it creates the hunt of ImportResults
+			return -3
+		case op.Method == "DELETE":
+			return max(slices.Index(last, op), -1)
+		}
+		if i := slices.Index(last, op); i >= 0 {
+			return i
+		}
+		return -2
+	}
+	all := rest.Operations()
+	slices.SortStableFunc(all, func(a, b *rest.Operation) int { return rank(a) - rank(b) })
+	return all
+}
+
+// urlsOf returns the URLs with which an operation is called. The first has each number at its maximum and each
+// flag set. For a read, the others change one parameter each.
+func (n *node) urlsOf(op *rest.Operation) (urls []string) {
+	path := op.Path
+	base := url.Values{}
+	variants := []url.Values{{}}
+	for _, p := range op.Params {
+		values, listed := queryValues[p.Name]
+		switch kind := p.Field.Type.Kind(); {
+		case p.InPath:
+			value := "${" + p.Name + "}"
+			if other, ok := pathValues[op][p.Name]; ok {
+				value = other
+			}
+			path = strings.Replace(path, "{"+p.Name+"}", value, 1)
+			continue
+		case p.Name == "number": // it selects a winner, and is no size
+			continue
+		case kind == reflect.Int:
+			base.Set(p.Name, strconv.Itoa(p.Max))
+			continue
+		case kind == reflect.Bool:
+			base.Set(p.Name, "true")
+			continue
+		case kind == reflect.Pointer:
+			values = []string{"false"}
+		case p.Enum != nil:
+			values = p.Enum
+		case !listed:
+			n.t.Errorf("%s: add the expensive values of the parameter %s to queryValues", op.ID, p.Name)
+		}
+
+		for _, value := range values {
+			if op.Method == "GET" {
+				variants = append(variants, url.Values{p.Name: {value}})
+			} else if p.Field.Type.Kind() == reflect.Struct || p.Name == "name" || p.Name == "id" {
+				// A write cannot do without these.
+				base.Set(p.Name, value)
+			}
+		}
+	}
+
+	for _, variant := range variants {
+		query := maps.Clone(base)
+		if variant.Has("format") || variant.Has("paginate") { // these ask for all rows instead of a page
+			query.Del("page_size")
+		}
+		maps.Copy(query, variant)
+		urls = append(urls, path+"?"+strings.ReplaceAll(query.Encode(), "%24", "$"))
+	}
+	return urls
+}
+
+// bodyOf returns the body with which an operation is called.
+func (n *node) bodyOf(op *rest.Operation) string {
+	body, listed := bodies[op]
+	if !listed && op.In != nil && !op.OptionalBody {
+		n.t.Errorf("%s: add its most expensive body to bodies", op.ID)
+	}
+	return body
+}
+
+// expand replaces the names in a URL or a body.
+func (n *node) expand(h *hunt, text string) string {
+	n.keys++
+	return os.Expand(text, func(name string) string {
+		switch value, known := h.values[name]; {
+		case name == "N":
+			return strconv.Itoa(n.keys)
+		case name == "document":
+			return h.document
+		case name == "logo":
+			return logo
+		case !known:
+			n.t.Errorf("add a value of the parameter %s to hunt.values", name)
+			fallthrough
+		default:
+			return value
+		}
+	})
+}
