@@ -7,7 +7,6 @@ import (
 	_ "time/tzdata" // a container may have no time zone database
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
@@ -92,7 +91,7 @@ func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, languag
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return nil, err
 	}
-	c.Account().Spend(document.ReadWork(c.session.Hunt().JSON))
+	c.Account().Spend(c.session.Hunt().Work())
 	h := a.restHunt(c.game.Hunts.Get(c.session))
 	return sheets.New(&h, teams, a.site.BaseURL(c.R)+"/h/"+string(h.ID), zone, language)
 }

@@ -2,8 +2,11 @@ package admission
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
+
+	"cairn/fsm"
 )
 
 // Work is an estimate of CPU time on one core of a small server. It is computed from sizes, such as the bytes
@@ -24,9 +27,10 @@ type Account struct {
 	// Memory holds what is being built or sent. Its pool is nil until the caller is known.
 	Memory Reservation
 
-	mu    sync.Mutex
-	quota *Quota // nil if the caller has no rate limit
-	spent Work
+	mu     sync.Mutex
+	quota  *Quota // nil if the caller has no rate limit
+	credit time.Duration
+	spent  Work
 }
 
 type accountKey struct{}
@@ -58,11 +62,45 @@ func accountOf(ctx context.Context) *Account {
 }
 
 // Spend charges work to the account of ctx, if it has one. It never fails or waits: a caller that has
-// exceeded its quota is in debt, and its next requests are rejected.
+// exceeded its quota is in debt, and its next requests are rejected once that exceeds their credit.
 func Spend(ctx context.Context, work Work) {
 	if a := accountOf(ctx); a != nil {
 		a.Spend(work)
 	}
+}
+
+// Pay is Spend for much work that is known in advance. It returns RateLimited instead if the caller's other requests
+// have exceeded its credit since this one was admitted.
+func Pay(ctx context.Context, work Work) error {
+	if work > RequestWork {
+		if debt := Debt(ctx); debt > 0 {
+			const msg = "rate limit exceeded: large requests count as several; retry later"
+			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: debt}
+		}
+	}
+	Spend(ctx, work)
+	return nil
+}
+
+// UnlimitedCredit is that of an operator, who must be able to act whatever has been spent.
+const UnlimitedCredit time.Duration = math.MaxInt64 / 2
+
+// IsOperator reports whether the account of ctx has UnlimitedCredit.
+func IsOperator(ctx context.Context) bool {
+	a := accountOf(ctx)
+	return a != nil && a.Credit() == UnlimitedCredit
+}
+
+// Displacer returns the function that ends the request of ctx, for Claim.Displace. It is never nil.
+func Displacer(ctx context.Context) func() {
+	if a := accountOf(ctx); a != nil {
+		a.Memory.mu.Lock()
+		defer a.Memory.mu.Unlock()
+		if displace := a.Memory.claim.Displace; displace != nil {
+			return displace
+		}
+	}
+	return func() {}
 }
 
 // Reserve must be called before something large is built for the caller. The reservation replaces the
@@ -74,12 +112,27 @@ func Reserve(ctx context.Context, bytes int) error {
 	return nil
 }
 
-// Debt returns how long a stream must wait before it does more work.
+// Debt returns how long it takes until the caller is within its credit again. A stream waits for that long before it
+// does more work.
 func Debt(ctx context.Context) time.Duration {
 	if a := accountOf(ctx); a != nil {
-		return a.Quota().Debt()
+		return max(a.Quota().Debt()-a.Credit(), 0)
 	}
 	return 0
+}
+
+// SetCredit sets the debt up to which the request may still start work.
+func (a *Account) SetCredit(credit time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.credit = credit
+}
+
+// Credit returns the argument of SetCredit.
+func (a *Account) Credit() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.credit
 }
 
 // SetQuota directs further charges to a quota, which may be nil.

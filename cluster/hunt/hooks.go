@@ -82,7 +82,9 @@ func (k *hooks) Prepare(
 	if !ok {
 		return cmd, nil
 	}
-	h.MatchOnLeader(s)
+	if err := k.catalog.MatchOnLeader(h, s); err != nil {
+		return nil, err
+	}
 	if s.At == 0 {
 		err = rejectRepeat(r, s, p.Barrier)
 	}

@@ -296,8 +296,11 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 const cdnStatus = 520
 
 // problemError converts an error response into an *fsm.Error. A body that is not problem+json
-// comes from a proxy.
+// comes from a proxy, or is that of a HEAD request.
 func problemError(resp *http.Response, body []byte) error {
+	seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // 0 if there is none
+	after := time.Duration(max(seconds, 0)) * time.Second
+
 	var p rest.Problem
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
 		kind := fsm.Internal
@@ -317,12 +320,12 @@ func problemError(resp *http.Response, body []byte) error {
 			// The proxy may have forwarded it.
 			kind = fsm.OutcomeUnknown
 		}
-		return fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
+		e := fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
+		e.After = after
+		return e
 	}
 	e := ProblemError(&p)
-	if s, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && e.After == 0 {
-		e.After = time.Duration(s) * time.Second
-	}
+	e.After = cmp.Or(e.After, after)
 	return e
 }
 

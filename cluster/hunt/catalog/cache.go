@@ -29,11 +29,11 @@ const (
 	maxCachedHuntBytes = 128 << 20
 )
 
-// A hunt that was evicted is compiled again by its next request. One organizer's large hunts can evict each other,
-// so that every guess would do that. Each tenant therefore has a quota for it: an eighth of a core.
+// Each tenant has a quota for work that no caller pays for: an eighth of a core. That is mostly the compiling of a hunt
+// that was evicted. One organizer's large hunts can evict each other, so that every guess would cause it.
 const (
-	recompileWindow = 30 * time.Second
-	recompileQuota  = int(recompileWindow / 8 / admission.RequestWork)
+	tenantWindow = 30 * time.Second
+	tenantQuota  = int(tenantWindow / 8 / admission.RequestWork)
 )
 
 // huntCache holds the newest compiled version of recently used hunts. Every
@@ -49,20 +49,21 @@ type huntCache struct {
 	parsing   chan struct{}                  // semaphore: documents are large, so lists parse one at a time
 	public    *publicIndex
 
-	compiled   sync.Map               // the last version that was compiled, by fsm.Incarnation
-	recompiles *admission.RateLimiter // by tenant
+	compiled sync.Map // the last version that was compiled, by fsm.Incarnation
+	tenants  *admission.RateLimiter
 }
 
 func newHuntCache(cipher *atrest.Cipher) *huntCache {
 	size := func(h *Hunt) int { return h.memory }
+	tenant := func(h *Hunt) string { return h.Tenant() }
 	return &huntCache{
 		cipher:    cipher,
-		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
+		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size).SharedBy(tenant),
 		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, func(s *Summary) int { return s.memory }),
 		parsing:   make(chan struct{}, 1),
 		public:    newPublicIndex(),
 
-		recompiles: admission.NewRateLimiter(recompileQuota, recompileWindow),
+		tenants: admission.NewRateLimiter(tenantQuota, tenantWindow),
 	}
 }
 
@@ -91,7 +92,7 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 		c.put(h)
 		// The first compilation of a version is paid for by the request that has made it.
 		if last, _ := c.compiled.Swap(entry.Incarnation, entry.Version); last == entry.Version {
-			c.recompiles.Quota(entry.Tenant()).Spend(h.work)
+			c.tenants.Quota(entry.Tenant()).Spend(h.work)
 		}
 		return h, nil
 	})
@@ -103,11 +104,12 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 }
 
 // admit returns Overloaded if a hunt would have to be compiled again, and its tenant has used up its quota for that.
-func (c *huntCache) admit(entry controller.Hunt) error {
-	if last, _ := c.compiled.Load(entry.Incarnation); last != entry.Version {
+// An admin is always admitted, and can thus delete such a hunt.
+func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
+	if last, _ := c.compiled.Load(entry.Incarnation); last != entry.Version || admission.IsOperator(ctx) {
 		return nil
 	}
-	if debt := c.recompiles.Quota(entry.Tenant()).Debt(); debt > 0 {
+	if debt := c.tenants.Quota(entry.Tenant()).Debt(); debt > 0 {
 		return &fsm.Error{
 			Kind: fsm.Overloaded, After: debt,
 			Msg: "this organizer's hunts are too large for the node to keep all of them ready; retry later",
@@ -169,6 +171,7 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 	if err != nil {
 		return nil, err
 	}
+	admission.Spend(ctx, document.RegexWork(doc.RegexSize()))
 	s := summarizeAll(doc)
 	c.cache.summaries.Put(entry.Hash, s, func(*Summary) bool { return true })
 	return s, nil

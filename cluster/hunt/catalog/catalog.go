@@ -70,7 +70,7 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 			if h := c.cache.cached(entry); h != nil {
 				return h, nil
 			}
-			if err := c.cache.admit(entry); err != nil {
+			if err := c.cache.admit(ctx, entry); err != nil {
 				return nil, err
 			}
 			return c.Compile(st, entry)

@@ -155,10 +155,10 @@ func TestRecompilingHasAQuota(t *testing.T) {
 
 		var spent admission.Work
 		h, err := load("h0")
-		for ; err == nil && spent < recompileWindow; h, err = load("h0") {
+		for ; err == nil && spent < tenantWindow; h, err = load("h0") {
 			spent += h.work
 		}
-		if fsm.KindOf(err) != fsm.Overloaded || spent < recompileWindow/8 {
+		if fsm.KindOf(err) != fsm.Overloaded || spent < tenantWindow/8 {
 			t.Fatalf("after %v of work: %v", spent, err)
 		}
 		if _, err := load("h1"); err != nil {

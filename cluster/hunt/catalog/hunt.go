@@ -42,6 +42,9 @@ func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.I
 // Memory estimates the size of h in bytes.
 func (h *Hunt) Memory() int { return h.memory }
 
+// Work estimates the work of parsing and compiling h again.
+func (h *Hunt) Work() admission.Work { return h.work }
+
 // PlacesFinalAt returns when teams without a finish lose their places by the passage of time, or fsm.Never.
 func (h *Hunt) PlacesFinalAt() fsm.Time {
 	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {
@@ -51,24 +54,32 @@ func (h *Hunt) PlacesFinalAt() fsm.Time {
 }
 
 // Match compares a submission with this version's answers. It leaves that to the partition's leader if
-// h is nil, or if the position would be dropped, because the leader's version may use it.
+// the position would be dropped, because the leader's version may use it.
 func (h *Hunt) Match(s *game.Submit) {
-	if h == nil {
-		return
-	}
 	h.Matcher.Match(s)
 	if !h.Matcher.IgnoresPosition(s) {
 		s.Version = h.Version
 	}
 }
 
-// MatchOnLeader always matches, and keeps a position that the clue does not use out of the log.
-func (h *Hunt) MatchOnLeader(s *game.Submit) {
+// MatchOnLeader always matches, and keeps a position that the clue does not use out of the log. The sender's account
+// may be on another node, so the hunt's tenant pays for an expensive guess. The error is Overloaded.
+func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
+	if cost := h.Matcher.Cost(s.Answer); cost > admission.RequestWork {
+		quota := c.cache.tenants.Quota(h.Tenant())
+		if debt := quota.Debt(); debt > 0 {
+			const msg = "this organizer's answers take too long to check; retry later"
+			return &fsm.Error{Kind: fsm.Overloaded, Msg: msg, After: debt}
+		}
+		quota.Spend(cost)
+	}
+
 	h.Matcher.Match(s)
 	s.Version = h.Version
 	if h.Matcher.IgnoresPosition(s) {
 		s.Position = view.Position{}
 	}
+	return nil
 }
 
 func (h *Hunt) installCommand() *partition.Command {
@@ -124,23 +135,24 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		rules.Prizes = nil
 	}
 	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
+	instructions := doc.RegexSize()
 	h := &Hunt{
 		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,
-		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw),
-		work: document.ReadWork(raw),
+		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw, instructions),
+		work: document.ReadWork(raw) + document.RegexWork(instructions),
 	}
 	h.variants = newVariants(doc.Languages, h, h.translate)
 	return h, nil
 }
 
 // compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
-func compiledMemory(doc *document.Document, raw []byte) int {
+func compiledMemory(doc *document.Document, raw []byte, instructions int) int {
 	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
 	values := min(bytes.Count(raw, []byte(",")), document.MaxValues)
-	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues) + variantsMemory(doc)
+	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues) + perInstruction*instructions + variantsMemory(doc)
 	for i := range doc.Clues {
 		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {
-			n += perAnswer*(1+len(a.Translations)) + perInstruction*a.RegexSize()
+			n += perAnswer * (1 + len(a.Translations))
 		}
 	}
 	return n

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm/game"
@@ -352,6 +353,16 @@ func (v *validator) regexClasses(path string, c *Clue) bool {
 	return true
 }
 
+// RegexSize returns the sum of answer.Answer.RegexSize over all answers and nudges.
+func (d *Document) RegexSize() (instructions int) {
+	for i := range d.Clues {
+		for _, a := range slices.Concat(d.Clues[i].Answers, d.Clues[i].Nudges) {
+			instructions += a.RegexSize()
+		}
+	}
+	return instructions
+}
+
 // regexSize reports whether the regular expressions so far are within their limits.
 func (v *validator) regexSize(path string, c *Clue) bool {
 	size := 0
@@ -360,6 +371,7 @@ func (v *validator) regexSize(path string, c *Clue) bool {
 			return false // reported for an earlier clue
 		}
 		n := a.RegexSize()
+		admission.Spend(v.ctx, checksPerRead*RegexWork(n))
 		size += n
 		v.regexTotal += n
 		if size > MaxClueRegex || v.regexTotal > MaxHuntRegex {

@@ -61,13 +61,22 @@ func IsStoredPublic(data []byte) bool {
 	return json.Unmarshal(data, &settings) == nil && settings.Public
 }
 
-// ReadWork estimates the work of parsing and compiling a stored document. Short values cost far more than their
-// text, and each ends with a comma or a line break.
-func ReadWork(data []byte) admission.Work {
+// ReadWork estimates the work of parsing and compiling a result of [Document.Stored].
+func ReadWork(stored []byte) admission.Work {
+	// A comma ends each value, and unlike one in a sentence, it is not followed by a space.
+	return readWork(len(stored), bytes.Count(stored, []byte(","))-bytes.Count(stored, []byte(", ")))
+}
+
+// readWork is for a document of that many bytes and values. Short values cost far more than their text.
+func readWork(size, values int) admission.Work {
 	const perByte, perValue = 25 * time.Nanosecond, 4 * time.Microsecond
 	const perDocument = 500 * time.Microsecond // to set up the compressor of its rules
-	values := min(bytes.Count(data, []byte(","))+bytes.Count(data, []byte("\n")), MaxValues)
-	return perDocument + perByte*admission.Work(len(data)) + perValue*admission.Work(values)
+	return perDocument + perByte*admission.Work(size) + perValue*admission.Work(min(values, MaxValues))
+}
+
+// RegexWork is what regular expressions of that size add to ReadWork. Repetitions make them far larger than their text.
+func RegexWork(instructions int) admission.Work {
+	return 2 * time.Microsecond * admission.Work(instructions)
 }
 
 // checksPerRead is how many times its ReadWork a client's document costs. It is also checked for warnings,
@@ -102,8 +111,16 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	if !utf8.Valid(data) {
 		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
 	}
-	admission.Spend(ctx, checksPerRead*ReadWork(data))
+
 	root, problem := syntax(ctx, data)
+	var values int
+	if root != nil {
+		values = root.count()
+	} else { // at most these were read before the problem
+		values = bytes.Count(data, []byte(",")) + bytes.Count(data, []byte("\n"))
+	}
+	admission.Spend(ctx, checksPerRead*readWork(len(data), values))
+
 	if ctx.Err() != nil {
 		return nil, errInterrupted
 	}

@@ -16,6 +16,15 @@ type node struct {
 	elems   []node   // list elements or object values
 }
 
+// count returns the number of values in the tree.
+func (n *node) count() int {
+	values := 1
+	for i := range n.elems {
+		values += n.elems[i].count()
+	}
+	return values
+}
+
 type nodeKind uint8
 
 const (

@@ -123,6 +123,9 @@ func (s source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 				if err := ctx.Err(); err != nil {
 					return nil, err
 				}
+				if err := admission.Pay(ctx, s.cost(&teams[i])); err != nil {
+					return nil, err
+				}
 				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
 			}
 			return plans, s.preview(read, plans)
@@ -130,6 +133,14 @@ func (s source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 	all := slices.Concat(parts...)
 	slices.SortFunc(all, func(a, b *teamPlan) int { return cmp.Compare(a.Team, b.Team) })
 	return all, err
+}
+
+// cost returns the work of judge.
+func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
+	for i := range t.Guesses {
+		work += s.Matcher.Cost(t.Guesses[i].Answer)
+	}
+	return work
 }
 
 // judge matches a team's guesses. It returns a command for each clue that may change.

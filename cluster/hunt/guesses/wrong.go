@@ -47,6 +47,9 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 		for _, t := range teams {
 			c.team++
 			for _, g := range t.Guesses {
+				if err := ctx.Err(); err != nil { // a regular expression can take long
+					return none, err
+				}
 				if digest, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer); wrong {
 					c.add(groupKey{g.Clue, digest}, g.Answer)
 				}

@@ -30,7 +30,7 @@ func (s *Service) ImportTexts(
 	if err := session.Require(access.Organize); err != nil {
 		return nil, 0, err
 	}
-	admission.Spend(ctx, document.ReadWork(session.Hunt().JSON)+textByteWork*admission.Work(len(file)))
+	admission.Spend(ctx, session.Hunt().Work()+textByteWork*admission.Work(len(file)))
 	result, err = session.Hunt().Document.ImportTexts(ctx, file)
 	if err != nil || result.Changed == 0 {
 		return result, session.Version(), err

@@ -36,6 +36,7 @@ type Hub struct {
 	teams     *teams.Service
 	views     *hunts.Service
 	teamReads *admission.Pool
+	versions  *versions
 	sub       engine.Subscription
 
 	mu    sync.Mutex
@@ -54,7 +55,8 @@ func NewHub(
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
-		hunts: map[fsm.HuntRef]*watchedHunt{},
+		versions: newVersions(),
+		hunts:    map[fsm.HuntRef]*watchedHunt{},
 	}
 	h.sub = e.Subscribe(0, h.dispatch)
 	return h
@@ -67,6 +69,8 @@ type subscriber struct {
 	hunt    *watchedHunt
 	team    *watchedTeam // nil unless the caller is a team of the hunt
 	mailbox mailbox
+	uses    []versionUse // see keep
+	end     func()       // ends the stream's request, even while it is blocked
 }
 
 // Ready receives a value when Poll may have something to send.
@@ -124,8 +128,9 @@ type watchedTeam struct {
 }
 
 // join registers a stream.
-func (h *Hub) join(s *subscriber, session *access.Session) {
+func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) {
 	s.hub = h
+	s.end = admission.Displacer(ctx)
 	s.session = session
 	s.mailbox.ready = make(chan struct{}, 1)
 	s.mailbox.generation = session.Generation()
@@ -191,6 +196,7 @@ func (h *Hub) needBoards(s *subscriber, need bool) {
 }
 
 func (h *Hub) leave(s *subscriber) {
+	_ = s.keep() // releasing cannot fail
 	h.needBoards(s, false)
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -132,7 +132,7 @@ func (s *state) nextChange() fsm.Time {
 	return next
 }
 
-// size estimates the bytes of s, without its hunt and its values, which are shared.
+// size estimates the bytes of s, without its hunt and its values, which are shared; see versions.
 func (s *state) size() (bytes int) {
 	const perClue, perHint, perGuess = 256, 96, 128
 	for i := range s.team.Clues {

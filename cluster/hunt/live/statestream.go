@@ -103,9 +103,21 @@ func (h *Hub) OpenState(ctx context.Context, session *access.Session, known stri
 		session = session.AsPlayer(session.Team(), "")
 	}
 	s.mailbox.wantsTeam = true
-	h.join(&s.subscriber, session)
+	h.join(ctx, &s.subscriber, session)
 	s.timer = time.AfterFunc(0, s.mailbox.wake)
+	if err := s.keepHunts(); err != nil {
+		s.Close()
+		return nil, err
+	}
 	return s, nil
+}
+
+// keepHunts keeps the hunt of the session, and that of the client's copy. They differ until an edit has been sent.
+func (s *StateStream) keepHunts() error {
+	if s.state == nil {
+		return s.keep(s.session.Hunt())
+	}
+	return s.keep(s.session.Hunt(), s.state.hunt)
 }
 
 // Close releases the stream.
@@ -151,6 +163,9 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 		return err
 	}
 	if err := s.pollState(ctx, &d, sink); err != nil {
+		return err
+	}
+	if err := s.keepHunts(); err != nil {
 		return err
 	}
 	s.schedule()
@@ -258,6 +273,10 @@ const entrySize = 768
 // send passes the differences between r and the client's copy to sink.
 func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) error {
 	s.session.SetHunt(r.hunt)
+	if err := s.keepHunts(); err != nil {
+		return err
+	}
+
 	c := &Changes{Timeline: r.tail.Entries, Notices: func(func(*notices.Notice) bool) {}}
 	last := s.sent
 	s.sent.incarnation = r.hunt.Incarnation

@@ -125,9 +125,13 @@ func (h *Hub) Open(ctx context.Context, session *access.Session, position string
 	}
 	stream := new(Stream)
 	// Joining first ensures that every change is either read by start or pushed.
-	h.join(&stream.subscriber, session)
+	h.join(ctx, &stream.subscriber, session)
 	h.needBoards(&stream.subscriber, true)
-	if err := stream.start(ctx, position); err != nil {
+	err := stream.start(ctx, position)
+	if err == nil {
+		err = stream.keep(session.Hunt())
+	}
+	if err != nil {
 		stream.Close()
 		return nil, err
 	}
@@ -259,6 +263,9 @@ func (s *Stream) pollHunt(sink Sink) error {
 		return err
 	}
 	h := s.session.Hunt()
+	if err := s.keep(h); err != nil {
+		return err
+	}
 	if frozen := s.session.Frozen(); h.Version != s.version || frozen != s.frozen {
 		s.version = h.Version
 		s.frozen = frozen

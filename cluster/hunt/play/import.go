@@ -116,7 +116,10 @@ func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*par
 	for _, l := range lines {
 		*cmd = im.command(l)
 		cmd.Act = act
-		h.Match(cmd)
+		if h != nil {
+			admission.Spend(ctx, h.Matcher.Cost(cmd.Answer))
+			h.Match(cmd)
+		}
 		cmds = append(cmds, command.Encode(admission.Bulk, cmd))
 		if time.Since(began) >= limit {
 			break

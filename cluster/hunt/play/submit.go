@@ -93,7 +93,15 @@ func Propose(
 			return nil, err
 		}
 	}
-	hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}).Match(cmd)
+
+	// If this node has not compiled the hunt, the partition's leader matches the guess.
+	if h := hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
+		if err := admission.Pay(ctx, h.Matcher.Cost(cmd.Answer)); err != nil {
+			return nil, err
+		}
+		h.Match(cmd)
+	}
+
 	result, _, err := command.Propose[view.Submission](ctx, e, class, cmd)
 	if err != nil {
 		return nil, err

@@ -40,10 +40,9 @@ type Call struct {
 	pipeline   *Pipeline
 	handler    Handler
 	limits     *rateLimits
-	logger     *slog.Logger  // without the request's attributes; see Log
-	trace      string        // the trace id, if this node records a span
-	policy     *ratePolicy   // that the request is charged to
-	credit     time.Duration // the debt with which the request is still admitted
+	logger     *slog.Logger // without the request's attributes; see Log
+	trace      string       // the trace id, if this node records a span
+	policy     *ratePolicy  // that the request is charged to
 	authorized bool
 	unreadable bool      // reading the body failed, which is no failure of the cluster
 	opened     time.Time // when an event stream began, which ends the measured duration

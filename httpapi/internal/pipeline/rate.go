@@ -3,7 +3,6 @@ package pipeline
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -53,9 +52,12 @@ const (
 	// phones at one address may load the app at once, and a page that fails to load cannot retry.
 	pageRateFactor = 10
 
-	// writeCredit is the debt of work up to which a principal may still write. A team can thus guess just after
-	// its phones have loaded a large hunt, and an organizer can pause one just after exporting it.
-	writeCredit = time.Minute
+	// The debts of work up to which a principal's requests are admitted. People cause work in bursts, as when all
+	// phones of a team load a large hunt. Whatever has caused a debt, the least important requests stop first: an
+	// editor's checks cannot keep its organizer from saving, and a team's reads cannot keep it from guessing.
+	draftCredit = 20 * time.Second
+	readCredit  = time.Minute
+	writeCredit = 2 * time.Minute
 
 	// maxForwarded is how many addresses are examined at the end of X-Forwarded-For.
 	maxForwarded = 16
@@ -115,9 +117,13 @@ func (c *Call) Charge(authErr error) error {
 
 	switch {
 	case c.Principal != nil && c.Principal.Role == access.RoleAdmin:
-		c.credit = math.MaxInt64 / 2 // an operator must be able to act, whatever its last request has cost
-	case !c.IsRead():
-		c.credit = writeCredit
+		c.Account().SetCredit(admission.UnlimitedCredit)
+	case c.IsRead():
+		c.Account().SetCredit(readCredit)
+	case c.Route.Draft:
+		c.Account().SetCredit(draftCredit)
+	default:
+		c.Account().SetCredit(writeCredit)
 	}
 
 	p := c.Principal
@@ -141,7 +147,7 @@ func (c *Call) takeWork(p *ratePolicy, principal string) error {
 	if p == nil {
 		return nil
 	}
-	d, quota := p.limiter.TakeWork(principal, c.credit)
+	d, quota := p.limiter.TakeWork(principal, c.Account().Credit())
 	c.policy = p
 	c.Account().SetQuota(quota)
 	return c.enforce(p, d)
@@ -162,11 +168,11 @@ func (c *Call) awaitEvaluation() error {
 
 	if quota.AwaitTurn(c.Ctx) {
 		c.leases.evaluating = quota
-		if quota.Debt() <= c.credit {
+		if quota.Debt() <= c.Account().Credit() {
 			return nil
 		}
 	}
-	return c.enforce(c.policy, admission.Decision{Reset: max(quota.Debt()-c.credit, time.Second)})
+	return c.enforce(c.policy, admission.Decision{Reset: max(quota.Debt()-c.Account().Credit(), time.Second)})
 }
 
 // ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and
@@ -180,7 +186,10 @@ func (c *Call) ChargeRegistration() (refund func(), err error) {
 }
 
 // ChargePage charges a request for a page or one of its files. It returns nil or RateLimited.
-func (c *Call) ChargePage() error { return c.takeWork(c.limits.pages, c.Holder.Address) }
+func (c *Call) ChargePage() error {
+	c.Account().SetCredit(readCredit)
+	return c.takeWork(c.limits.pages, c.Holder.Address)
+}
 
 func (c *Call) take(p *ratePolicy, principal string) error {
 	if p == nil {

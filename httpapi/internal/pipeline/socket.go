@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -37,8 +38,9 @@ var errNoUpgrade = problem.Invalid("Upgrade",
 // Socket is a WebSocket (RFC 6455) with the principal and the address of the request that opened it. Send is
 // safe for concurrent use; the other methods are for the handler of Receive.
 type Socket struct {
-	ws   *websocket.Conn
-	conn net.Conn
+	ws     *websocket.Conn
+	conn   net.Conn
+	frames *frameMeter
 
 	pipeline  *Pipeline
 	route     *Route
@@ -55,8 +57,38 @@ type Socket struct {
 // upgrader gives websocket.Accept a connection with small buffers, and keeps it from writing errors.
 type upgrader struct {
 	*Response
-	conn net.Conn
+	conn   net.Conn
+	frames *frameMeter
 }
+
+// frameMeter charges a socket for bytes that are not part of its messages. The library consumes pings, pongs and empty
+// fragments by itself, and a client could otherwise occupy a core with them.
+type frameMeter struct {
+	net.Conn
+	account *admission.Account
+	unpaid  atomic.Int64 // bytes
+}
+
+const (
+	// paidPerMessage is the size of a usual message, for which its own charge pays.
+	paidPerMessage = 256
+	// frameByteWork assumes the shortest frames, of six bytes.
+	frameByteWork admission.Work = time.Microsecond
+)
+
+func (m *frameMeter) Read(p []byte) (int, error) {
+	if m.unpaid.Load() > rest.MaxMessage {
+		if m.account.Quota().Debt() > max(writeCredit, m.account.Credit()) {
+			return 0, errors.New("the client sends too many frames")
+		}
+		m.account.Spend(frameByteWork * admission.Work(m.unpaid.Swap(0)))
+	}
+	n, err := m.Conn.Read(p)
+	m.unpaid.Add(int64(n))
+	return n, err
+}
+
+func (m *frameMeter) countMessage() { m.unpaid.Store(max(m.unpaid.Load()-paidPerMessage, 0)) }
 
 func (u *upgrader) WriteHeader(status int) {
 	if status == http.StatusSwitchingProtocols {
@@ -72,17 +104,18 @@ func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 		return nil, nil, err
 	}
 	u.conn = conn
+	u.frames.Conn = conn
 	// The response is sent first, so net/http may have read the start of a message. Neither Peek can fail.
 	early, _ := old.Peek(old.Reader.Buffered())
 	r := bufio.NewReaderSize(bytes.NewReader(early), max(socketReadBuffer, len(early)))
 	_, _ = r.Peek(len(early)) // websocket.Accept continues with the connection after what is buffered
-	return conn, bufio.NewReadWriter(r, bufio.NewWriterSize(conn, socketWriteBuffer)), nil
+	return u.frames, bufio.NewReadWriter(r, bufio.NewWriterSize(conn, socketWriteBuffer)), nil
 }
 
 // ServeSocket completes a WebSocket handshake, and calls run once, after the handler has returned. The socket
 // keeps the request's leases until run returns, and is then closed. The caller must have checked the origin.
 func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
-	u := &upgrader{Response: c.W}
+	u := &upgrader{Response: c.W, frames: &frameMeter{account: c.Account()}}
 	ws, err := websocket.Accept(u, c.R, &websocket.AcceptOptions{
 		InsecureSkipVerify: true, CompressionMode: websocket.CompressionNoContextTakeover,
 		CompressionThreshold: minDeflate,
@@ -94,7 +127,8 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 	}
 	ws.SetReadLimit(rest.MaxMessage)
 	s := &Socket{
-		ws: ws, conn: u.conn, pipeline: c.pipeline, route: c.Route, principal: c.Principal, client: connOf(c.R),
+		ws: ws, conn: u.conn, frames: u.frames,
+		pipeline: c.pipeline, route: c.Route, principal: c.Principal, client: connOf(c.R),
 		remote: c.R.RemoteAddr, forwarded: c.R.Header["X-Forwarded-For"],
 		account: c.Account(), holder: c.Holder, displace: c.displace,
 	}
@@ -189,6 +223,7 @@ func (s *Socket) receive(handle func([]byte) error) error {
 		if err != nil {
 			return err
 		}
+		s.frames.countMessage()
 		if err := handle(message); err != nil {
 			return err
 		}

@@ -3,9 +3,11 @@
 package costs
 
 import (
+	"flag"
 	"fmt"
 	"net/http"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -29,6 +31,8 @@ const (
 // connectionBytes is the memory of both ends of a connection, which the limit on connections bounds.
 const connectionBytes = 16 << 10
 
+var only = flag.String("operations", "", "call only the operations with these `ids`, separated by |")
+
 // roles are those of hunt.tokens, and none.
 var roles = []string{"stranger", "team", "display", "judge", "organizer", "admin"}
 
@@ -45,10 +49,9 @@ func TestCosts(t *testing.T) {
 	}
 
 	succeeded := map[*rest.Operation]bool{}
-	ran := 0
+	completed := 0
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
-			ran++
 			synctest.Test(t, func(t *testing.T) {
 				// The limits are never reached, so that the requests are charged but not rejected.
 				const rate = pipeline.MaxRate
@@ -56,14 +59,20 @@ func TestCosts(t *testing.T) {
 				h := state.build(n)
 				h.values["archive"] = string(n.must("GET", h.path("/export?results=true"), apitest.Organizer, ""))
 				for _, op := range operations() {
-					succeeded[op] = n.checkOperation(h, op) || succeeded[op]
+					if *only == "" || slices.Contains(strings.Split(*only, "|"), op.ID) {
+						succeeded[op] = n.checkOperation(h, op) || succeeded[op]
+					}
 				}
+				completed++
 			})
 		})
 	}
 
+	if completed < len(states) || *only != "" {
+		return
+	}
 	for _, op := range rest.Operations() {
-		if _, excused := neverSucceed[op]; succeeded[op] == excused && ran == len(states) {
+		if _, excused := neverSucceed[op]; succeeded[op] == excused {
 			t.Errorf("%s: succeeded is %t; give it what it needs, or correct neverSucceed", op.ID, succeeded[op])
 		}
 	}
@@ -185,12 +194,18 @@ func (n *node) checkMemory(name string, next func() request) {
 		count = 1
 	}
 
-	reserved, heap := n.api.Usage().Reserved, liveHeap()
+	before := liveHeap()
 	clients := n.openAll(r, count, false)
-	reserved, heap = n.api.Usage().Reserved-reserved, liveHeap()-heap
+	reserved := n.api.Usage().Reserved
+	during := liveHeap()
 	closeAll(clients)
 
-	// What is still in use afterwards is the hunt's own state, or is in a cache, and both have limits.
+	heap := during - before
+	if heap > reserved {
+		// What is still in use afterwards is the hunt's own state, or is in a cache, and both have limits.
+		heap = during - max(before, liveHeap())
+	}
+
 	report := fmt.Sprintf("%s: %d unread hold %d KiB, and have reserved %d", name, count, heap>>10, reserved>>10)
 	if heap <= reserved+count*connectionBytes {
 		n.t.Log(report)

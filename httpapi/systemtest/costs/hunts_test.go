@@ -17,6 +17,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
 )
 
 // object is a part of a hunt's document.
@@ -184,7 +185,12 @@ func (n *node) create(id string, doc object) *hunt {
 
 	photo := n.field(post("/media", h.tokens["team"], logo), "id")
 	sendPhoto := func(clue string) (item string) {
-		return heavyTeam + "." + n.field(n.guess(h, object{"clue": clue, "media": photo}), "submission")
+		n.guess(h, object{"clue": clue, "media": photo})
+		var inbox rest.Inbox
+		if err := json.Unmarshal(n.must("GET", h.path("/inbox"), apitest.Organizer, ""), &inbox); err != nil {
+			n.t.Fatal(err)
+		}
+		return inbox.Inbox[len(inbox.Inbox)-1].ID
 	}
 	item := sendPhoto("photo")
 	post("/inbox/"+item+"/accept", apitest.Organizer, "{}")

@@ -3,6 +3,7 @@ package cache
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
@@ -11,16 +12,25 @@ import (
 // most recent entry is kept even if it alone exceeds the size limit.
 type LRU[K comparable, V any] struct {
 	mu      sync.Mutex
-	lru     *simplelru.LRU[K, V]
+	lru     *simplelru.LRU[K, *entry[V]]
 	sizeOf  func(V) int
+	ownerOf func(V) string // nil unless the cache is shared
 	size    int
 	maxSize int
 }
 
+type entry[V any] struct {
+	value V
+	used  time.Time // zero unless the cache is shared
+}
+
+// idleAfter is how long an entry of a shared cache counts as being in use.
+const idleAfter = time.Minute
+
 // NewLRU returns an empty cache. The unit of maxSize is that of sizeOf.
 func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) *LRU[K, V] {
 	c := &LRU[K, V]{sizeOf: sizeOf, maxSize: maxSize}
-	lru, err := simplelru.NewLRU(maxEntries, func(_ K, v V) { c.size -= sizeOf(v) })
+	lru, err := simplelru.NewLRU(maxEntries, func(_ K, e *entry[V]) { c.size -= sizeOf(e.value) })
 	if err != nil {
 		panic(err) // maxEntries is not positive
 	}
@@ -28,26 +38,70 @@ func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) *L
 	return c
 }
 
+// SharedBy keeps the large values of one owner from evicting those that others use: once no entry is idle, the
+// largest owner makes room. It must be called before any other method, and returns c.
+func (c *LRU[K, V]) SharedBy(ownerOf func(V) string) *LRU[K, V] {
+	c.ownerOf = ownerOf
+	return c
+}
+
 // Get returns the value of a key, and marks it as recently used.
-func (c *LRU[K, V]) Get(key K) (V, bool) {
+func (c *LRU[K, V]) Get(key K) (value V, found bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lru.Get(key)
+	e, found := c.lru.Get(key)
+	if !found {
+		return value, false
+	}
+	c.touch(e)
+	return e.value, true
+}
+
+func (c *LRU[K, V]) touch(e *entry[V]) {
+	if c.ownerOf != nil {
+		e.used = time.Now()
+	}
 }
 
 // Put stores a value, unless the key has one for which keep returns true.
 func (c *LRU[K, V]) Put(key K, value V, keep func(old V) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if old, ok := c.lru.Peek(key); ok && keep(old) {
+	if old, ok := c.lru.Peek(key); ok && keep(old.value) {
 		return
 	}
+
+	e := &entry[V]{value: value}
+	c.touch(e)
 	c.lru.Remove(key)
-	c.lru.Add(key, value)
+	c.lru.Add(key, e)
 	c.size += c.sizeOf(value)
 	for c.size > c.maxSize && c.lru.Len() > 1 {
-		c.lru.RemoveOldest()
+		c.lru.Remove(c.victim())
 	}
+}
+
+// victim returns the key to evict, which is never the newest.
+func (c *LRU[K, V]) victim() K {
+	key, oldest, _ := c.lru.GetOldest()
+	if c.ownerOf == nil || time.Since(oldest.used) >= idleAfter {
+		return key
+	}
+
+	keys := c.lru.Keys() // the oldest first
+	entries := c.lru.Values()
+	sizes := map[string]int{}
+	for _, e := range entries {
+		sizes[c.ownerOf(e.value)] += c.sizeOf(e.value)
+	}
+	largest := 0
+	for i, e := range entries[:len(entries)-1] {
+		if size := sizes[c.ownerOf(e.value)]; size > largest {
+			key = keys[i]
+			largest = size
+		}
+	}
+	return key
 }
 
 // RemoveFunc removes the entries whose keys match.
@@ -62,8 +116,11 @@ func (c *LRU[K, V]) RemoveFunc(match func(K) bool) {
 }
 
 // Values returns the cached values, the least recently used first.
-func (c *LRU[K, V]) Values() []V {
+func (c *LRU[K, V]) Values() (values []V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lru.Values()
+	for _, e := range c.lru.Values() {
+		values = append(values, e.value)
+	}
+	return values
 }

@@ -80,7 +80,8 @@ export class GameStore {
   /** Asks which team the browser's session has. It resolves once the state is that team's, or with an error. */
   async load(): Promise<void> {
     await this.sessionReader.run();
-    if (!this.error && this.team && !this.isShown()) await this.nextChanges();
+    // A team's other phones may have used up its rate limit. That passes, and the request is repeated by itself.
+    while (!this.isShown() && (this.error ? this.error.code === 'rate_limited' : this.team)) await this.nextChanges();
   }
 
   /** Call it before a command. The returned function resolves once the state has changed since, or was read again. */

@@ -1,0 +1,31 @@
+package answer
+
+import (
+	"slices"
+	"time"
+)
+
+// Cost estimates the most CPU time that matching a guess takes.
+type Cost struct {
+	Fixed   time.Duration
+	PerByte time.Duration // of the guess's text
+}
+
+// Cost returns the cost of c's answers and nudges. It compiles their regular expressions again.
+func (c *Clue) Cost() (cost Cost) {
+	const perEntry, perPoint = 100 * time.Nanosecond, 200 * time.Nanosecond
+	const perInstruction, perNormalization = 30 * time.Nanosecond, 60 * time.Nanosecond
+
+	for _, a := range slices.Concat(c.Answers, c.Nudges) {
+		variants := time.Duration(1 + len(a.Translations))
+		cost.Fixed += perEntry
+		for _, ring := range a.Polygon {
+			cost.Fixed += perPoint * time.Duration(len(ring))
+		}
+		cost.PerByte += variants * perInstruction * time.Duration(a.RegexSize())
+		if a.isLenient() {
+			cost.PerByte += variants * perNormalization
+		}
+	}
+	return cost
+}

@@ -1,0 +1,114 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+)
+
+// maxVersionBytes bounds the compiled hunts that streams keep in memory.
+const maxVersionBytes = 256 << 20
+
+// versions reserves the memory of the compiled hunts that streams refer to. Streams of one version share it. But a
+// stream that waits for its client or its quota keeps its version after an edit, so each could keep another one.
+// When the pool is full, the streams of the largest holder's oldest version end.
+type versions struct {
+	pool *admission.Pool
+
+	mu   sync.Mutex
+	held map[versionKey]*heldVersion
+}
+
+type versionKey struct {
+	hunt    fsm.Incarnation
+	version uint64
+}
+
+func keyOf(h *catalog.Hunt) versionKey { return versionKey{h.Incarnation, h.Version} }
+
+type heldVersion struct {
+	key       versionKey
+	lease     *admission.Lease
+	displaced context.Context
+	streams   int // guarded by versions.mu
+}
+
+// versionUse is one stream's use of a version.
+type versionUse struct {
+	*heldVersion
+	stop func() bool // keeps a displacement from ending the stream
+}
+
+func newVersions() *versions {
+	return &versions{
+		pool: admission.NewPool(admission.PoolConfig{Name: "hunts with open streams", Size: maxVersionBytes}),
+		held: map[versionKey]*heldVersion{},
+	}
+}
+
+// acquire begins a use of h, and calls end if that is displaced. The error is Overloaded.
+func (v *versions) acquire(h *catalog.Hunt, end func()) (versionUse, error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	held := v.held[keyOf(h)]
+	if held == nil || held.displaced.Err() != nil {
+		displaced, displace := context.WithCancel(context.Background())
+		lease, err := v.pool.Acquire(displaced, admission.Claim{ // the pool never waits
+			Holder: admission.Holder{Tenant: h.Tenant(), Hunt: h.ID}, Units: h.Memory(),
+			Displace: displace, Replace: true,
+		})
+		if err != nil {
+			displace()
+			return versionUse{}, err
+		}
+		held = &heldVersion{key: keyOf(h), lease: lease, displaced: displaced}
+		v.held[held.key] = held
+	}
+
+	held.streams++
+	return versionUse{held, context.AfterFunc(held.displaced, end)}, nil
+}
+
+func (v *versions) release(use versionUse) {
+	use.stop()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	use.streams--
+	if use.streams > 0 {
+		return
+	}
+	use.lease.Release()
+	if v.held[use.key] == use.heldVersion {
+		delete(v.held, use.key)
+	}
+}
+
+// keep declares all hunts that the stream refers to. It must be called before the stream can block with another one.
+// The error is Overloaded.
+func (s *subscriber) keep(hunts ...*catalog.Hunt) error {
+	s.uses = slices.DeleteFunc(s.uses, func(use versionUse) bool {
+		isKept := slices.ContainsFunc(hunts, func(h *catalog.Hunt) bool { return keyOf(h) == use.key })
+		if !isKept {
+			s.hub.versions.release(use)
+		}
+		return !isKept
+	})
+
+	for _, h := range hunts {
+		if slices.ContainsFunc(s.uses, func(use versionUse) bool { return use.key == keyOf(h) }) {
+			continue
+		}
+		use, err := s.hub.versions.acquire(h, s.end)
+		if err != nil {
+			return err
+		}
+		s.uses = append(s.uses, use)
+	}
+	return nil
+}

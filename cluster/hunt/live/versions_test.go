@@ -1,0 +1,46 @@
+package live
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm/controller"
+)
+
+// TestOldVersionsAreDisplaced has a stream for each version of a hunt, as if none of them could catch up.
+func TestOldVersionsAreDisplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hub := &Hub{versions: newVersions()}
+		hub.versions.pool = admission.NewPool(admission.PoolConfig{Size: 3}) // a hunt without memory counts as 1
+
+		ended := map[uint64]int{}
+		open := func(version uint64) {
+			s := &subscriber{hub: hub}
+			done := make(chan struct{})
+			s.end = func() { close(done) }
+			if err := s.keep(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() {
+				select {
+				case <-done:
+					ended[version]++
+				default:
+				}
+				_ = s.keep()
+			})
+		}
+		t.Cleanup(func() {
+			if len(ended) != 1 || ended[1] != 2 || hub.versions.pool.Held() != 0 || len(hub.versions.held) != 0 {
+				t.Errorf("ended by version: %v; %d are still held", ended, hub.versions.pool.Held())
+			}
+		})
+
+		for _, version := range []uint64{1, 1, 2, 3, 3, 4} {
+			open(version)
+		}
+		synctest.Wait()
+	})
+}

@@ -1,0 +1,71 @@
+//go:build !race
+
+package costs
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"testing"
+
+	"cairn/cluster/clustertest"
+)
+
+// faultsOfFirstRelease each undo the correction of a fault that version 1.0.0 had.
+var faultsOfFirstRelease = []struct {
+	state, operations string   // with which TestCosts runs
+	reports           []string // patterns of what it must find
+	changes           []clustertest.Change
+}{
+	{
+		"texts", "openSocket|awaitChanges|listClues",
+		[]string{"/socket.* as team.*admission.Reserve", "/changes.* as team.*admission.Reserve"},
+		[]clustertest.Change{
+			{File: "httpapi/internal/pipeline/encode.go", Old: "maxWhole = 128 << 10", New: "maxWhole = 1 << 30"},
+			{File: "cluster/admission/account.go", Old: "r.pool == nil ||", New: "true ||"},
+		},
+	},
+	{
+		"play", "getCheckpoint|awaitChanges",
+		[]string{"/checkpoint.* as team.*admission.Spend", `/changes\?version=.* as team.*admission.Spend`},
+		[]clustertest.Change{
+			{File: "cluster/hunt/hooks.go", Old: "command.Work(q.Steps(), resp)", New: "command.Work(0, nil)"},
+		},
+	},
+	{
+		"cluster", "listHunts",
+		[]string{`/v1/hunts\?.* as stranger.*admission.Spend`},
+		[]clustertest.Change{
+			{File: "cluster/hunt/hunts/view.go", Old: `return s.catalog.PublicHunts(ctx, st, after, "")`, New: ""},
+			{File: "cluster/hunt/catalog/cache.go", Old: "admission.Spend(ctx, document.ReadWork(raw))", New: ""},
+		},
+	},
+}
+
+// TestCostsFindsFaults shows that TestCosts can fail. It needs a build of its own, so without CAIRN_LONG it only
+// checks that the changes still apply.
+func TestCostsFindsFaults(t *testing.T) {
+	var changes []clustertest.Change
+	for _, fault := range faultsOfFirstRelease {
+		changes = append(changes, fault.changes...)
+	}
+	overlay, err := clustertest.Overlay("../../..", t.TempDir(), changes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if os.Getenv("CAIRN_LONG") == "" {
+		t.Skip("SKIPPED: set CAIRN_LONG=1 to run TestCosts on a build with these faults")
+	}
+
+	for _, fault := range faultsOfFirstRelease {
+		out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, ".",
+			"-run", "^TestCosts$/"+fault.state, "-operations", fault.operations).CombinedOutput() // it must fail
+		for _, pattern := range fault.reports {
+			if report := regexp.MustCompile(".*" + pattern).Find(out); report != nil {
+				t.Logf("%s", report)
+			} else {
+				t.Errorf("TestCosts does not report %s:\n%s", pattern, out)
+			}
+		}
+	}
+}
