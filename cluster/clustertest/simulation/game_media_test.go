@@ -204,6 +204,8 @@ func TestLostPhotoDoesNotBlockRepair(t *testing.T) {
 
 // corruptBlob flips a bit near the end of a node's copy, and returns the intact file.
 func (s *sim) corruptBlob(i int, photo []byte) []byte {
+	// An upload is acknowledged by a majority, and another replica may get its copy only from a repair.
+	s.until("the node has its copy", func() bool { return s.holds(i, photo) })
 	intact, err := os.ReadFile(s.blobPath(i, photo))
 	if err != nil {
 		s.t.Fatal(err)

@@ -137,7 +137,7 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(error) bool) bool {
 	var s search
 	for {
-		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n) })
+		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n, s.failed) })
 		err := r.try(ctx, group, to, c)
 		if err == nil {
 			r.SetHint(group, to)
@@ -149,6 +149,7 @@ func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(err
 			r.SetHint(group, s.hint)
 		} else if kind == fsm.OutcomeUnknown || kind == fsm.Unavailable || errors.Is(err, transport.ErrUnsent) {
 			r.SetHint(group, "")
+			s.failed = to
 		}
 		if !again(err) {
 			return true
@@ -188,8 +189,9 @@ func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (
 }
 
 // guess returns the n-th guess at a group's leader. The first is the leader known to the local
-// replica or from the last call, if there is one.
-func (r *Router) guess(group uint32, n int) fsm.NodeID {
+// replica or from the last call, if there is one. A later one avoids the node that has failed
+// last: a silent node takes seconds to fail, and after Await no breaker has noticed.
+func (r *Router) guess(group uint32, n int, failed fsm.NodeID) fsm.NodeID {
 	if n == 0 {
 		if leader := r.knownLeader(group); leader != "" {
 			return leader
@@ -201,7 +203,7 @@ func (r *Router) guess(group uint32, n int) fsm.NodeID {
 	}
 	// Each guess costs a pause, which would be wasted on a node that the call is not even sent to.
 	for i := range nodes {
-		if to := nodes[(n+i)%len(nodes)]; !r.breakers.Open(to) {
+		if to := nodes[(n+i)%len(nodes)]; to != failed && !r.breakers.Open(to) {
 			return to
 		}
 	}
@@ -238,6 +240,7 @@ func (r *Router) ControllerLeaderSeen() time.Time { return time.Unix(0, r.contro
 // form a cycle, so at most maxHops are followed in a row.
 type search struct {
 	hint    fsm.NodeID
+	failed  fsm.NodeID // the node of the last attempt, if it was unavailable
 	guesses int
 	hops    int           // hints followed since the last guess
 	waited  time.Duration // in pause
@@ -271,6 +274,7 @@ func (s *search) pause(ctx context.Context) bool {
 
 // redirect records the hint of a node that returned NotLeader.
 func (s *search) redirect(from, hint fsm.NodeID) {
+	s.failed = ""
 	if hint != from {
 		s.hint = hint
 	}

@@ -78,6 +78,24 @@ func TestSearchReachesLeader(t *testing.T) {
 	}
 }
 
+// TestSilentNodeIsNotGuessedAgain has a former leader that is also the second candidate.
+func TestSilentNodeIsNotGuessedAgain(t *testing.T) {
+	r := newNetwork(t, "a", "b", "c")["a"]
+	r.SetHint(GroupOf(0), "b")
+
+	var tried []fsm.NodeID
+	err := r.Route(t.Context(), GroupOf(0), Call{Remote: func(_ context.Context, to fsm.NodeID) error {
+		tried = append(tried, to)
+		if to == "b" {
+			return fsm.Errorf(fsm.OutcomeUnknown, "no response")
+		}
+		return nil
+	}})
+	if err != nil || !slices.Equal(tried, []fsm.NodeID{"b", "c"}) {
+		t.Errorf("tried %v: %v", tried, err)
+	}
+}
+
 // TestShortOutage checks that a request is not delayed much beyond a brief lack of a leader.
 func TestShortOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
