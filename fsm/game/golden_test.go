@@ -23,6 +23,9 @@ import (
 const (
 	firstGoldenVersion = 1
 	goldenVersion      = 1
+	// goldenLevel is the feature level at which the files were written. Every later release must write the same
+	// bytes at that level.
+	goldenLevel = 2
 )
 
 // golden reads testdata/golden/game/v<version>/<name>.hex; with -update it
@@ -231,7 +234,7 @@ func goldenCommands(rules []byte) []timedOperation {
 }
 
 func goldenBatch(rules []byte) *batch {
-	b := new(batch)
+	b := &batch{level: goldenLevel}
 	for _, c := range goldenCommands(rules) {
 		b.Add(c.Now, c.Command)
 	}

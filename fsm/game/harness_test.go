@@ -2,6 +2,7 @@ package game
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"testing"
@@ -60,11 +61,14 @@ func uncompressed(r *rules.Hunt) []byte {
 }
 
 // batch is a partition.Batch of operations.
-type batch struct{ partition.Batch }
+type batch struct {
+	partition.Batch
+	level feature.Level // 0 means the latest
+}
 
 func (b *batch) Add(now fsm.Time, op operation) bool {
 	cmd := *encode(op)
-	cmd.Level = feature.Latest
+	cmd.Level = cmp.Or(b.level, feature.Latest)
 	return b.Batch.Add(now, &cmd)
 }
 
