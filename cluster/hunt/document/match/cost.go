@@ -9,8 +9,8 @@ import (
 // Cost estimates the CPU time of matching a guess with that text, for which its sender is charged. It is that of the
 // hunt's most expensive clue, because a sender can see its charge, and must learn nothing about a locked one.
 func (m *Matcher) Cost(text string) time.Duration {
-	cost := m.highestCost()
-	return cost.Fixed + cost.PerByte*time.Duration(len(text))
+	m.costOnce.Do(func() { m.highestCost = m.findHighestCost() }) // a phone, which also matches, never needs it
+	return m.highestCost.Fixed + m.highestCost.PerByte*time.Duration(len(text))
 }
 
 func (m *Matcher) findHighestCost() (highest answer.Cost) {

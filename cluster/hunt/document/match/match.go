@@ -56,7 +56,8 @@ type Matcher struct {
 	clues map[fsm.ClueID]*clueMatcher
 	codes map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
 
-	highestCost func() answer.Cost // computed on first use
+	costOnce    sync.Once
+	highestCost answer.Cost
 }
 
 type clueMatcher struct {
@@ -67,7 +68,6 @@ type clueMatcher struct {
 // New prepares valid clues, which are in the hunt's order, for lookup. It retains them.
 func New(hunt Hunt, clues []*Clue) *Matcher {
 	m := &Matcher{hunt: hunt, clues: make(map[fsm.ClueID]*clueMatcher, len(clues)), codes: map[string][]fsm.ClueID{}}
-	m.highestCost = sync.OnceValue(m.findHighestCost)
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
 		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Clue)}
