@@ -26,9 +26,13 @@ archives:
       - README.md
       - {src: bin/THIRD-PARTY-LICENSES, strip_parent: true}
       - docs/*.md
+      - docs/organize
+      - docs/develop
+      - docs/operate
+      - docs/internals
+      - docs/reference
       - docs/examples
       - docs/images
-      - docs/reference
       - docs/deploy/{README.md,cairn.service,cairn.yaml,Caddyfile,nginx.conf,kubernetes.yaml}
 
 sboms:

@@ -84,7 +84,7 @@ test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
 	@GO=$(GO) .ci/vulncheck.sh
 
-security: web vulncheck ## run govulncheck and the attacks of docs/security.md, and print the matrix of routes and roles
+security: web vulncheck ## run govulncheck and the attacks of docs/operate/security.md, and print the matrix of routes and roles
 	@GO=$(GO) .ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time. They are never

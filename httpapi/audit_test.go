@@ -101,14 +101,14 @@ func TestEveryRouteIsAudited(t *testing.T) {
 			t.Errorf("%s added a record: %v, want %v", op.ID, audited[op.ID], want)
 		}
 	}
-	document, err := os.ReadFile("../docs/security.md")
+	document, err := os.ReadFile("../docs/operate/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range last.audit(t, apitest.Admin, "page_size=1000").Records {
 		if r.Actor != (rest.AuditActor{Role: "admin", Token: "tk-admin"}) ||
 			!strings.Contains(string(document), "`"+r.Action+"`") {
-			t.Errorf("%+v has the wrong actor, or an action that docs/security.md lacks", r)
+			t.Errorf("%+v has the wrong actor, or an action that docs/operate/security.md lacks", r)
 		}
 		for _, private := range []string{
 			"cairn_", "whsec_", "example.org", "iron", "steel", "47.37", "Foxes", "7b", "Ada", "Thunder", "Helped",

@@ -32,7 +32,7 @@ func (s *Service) diagnose(v *View, table heartbeat.Table) {
 	v.checkLimits()
 }
 
-// warn adds a warning. Each code is listed in docs/operations.md.
+// warn adds a warning. Each code is listed in docs/operate/operations.md.
 func (v *View) warn(code, format string, args ...any) {
 	v.Warnings = append(v.Warnings, heartbeat.Warning{Code: code, Message: fmt.Sprintf(format, args...)})
 }

@@ -2,7 +2,7 @@
 //
 // A replica stops at a field, a command or an event that it does not know. Whatever is stored
 // therefore declares the level that introduced it, and is used only once the cluster has reached that
-// level. docs/compatibility.md has the rules.
+// level. docs/internals/compatibility.md has the rules.
 package feature
 
 import "fmt"

@@ -1,5 +1,5 @@
 // Package archive reads and writes the zip archives in which a hunt leaves and enters a cluster.
-// docs/archive-format.md specifies the format:
+// docs/reference/archive-format.md specifies the format:
 //
 //	manifest.json        the format's version; with results, the hunt's state, pauses and freeze
 //	hunt.yaml            the hunt file, or hunt.json if it exceeds document.MaxRemoteYAML

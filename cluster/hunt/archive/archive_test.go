@@ -43,7 +43,7 @@ func TestLines(t *testing.T) {
 
 // TestFormatIsDocumented requires that each type of event has a row that names its fields.
 func TestFormatIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../docs/archive-format.md")
+	doc, err := os.ReadFile("../../../docs/reference/archive-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func declarations() (all []declaration) {
 }
 
 func readReference(t *testing.T) []byte {
-	reference, err := os.ReadFile("../../../docs/hunt-file.md")
+	reference, err := os.ReadFile("../../../docs/organize/hunt-file.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 		switch {
 		case d.name == "part_id", d.name == "center", d.owner.Name() == "Point": // the server sets them
 		case !documented[d.field] && !inTable:
-			t.Errorf("%v is in no example of docs/hunt-file.md", d)
+			t.Errorf("%v is in no example of docs/organize/hunt-file.md", d)
 		case d.use == "" && !compiled[d.field]:
 			t.Errorf("%v changes the rules of no example: compile it, or declare its use", d)
 		}

@@ -1,5 +1,5 @@
 // Package pages serves interactive clues: the links under which their files can be read, and the state that a
-// team's phones share. docs/interactive.md describes the sandbox.
+// team's phones share. docs/develop/interactive.md describes the sandbox.
 package pages
 
 import (

@@ -145,7 +145,7 @@ func (w *world) run(wipes bool) error {
 	return nil
 }
 
-// TestOneCluster checks each condition under which docs/membership.md promises a single cluster.
+// TestOneCluster checks each condition under which docs/operate/membership.md promises a single cluster.
 func TestOneCluster(t *testing.T) {
 	for _, tt := range []struct {
 		hosts, expect  int

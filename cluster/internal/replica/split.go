@@ -14,7 +14,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// A split has five steps; docs/membership.md explains why they are safe. Only the first is taken
+// A split has five steps; docs/operate/membership.md explains why they are safe. Only the first is taken
 // on request. Each later one follows from the replicated state, so any leader can take it.
 //
 //  1. The parent's leader commits partition.Split.

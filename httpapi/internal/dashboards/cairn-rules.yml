@@ -9,7 +9,7 @@
 #
 # and test this file with "promtool test rules cairn-rules-test.yml". A critical alert
 # affects players now or at the next failure, and should page. A warning can wait for
-# working hours. An info alert needs no action. docs/runbooks.md has a section for each.
+# working hours. An info alert needs no action. docs/operate/runbooks.md has a section for each.
 groups:
   - name: cairn-recording
     rules:

@@ -102,7 +102,7 @@ func TestRules(t *testing.T) {
 
 // TestRunbooks checks that the alerts and the sections of the runbooks correspond.
 func TestRunbooks(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/runbooks.md")
+	text, err := os.ReadFile("../../../docs/operate/runbooks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,12 +114,12 @@ func TestRunbooks(t *testing.T) {
 	all, _ := rules(t)
 	for _, r := range all {
 		if severity := r.Labels["severity"]; r.Alert != "" && !strings.HasPrefix(sections[r.Alert], severity+".") {
-			t.Errorf("docs/runbooks.md needs a section %s that begins with its severity, %s", r.Alert, severity)
+			t.Errorf("docs/operate/runbooks.md needs a section %s that begins with its severity, %s", r.Alert, severity)
 		}
 		delete(sections, r.Alert)
 	}
 	for name := range sections {
-		t.Errorf("docs/runbooks.md has a section %s, which is no alert", name)
+		t.Errorf("docs/operate/runbooks.md has a section %s, which is no alert", name)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestMetricsReference(t *testing.T) {
 	r.Paragraph("# Metrics and alerts")
 	r.Paragraph(
 		"A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains a hunt or a\n" +
-			"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operations.md#monitoring).",
+			"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operate/operations.md#monitoring).",
 	)
 	r.Paragraph("## Metrics")
 	r.Table("metric", "type", "labels", "meaning")
@@ -50,9 +50,9 @@ func TestMetricsReference(t *testing.T) {
 		}
 		name, anchor := doctest.Spans(rule.Alert), doctest.Anchor(rule.Alert)
 		if slices.ContainsFunc(docs, func(d *doctest.Document) bool {
-			return d.Path == "docs/runbooks.md" && d.Anchors[anchor]
+			return d.Path == "docs/operate/runbooks.md" && d.Anchors[anchor]
 		}) {
-			name = "[" + name + "](../runbooks.md#" + anchor + ")"
+			name = "[" + name + "](../operate/runbooks.md#" + anchor + ")"
 		}
 		r.Row(name, rule.Labels["severity"], cmp.Or(rule.For, "0s"),
 			templateAction.ReplaceAllString(rule.Annotations["summary"], "*$1*"))

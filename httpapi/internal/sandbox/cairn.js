@@ -1,4 +1,4 @@
-// The messages between an interactive clue and the player app, as a module. See docs/interactive.md.
+// The messages between an interactive clue and the player app, as a module. See docs/develop/interactive.md.
 
 const pending = new Map();
 const listeners = new Set();

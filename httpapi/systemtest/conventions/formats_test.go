@@ -107,7 +107,7 @@ func TestFormats(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, problem := range now.breaks(parseFormats(t, renamed.Replace(string(text)))) {
-			t.Errorf("%s: %s; see docs/compatibility.md", path, problem)
+			t.Errorf("%s: %s; see docs/internals/compatibility.md", path, problem)
 		}
 	}
 	golden := filepath.Join(repository, "testdata/golden/formats.txt")

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// statedLimit matches a value in docs/limits.md, its unit, and the comment that names its constant.
+// statedLimit matches a value in docs/reference/limits.md, its unit, and the comment that names its constant.
 var statedLimit = regexp.MustCompile(`([\d,]+)(?: (\w+))?<!-- (\w+\.\w+) -->`)
 
 var limitUnits = map[string]int64{
@@ -45,10 +45,10 @@ var innerLimits = strings.Fields(`
 	standings.MaxHistoryPoints standings.MaxProgressCells
 `)
 
-// TestLimitsAreDocumented checks that docs/limits.md has the value of each constant that it names, and that it
+// TestLimitsAreDocumented checks that docs/reference/limits.md has the value of each constant that it names, and that it
 // names every exported constant that begins with Max.
 func TestLimitsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile(filepath.Join(repository, "docs", "limits.md"))
+	doc, err := os.ReadFile(filepath.Join(repository, "docs", "reference", "limits.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestLimitsAreDocumented(t *testing.T) {
 		documented[name] = true
 		stated, _ := strconv.ParseInt(digits, 10, 64) // a mistake gives a value that differs
 		if actual, _ := constant.Int64Val(all.value(name)); stated*limitUnits[unit] != actual {
-			t.Errorf("docs/limits.md has %s, but the constant is %v", match[0], all.value(name))
+			t.Errorf("docs/reference/limits.md has %s, but the constant is %v", match[0], all.value(name))
 		}
 	}
 
@@ -68,7 +68,7 @@ func TestLimitsAreDocumented(t *testing.T) {
 		isInner := slices.Contains(innerLimits, name) ||
 			slices.ContainsFunc(innerPackages, func(root string) bool { return within(c.dir, root) })
 		if strings.Contains(name, ".Max") && !documented[name] && !isInner {
-			t.Errorf("%s: add %s to docs/limits.md, or to innerLimits if nobody can reach it", c.dir, name)
+			t.Errorf("%s: add %s to docs/reference/limits.md, or to innerLimits if nobody can reach it", c.dir, name)
 		}
 	}
 }

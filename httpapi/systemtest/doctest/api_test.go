@@ -28,7 +28,7 @@ func TestAPIReference(t *testing.T) {
 	var r Reference
 	r.Paragraph("# Routes and errors")
 	r.Paragraph(
-		"[Writing an app](../api.md) explains how to use the API. Every node serves the parameters, bodies and examples at\n" +
+		"[Writing an app](../develop/api.md) explains how to use the API. Every node serves the parameters, bodies and examples at\n" +
 			"`/docs`, and as OpenAPI 3.1 at `/openapi.json`. An admin may do everything that an organizer may.",
 	)
 	for _, tag := range api.Tags {

@@ -111,14 +111,14 @@ var (
 	dependencyRow = regexp.MustCompile(`(?m)^\| ([^|]+) \| .+ \|$`)
 )
 
-// TestDependencies checks that docs/dependencies.md lists exactly the direct requirements of go.mod.
+// TestDependencies checks that docs/internals/dependencies.md lists exactly the direct requirements of go.mod.
 // A row names modules by the ends of their paths, separated by commas.
 func TestDependencies(t *testing.T) {
 	var modules, names []string
 	for _, m := range directModule.FindAllStringSubmatch(readFile(t, "go.mod"), -1) {
 		modules = append(modules, m[1])
 	}
-	for _, row := range dependencyRow.FindAllStringSubmatch(readFile(t, "docs/dependencies.md"), -1) {
+	for _, row := range dependencyRow.FindAllStringSubmatch(readFile(t, "docs/internals/dependencies.md"), -1) {
 		if row[1] != "module" {
 			names = append(names, strings.Split(strings.TrimPrefix(row[1], "tests: "), ", ")...)
 		}
@@ -126,12 +126,12 @@ func TestDependencies(t *testing.T) {
 	matches := func(module, name string) bool { return strings.HasSuffix("/"+module, "/"+name) }
 	for _, module := range modules {
 		if !slices.ContainsFunc(names, func(name string) bool { return matches(module, name) }) {
-			t.Errorf("docs/dependencies.md gives no reason for %s", module)
+			t.Errorf("docs/internals/dependencies.md gives no reason for %s", module)
 		}
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(modules, func(module string) bool { return matches(module, name) }) {
-			t.Errorf("docs/dependencies.md lists %s, which go.mod does not require directly", name)
+			t.Errorf("docs/internals/dependencies.md lists %s, which go.mod does not require directly", name)
 		}
 	}
 }

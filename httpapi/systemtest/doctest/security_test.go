@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestThreatModel checks that the tests that docs/security.md names exist. "make security" runs
+// TestThreatModel checks that the tests that docs/operate/security.md names exist. "make security" runs
 // those of its tables, so renaming one must not drop it silently.
 func TestThreatModel(t *testing.T) {
 	declared, declaration := map[string]bool{}, regexp.MustCompile(`\nfunc (Test\w+)\(`)
@@ -31,13 +31,13 @@ func TestThreatModel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, "docs/security.md"), -1)
+	named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, "docs/operate/security.md"), -1)
 	if len(named) == 0 {
 		t.Error("the threat model names no test")
 	}
 	for _, m := range named {
 		if !declared[m[1]] {
-			t.Errorf("docs/security.md names %s, which does not exist", m[1])
+			t.Errorf("docs/operate/security.md names %s, which does not exist", m[1])
 		}
 	}
 }

@@ -31,7 +31,7 @@ type baselineRun struct {
 	files map[string]string // of testdata/baseline.txtar
 }
 
-// TestBaseline checks the upgrade contract of docs/operations.md against the baseline's program. The fault suite
+// TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program. The fault suite
 // takes the same steps with NEMESIS=upgrade.
 func TestBaseline(t *testing.T) {
 	if !longForm {

@@ -27,7 +27,7 @@ http {
 	%s
 }`
 
-// nginxPrefix has the settings that docs/operations.md recommends. Like nginx by default, it
+// nginxPrefix has the settings that docs/operate/operations.md recommends. Like nginx by default, it
 // replaces the Host header.
 const nginxPrefix = `server {
 	listen %s;

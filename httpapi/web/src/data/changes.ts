@@ -1,4 +1,4 @@
-/** Applies the changes that the server sends; see "Following a team" in docs/api.md. */
+/** Applies the changes that the server sends; see "Following a team" in docs/develop/api.md. */
 
 import type { Changes, GameState, Schemas, Standings } from './model';
 

@@ -1,4 +1,4 @@
-/** Handles the messages of an interactive clue's page, which is not trusted. See docs/interactive.md. */
+/** Handles the messages of an interactive clue's page, which is not trusted. See docs/develop/interactive.md. */
 
 import { ApiError } from '../../data/api';
 import { Cell } from '../../data/observable';
