@@ -2,7 +2,7 @@
 # go.yaml.in/yaml/v3 v3.0.6 rejects a question mark inside an unquoted text of a flow
 # collection, which YAML 1.1 and 1.2 allow. A one-line clue such as {prompt: Who is it?}
 # has one. goccy/go-yaml v1.19.2 reads it as written, so a migration breaks such hunts.
-# Cairn masks the question mark while parsing (cluster/hunt/document/yamldoc).
+# Cairn masks the question mark while parsing (cluster/hunt/document/yamlsyntax.go).
 # The script fails if the output differs from what was seen, at its end.
 set -euo pipefail
 dir=$(mktemp -d)

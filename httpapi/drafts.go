@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/bundle"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
 	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
@@ -151,7 +151,7 @@ func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
 	err = doc.ResolveMedia(func(name string, use document.Use) (string, error) {
 		read := fs.ReadFile
 		if use == document.UsePage {
-			read = bundle.Load
+			read = zipfs.LoadBundle
 		}
 		data, err := read(dir, path.Join(t.Name, name))
 		id := fmt.Sprintf("%x", sha256.Sum256(data))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/document/bundle"
+	"cairn/cluster/hunt/media/zipfs"
 	cluepages "cairn/cluster/hunt/pages"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -92,7 +92,7 @@ func getPageFile(c *call) error {
 		return err
 	}
 	defer content.Close()
-	files, err := bundle.Open(io.NewSectionReader(content, 0, content.Size), content.Size)
+	files, err := zipfs.OpenBundle(io.NewSectionReader(content, 0, content.Size), content.Size)
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "the clue's upload %v", err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/internal/problem"
@@ -28,7 +28,7 @@ var tokenRoutes = []route{
 }
 
 func cleanTokenName(typed string) (string, error) {
-	name, err := textcheck.CleanName(typed)
+	name, err := input.StoredName(typed)
 	if err != nil {
 		return "", problem.Invalid("name", err.Error())
 	}

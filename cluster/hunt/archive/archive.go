@@ -11,7 +11,7 @@
 package archive
 
 import (
-	"cairn/cluster/hunt/document/zipfs"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game/view"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/field"
@@ -194,7 +194,7 @@ func checkLabel(s string) (string, error) {
 	if s == "" {
 		return s, nil
 	}
-	return s, textcheck.Name(s)
+	return s, input.CheckName(s)
 }
 
 func checkMediaID(s string) (string, error) {

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/zipfs"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"

@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 )
@@ -109,7 +109,7 @@ anyOf: [{type: string, maxLength: %d}, {$ref: "#/$defs/Translations"}]`, MaxAnsw
 }
 
 // readAnswer reads a string, or an object with the fields of its kind.
-func readAnswer(in input, a *answer.Answer) {
+func readAnswer(in inputValue, a *answer.Answer) {
 	if in.kind == textNode {
 		a.Value = in.text
 		return
@@ -166,7 +166,7 @@ func writeAnswer(w *writer, from *answer.Answer) node {
 }
 
 // readValue reads the value of an answer, whose type depends on the kind.
-func readValue(in input, to *string) {
+func readValue(in inputValue, to *string) {
 	switch a := in.owner.(*answer.Answer); {
 	case a.Kind == answer.Text && in.kind == objectNode:
 		readTextAnswer(in, strings.TrimSuffix(in.path, ".value"), a)
@@ -185,7 +185,7 @@ func readValue(in input, to *string) {
 }
 
 // readDecimal reads the text of a number, which may be quoted, so that no digit is lost.
-func readDecimal(in input, to *string) {
+func readDecimal(in inputValue, to *string) {
 	if in.kind == textNode || in.expect(numberNode) {
 		*to = in.text
 	}
@@ -201,7 +201,7 @@ func writeDecimal(_ *writer, number *string) node {
 	return textOf(*number)
 }
 
-func readPartID(in input, to *uint32) {
+func readPartID(in inputValue, to *uint32) {
 	id, err := strconv.ParseUint(in.text, 10, 32)
 	if err != nil {
 		in.problem("is set by the server; leave it out")
@@ -209,7 +209,7 @@ func readPartID(in input, to *uint32) {
 	*to = uint32(id)
 }
 
-func readRequire(in input, to *int) {
+func readRequire(in inputValue, to *int) {
 	switch count, err := strconv.Atoi(in.text); {
 	case in.text == "all":
 		*to = RequireAll
@@ -261,7 +261,7 @@ func (v *validator) answers(path string, c *Clue) {
 
 func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 	value := under(path, "value")
-	if problem := textcheck.LineProblem(a.Value, 0, MaxAnswerChars, textcheck.Pasted); problem != "" {
+	if problem := input.LineProblem(a.Value, 0, MaxAnswerChars, input.PastedControls); problem != "" {
 		v.problem(value, "%s", problem)
 	} else if !v.accepted && a.Value != "" && answer.Blank(a.Value) {
 		v.problem(value, "is blank, and a blank guess is invalid")

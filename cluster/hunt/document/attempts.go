@@ -92,7 +92,7 @@ func init() {
 	})
 }
 
-func readCooldown(in input, c *Cooldown) {
+func readCooldown(in inputValue, c *Cooldown) {
 	if len(in.keys) == 0 {
 		in.problem("must be none, or an object with any of after, base, factor and max")
 		return
@@ -109,7 +109,7 @@ func checkCooldown(v *validator, path string, c *Cooldown) {
 var factorSyntax = regexp.MustCompile(`^([1-9][0-9]{0,2})(?:\.([0-9]{1,2}))?$`)
 
 // readFactor reads a decimal number as a percentage, because rules use no floating point.
-func readFactor(in input, percent *int) {
+func readFactor(in inputValue, percent *int) {
 	m := factorSyntax.FindStringSubmatch(in.text)
 	if in.kind != numberNode || m == nil {
 		in.problem("must be a number from 1 to %d with at most two decimals", rules.MaxCooldownFactor/100)

@@ -19,7 +19,7 @@ func init() {
 }
 
 // readColor expands the form with three digits.
-func readColor(in input, to *string) {
+func readColor(in inputValue, to *string) {
 	if in.kind == nullNode {
 		in.problem("has no value; put the color in quotes, because # starts a comment")
 		return

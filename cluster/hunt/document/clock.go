@@ -68,7 +68,7 @@ func init() {
 	define(format[LatePenalty]{read: readLatePenalty})
 }
 
-func readClock(in input, c *Clock) {
+func readClock(in inputValue, c *Clock) {
 	c.Enabled = true
 	in.object(c)
 	c.noGrace = in.has("grace") && c.Grace == 0
@@ -81,7 +81,7 @@ func writeClock(w *writer, c *Clock) node {
 	return w.object(c)
 }
 
-func readLatePenalty(in input, p *LatePenalty) {
+func readLatePenalty(in inputValue, p *LatePenalty) {
 	in.object(p)
 	if in.kind == objectNode && (!in.has("points") || !in.has("per")) {
 		in.problem("needs both the points and the time per which they are charged")

@@ -173,7 +173,7 @@ func init() {
 }
 
 // readClue applies the defaults that depend on other fields.
-func readClue(in input, c *Clue) {
+func readClue(in inputValue, c *Clue) {
 	in.object(c)
 	if s := c.Scoring; s != nil && len(s.Values) > 0 && !in.has("points") {
 		c.Points = s.Values[0]

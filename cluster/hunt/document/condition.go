@@ -85,7 +85,7 @@ anyOf: [{$ref: "#/$defs/ID"}]`,
 	})
 }
 
-func readCondition(in input, c *Condition) {
+func readCondition(in inputValue, c *Condition) {
 	if in.kind == textNode {
 		*c = Condition{Op: rules.Solved, Clue: fsm.ClueID(in.text)}
 		return

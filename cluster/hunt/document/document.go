@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/content"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/wire"
@@ -24,10 +24,10 @@ const (
 	MaxNesting     = 64        // depth of nested lists and objects
 	MaxTeams       = 1_000_000 // largest max_teams
 	MaxRounds      = rules.MaxRounds
-	MaxText        = 64 << 10            // bytes of a description, prompt, solution or hint
-	MaxNameChars   = textcheck.MaxName   // characters of a name or title
-	MaxAnswerChars = textcheck.MaxAnswer // characters of an answer
-	MaxRules       = 240 << 10           // bytes of encoded rules, which must fit in one log entry
+	MaxText        = 64 << 10        // bytes of a description, prompt, solution or hint
+	MaxNameChars   = input.MaxName   // characters of a name or title
+	MaxAnswerChars = input.MaxAnswer // characters of an answer
+	MaxRules       = 240 << 10       // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
@@ -253,7 +253,7 @@ func New() *Document {
 // readDocument returns as much of a document as can be read. It does not validate it.
 func readDocument(root *node) (*Document, Problems) {
 	var problems Problems
-	in := input{node: root, problems: &problems, texts: newTextReader(root)}
+	in := inputValue{node: root, problems: &problems, texts: newTextReader(root)}
 	d := &Document{explicitRanking: in.has("ranking")}
 	in.object(d)
 	d.translations = in.texts.translations

@@ -127,7 +127,7 @@ func newField(declared reflect.StructField) *field {
 	if text := tag.Get("default"); text != "" {
 		f.initial = reflect.New(declared.Type).Elem()
 		var problems Problems
-		f.codec.read(input{node: literalTree(text), problems: &problems}, f.initial)
+		f.codec.read(inputValue{node: literalTree(text), problems: &problems}, f.initial)
 		if len(problems) > 0 {
 			panic("document: invalid default in " + tag)
 		}
@@ -205,10 +205,10 @@ func setDefaults(object reflect.Value) {
 }
 
 // object reads an object into the struct that to points to.
-func (in input) object(to any) { in.variant(to, "") }
+func (in inputValue) object(to any) { in.variant(to, "") }
 
 // variant is like object for a union, of which it accepts only the fields of one kind.
-func (in input) variant(to any, kind string) {
+func (in inputValue) variant(to any, kind string) {
 	object := reflect.ValueOf(to).Elem()
 	setDefaults(object)
 	if !in.expect(objectNode) {
@@ -220,7 +220,13 @@ func (in input) variant(to any, kind string) {
 	})
 	seen := make([]bool, len(known))
 	for i, key := range in.keys {
-		value := input{node: &in.elems[i], path: under(in.path, key), owner: to, problems: in.problems, texts: in.texts}
+		value := inputValue{
+			node:     &in.elems[i],
+			path:     under(in.path, key),
+			owner:    to,
+			problems: in.problems,
+			texts:    in.texts,
+		}
 		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
 		case j < 0:
 			in.problems.add(value.line, in.path, "unknown field %s; known fields: %v", quote(key), fieldNames(known))

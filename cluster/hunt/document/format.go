@@ -16,7 +16,7 @@ type format[T any] struct {
 	// name is what a field's tag "as" selects. Without one, the format applies to every T.
 	name string
 	// read replaces the default. It reports what is wrong with the source, such as types and syntax.
-	read func(in input, to *T)
+	read func(in inputValue, to *T)
 	// write replaces the default.
 	write func(w *writer, from *T) node
 	// check reports what is wrong with a value that is set, after its fields or elements were checked.
@@ -29,7 +29,7 @@ type format[T any] struct {
 // codec is a format with its defaults, for the type and the tags of one field.
 type codec struct {
 	typ    reflect.Type
-	read   func(in input, to reflect.Value)
+	read   func(in inputValue, to reflect.Value)
 	write  func(w *writer, from reflect.Value) node
 	check  func(v *validator, path string, value reflect.Value)
 	schema string
@@ -61,7 +61,7 @@ func (f format[T]) apply(c *codec) {
 		c.contains = append(slices.Clip(c.contains), f.name)
 	}
 	if f.read != nil {
-		c.read = func(in input, to reflect.Value) { f.read(in, pointerTo[T](to)) }
+		c.read = func(in inputValue, to reflect.Value) { f.read(in, pointerTo[T](to)) }
 	}
 	if f.write != nil {
 		c.write = func(w *writer, from reflect.Value) node { return f.write(w, pointerTo[T](from)) }
@@ -126,7 +126,7 @@ func (c *codec) initStruct() {
 	for _, f := range c.fields {
 		c.contains = append(c.contains, f.codec.contains...)
 	}
-	c.read = func(in input, to reflect.Value) { in.object(to.Addr().Interface()) }
+	c.read = func(in inputValue, to reflect.Value) { in.object(to.Addr().Interface()) }
 	c.write = func(w *writer, from reflect.Value) node { return w.object(from.Addr().Interface()) }
 	c.check = (*validator).object
 }
@@ -135,7 +135,7 @@ func (c *codec) initStruct() {
 func (c *codec) initPointer(tag reflect.StructTag) {
 	c.elem = newCodec(c.typ.Elem(), tag)
 	c.contains = c.elem.contains
-	c.read = func(in input, to reflect.Value) {
+	c.read = func(in inputValue, to reflect.Value) {
 		to.Set(reflect.New(c.elem.typ))
 		c.elem.read(in, to.Elem())
 	}
@@ -158,7 +158,7 @@ func (c *codec) initOrNone(tag reflect.StructTag) {
 	const value, none = 0, 1 // the fields of OrNone
 	c.elem = newCodec(c.typ.Field(value).Type, tag)
 	c.contains = c.elem.contains
-	c.read = func(in input, to reflect.Value) {
+	c.read = func(in inputValue, to reflect.Value) {
 		if in.text == "none" {
 			to.Field(none).SetBool(true)
 			return
@@ -182,7 +182,7 @@ func (c *codec) initOrNone(tag reflect.StructTag) {
 func (c *codec) initList(tag reflect.StructTag) {
 	c.elem = newCodec(c.typ.Elem(), tag)
 	c.contains = c.elem.contains
-	c.read = func(in input, to reflect.Value) {
+	c.read = func(in inputValue, to reflect.Value) {
 		if !in.expect(listNode) {
 			return
 		}
@@ -214,8 +214,8 @@ func (c *codec) initList(tag reflect.StructTag) {
 	}
 }
 
-// input is a value that is being read.
-type input struct {
+// inputValue is a value that is being read.
+type inputValue struct {
 	*node
 	path     string
 	owner    any // points to the struct that has the value as a field
@@ -223,18 +223,18 @@ type input struct {
 	texts    *textReader // nil outside a document
 }
 
-func (in input) problem(format string, args ...any) {
+func (in inputValue) problem(format string, args ...any) {
 	in.problems.add(in.line, in.path, format, args...)
 }
 
-func (in input) has(field string) bool { return in.child(field) != nil }
+func (in inputValue) has(field string) bool { return in.child(field) != nil }
 
-func (in input) element(i int) input {
-	return input{node: &in.elems[i], path: at(in.path, i), problems: in.problems, texts: in.texts}
+func (in inputValue) element(i int) inputValue {
+	return inputValue{node: &in.elems[i], path: at(in.path, i), problems: in.problems, texts: in.texts}
 }
 
 // expect reports a value of another kind, and returns false for it.
-func (in input) expect(kind nodeKind) bool {
+func (in inputValue) expect(kind nodeKind) bool {
 	switch {
 	case in.kind == kind:
 		return true

@@ -80,15 +80,15 @@ func newTextReader(root *node) *textReader {
 }
 
 // isByLanguage reports whether a value is an object that starts with one of the hunt's languages.
-func (in input) isByLanguage() bool {
+func (in inputValue) isByLanguage() bool {
 	return in.texts != nil && len(in.keys) > 0 && slices.Contains(in.texts.languages, in.keys[0])
 }
 
 // readText reads a string, or an object with a string for some of the hunt's languages.
-func readText(in input, to *string) { readTextAt(in, in.path, to) }
+func readText(in inputValue, to *string) { readTextAt(in, in.path, to) }
 
 // readTextAt is readText for a shorthand, whose field has another path than the input.
-func readTextAt(in input, path string, to *string) {
+func readTextAt(in inputValue, path string, to *string) {
 	if in.kind != objectNode || in.texts == nil {
 		readString(in, to)
 		return
@@ -100,7 +100,7 @@ func readTextAt(in input, path string, to *string) {
 	}
 	texts := make([]translation, len(languages))
 	for i, code := range in.keys {
-		value := input{node: &in.elems[i], path: under(in.path, code), problems: in.problems}
+		value := inputValue{node: &in.elems[i], path: under(in.path, code), problems: in.problems}
 		switch j := slices.Index(languages, code); {
 		case j < 0:
 			in.problem("has a text in %s, which is not one of the hunt's languages", quote(code))
@@ -126,7 +126,7 @@ func readTextAt(in input, path string, to *string) {
 }
 
 // readTextAnswer reads the value of the text answer at path.
-func readTextAnswer(in input, path string, a *answer.Answer) {
+func readTextAnswer(in inputValue, path string, a *answer.Answer) {
 	path = under(path, "value")
 	readTextAt(in, path, &a.Value)
 	if in.isByLanguage() {

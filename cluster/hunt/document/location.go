@@ -72,7 +72,7 @@ func init() {
 }
 
 // readPosition reads a position of a GeoJSON Polygon. It ignores the altitude.
-func readPosition(in input, p *geo.Point) {
+func readPosition(in inputValue, p *geo.Point) {
 	if in.kind != listNode || len(in.elems) != 2 && len(in.elems) != 3 {
 		in.problem("is not a position; a polygon must be a list of rings, " +
 			"each a list of [longitude, latitude] positions, as in GeoJSON")

@@ -36,12 +36,12 @@ func init() {
 	define(format[float64]{name: "degrees", read: readDegrees, write: writeFloat})
 }
 
-func readMap(in input, m *Map) {
+func readMap(in inputValue, m *Map) {
 	in.object(m)
 	m.Plan = m.Image != "" && m.Bounds == nil && len(m.Corners) == 0
 }
 
-func readDegrees(in input, to *float64) {
+func readDegrees(in inputValue, to *float64) {
 	degrees, err := strconv.ParseFloat(in.text, 64)
 	if in.kind != numberNode || err != nil {
 		in.problem("must be a number of degrees")

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 )
 
 // File is a download of a clue.
@@ -34,7 +34,7 @@ func init() {
 var mediaLink = regexp.MustCompile(`media:([0-9a-f]{64})`)
 
 // IsMediaID reports whether s is the id of an upload: its SHA-256 in lowercase hex.
-func IsMediaID(s string) bool { return textcheck.IsMediaID(s) }
+func IsMediaID(s string) bool { return input.IsMediaID(s) }
 
 // defaultName returns the last element of the file's path, or "" if it has none.
 func (f *File) defaultName() string {
@@ -44,7 +44,7 @@ func (f *File) defaultName() string {
 	return path.Base(f.Media)
 }
 
-func readFile(in input, f *File) {
+func readFile(in inputValue, f *File) {
 	if in.kind == textNode {
 		f.Media = in.text
 	} else {
@@ -62,7 +62,7 @@ func writeFile(w *writer, f *File) node {
 
 func checkFile(v *validator, path string, f *File) {
 	name := under(path, "name")
-	switch problem := textcheck.LineProblem(f.Name, 0, MaxNameChars, ""); {
+	switch problem := input.LineProblem(f.Name, 0, MaxNameChars, ""); {
 	case f.Media == "":
 	case f.Name == "":
 		v.problem(name, "is missing; give the name under which teams download the file")
@@ -80,7 +80,7 @@ const (
 	UseDownload Use = iota // an entry of files, or a Markdown link
 	UseImage               // a Markdown image, or the map's image
 	UsePMTiles             // the map's archive
-	UsePage                // an interactive clue's directory; see package bundle
+	UsePage                // an interactive clue's directory; see zipfs.LoadBundle
 )
 
 // eachFile calls f for the fields that hold a media id or a path, unless they are empty.

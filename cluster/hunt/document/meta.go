@@ -17,7 +17,7 @@ func init() {
 }
 
 // readMeta reads any value as compact JSON.
-func readMeta(in input, to *string) {
+func readMeta(in inputValue, to *string) {
 	data := writeJSON(in.node, nil)
 	if len(data) > maxMeta {
 		in.problem("has more than %d bytes as JSON", maxMeta)
@@ -35,7 +35,7 @@ func writeMeta(w *writer, meta *string) node {
 }
 
 // checkJSON reports what would not survive the conversion between JSON and YAML.
-func checkJSON(in input) {
+func checkJSON(in inputValue) {
 	if in.kind == numberNode && !json.Valid([]byte(in.text)) {
 		in.problem("is %s, which is not a number in JSON; use plain digits or quotes", quote(in.text))
 	}
@@ -49,6 +49,6 @@ func checkJSON(in input) {
 		}
 	}
 	for i := range in.elems {
-		checkJSON(input{node: &in.elems[i], path: in.path, problems: in.problems})
+		checkJSON(inputValue{node: &in.elems[i], path: in.path, problems: in.problems})
 	}
 }

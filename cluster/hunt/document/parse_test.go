@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -293,11 +293,11 @@ func TestCheckText(t *testing.T) {
 		{"👩‍👩‍👧‍👦 and ⚓️", true, true},
 		{"\u202ereversed", true, true},
 	} {
-		if err := textcheck.Answer(tt.text); (err == nil) != tt.answer || err != nil && fsm.KindOf(err) != fsm.Invalid {
-			t.Errorf("textcheck.Answer(%.20q) = %v", tt.text, err)
+		if err := input.CheckAnswer(tt.text); (err == nil) != tt.answer || err != nil && fsm.KindOf(err) != fsm.Invalid {
+			t.Errorf("CheckAnswer(%.20q) = %v", tt.text, err)
 		}
-		if err := textcheck.Name(tt.text); (err == nil) != tt.name || err != nil && fsm.KindOf(err) != fsm.Invalid {
-			t.Errorf("textcheck.Name(%.20q) = %v", tt.text, err)
+		if err := input.CheckName(tt.text); (err == nil) != tt.name || err != nil && fsm.KindOf(err) != fsm.Invalid {
+			t.Errorf("CheckName(%.20q) = %v", tt.text, err)
 		}
 	}
 	if n := len(strings.Repeat("𝄞", MaxNameChars)); n > rules.MaxName {

@@ -43,7 +43,7 @@ examples: [90d]`,
 	})
 }
 
-func readRetention(in input, r *Retention) {
+func readRetention(in inputValue, r *Retention) {
 	if in.text == "forever" {
 		r.Forever = true
 		return

@@ -127,7 +127,7 @@ func init() {
 }
 
 // readRegistrationCode rejects a blank code, which would silently admit everyone.
-func readRegistrationCode(in input, to *string) {
+func readRegistrationCode(in inputValue, to *string) {
 	readString(in, to)
 	if in.kind == textNode && strings.TrimSpace(*to) == "" {
 		in.problem("is blank; leave it out to require no code")

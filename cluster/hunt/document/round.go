@@ -39,7 +39,7 @@ func init() {
 	define(format[string]{name: "round", check: checkRoundReference, schema: idSchema})
 }
 
-func readRound(in input, r *Round) {
+func readRound(in inputValue, r *Round) {
 	in.object(r)
 	if in.has("order") && !in.has("open") {
 		r.Open = 1

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -25,9 +25,9 @@ pattern: ^[a-z0-9][a-z0-9._-]{0,63}$`
 func init() {
 	define(format[string]{name: "id", check: checkID, schema: idSchema})
 	define(lineFormat("name", MaxNameChars, ""))
-	define(lineFormat("line", MaxAnswerChars, textcheck.Pasted))
+	define(lineFormat("line", MaxAnswerChars, input.PastedControls))
 	define(translatable(lineFormat("title", MaxNameChars, "")))
-	define(translatable(lineFormat("label", MaxAnswerChars, textcheck.Pasted)))
+	define(translatable(lineFormat("label", MaxAnswerChars, input.PastedControls)))
 	define(translatable(textFormat("markdown", MaxText)))
 	define(translatable(textFormat("reply", rules.MaxReply))) // Markdown that cannot show files
 	define(format[fsm.Time]{read: readTime, write: writeTime, schema: `
@@ -38,7 +38,7 @@ format: date-time
 examples: ["2026-05-01T18:00:00+02:00"]`})
 }
 
-func readString(in input, to *string) {
+func readString(in inputValue, to *string) {
 	if in.expect(textNode) {
 		*to = in.text
 	}
@@ -61,7 +61,7 @@ func stringFormat(name string, words []string) format[string] {
 // lineFormat accepts no control characters other than the allowed ones.
 func lineFormat(name string, maxChars int, allowed string) format[string] {
 	check := func(v *validator, path string, s *string) {
-		if problem := textcheck.LineProblem(*s, 1, maxChars, allowed); problem != "" {
+		if problem := input.LineProblem(*s, 1, maxChars, allowed); problem != "" {
 			v.problem(path, "%s", problem)
 		}
 	}
@@ -99,7 +99,7 @@ func enumSchema(words []string) string {
 // enumFormat represents each constant of T by the word at its index.
 func enumFormat[T ~uint8](words []string) format[T] {
 	return format[T]{
-		read: func(in input, to *T) {
+		read: func(in inputValue, to *T) {
 			i := slices.Index(words, in.text)
 			if i < 0 {
 				in.problem("must be one of %s", strings.Join(words, ", "))
@@ -116,12 +116,12 @@ func enumFormat[T ~uint8](words []string) format[T] {
 func boolFormat(words []string) format[bool] {
 	if len(words) == 0 {
 		return format[bool]{
-			read:  func(in input, to *bool) { *to = in.expect(boolNode) && in.boolean },
+			read:  func(in inputValue, to *bool) { *to = in.expect(boolNode) && in.boolean },
 			write: func(_ *writer, b *bool) node { return node{kind: boolNode, boolean: *b} },
 		}
 	}
 	return format[bool]{
-		read: func(in input, to *bool) {
+		read: func(in inputValue, to *bool) {
 			if !slices.Contains(words, in.text) {
 				in.problem("must be %q or %q", words[0], words[1])
 			}
@@ -141,7 +141,7 @@ func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
 	least := limit(tag, "min")
 	most := limit(tag, "max")
 	advice := cmp.Or(tag.Get("advice"), "leave it out for the default")
-	read := func(in input, to *T) {
+	read := func(in inputValue, to *T) {
 		if !in.expect(numberNode) {
 			return
 		}
@@ -175,7 +175,7 @@ func writeInteger[T int | int64 | uint32](_ *writer, n *T) node {
 var decimalFloat = regexp.MustCompile(`^[+-]?[\d.]+([eE][+-]?\d+)?$`)
 
 // float reads a number from low to high. It reports any other with its unit, and returns low.
-func (in input) float(low, high float64, unit string) float64 {
+func (in inputValue) float(low, high float64, unit string) float64 {
 	if !in.expect(numberNode) {
 		return low
 	}
@@ -190,7 +190,7 @@ func (in input) float(low, high float64, unit string) float64 {
 func floatFormat(name string, low, high float64, unit string) format[float64] {
 	return format[float64]{
 		name:   name,
-		read:   func(in input, to *float64) { *to = in.float(low, high, unit) },
+		read:   func(in inputValue, to *float64) { *to = in.float(low, high, unit) },
 		write:  writeFloat,
 		schema: fmt.Sprintf("{minimum: %s, maximum: %s}", formatFloat(low), formatFloat(high)),
 	}
@@ -204,7 +204,7 @@ func durationFormat(tag reflect.StructTag) format[time.Duration] {
 	least := time.Duration(limit(tag, "min"))
 	most := time.Duration(limit(tag, "max"))
 	return format[time.Duration]{
-		read: func(in input, to *time.Duration) {
+		read: func(in inputValue, to *time.Duration) {
 			d, err := time.ParseDuration(in.text)
 			if err != nil || in.kind != textNode && in.text != "0" {
 				in.problem("must be a duration with a unit, as in 30s, 10m or 1h30m")
@@ -251,7 +251,7 @@ func formatDuration(d time.Duration) string {
 	return s
 }
 
-func readTime(in input, to *fsm.Time) {
+func readTime(in inputValue, to *fsm.Time) {
 	if !in.expect(textNode) {
 		return
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/yamldoc"
 )
 
 func compileSchema(t *testing.T) *jsonschema.Schema {
@@ -30,7 +29,7 @@ func compileSchema(t *testing.T) *jsonschema.Schema {
 
 // validateYAML checks a document as an editor does.
 func validateYAML(schema *jsonschema.Schema, source []byte) error {
-	docs, syntax := yamldoc.Parse(source)
+	docs, syntax := ParseYAMLNodes(source)
 	if syntax != nil {
 		return errors.New(syntax.Msg)
 	}

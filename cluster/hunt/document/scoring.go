@@ -62,7 +62,7 @@ func init() {
 }
 
 // readScoring leaves a clue without scoring unless that has one of the two forms.
-func readScoring(in input, to **Scoring) {
+func readScoring(in inputValue, to **Scoring) {
 	var s Scoring
 	in.object(&s)
 	switch listed := in.has("values"); {

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"cairn/cluster/hunt/document/yamldoc"
 )
 
 // MaxRemoteYAML limits the bytes of YAML that a server parses for a client. It is lower than
@@ -17,7 +15,7 @@ import (
 const MaxRemoteYAML = 2 << 20
 
 func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
-	docs, err := yamldoc.ParseContext(ctx, data)
+	docs, err := ParseYAMLNodesContext(ctx, data)
 	switch {
 	case err != nil:
 		return nil, &Problem{Detail: "is not YAML: " + err.Msg, Line: err.Line}

@@ -173,7 +173,7 @@ func fold(s string, width int) (lines []string) {
 var (
 	// notPlain matches what a reader of YAML 1.1 or 1.2 takes for another type or for syntax.
 	notPlain = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|^[^\pL\pN]|[ :]$|: | #`)
-	// maskEscape matches the escapes that package yamldoc rejects wherever they appear.
+	// maskEscape matches the escapes that ParseYAMLNodes rejects wherever they appear.
 	maskEscape = regexp.MustCompile(`\\((u|U0000)(?i:FDD[0-3]))`)
 )
 

@@ -9,7 +9,6 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
-	"cairn/cluster/hunt/document/textcheck"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -81,7 +80,7 @@ func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge
 	if r.Clue == "" {
 		return nil, input.Invalid("clue", "is missing; accept adds an answer to one clue")
 	}
-	if err := textcheck.Answer(r.Accept); err != nil {
+	if err := input.CheckAnswer(r.Accept); err != nil {
 		return nil, input.Invalid("accept", err.Error())
 	}
 	doc, err := document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 
-	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -67,12 +66,12 @@ func CheckGuess(clue fsm.ClueID, text, media string, position *Position, noFinis
 		return Invalid("no_finish", "is only for a code without a clue")
 	case media != "" && text != "":
 		return Invalid("media", "cannot be sent together with an answer; submit them separately")
-	case media != "" && !textcheck.IsMediaID(media):
+	case media != "" && !IsMediaID(media):
 		return Invalid("media", "must be the id of an upload")
 	case text == "" && media == "" && position == nil:
 		return Invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
 	case text != "":
-		if err := textcheck.Answer(text); err != nil {
+		if err := CheckAnswer(text); err != nil {
 			return Invalid("answer", err.Error())
 		}
 	}

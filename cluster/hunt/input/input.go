@@ -1,10 +1,10 @@
-// Package input validates the fields that several kinds of request have in common.
+// Package input validates the fields that several kinds of request have in common, and the short texts that both
+// requests and documents contain.
 package input
 
 import (
 	"fmt"
 
-	"cairn/cluster/hunt/document/textcheck"
 	"cairn/fsm"
 )
 
@@ -19,9 +19,9 @@ func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Err
 // Invalid returns a *FieldError.
 func Invalid(path, detail string) error { return &FieldError{path, detail} }
 
-// CleanName validates a name and replaces it with its stored form; see textcheck.CleanName.
+// CleanName validates a name and replaces it with its stored form; see StoredName.
 func CleanName(path string, name *string) (err error) {
-	if *name, err = textcheck.CleanName(*name); err != nil {
+	if *name, err = StoredName(*name); err != nil {
 		return Invalid(path, err.Error())
 	}
 	return nil
@@ -47,7 +47,7 @@ func CheckReason(reason string) error {
 	if reason == "" {
 		return nil
 	}
-	if err := textcheck.Name(reason); err != nil {
+	if err := CheckName(reason); err != nil {
 		return Invalid("reason", err.Error())
 	}
 	return nil

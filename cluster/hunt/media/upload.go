@@ -12,8 +12,8 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/document/secrets"
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/partition"

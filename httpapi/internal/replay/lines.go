@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
@@ -171,7 +171,7 @@ func checkGuess(line *rest.BatchLine, position json.RawMessage) error {
 	if line.Answer == "" && (line.Position != nil || line.Media != "") {
 		return nil
 	}
-	return textcheck.Answer(line.Answer)
+	return input.CheckAnswer(line.Answer)
 }
 
 func (r *Reader) errorf(format string, args ...any) error {

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt/document/bundle"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 )
 
@@ -68,7 +68,7 @@ var mediaTypes = map[string]string{
 // means that directory's index. A compressed file is served whole, because a range would cost as much.
 func ServeFile(w http.ResponseWriter, r *http.Request, files *zip.Reader, name string, maxAge time.Duration) error {
 	if name == "" || strings.HasSuffix(name, "/") {
-		name += bundle.Index
+		name += zipfs.BundleIndex
 	}
 	content, size, err := open(files, name)
 	if err != nil {
@@ -91,7 +91,7 @@ func ServeFile(w http.ResponseWriter, r *http.Request, files *zip.Reader, name s
 }
 
 func open(files *zip.Reader, name string) (content io.Reader, size int64, err error) {
-	f := bundle.Find(files, name)
+	f := zipfs.Find(files, name)
 	switch {
 	case f == nil && path.Base(name) == libraryName:
 		return strings.NewReader(library), int64(len(library)), nil

@@ -13,7 +13,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"cairn/cluster/hunt/document/bundle"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
@@ -266,10 +266,10 @@ var logo = func() string {
 var pageBundle = func() string {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
-	for i := range bundle.MaxFiles {
+	for i := range zipfs.MaxBundleFiles {
 		name := fmt.Sprint(i, ".txt")
 		if i == 0 {
-			name = bundle.Index
+			name = zipfs.BundleIndex
 		}
 		if _, err := archive.CreateHeader(&zip.FileHeader{Name: name}); err != nil {
 			panic(err)

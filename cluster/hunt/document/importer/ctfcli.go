@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 )
 

@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/secrets"
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 )
 

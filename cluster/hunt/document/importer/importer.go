@@ -26,7 +26,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/zipfs"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 )
 

@@ -11,7 +11,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/yamldoc"
 	"cairn/fsm"
 )
 
@@ -202,7 +201,7 @@ func (b *budget) decodeYAML(ctx context.Context, text string) (*node, error) {
 	if len(text) > document.MaxRemoteYAML { // the budget applies only after parsing
 		return nil, invalid("the file exceeds %d MiB", document.MaxRemoteYAML>>20)
 	}
-	docs, syntax := yamldoc.ParseContext(ctx, []byte(text))
+	docs, syntax := document.ParseYAMLNodesContext(ctx, []byte(text))
 	if syntax != nil {
 		return nil, invalid("the YAML is malformed in line %d: %s", syntax.Line, syntax.Msg)
 	}

@@ -81,7 +81,7 @@ func New(hunt Hunt, clues []*Clue) *Matcher {
 }
 
 // Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
-// be empty or have passed textcheck.Answer.
+// be empty or have passed input.CheckAnswer.
 //
 // Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore
 // not an error but an outcome, which the state machine reports only for an unlocked clue. A guess

@@ -17,7 +17,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -176,7 +176,7 @@ func TestNewTeams(t *testing.T) {
 	for _, n := range []int{1, 5, 40, 1000} {
 		teams, seen := NewTeams(n, 3), map[fsm.TeamID]bool{}
 		for _, team := range teams {
-			if seen[team.ID] || !fsm.ValidID(string(team.ID)) || textcheck.Name(team.Name) != nil {
+			if seen[team.ID] || !fsm.ValidID(string(team.ID)) || input.CheckName(team.Name) != nil {
 				t.Errorf("team %+v", team)
 			}
 			seen[team.ID] = true

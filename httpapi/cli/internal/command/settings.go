@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
-	"cairn/cluster/hunt/document/yamldoc"
+	"cairn/cluster/hunt/document"
 )
 
 // maxSettingsFile bounds a --config file, in bytes.
@@ -138,7 +138,7 @@ func readSettings(path string, known map[string]bool) (map[string]setting, error
 
 // parseSettings parses the contents of a --config file. path is used in errors.
 func parseSettings(path string, data []byte, known map[string]bool) (map[string]setting, error) {
-	docs, bad := yamldoc.Parse(data)
+	docs, bad := document.ParseYAMLNodes(data)
 	if bad != nil {
 		return nil, fmt.Errorf("%s:%d: %s", path, bad.Line, bad.Msg)
 	}

@@ -14,10 +14,10 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/bundle"
-	"cairn/cluster/hunt/document/secrets"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/secrets"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -138,7 +138,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	case err != nil:
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
 	case f.use == document.UsePage:
-		data, err := bundle.Load(s.dir, f.path)
+		data, err := zipfs.LoadBundle(s.dir, f.path)
 		content = io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))
 		return content, Type(content), io.NopCloser(content), err
 	case !info.Mode().IsRegular() || info.Size() == 0:

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/document/zipfs"
+	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"

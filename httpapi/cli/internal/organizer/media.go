@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/document/secrets"
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"

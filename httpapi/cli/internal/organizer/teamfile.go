@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/rest"
@@ -153,7 +153,7 @@ func (f *teamFile) cell(cells []string, column string) string {
 
 // clean replaces a name with what the server would store, and reports whether that is valid.
 func (f *teamFile) clean(team fsm.TeamID, column string, name *string) bool {
-	clean, err := textcheck.CleanName(*name)
+	clean, err := input.StoredName(*name)
 	if err != nil {
 		f.reject("team %s: invalid %s: %v", team, column, err)
 		return false

@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"cairn/cluster/hunt/document/textcheck"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -120,7 +120,7 @@ func FuzzParseTeams(f *testing.F) {
 		var again strings.Builder
 		writeRow(&again, "team", "name", "token", "status", "division", "join_code", "join_link")
 		for _, team := range file.teams {
-			if !fsm.ValidID(string(team.ID)) || textcheck.Name(team.Name) != nil || !utf8.ValidString(team.Name) {
+			if !fsm.ValidID(string(team.ID)) || input.CheckName(team.Name) != nil || !utf8.ValidString(team.Name) {
 				t.Fatalf("accepted %+v", team)
 			}
 			writeRow(&again, teamRow(team, rest.TeamLine{}, 5, func(string) string { return "" })...)

@@ -1,7 +1,4 @@
-// Package yamldoc parses YAML into the syntax trees of go.yaml.in/yaml/v3, for hunt
-// files and configuration files. It adds the line of a syntax error, and reads
-// question marks and Unicode line separators as YAML 1.2 does.
-package yamldoc
+package document
 
 import (
 	"context"
@@ -14,8 +11,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// SyntaxError describes input that is not YAML.
-type SyntaxError struct {
+// This file parses YAML into the syntax trees of go.yaml.in/yaml/v3, for hunt files and configuration files. It adds
+// the line of a syntax error, and reads question marks and Unicode line separators as YAML 1.2 does.
+
+// YAMLSyntaxError describes input that is not YAML.
+type YAMLSyntaxError struct {
 	Line int    // from 1
 	Msg  string // does not quote the surrounding lines, which may hold secrets
 }
@@ -24,41 +24,41 @@ type SyntaxError struct {
 // breaks, dropping the spaces around them. These four are replaced by Unicode
 // noncharacters while it parses. That rules out explicit keys ("? key").
 var (
-	mask     = strings.NewReplacer("?", "\uFDD0", "\u0085", "\uFDD1", "\u2028", "\uFDD2", "\u2029", "\uFDD3")
-	unmask   = strings.NewReplacer("\uFDD0", "?", "\uFDD1", "\u0085", "\uFDD2", "\u2028", "\uFDD3", "\u2029")
-	reserved = regexp.MustCompile(`[\x{FDD0}-\x{FDD3}]|\\(u|U0000)(?i:FDD[0-3])`)
+	yamlMask     = strings.NewReplacer("?", "\uFDD0", "\u0085", "\uFDD1", "\u2028", "\uFDD2", "\u2029", "\uFDD3")
+	yamlUnmask   = strings.NewReplacer("\uFDD0", "?", "\uFDD1", "\u0085", "\uFDD2", "\u2028", "\uFDD3", "\u2029")
+	yamlReserved = regexp.MustCompile(`[\x{FDD0}-\x{FDD3}]|\\(u|U0000)(?i:FDD[0-3])`)
 
-	errorPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+	yamlErrorPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 )
 
-// Parse returns the root node of each document in data that is not empty. Aliases
+// ParseYAMLNodes returns the root node of each document in data that is not empty. Aliases
 // are not expanded, and duplicate keys are kept. The library limits nesting to 10,000
 // levels; the caller limits the size of data.
-func Parse(data []byte) ([]*yaml.Node, *SyntaxError) {
-	return ParseContext(context.Background(), data)
+func ParseYAMLNodes(data []byte) ([]*yaml.Node, *YAMLSyntaxError) {
+	return ParseYAMLNodesContext(context.Background(), data)
 }
 
-// ParseContext is like Parse, but stops searching for the line of an error if ctx ends.
-func ParseContext(ctx context.Context, data []byte) ([]*yaml.Node, *SyntaxError) {
+// ParseYAMLNodesContext is like ParseYAMLNodes, but stops searching for the line of an error if ctx ends.
+func ParseYAMLNodesContext(ctx context.Context, data []byte) ([]*yaml.Node, *YAMLSyntaxError) {
 	text := string(data)
-	if at := reserved.FindStringIndex(text); at != nil {
-		return nil, &SyntaxError{
+	if at := yamlReserved.FindStringIndex(text); at != nil {
+		return nil, &YAMLSyntaxError{
 			Line: 1 + strings.Count(text[:at[0]], "\n"),
 			Msg:  "the noncharacters U+FDD0 to U+FDD3 are not allowed",
 		}
 	}
-	text = mask.Replace(text)
-	roots, err := parse(text)
+	text = yamlMask.Replace(text)
+	roots, err := decodeYAML(text)
 	if err != nil {
-		return nil, locate(ctx, text, err)
+		return nil, locateYAMLError(ctx, text, err)
 	}
 	for _, root := range roots {
-		restore(root)
+		unmaskTree(root)
 	}
 	return roots, nil
 }
 
-func parse(text string) (roots []*yaml.Node, err error) {
+func decodeYAML(text string) (roots []*yaml.Node, err error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for {
 		var doc yaml.Node
@@ -73,26 +73,29 @@ func parse(text string) (roots []*yaml.Node, err error) {
 	}
 }
 
-func restore(n *yaml.Node) {
-	n.Value = unmask.Replace(n.Value)
+func unmaskTree(n *yaml.Node) {
+	n.Value = yamlUnmask.Replace(n.Value)
 	for _, child := range n.Content {
-		restore(child)
+		unmaskTree(child)
 	}
 }
 
-// locate finds the line of err as the shortest prefix of text that fails the same way.
+// locateYAMLError finds the line of err as the shortest prefix of text that fails the same way.
 // The library's own line is the start of the enclosing collection, which may be the
 // list of all clues.
-func locate(ctx context.Context, text string, err error) *SyntaxError {
+func locateYAMLError(ctx context.Context, text string, err error) *YAMLSyntaxError {
 	end := sort.Search(len(text), func(i int) bool {
 		if ctx.Err() != nil {
 			return true
 		}
 		rest, _, _ := strings.Cut(text[i:], "\n")
-		_, prefixErr := parse(text[:min(i+len(rest)+1, len(text))])
+		_, prefixErr := decodeYAML(text[:min(i+len(rest)+1, len(text))])
 		return prefixErr != nil && prefixErr.Error() == err.Error()
 	})
-	e := &SyntaxError{Line: 1 + strings.Count(text[:end], "\n"), Msg: errorPrefix.ReplaceAllString(err.Error(), "")}
+	e := &YAMLSyntaxError{
+		Line: 1 + strings.Count(text[:end], "\n"),
+		Msg:  yamlErrorPrefix.ReplaceAllString(err.Error(), ""),
+	}
 	switch {
 	case strings.HasPrefix(strings.TrimLeft(text[end:], " "), "\t"):
 		e.Msg += "; this line is indented with a tab: use spaces"

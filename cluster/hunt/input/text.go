@@ -1,5 +1,4 @@
-// Package textcheck validates the short texts that both documents and requests contain.
-package textcheck
+package input
 
 import (
 	"fmt"
@@ -17,27 +16,27 @@ const (
 	MaxAnswer = 1_000
 )
 
-// Pasted lists the control characters allowed in an answer, because answers are often pasted from
+// PastedControls lists the control characters allowed in an answer, because answers are often pasted from
 // documents and chats.
-const Pasted = "\t\n\r"
+const PastedControls = "\t\n\r"
 
-// Answer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
+// CheckAnswer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
 // more than white space and invisible characters. Tabs and line breaks are allowed. Other control
 // characters are not, because they are invisible in the history and terminals interpret them.
-func Answer(guess string) error {
+func CheckAnswer(guess string) error {
 	if guess != "" && answer.Blank(guess) {
-		return invalid("the answer", "is blank")
+		return invalidText("the answer", "is blank")
 	}
-	return invalid("the answer", LineProblem(guess, 1, MaxAnswer, Pasted))
+	return invalidText("the answer", LineProblem(guess, 1, MaxAnswer, PastedControls))
 }
 
-// Name returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
+// CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
 // characters. Joiners, emoji sequences and direction marks do not count as control characters.
-func Name(name string) error {
-	return invalid("the name", LineProblem(name, 1, MaxName, ""))
+func CheckName(name string) error {
+	return invalidText("the name", LineProblem(name, 1, MaxName, ""))
 }
 
-func invalid(what, problem string) error {
+func invalidText(what, problem string) error {
 	if problem == "" {
 		return nil
 	}
@@ -65,11 +64,11 @@ func LineProblem(s string, least, most int, allowed string) string {
 	return ""
 }
 
-// CleanName returns the name of a team, division or player as it is stored: without
+// StoredName returns the name of a team, division or player as it is stored: without
 // Unicode's bidirectional controls, which would reorder the text displayed after it.
 // Right-to-left scripts need none of them. The error is Invalid if the result fails
-// Name or has no visible character.
-func CleanName(name string) (string, error) {
+// CheckName or has no visible character.
+func StoredName(name string) (string, error) {
 	clean := name
 	if utf8.ValidString(name) { // Map would replace the invalid bytes
 		clean = strings.Map(func(r rune) rune {
@@ -83,9 +82,9 @@ func CleanName(name string) (string, error) {
 		}, name)
 	}
 	if name != "" && !strings.ContainsFunc(clean, visible) {
-		return "", invalid("the name", "has no visible character")
+		return "", invalidText("the name", "has no visible character")
 	}
-	return clean, Name(clean)
+	return clean, CheckName(clean)
 }
 
 // visible reports whether r is displayed as something by itself. Unassigned code points

@@ -1,6 +1,4 @@
-// Package bundle packs and reads the files of an interactive clue. A bundle is a zip archive with index.html at
-// its root. It is a single upload, so exports, copies, backups and quotas treat it like any other file.
-package bundle
+package zipfs
 
 import (
 	"archive/zip"
@@ -11,29 +9,31 @@ import (
 	"io/fs"
 	"strings"
 
-	"cairn/cluster/hunt/document/secrets"
-	"cairn/cluster/hunt/document/zipfs"
+	"cairn/cluster/hunt/media/secrets"
 )
 
-// Index is the file that a frame opens.
-const Index = "index.html"
+// A bundle holds the files of an interactive clue: it is a zip archive with index.html at its root. It is a single
+// upload, so exports, copies, backups and quotas treat it like any other file.
+
+// BundleIndex is the file that a frame opens.
+const BundleIndex = "index.html"
 
 // Limits of a bundle.
 const (
-	MaxFiles = 1000
-	MaxBytes = 64 << 20 // of all files, uncompressed
+	MaxBundleFiles = 1000
+	MaxBundleBytes = 64 << 20 // of all files, uncompressed
 )
 
-var errTooLarge = fmt.Errorf("has more than %d files or %d MiB", MaxFiles, MaxBytes>>20)
+var errBundleTooLarge = fmt.Errorf("has more than %d files or %d MiB", MaxBundleFiles, MaxBundleBytes>>20)
 
-// Open checks the directory of an untrusted bundle. Its errors continue a sentence about the bundle.
-func Open(r io.ReaderAt, size int64) (*zip.Reader, error) {
-	z, err := zipfs.Open(r, size, zipfs.Limits{Files: MaxFiles, Bytes: MaxBytes})
+// OpenBundle checks the directory of an untrusted bundle. Its errors continue a sentence about the bundle.
+func OpenBundle(r io.ReaderAt, size int64) (*zip.Reader, error) {
+	z, err := Open(r, size, Limits{Files: MaxBundleFiles, Bytes: MaxBundleBytes})
 	if err != nil {
 		return nil, fmt.Errorf("cannot be used as a page: %w", err)
 	}
-	if Find(z, Index) == nil {
-		return nil, errors.New("has no " + Index)
+	if Find(z, BundleIndex) == nil {
+		return nil, errors.New("has no " + BundleIndex)
 	}
 	return z, nil
 }
@@ -48,32 +48,32 @@ func Find(z *zip.Reader, name string) *zip.File {
 	return nil
 }
 
-// Load returns the bundle for a path of dir, which is a directory or a bundle. It leaves out a directory's
+// LoadBundle returns the bundle for a path of dir, which is a directory or a bundle. It leaves out a directory's
 // hidden files, and rejects secrets. Its errors continue a sentence about the path.
-func Load(dir fs.FS, name string) ([]byte, error) {
+func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	info, err := fs.Stat(dir, name)
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read: %w", err)
 	}
 	var data []byte
 	if info.IsDir() {
-		data, err = pack(dir, name)
+		data, err = packBundle(dir, name)
 	} else {
-		data, err = readFile(dir, name, MaxBytes)
+		data, err = readPublishable(dir, name, MaxBundleBytes)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if !zipfs.HasSignature(data) {
-		return nil, errors.New("is not a directory or a zip archive; name the directory that has " + Index)
+	if !HasSignature(data) {
+		return nil, errors.New("is not a directory or a zip archive; name the directory that has " + BundleIndex)
 	}
-	_, err = Open(bytes.NewReader(data), int64(len(data)))
+	_, err = OpenBundle(bytes.NewReader(data), int64(len(data)))
 	return data, err
 }
 
-// pack stores files without times or compression, so that equal files give the same media id with every
+// packBundle stores files without times or compression, so that equal files give the same media id with every
 // release, and recordings can be served in ranges.
-func pack(dir fs.FS, root string) ([]byte, error) {
+func packBundle(dir fs.FS, root string) ([]byte, error) {
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
 	err := fs.WalkDir(dir, root, func(name string, entry fs.DirEntry, err error) error {
@@ -87,8 +87,8 @@ func pack(dir fs.FS, root string) ([]byte, error) {
 		if hidden || entry.IsDir() {
 			return nil
 		}
-		data, err := readFile(dir, name, MaxBytes-out.Len())
-		if errors.Is(err, errTooLarge) {
+		data, err := readPublishable(dir, name, MaxBundleBytes-out.Len())
+		if errors.Is(err, errBundleTooLarge) {
 			return err
 		}
 		if err != nil {
@@ -106,7 +106,7 @@ func pack(dir fs.FS, root string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-func readFile(dir fs.FS, name string, limit int) ([]byte, error) {
+func readPublishable(dir fs.FS, name string, limit int) ([]byte, error) {
 	info, err := fs.Stat(dir, name) // before Open, which would block on a named pipe
 	switch {
 	case err != nil:
@@ -114,7 +114,7 @@ func readFile(dir fs.FS, name string, limit int) ([]byte, error) {
 	case !info.Mode().IsRegular():
 		return nil, errors.New("is not a regular file")
 	case info.Size() > int64(limit):
-		return nil, errTooLarge
+		return nil, errBundleTooLarge
 	}
 	if err := secrets.CheckFile(dir, name); err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package bundle
+package zipfs
 
 import (
 	"bytes"
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestLoad(t *testing.T) {
+func TestLoadBundle(t *testing.T) {
 	dir := fstest.MapFS{
 		"good/index.html": {Data: []byte("<p>")},
 		"good/js/main.js": {Data: []byte("go()")},
@@ -19,18 +19,18 @@ func TestLoad(t *testing.T) {
 		"leaky/hunt.yaml": {Data: []byte("id: h\nclues: [{id: a, answers: [b]}]")},
 		"link/index.html": {Data: []byte("../good/.env"), Mode: fs.ModeSymlink},
 	}
-	data, err := Load(dir, "good")
+	data, err := LoadBundle(dir, "good")
 	if err != nil {
 		t.Fatal(err)
 	}
-	z, err := Open(bytes.NewReader(data), int64(len(data)))
+	z, err := OpenBundle(bytes.NewReader(data), int64(len(data)))
 	if err != nil || len(z.File) != 2 || Find(z, "js/main.js") == nil {
 		t.Fatalf("the bundle is %q: %v", data, err)
 	}
 	dir["good/index.html"].ModTime = time.Unix(1e9, 0)
 	dir["good.zip"] = &fstest.MapFile{Data: data}
 	for _, name := range []string{"good", "good.zip"} {
-		if again, err := Load(dir, name); err != nil || !bytes.Equal(again, data) {
+		if again, err := LoadBundle(dir, name); err != nil || !bytes.Equal(again, data) {
 			t.Errorf("%s gives another bundle: %v", name, err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestLoad(t *testing.T) {
 		"bare": "has no index.html", "leaky": "has answers", "link": "is hidden",
 		"good/index.html": "name the directory",
 	} {
-		if _, err := Load(dir, name); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := LoadBundle(dir, name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package yamldoc
+package document
 
 import (
 	"strings"
@@ -22,7 +22,7 @@ func TestSyntaxErrorLine(t *testing.T) {
 		{"    title: \"\\q\"\n", 33, "unknown escape"},
 		{"    title: \"\\ufdd0\"\n", 33, "noncharacters"},
 	} {
-		_, err := Parse([]byte(start + tt.text + "  - id: z\n    points: 2\n"))
+		_, err := ParseYAMLNodes([]byte(start + tt.text + "  - id: z\n    points: 2\n"))
 		if err == nil || err.Line != tt.line || !strings.Contains(err.Msg, tt.msg) {
 			t.Errorf("%q: got %+v, want line %d and %q", tt.text, err, tt.line, tt.msg)
 		}

@@ -1,4 +1,4 @@
-// Package zipfs reads an untrusted zip archive as a file system.
+// Package zipfs reads an untrusted zip archive as a file system, and packs the bundles of interactive clues.
 //
 // Open checks the whole directory before any content is read. The limits then hold for the
 // content too, because archive/zip fails a read that exceeds a file's declared size.
