@@ -28,35 +28,39 @@ type SignIn struct {
 func (*SignIn) FeatureLevel() feature.Level { return 2 }
 
 func (c *SignIn) apply(t *tx) Result {
-	if c.Account == "" || c.Session.Expires == 0 || c.Role != "admin" && c.Role != "organizer" {
+	validRole := c.Role == "admin" || c.Role == "organizer"
+	if c.Account == "" || c.Session.Expires == 0 || !validRole {
 		return reject(fsm.Invalid, "a sign-in needs an account, an expiry, and the role admin or organizer")
 	}
-	k := Token{ID: AccountToken(c.Account), Account: c.Account, Name: c.Name, Role: c.Role, Hash: c.Hash}
-	if err := k.validate(); err != nil {
+	token := Token{ID: AccountToken(c.Account), Account: c.Account, Name: c.Name, Role: c.Role, Hash: c.Hash}
+	if err := token.validate(); err != nil {
 		return rejected(err)
 	}
-	if _, ok := t.Session(k.ID, c.Session.Hash); ok {
+	if _, retried := t.Session(token.ID, c.Session.Hash); retried {
 		return Result{}
 	}
-	switch old := t.tokens.get(k.ID); {
+
+	switch old := t.tokens.get(token.ID); {
 	case old != nil && old.Account != c.Account:
-		return reject(fsm.Conflict, "token id %s is in use", k.ID)
+		return reject(fsm.Conflict, "token id %s is in use", token.ID)
 	case old != nil:
-		if old.Role != k.Role {
-			t.sessions = t.sessions.without(k.ID)
+		// A session has the role of its token, so the earlier sessions would otherwise gain the new role.
+		if old.Role != token.Role {
+			t.sessions = t.sessions.without(token.ID)
 		}
-		k.Hash = old.Hash
-		k.Created = old.Created
-		t.putToken(&k)
-	case countAccounts(&t.State) >= t.capacity(MaxAccounts, k.adminMade()):
+		token.Hash = old.Hash
+		token.Created = old.Created
+		t.putToken(&token)
+	case countAccounts(&t.State) >= t.capacity(MaxAccounts, token.createdByAdmin()):
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d accounts: an admin must revoke one",
 			MaxAccounts)
 	default:
-		if res := t.apply(&CreateToken{Now: c.Session.Renewed, Token: k}); res.Err != nil {
+		if res := t.apply(&CreateToken{Now: c.Session.Renewed, Token: token}); res.Err != nil {
 			return res
 		}
 	}
-	t.putSession(k.ID, c.Session)
+
+	t.putSession(token.ID, c.Session)
 	return Result{Changed: true}
 }
 

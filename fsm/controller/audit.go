@@ -29,13 +29,17 @@ func (a *Audited) apply(t *tx) (res Result) {
 			return res
 		}
 	}
+
 	act := a.Act
 	if act.ID == "" || t.audit.Has(act) {
 		return res
 	}
+
 	if h := t.hunts.get(act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
 		act.Hunt.Incarnation = h.Incarnation
 	}
+
+	// Add writes in place, and the published State shares the log.
 	t.audit = t.audit.Clone()
 	t.audit.Add(act, act.At)
 	res.Changed = true

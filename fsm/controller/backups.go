@@ -98,6 +98,7 @@ func (b *Backups) record(e Backup) Result {
 	if _, ok := b.Last(func(old *Backup) bool { return old.ID == e.ID }); ok {
 		return Result{}
 	}
+
 	b.Entries = append(slices.Clone(b.Entries), e)
 	if len(b.Entries) > MaxBackups {
 		evicted := 0
@@ -135,7 +136,7 @@ func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 &&
 func (b Backups) check() error {
 	for i := range b.Entries {
 		if e := &b.Entries[i]; !e.valid() || i >= MaxBackups {
-			return broken(16, "backup %.64q, one of %d", e.ID, len(b.Entries))
+			return violation(16, "backup %.64q, one of %d", e.ID, len(b.Entries))
 		}
 	}
 	return nil

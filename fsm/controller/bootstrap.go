@@ -31,12 +31,13 @@ func (c *Bootstrap) apply(t *tx) Result {
 	if err := c.validate(); err != nil {
 		return rejected(err)
 	}
+
 	m := c.Member
 	m.Level = max(m.Level, 1)
 	m.State = Alive
 	m.Since = c.Now
 	m.Joined = c.Now
-	m.Incarnation = t.replica()
+	m.Incarnation = t.allocateIncarnation()
 	m.AdminState = Serving
 
 	t.meta.Cluster = c.Cluster
@@ -46,18 +47,25 @@ func (c *Bootstrap) apply(t *tx) Result {
 	t.meta.Level = m.Level
 	t.meta.Keys = InitialKeys(c.Now, c.CA, c.Secrets)
 	t.members = t.members.with(m.ID, &m)
-	for i, r := range fsm.SplitSlots(c.Partitions) {
+
+	for i, slots := range fsm.SplitSlots(c.Partitions) {
+		replica := fsm.Replica{Node: m.ID, Incarnation: t.allocateIncarnation()}
 		t.partitions = append(t.partitions, Partition{
-			ID: fsm.PartitionID(i), Range: r, Epoch: 1, Preferred: m.ID,
-			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: t.replica()}, true}},
+			ID:        fsm.PartitionID(i),
+			Range:     slots,
+			Epoch:     1,
+			Target:    []TargetReplica{{Replica: replica, Voter: true}},
+			Preferred: m.ID,
 		})
 	}
 	t.slots = slotTable(t.partitions)
+
 	for _, token := range c.Tokens {
 		if res := (&CreateToken{Now: c.Now, Token: token}).apply(t); res.Err != nil {
 			return res
 		}
 	}
+
 	t.meta.TableVersion = t.meta.Version
 	t.meta.MembersVersion = t.meta.Version
 	return Result{Incarnation: m.Incarnation, Changed: true}

@@ -33,6 +33,7 @@ func (s *SetBudget) apply(t *tx) Result {
 	case old.Budget == s.Bytes && old.BudgetSet, old.Budget > s.Bytes && s.AtLeast:
 		return huntResult(old, false)
 	}
+
 	h := *old
 	h.Budget = s.Bytes
 	h.BudgetSet = true

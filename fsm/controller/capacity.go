@@ -20,9 +20,9 @@ func (s *State) capacity(limit int, admin bool) int {
 	return limit
 }
 
-// adminMade reports whether only an admin can have created the token. Organizers create dependent tokens, and
+// createdByAdmin reports whether only an admin can have created the token. Organizers create dependent tokens, and
 // create their own by signing in.
-func (k *Token) adminMade() bool { return k.Role == "admin" || !k.Dependent() && k.Account == "" }
+func (k *Token) createdByAdmin() bool { return k.Role == "admin" || !k.Dependent() && k.Account == "" }
 
 // isAdmin reports whether the Creator of a webhook is an admin. A token from the cluster's key has no id.
 func (s *State) isAdmin(token string) bool {
@@ -42,7 +42,7 @@ func (s *State) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
 	return []Use{
 		{"hunts", s.hunts.len(), MaxHunts, deleteHunts},
-		{"MiB of hunt files", s.held >> 20, MaxDocuments >> 20, deleteHunts},
+		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
 		{"MiB of notices", s.noticeBytes() >> 20, MaxNoticeBytes >> 20, deleteHunts},
 		{"tokens", s.tokens.len(), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},

@@ -40,6 +40,8 @@ func (c *CreateHunt) apply(t *tx) Result {
 	case !validHuntState(c.State):
 		return rejected(errHuntState(c.State))
 	}
+
+	// The command may be a retry of one whose response was lost. It then returns the hunt that exists.
 	run, earlier, err := c.nextRun(&t.State)
 	if err != nil {
 		return rejected(err)
@@ -48,34 +50,53 @@ func (c *CreateHunt) apply(t *tx) Result {
 		return huntResult(earlier, false)
 	}
 	if old := t.hunts.get(c.Hunt); old != nil {
-		if old.Hash == c.Hash && (c.RunOf == 0 || old.Run.Series == run.Series) {
+		sameSeries := c.RunOf == 0 || old.Run.Series == run.Series
+		if old.Hash == c.Hash && sameSeries {
 			return huntResult(old, false)
 		}
 		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id",
 			c.Hunt)
 	}
+
+	// The printed sheets of every run link to the ID of the first. If that run was deleted, a new hunt with
+	// its ID would receive the players of the later runs.
 	if len(t.Runs(c.Hunt)) > 0 {
 		return reject(fsm.Conflict,
 			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
 	}
-	if t.hunts.len() >= t.capacity(MaxHunts, c.Creator == "") {
+
+	byAdmin := c.Creator == ""
+	if t.hunts.len() >= t.capacity(MaxHunts, byAdmin) {
 		return rejected(errTooManyHunts)
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
 		return rejected(err)
 	}
-	if err := t.retain(c.Hash, c.Creator == ""); err != nil {
+	if err := t.retainDocument(c.Hash, byAdmin); err != nil {
 		return rejected(err)
 	}
+
 	h := &Hunt{
-		ID: c.Hunt, Incarnation: t.meta.NextHunt, Version: 1, Document: 1, Creator: c.Creator,
-		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now, Opened: c.Now,
-		Budget: DefaultBudget, Run: run, HasPrizes: c.HasPrizes,
+		ID:           c.Hunt,
+		Incarnation:  t.meta.NextHunt,
+		Version:      1,
+		Document:     1,
+		Creator:      c.Creator,
+		State:        c.State,
+		Hash:         c.Hash,
+		Salt:         c.Salt,
+		Created:      c.Now,
+		Transitioned: c.Now,
+		Opened:       c.Now,
+		Budget:       DefaultBudget,
+		Run:          run,
+		HasPrizes:    c.HasPrizes,
 	}
 	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)
 	t.meta.NextHunt++
 	t.storeHunt(h)
+
 	res := huntResult(h, true)
 	res.Created = true
 	return res
@@ -100,17 +121,24 @@ func (c *PutHunt) apply(t *tx) Result {
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
-	if c.IfVersion > 0 && c.IfVersion+1 == old.Document && c.Hash == old.Hash {
+
+	// If the first attempt succeeded, it has incremented the version, and a retry would fail the precondition.
+	// The hunt records which version introduced its document, so a retry is recognized and succeeds.
+	retried := c.IfVersion > 0 && c.IfVersion+1 == old.Document && c.Hash == old.Hash
+	if retried {
 		return huntResult(old, false)
 	}
 	if old.Version != c.IfVersion {
 		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
 			c.Hunt, old.Version, c.IfVersion)
 	}
-	if err := t.retain(c.Hash, old.Creator == ""); err != nil {
+
+	// Releasing a document can evict an unreferenced one, so the new document is retained first.
+	if err := t.retainDocument(c.Hash, old.Creator == ""); err != nil {
 		return rejected(err)
 	}
-	t.release(old.Hash)
+	t.releaseDocument(old.Hash)
+
 	h := *old
 	h.Hash = c.Hash
 	h.HasPrizes = c.HasPrizes
@@ -146,6 +174,7 @@ func (c *SetHuntState) apply(t *tx) Result {
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
+
 	h := *old
 	if len(c.Pauses) > 0 {
 		h.Pauses = slices.Clone(c.Pauses)
@@ -157,10 +186,13 @@ func (c *SetHuntState) apply(t *tx) Result {
 	if !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
 	}
+
+	sameReason := c.Reason == "" || c.Reason == old.Reason
 	sameTimes := slices.Equal(h.Pauses, old.Pauses) && h.Opened == old.Opened
-	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) && sameTimes {
+	if old.State == c.State && sameReason && sameTimes {
 		return huntResult(old, false)
 	}
+
 	h.Reason = c.Reason
 	h.Version++
 	t.storeHunt(&h)
@@ -187,6 +219,7 @@ func (c *EditPauses) apply(t *tx) Result {
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
 	}
+
 	h := *old
 	h.Pauses = old.Pauses.With(c.Pause)
 	if c.Remove {
@@ -198,6 +231,7 @@ func (c *EditPauses) apply(t *tx) Result {
 	if slices.Equal(h.Pauses, old.Pauses) {
 		return huntResult(old, false)
 	}
+
 	h.Version++
 	t.storeHunt(&h)
 	return huntResult(&h, true)
@@ -212,6 +246,7 @@ func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	if h.State == "draft" && state != "draft" {
 		h.Opened = now
 	}
+
 	h.State = state
 	switch state {
 	case "paused":
@@ -235,20 +270,27 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
+
+	// An incarnation that was allocated and is no longer in the catalog has been deleted. The command is then a
+	// retry, and must leave a later hunt with the same ID alone.
 	old := t.hunts.get(c.Hunt)
-	if gone := c.Incarnation; gone != 0 && gone < t.meta.NextHunt && (old == nil || gone != old.Incarnation) {
-		return Result{Hunt: copyOf(t.deleted.get(gone))}
+	allocated := c.Incarnation != 0 && c.Incarnation < t.meta.NextHunt
+	if allocated && (old == nil || c.Incarnation != old.Incarnation) {
+		return Result{Hunt: copyOf(t.deleted.get(c.Incarnation))}
 	}
+
 	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
 		return rejected(errNoHunt(c.Hunt))
 	}
 	if t.deleted.len() >= MaxDeleted {
 		return rejected(&fsm.Error{
-			Kind: fsm.Overloaded, After: time.Minute,
-			Msg: "too many hunt deletions are unconfirmed: check that all partitions are available, then retry",
+			Kind:  fsm.Overloaded,
+			After: time.Minute,
+			Msg:   "too many hunt deletions are unconfirmed: check that all partitions are available, then retry",
 		})
 	}
-	t.release(old.Hash)
+
+	t.releaseDocument(old.Hash)
 	t.hunts = t.hunts.without(old.ID)
 	t.byIncarnation = t.byIncarnation.without(old.Incarnation)
 	t.notices = t.notices.without(old.Incarnation)
@@ -257,10 +299,13 @@ func (c *DeleteHunt) apply(t *tx) Result {
 			t.webhooks = t.webhooks.without(id)
 		}
 	}
-	gone := *old
-	gone.Transitioned = c.Now
-	t.deleted = t.deleted.with(gone.Incarnation, &gone)
-	t.dropTokens(old.ID) // they must not grant access to a later hunt with this ID
+
+	// The partitions still hold the hunt's teams. The entry stays in the deleted list until they have removed them.
+	deleted := *old
+	deleted.Transitioned = c.Now
+	t.deleted = t.deleted.with(deleted.Incarnation, &deleted)
+
+	t.dropHuntTokens(old.ID) // they must not grant access to a later hunt with this ID
 	t.meta.CatalogVersion = t.meta.Version
 	return huntResult(old, true)
 }
@@ -340,6 +385,7 @@ func (c *SetFreeze) apply(t *tx) Result {
 	case old.Freeze == c.Freeze:
 		return huntResult(old, false)
 	}
+
 	h := *old
 	h.Freeze = c.Freeze
 	h.Version++

@@ -16,18 +16,20 @@ func (s *State) derive() {
 	}
 	s.byIncarnation = sortedBy(s.hunts, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
 	s.byHash = sortedBy(s.tokens, func(k *Token) string { return string(k.Hash[:]) })
+
 	for _, l := range s.notices.all() {
 		for i := range l.Notices {
 			l.size += l.Notices[i].size()
 		}
 	}
+
 	for _, h := range s.hunts.all() {
 		d := s.documents.get(string(h.Hash[:]))
 		if d == nil {
 			continue // reported by check
 		}
 		if d.refs == 0 {
-			s.held += d.Total
+			s.documentBytes += d.Total
 		}
 		d.refs++
 	}
@@ -38,12 +40,22 @@ func (s *State) check() error {
 	if !s.Bootstrapped() {
 		return s.checkEmpty()
 	}
-	for _, check := range []func() error{
-		s.checkVersions, s.checkTable, s.checkReplicas, s.checkMembers,
-		s.checkHunts, s.checkDocuments, s.checkTokens, s.checkRegister, s.checkNotices, s.checkWebhooks,
+
+	checks := []func() error{
+		s.checkVersions,
+		s.checkTable,
+		s.checkReplicas,
+		s.checkMembers,
+		s.checkHunts,
+		s.checkDocuments,
+		s.checkTokens,
+		s.checkSnapshots,
+		s.checkNotices,
+		s.checkWebhooks,
 		s.checkSessions,
 		s.backups.check,
-	} {
+	}
+	for _, check := range checks {
 		if err := check(); err != nil {
 			return err
 		}
@@ -51,7 +63,7 @@ func (s *State) check() error {
 	return nil
 }
 
-func broken(invariant int, format string, args ...any) error {
+func violation(invariant int, format string, args ...any) error {
 	return fmt.Errorf("invariant %d violated: %s", invariant, fmt.Sprintf(format, args...))
 }
 
@@ -60,14 +72,14 @@ func (s *State) checkEmpty() error {
 		s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
 	rows += s.sessions.len()
 	if rows > 0 || !s.backups.empty() || !reflect.DeepEqual(s.meta, initialMetadata) {
-		return broken(1, "the state is not empty before bootstrap")
+		return violation(1, "the state is not empty before bootstrap")
 	}
 	return nil
 }
 
 func (s *State) checkVersions() error {
 	if v := max(s.meta.TableVersion, s.meta.MembersVersion, s.meta.CatalogVersion); v > s.meta.Version {
-		return broken(2, "a table has version %d, above the state version %d", v, s.meta.Version)
+		return violation(2, "a table has version %d, above the state version %d", v, s.meta.Version)
 	}
 	return nil
 }
@@ -76,57 +88,65 @@ func (s *State) checkTable() error {
 	for i := range s.partitions {
 		p := &s.partitions[i]
 		if int(p.ID) != i || p.Range.Last < p.Range.First || p.Epoch == 0 {
-			return broken(3, "partition %d at index %d has slots %d..%d and epoch %d",
+			return violation(3, "partition %d at index %d has slots %d..%d and epoch %d",
 				p.ID, i, p.Range.First, p.Range.Last, p.Epoch)
 		}
 		if s.slots[p.Range.First] != p.ID || s.slots[p.Range.Last] != p.ID {
-			return broken(3, "slots disagree with partition %d", p.ID)
+			return violation(3, "slots disagree with partition %d", p.ID)
 		}
-		if p.Seed != (Seed{}) && (!p.Splitting() || p.Seed.Parent >= p.ID || p.Base != 0 || !p.Bootstrapped) {
-			return broken(17, "partition %d has base %d and seed %v", p.ID, p.Base, p.Seed)
+		validSeed := p.Splitting() && p.Seed.Parent < p.ID && p.Base == 0 && p.Bootstrapped
+		if p.Seed != (Seed{}) && !validSeed {
+			return violation(17, "partition %d has base %d and seed %v", p.ID, p.Base, p.Seed)
 		}
 		if err := s.checkTarget(p); err != nil {
 			return err
 		}
 	}
-	next := 0
-	for _, p := range slices.SortedFunc(slices.Values(s.partitions), func(a, b Partition) int {
+
+	// In the order of slots, each range must begin where the previous one ended.
+	bySlot := slices.SortedFunc(slices.Values(s.partitions), func(a, b Partition) int {
 		return cmp.Compare(a.Range.First, b.Range.First)
-	}) {
+	})
+	next := 0
+	for _, p := range bySlot {
 		if int(p.Range.First) != next {
-			return broken(3, "partition %d has slots %d..%d (want start %d)", p.ID, p.Range.First, p.Range.Last, next)
+			return violation(3, "partition %d has slots %d..%d (want start %d)",
+				p.ID, p.Range.First, p.Range.Last, next)
 		}
 		next = int(p.Range.Last) + 1
 	}
 	if next != fsm.Slots || len(s.partitions) > MaxPartitions {
-		return broken(3, "%d partitions cover %d slots", len(s.partitions), next)
+		return violation(3, "%d partitions cover %d slots", len(s.partitions), next)
 	}
 	return nil
 }
 
 func (s *State) checkTarget(p *Partition) error {
-	leads := false
+	preferredIsVoter := false
 	for i, r := range p.Target {
 		if m := s.members.get(r.Replica.Node); m == nil || m.State == Left {
-			return broken(4, "the target of partition %d includes non-member %s", p.ID, r.Replica.Node)
+			return violation(4, "the target of partition %d includes non-member %s", p.ID, r.Replica.Node)
 		}
 		if i > 0 && p.Target[i-1].Replica.Node >= r.Replica.Node {
-			return broken(4, "the target of partition %d is out of order", p.ID)
+			return violation(4, "the target of partition %d is out of order", p.ID)
 		}
 		if p.Fenced(r.Replica) {
-			return broken(12, "the target of partition %d includes fenced replica %s", p.ID, r.Replica)
+			return violation(12, "the target of partition %d includes fenced replica %s", p.ID, r.Replica)
 		}
-		leads = leads || r.Voter && r.Replica.Node == p.Preferred
+		preferredIsVoter = preferredIsVoter || r.Voter && r.Replica.Node == p.Preferred
 	}
+
 	if p.Base >= s.meta.NextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
-		return broken(12, "partition %d has base %d and adopts %s", p.ID, p.Base, p.Adopt)
+		return violation(12, "partition %d has base %d and adopts %s", p.ID, p.Base, p.Adopt)
 	}
-	if p.Base > 0 && !p.Bootstrapped &&
-		(p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
-		return broken(13, "partition %d is being recreated by %s but has target %v", p.ID, p.first(), p.Target)
+	if p.recreating() &&
+		(p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.firstReplica()) {
+		return violation(13, "partition %d is being recreated by %s but has target %v",
+			p.ID, p.firstReplica(), p.Target)
 	}
-	if n := len(p.Target); !leads || n < 1 || n > MaxReplicas {
-		return broken(4, "partition %d has %d replicas and prefers %s", p.ID, n, p.Preferred)
+
+	if n := len(p.Target); !preferredIsVoter || n < 1 || n > MaxReplicas {
+		return violation(4, "partition %d has %d replicas and prefers %s", p.ID, n, p.Preferred)
 	}
 	return nil
 }
@@ -142,7 +162,7 @@ func (s *State) checkReplicas() error {
 		}
 	}
 	if !distinctBelow(used, s.meta.NextReplica) {
-		return broken(5, "a replica incarnation is duplicated or not below %d", s.meta.NextReplica)
+		return violation(5, "a replica incarnation is duplicated or not below %d", s.meta.NextReplica)
 	}
 	return nil
 }
@@ -162,18 +182,20 @@ func (s *State) checkMembers() error {
 	names := map[string]bool{}
 	for id, m := range s.members.all() {
 		if m.State > Left || m.AdminState > Leaving || m.validate() != nil {
-			return broken(6, "member %s is not valid", id)
+			return violation(6, "member %s is not valid", id)
 		}
 		if m.State == Left {
 			continue
 		}
 		if names[m.Name] || m.Level < s.meta.Level {
-			return broken(6, "member %s has a duplicate name, or its level %d is below %d", id, m.Level, s.meta.Level)
+			return violation(6, "member %s has a duplicate name, or its level %d is below %d",
+				id, m.Level, s.meta.Level)
 		}
 		names[m.Name] = true
 	}
+
 	if s.members.len() > MaxMembers {
-		return broken(6, "%d members", s.members.len())
+		return violation(6, "%d members", s.members.len())
 	}
 	return nil
 }
@@ -188,22 +210,23 @@ func (s *State) checkHunts() error {
 	for _, table := range [][]Hunt{s.hunts.values(), s.deleted.values()} {
 		for _, h := range table {
 			if !h.valid() {
-				return broken(7, "hunt %q is not valid", h.ID)
+				return violation(7, "hunt %q is not valid", h.ID)
 			}
 			used = append(used, uint64(h.Incarnation))
 		}
 	}
 	if !distinctBelow(used, uint64(s.meta.NextHunt)) {
-		return broken(7, "a hunt incarnation is duplicated or not below %d", s.meta.NextHunt)
+		return violation(7, "a hunt incarnation is duplicated or not below %d", s.meta.NextHunt)
 	}
+
 	for _, h := range s.hunts.all() {
 		if s.byIncarnation.get(h.Incarnation) != h {
-			return broken(7, "hunt %s is not found by its incarnation", h.ID)
+			return violation(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
 	if s.byIncarnation.len() != s.hunts.len() || s.hunts.len() > s.capacity(MaxHunts, true) ||
 		s.deleted.len() > MaxDeleted {
-		return broken(7, "%d hunts, %d deleted, %d by incarnation",
+		return violation(7, "%d hunts, %d deleted, %d by incarnation",
 			s.hunts.len(), s.deleted.len(), s.byIncarnation.len())
 	}
 	return nil
@@ -214,15 +237,17 @@ func (s *State) checkDocuments() error {
 	for _, h := range s.hunts.all() {
 		refs[h.Hash]++
 		if _, ok := s.Document(h.Hash); !ok {
-			return broken(8, "the document of hunt %s is incomplete", h.ID)
+			return violation(8, "the document of hunt %s is incomplete", h.ID)
 		}
 	}
+
 	held := 0
 	var idle []uint64
 	for hash, d := range s.documents.all() {
-		if d.Total < 1 || d.Total > MaxDocument || len(d.Data) == 0 || len(d.Data) > d.Total ||
-			d.refs != refs[[32]byte([]byte(hash))] || (d.refs == 0) != (d.Idle > 0) {
-			return broken(8, "document %x: %d of %d bytes, %d references, idle since %d",
+		validSize := d.Total >= 1 && d.Total <= MaxDocument && len(d.Data) > 0 && len(d.Data) <= d.Total
+		validRefs := d.refs == refs[[32]byte([]byte(hash))] && (d.refs == 0) == (d.Idle > 0)
+		if !validSize || !validRefs {
+			return violation(8, "document %x: %d of %d bytes, %d references, idle since %d",
 				hash, len(d.Data), d.Total, d.refs, d.Idle)
 		}
 		if d.refs > 0 {
@@ -231,11 +256,12 @@ func (s *State) checkDocuments() error {
 			idle = append(idle, d.Idle)
 		}
 	}
+
 	if len(idle) > MaxUploads || !distinctBelow(idle, s.meta.Version+1) {
-		return broken(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
+		return violation(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
 	}
-	if held != s.held || held > s.capacity(MaxDocuments, true) {
-		return broken(9, "%d bytes of documents are held, %d counted", held, s.held)
+	if held != s.documentBytes || held > s.capacity(MaxDocuments, true) {
+		return violation(9, "%d bytes of documents are held, %d counted", held, s.documentBytes)
 	}
 	return nil
 }
@@ -245,22 +271,22 @@ func (s *State) checkTokens() error {
 		stored := *k
 		stored.Limited = stored.Limited && stored.Uses > 0 // a stored token may have no uses left
 		if stored.validate() != nil || s.byHash.get(string(k.Hash[:])) != k {
-			return broken(10, "token %s is not valid, or not found by its hash", id)
+			return violation(10, "token %s is not valid, or not found by its hash", id)
 		}
 		if !s.validCreator(k.Creator) {
-			return broken(19, "token %s has the creator %.64q", id, k.Creator)
+			return violation(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
 	if s.byHash.len() != s.tokens.len() || s.tokens.len() > s.capacity(MaxTokens, true) {
-		return broken(10, "%d tokens, %d by hash", s.tokens.len(), s.byHash.len())
+		return violation(10, "%d tokens, %d by hash", s.tokens.len(), s.byHash.len())
 	}
 	return nil
 }
 
-func (s *State) checkRegister() error {
+func (s *State) checkSnapshots() error {
 	for id, e := range s.snapshots.all() {
 		if int(id) >= len(s.partitions) || e.Index == 0 {
-			return broken(11, "invalid snapshot of partition %d at index %d", id, e.Index)
+			return violation(11, "invalid snapshot of partition %d at index %d", id, e.Index)
 		}
 	}
 	return nil

@@ -127,13 +127,17 @@ func Decode(entry []byte) (Command, error) {
 		return nil, fmt.Errorf("decode controller entry: %w: %d bytes, over the limit of %d",
 			wire.ErrMalformed, len(entry), MaxEntry)
 	}
+
 	var e logEntry
 	if err := unmarshalCanonical(entry, &e); err != nil {
 		return nil, fmt.Errorf("decode controller entry: %w", err)
 	}
+
+	// An act without a command, such as a download.
 	if e.Act != nil && e.Command == 0 && e.Fields == nil {
 		return &Audited{Act: *e.Act}, nil
 	}
+
 	if int(e.Command) >= len(commands) || commands[e.Command] == nil {
 		return nil, fmt.Errorf("%w: controller command %d is unknown to this build: upgrade this node",
 			wire.ErrMalformed, e.Command)
@@ -142,6 +146,7 @@ func Decode(entry []byte) (Command, error) {
 	if err := unmarshalCanonical(e.Fields, c); err != nil {
 		return nil, fmt.Errorf("decode controller command: %w", err)
 	}
+
 	if e.Act != nil {
 		return &Audited{Act: *e.Act, Command: c}, nil
 	}

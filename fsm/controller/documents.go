@@ -50,6 +50,7 @@ func (c *PutChunk) apply(t *tx) Result {
 	case c.Off > c.Total-len(c.Data):
 		return reject(fsm.Invalid, "the chunk extends past the document's %d bytes", c.Total)
 	}
+
 	key := string(c.Hash[:])
 	old := t.documents.get(key)
 	var d document
@@ -61,27 +62,31 @@ func (c *PutChunk) apply(t *tx) Result {
 	case old.Total != c.Total:
 		return reject(fsm.Invalid, "the document's declared size is %d bytes, not %d", old.Total, c.Total)
 	case c.Off+len(c.Data) <= len(old.Data):
-		return Result{}
+		return Result{} // a retry of a chunk that is already stored
 	case c.Off != len(old.Data):
 		return rejected(errUploadAgain("the chunk is out of order: upload the document again"))
 	default:
 		d = *old
 	}
+
 	d.Data = append(d.Data, c.Data...)
 	if d.complete() && sha256.Sum256(d.Data) != c.Hash {
+		// A wrong upload that stayed under this hash would block the correct one, whose chunks would count as
+		// retries. This rejection therefore changes the state.
 		t.documents = t.documents.without(key)
 		res := reject(fsm.Invalid, "the document does not match its hash: upload it again")
 		res.Changed = old != nil
 		return res
 	}
+
 	t.documents = t.documents.with(key, &d)
-	t.dropUploads()
+	t.evictUpload()
 	return Result{Changed: true}
 }
 
-// dropUploads evicts the oldest unreferenced document if there are more than MaxUploads. There are
+// evictUpload evicts the oldest unreferenced document if there are more than MaxUploads. There are
 // no ties, because a command makes at most one document idle.
-func (t *tx) dropUploads() {
+func (t *tx) evictUpload() {
 	idle := 0
 	oldest := ""
 	var since uint64
@@ -95,40 +100,43 @@ func (t *tx) dropUploads() {
 			since = d.Idle
 		}
 	}
+
 	if idle > MaxUploads {
 		t.documents = t.documents.without(oldest)
 	}
 }
 
-// retain adds a reference to a document, which must be complete. An admin's hunt may use the reserve.
-func (t *tx) retain(hash [32]byte, admin bool) *fsm.Error {
+// retainDocument adds a reference to a document, which must be complete. An admin's hunt may use the reserve.
+func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
 	old := t.documents.get(string(hash[:]))
 	if old == nil || !old.complete() {
 		return errUploadAgain("the hunt's document is missing or incomplete: upload it again")
 	}
+
 	d := *old
 	if d.refs == 0 {
-		t.held += d.Total
+		t.documentBytes += d.Total
 	}
-	if t.held > t.capacity(MaxDocuments, admin) {
+	if t.documentBytes > t.capacity(MaxDocuments, admin) {
 		return fsm.Errorf(fsm.TooLarge,
 			"hunt documents would total %d bytes deflated; the limit is %d: delete a hunt first",
-			t.held, MaxDocuments)
+			t.documentBytes, MaxDocuments)
 	}
+
 	d.refs++
 	d.Idle = 0
 	t.documents = t.documents.with(string(hash[:]), &d)
 	return nil
 }
 
-// release undoes one retain.
-func (t *tx) release(hash [32]byte) {
+// releaseDocument undoes one retainDocument.
+func (t *tx) releaseDocument(hash [32]byte) {
 	d := *t.documents.get(string(hash[:]))
 	d.refs--
 	if d.refs == 0 {
-		t.held -= d.Total
+		t.documentBytes -= d.Total
 		d.Idle = t.meta.Version
 	}
 	t.documents = t.documents.with(string(hash[:]), &d)
-	t.dropUploads()
+	t.evictUpload()
 }

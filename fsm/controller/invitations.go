@@ -53,11 +53,15 @@ func (*AcceptInvitation) FeatureLevel() feature.Level { return 2 }
 
 // Find returns the token that the command would accept or has accepted, or the command's error.
 func (c *AcceptInvitation) Find(s *State) (Token, *fsm.Error) {
-	k, repeated := s.TokenByHash(c.Hash)
-	if !repeated {
+	// Accepting replaces the token's hash, so a retry finds the token under the new one.
+	k, retried := s.TokenByHash(c.Hash)
+	if !retried {
 		k, _ = s.TokenByHash(c.Invitation)
 	}
-	if !k.Invited() || k.Pending() == repeated || k.AcceptBy <= c.Now || k.Expired(c.Now) {
+
+	// Under the invitation's hash the token must be pending, and under the new hash it must be accepted.
+	wrongStage := k.Pending() == retried
+	if !k.Invited() || wrongStage || k.AcceptBy <= c.Now || k.Expired(c.Now) {
 		return Token{}, errNoInvitation
 	}
 	return k, nil
@@ -72,8 +76,9 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 		return rejected(err)
 	}
 	if !k.Pending() {
-		return Result{}
+		return Result{} // a retry
 	}
+
 	k.Hash = c.Hash
 	k.Accepted = c.Now
 	if c.Account != "" {
@@ -83,6 +88,7 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 	if err := k.validate(); err != nil {
 		return rejected(err)
 	}
+
 	t.byHash = t.byHash.without(string(c.Invitation[:]))
 	t.putToken(&k)
 	return Result{Changed: true}

@@ -63,9 +63,12 @@ func (s *State) chooseHome(h *Hunt) fsm.Slot {
 			own[p]++
 		}
 	}
+
 	slots := slices.MinFunc(s.partitions, func(a, b Partition) int {
 		return cmp.Or(cmp.Compare(own[a.ID], own[b.ID]), cmp.Compare(all[a.ID], all[b.ID]))
 	}).Range
+
+	// The product wraps to a 32-bit fraction of 1, which is then scaled to the range.
 	fraction := uint64(uint32(h.Incarnation) * goldenRatio)
 	return slots.First + fsm.Slot(fraction*uint64(slots.Width())>>32)
 }

@@ -219,7 +219,7 @@ func TestDocumentsAreBounded(t *testing.T) {
 	hash := sha256.Sum256(data)
 	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
 	almost := *m.State()
-	almost.held = MaxDocuments - len(data) + 1
+	almost.documentBytes = MaxDocuments - len(data) + 1
 	m.state.Store(&almost)
 	wantKind(t, apply(t, m, &CreateHunt{Now: 2, Hunt: "h", Hash: hash, State: "open"}), fsm.TooLarge)
 }

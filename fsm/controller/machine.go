@@ -40,18 +40,23 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+
+	// The version is incremented first, so that the command can record it in the tables that it changes. If the
+	// command changes nothing, the copy is discarded with its version.
 	t := &tx{State: *m.state.Load()}
 	t.meta.Version++
 	res := t.apply(c)
 	if !res.Changed {
 		return res, nil
 	}
+
 	t.restartUpgradeWait(m.State())
 	if invariants {
 		if err := t.check(); err != nil {
 			panic(fmt.Sprintf("controller: after %T: %v", c, err))
 		}
 	}
+
 	m.state.Store(&t.State)
 	return res, t.meta.Level.CheckSupported()
 }
@@ -62,7 +67,7 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 type tx struct{ State }
 
 func (t *tx) apply(c Command) Result {
-	if _, first := Unwrap(c).(*Bootstrap); !first && !t.Bootstrapped() {
+	if _, isBootstrap := Unwrap(c).(*Bootstrap); !isBootstrap && !t.Bootstrapped() {
 		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
 	return c.apply(t)
@@ -76,8 +81,8 @@ func reject(k fsm.Kind, format string, args ...any) Result {
 // rejected returns a result with err, which must not be nil.
 func rejected(err *fsm.Error) Result { return Result{Err: err} }
 
-// replica allocates the next replica incarnation.
-func (t *tx) replica() uint64 {
+// allocateIncarnation allocates the next replica incarnation.
+func (t *tx) allocateIncarnation() uint64 {
 	n := t.meta.NextReplica
 	t.meta.NextReplica++
 	return n

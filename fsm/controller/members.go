@@ -29,8 +29,8 @@ type AddMember struct {
 
 func (c *AddMember) apply(t *tx) Result { return t.addMember(c, false) }
 
-// addMember requires no token for a new member if proved is set.
-func (t *tx) addMember(c *AddMember, proved bool) Result {
+// addMember implements AddMember. If secretProved is set, a new member needs no token.
+func (t *tx) addMember(c *AddMember, secretProved bool) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -43,25 +43,32 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 		return reject(fsm.Conflict, "node %s supports only feature level %d, but the cluster is at %d: upgrade it",
 			m.Name, m.Level, t.meta.Level)
 	}
+
 	old := t.members.get(m.ID)
 	if old != nil && old.State == Left {
 		return reject(fsm.Conflict, "node %s has left the cluster: join again with a new data directory", m.ID)
 	}
 	if old != nil && old.Name == ReplacedName(m.Name, m.ID) {
-		// It has returned, and must be able to hand over its replicas.
+		// Another node took this member's name while it was down; see AdmitMember. It has returned under its
+		// former name, and must not be rejected for that, because it may have replicas to transfer.
 		m.Name = old.Name
 	}
 	if err := checkNameFree(&t.State, &m); err != nil {
 		return rejected(err)
 	}
-	if old == nil && !proved || c.Token != "" {
+
+	needsToken := old == nil && !secretProved
+	if needsToken || c.Token != "" {
 		if err := t.CheckJoinToken(c.Token, m.ID, c.Now); err != nil {
 			return rejected(err)
 		}
 	}
+
 	if old != nil {
 		return t.updateMember(old, &m)
 	}
+
+	// The node is new. If it is rejected below, the token keeps its use, because the whole tx is discarded.
 	if k := t.tokens.get(c.Token); k != nil && k.Limited {
 		used := *k
 		used.Uses--
@@ -70,10 +77,11 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 	if err := t.makeRoomForMember(); err != nil {
 		return rejected(err)
 	}
+
 	m.State = Alive
 	m.Since = c.Now
 	m.Joined = c.Now
-	m.Incarnation = t.replica()
+	m.Incarnation = t.allocateIncarnation()
 	m.AdminState = Serving
 	t.putMember(&m)
 	return Result{Incarnation: m.Incarnation, Changed: true}
@@ -87,6 +95,7 @@ func (t *tx) updateMember(old, m *Member) Result {
 	m.Incarnation = old.Incarnation
 	m.AdminState = old.AdminState
 	m.PublicKey = old.PublicKey
+
 	if *m == *old {
 		return Result{Incarnation: m.Incarnation}
 	}
@@ -102,6 +111,7 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 	if id == "" {
 		return fsm.Errorf(fsm.NotFound, "node %s is not a member: join with a token", node)
 	}
+
 	k := s.tokens.get(id)
 	m := s.members.get(node)
 	switch {
@@ -124,16 +134,17 @@ func (t *tx) makeRoomForMember() *fsm.Error {
 	if t.members.len() < MaxMembers {
 		return nil
 	}
-	var first *Member
+
+	var earliest *Member
 	for _, m := range t.members.all() {
-		if m.State == Left && (first == nil || m.Since < first.Since) {
-			first = m
+		if m.State == Left && (earliest == nil || m.Since < earliest.Since) {
+			earliest = m
 		}
 	}
-	if first == nil {
+	if earliest == nil {
 		return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d members: remove one first", MaxMembers)
 	}
-	t.members = t.members.without(first.ID)
+	t.members = t.members.without(earliest.ID)
 	return nil
 }
 
@@ -155,12 +166,14 @@ func (c *RemoveMember) apply(t *tx) Result {
 	if old.State == Left {
 		return Result{}
 	}
+
 	for _, p := range t.partitions {
 		if p.HasTarget(c.Node) {
 			return reject(fsm.Conflict,
 				"partition %d has a replica assigned to node %s: move the node's replicas first", p.ID, c.Node)
 		}
 	}
+
 	m := *old
 	m.State = Left
 	m.Since = c.Now
@@ -183,8 +196,9 @@ func (c *RenewMember) apply(t *tx) Result {
 	if err != nil {
 		return rejected(err)
 	}
+
 	m := *old
-	m.Incarnation = t.replica()
+	m.Incarnation = t.allocateIncarnation()
 	t.putMember(&m)
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
@@ -215,15 +229,19 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 	if len(nodes) == 0 || len(nodes) > MaxMembers {
 		return reject(fsm.Invalid, "the command lists %d nodes; it must list 1 to %d", len(nodes), MaxMembers)
 	}
+
 	changed := false
 	for _, id := range nodes {
 		old := t.members.get(id)
 		if old == nil {
 			return rejected(errNoMember(id))
 		}
+		// The wait before a node's replicas are reassigned is measured from Since, so a repeated NodeDown must
+		// not restart it.
 		if old.State == Left || old.State == state {
 			continue
 		}
+
 		m := *old
 		m.State = state
 		m.Since = now
@@ -248,6 +266,7 @@ func (c *SetAdminState) apply(t *tx) Result {
 	if c.AdminState > Leaving {
 		return reject(fsm.Invalid, "invalid admin state: %s", c.AdminState)
 	}
+
 	old, err := t.currentMember(c.Node)
 	if err != nil {
 		return rejected(err)
@@ -255,6 +274,7 @@ func (c *SetAdminState) apply(t *tx) Result {
 	if old.AdminState == c.AdminState {
 		return Result{}
 	}
+
 	m := *old
 	m.AdminState = c.AdminState
 	t.putMember(&m)
@@ -297,10 +317,12 @@ type AdmitMember struct {
 
 func (a *AdmitMember) apply(t *tx) Result {
 	old := t.members.get(a.Replaces)
-	if old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name {
+	takesName := old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name
+	if takesName {
 		if old.State != Down {
 			return reject(fsm.Unavailable, "the name %q is taken by node %s, which is not down", old.Name, old.ID)
 		}
+
 		former := *old
 		former.Name = ReplacedName(old.Name, old.ID)
 		former.AdminState = Leaving
@@ -309,6 +331,7 @@ func (a *AdmitMember) apply(t *tx) Result {
 		}
 		t.putMember(&former)
 	}
+
 	return t.addMember(&AddMember{Now: a.Now, Member: a.Member, Token: a.Token}, true)
 }
 

@@ -66,36 +66,42 @@ func (c *AddNotice) apply(t *tx) Result {
 	case h == nil || h.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
 	}
-	l := noticeList{Hunt: c.Hunt.Incarnation}
-	if old := t.notices.get(l.Hunt); old != nil {
-		l = *old
+
+	list := noticeList{Hunt: c.Hunt.Incarnation}
+	if old := t.notices.get(list.Hunt); old != nil {
+		list = *old
 	}
-	switch i := slices.IndexFunc(l.Notices, func(old Notice) bool { return old.Key == n.Key }); {
-	case i >= 0 && bytes.Equal(l.Notices[i].Body, n.Body):
-		return Result{}
+	switch i := slices.IndexFunc(list.Notices, func(old Notice) bool { return old.Key == n.Key }); {
+	case i >= 0 && bytes.Equal(list.Notices[i].Body, n.Body):
+		return Result{} // a retry
 	case i >= 0:
 		return reject(fsm.KeyReused, "the Idempotency-Key was used for a different notice; choose a new one")
-	case len(l.Notices) >= MaxNotices:
+	case len(list.Notices) >= MaxNotices:
 		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
-	case int64(l.size+n.size()) > h.NoticeBudget() && !h.Restoring:
+	case int64(list.size+n.size()) > h.NoticeBudget() && !h.Restoring:
 		return reject(fsm.BudgetExceeded,
 			"the notices have used their part of the hunt's storage budget; an admin can raise it")
 	case t.noticeBytes()+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
 			MaxNoticeBytes>>20)
-	case len(l.Notices) > 0: // the nodes' clocks differ
-		n.At = max(n.At, l.Notices[len(l.Notices)-1].At)
 	}
-	l.Notices = append(slices.Clip(l.Notices), n)
-	l.size += n.size()
-	t.notices = t.notices.with(l.Hunt, &l)
+
+	// The time comes from the proposer's clock, and clocks differ. The list must still be in the order of time.
+	if len(list.Notices) > 0 {
+		n.At = max(n.At, list.Notices[len(list.Notices)-1].At)
+	}
+
+	// Clip makes append copy, because older States share the array.
+	list.Notices = append(slices.Clip(list.Notices), n)
+	list.size += n.size()
+	t.notices = t.notices.with(list.Hunt, &list)
 	return Result{Created: true, Changed: true}
 }
 
 func (s *State) checkNotices() error {
 	for hunt, l := range s.notices.all() {
 		if s.byIncarnation.get(hunt) == nil || len(l.Notices) == 0 || len(l.Notices) > MaxNotices {
-			return broken(14, "incarnation %d has %d notices", hunt, len(l.Notices))
+			return violation(14, "incarnation %d has %d notices", hunt, len(l.Notices))
 		}
 	}
 	return nil

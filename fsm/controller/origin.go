@@ -44,29 +44,37 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	case !validName(c.Cluster) || c.Cluster == old.meta.Cluster:
 		return nil, fsm.Errorf(fsm.Invalid, "a restored cluster needs a new id, not %.80q", c.Cluster)
 	}
+
 	t := &tx{State: *old}
 	now := c.Origin.Restored
-	m := c.Member
 	t.meta.Cluster = c.Cluster
 	t.meta.Created = now
 	t.meta.Keys = c.Keys
 	t.meta.UpgradeWaited = 0
 	t.backups = Backups{Origin: c.Origin}
 	t.snapshots = sorted[fsm.PartitionID, Snapshot]{}
+
+	m := c.Member
 	m.State = Alive
 	m.Since = now
 	m.Joined = now
 	m.AdminState = Serving
 	t.members = sorted[fsm.NodeID, Member]{}.with(m.ID, &m)
+
 	t.partitions = make([]Partition, len(c.Ranges))
 	for i, slots := range c.Ranges {
+		replica := fsm.Replica{Node: m.ID, Incarnation: t.allocateIncarnation()}
 		t.partitions[i] = Partition{
-			ID: fsm.PartitionID(i), Range: slots, Epoch: old.partitions[old.PartitionOf(slots.First)].Epoch,
-			Preferred: m.ID, Bootstrapped: true,
-			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: t.replica()}, true}},
+			ID:           fsm.PartitionID(i),
+			Range:        slots,
+			Epoch:        old.partitions[old.PartitionOf(slots.First)].Epoch,
+			Target:       []TargetReplica{{Replica: replica, Voter: true}},
+			Preferred:    m.ID,
+			Bootstrapped: true,
 		}
 	}
 	t.slots = slotTable(t.partitions)
+
 	for _, k := range t.tokens.all() {
 		// A join token names the old CA, and an invitation may have been used since the backup.
 		if k.Role == "join" || k.Pending() {
@@ -82,6 +90,8 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	if !c.KeepWebhooks {
 		t.webhooks = sorted[string, Webhook]{}
 	}
+
+	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.
 	if res := t.apply(&Audited{c.Act, &Resume{Now: now, Node: m.ID, Skip: c.Skip}}); res.Err != nil {
 		return nil, res.Err
 	}

@@ -35,7 +35,8 @@ func (c *AdvanceHunt) apply(t *tx) Result {
 	return huntResult(&h, true)
 }
 
-// suspendPrizes is part of every command that can lose acknowledged writes.
+// suspendPrizes is part of every command that can lose acknowledged writes. Such a write may have awarded a
+// prize, which would then be awarded a second time.
 func (t *tx) suspendPrizes() {
 	for _, h := range t.hunts.all() {
 		if h.HasPrizes {

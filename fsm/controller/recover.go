@@ -28,6 +28,7 @@ func (c *Recover) apply(t *tx) Result {
 	if len(c.Partitions) == 0 {
 		return reject(fsm.Invalid, "no partitions to recover")
 	}
+
 	rows := slices.Clone(t.partitions)
 	for i := range c.Partitions {
 		r := &c.Partitions[i]
@@ -36,7 +37,7 @@ func (c *Recover) apply(t *tx) Result {
 		}
 		row := &rows[r.Partition]
 		switch {
-		case row.Epoch != t.partitions[r.Partition].Epoch:
+		case row.Epoch != t.partitions[r.Partition].Epoch: // an earlier iteration has incremented it
 			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
 			return reject(fsm.Conflict,
@@ -44,21 +45,26 @@ func (c *Recover) apply(t *tx) Result {
 				r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped:
 			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
-		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.meta.NextReplica || row.Fenced(r.Survivor):
+		case !t.allocated(r.Survivor.Incarnation) || row.Fenced(r.Survivor):
 			return reject(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
 				r.Survivor, r.Partition)
 		}
 		if _, err := t.currentMember(r.Survivor.Node); err != nil {
 			return reject(err.Kind, "partition %d: %s", r.Partition, err.Msg)
 		}
-		row.Base = t.replica()
+
+		// The lost replicas may return, with entries that conflict with the new history. Base is above every
+		// incarnation allocated so far, so it fences them all. That includes the survivor, whose data therefore
+		// continues under the incarnation Base.
+		row.Base = t.allocateIncarnation()
 		row.Adopt = r.Survivor
-		row.Seed = Seed{}
+		row.Seed = Seed{} // ends an unfinished split
 		row.Target = []TargetReplica{{Replica: row.Adopter(), Voter: true}}
 		row.Preferred = r.Survivor.Node
 		row.Epoch++
 		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
+
 	t.suspendPrizes()
 	t.putTable(rows)
 	return Result{Changed: true}
@@ -86,6 +92,7 @@ func (c *Recreate) apply(t *tx) Result {
 	if len(c.Partitions) == 0 {
 		return reject(fsm.Invalid, "no partitions to recreate")
 	}
+
 	rows := slices.Clone(t.partitions)
 	for i := range c.Partitions {
 		r := &c.Partitions[i]
@@ -94,19 +101,21 @@ func (c *Recreate) apply(t *tx) Result {
 		}
 		row := &rows[r.Partition]
 		switch {
-		case row.Epoch != t.partitions[r.Partition].Epoch:
+		case row.Epoch != t.partitions[r.Partition].Epoch: // an earlier iteration has incremented it
 			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
 			return reject(fsm.Conflict,
 				"partition %d is at epoch %d, but the recreation was planned at epoch %d: plan it again",
 				r.Partition, row.Epoch, r.Epoch)
-		case !row.Bootstrapped && row.Base == 0:
+		case !row.Bootstrapped && row.Base == 0: // with a Base, an earlier Recreate is unfinished and may be replaced
 			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
 		}
 		if err := t.checkRecreate(row, r.Node); err != nil {
 			return rejected(err)
 		}
-		row.Base = t.replica()
+
+		// As in Recover, Base fences every earlier replica. Adopt has no incarnation, as there is no data to adopt.
+		row.Base = t.allocateIncarnation()
 		row.Adopt = fsm.Replica{Node: r.Node}
 		row.Bootstrapped = false
 		row.Seed = Seed{}
@@ -115,6 +124,7 @@ func (c *Recreate) apply(t *tx) Result {
 		row.Epoch++
 		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
 	}
+
 	t.suspendPrizes()
 	t.putTable(rows)
 	return Result{Changed: true}
@@ -156,6 +166,7 @@ func (c *MarkRecreated) apply(t *tx) Result {
 	case row.Bootstrapped:
 		return Result{}
 	}
+
 	row.Bootstrapped = true
 	row.Epoch++
 	t.putTable(rows)
@@ -179,7 +190,6 @@ type Resume struct {
 // MaxSkip bounds Resume.Skip so that counters stay far from overflow.
 const MaxSkip = 1 << 52
 
-// apply advances every counter and version before it allocates from them.
 func (c *Resume) apply(t *tx) Result {
 	switch {
 	case c.Now <= 0:
@@ -190,10 +200,15 @@ func (c *Resume) apply(t *tx) Result {
 	if _, err := t.currentMember(c.Node); err != nil {
 		return rejected(err)
 	}
+
+	// The lost entries may have allocated numbers that nodes and clients still hold. The counters skip past them
+	// before anything is allocated below.
 	t.meta.Version += c.Skip
 	t.meta.NextReplica += c.Skip
 	t.meta.NextHunt += fsm.Incarnation(c.Skip)
-	survivor := t.replica()
+
+	// The other members' copies of the log belong to the old history, so each member needs a new replica.
+	survivor := t.allocateIncarnation()
 	for _, old := range t.members.all() {
 		if old.State == Left {
 			continue
@@ -202,16 +217,20 @@ func (c *Resume) apply(t *tx) Result {
 		if m.ID == c.Node {
 			m.Incarnation = survivor
 		} else {
-			m.Incarnation = t.replica()
+			m.Incarnation = t.allocateIncarnation()
 		}
 		t.putMember(&m)
 	}
+
+	// Partitions and clients may hold a later version of a hunt than this copy has. Its number must not be reused.
 	for _, old := range t.hunts.all() {
 		h := *old
 		h.Version += c.Skip
 		t.storeHunt(&h)
 	}
 	t.suspendPrizes()
+
+	// Likewise, a change that was planned from a lost row must never match an epoch of the new history.
 	rows := slices.Clone(t.partitions)
 	for i := range rows {
 		rows[i].Epoch += c.Skip

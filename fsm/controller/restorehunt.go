@@ -25,6 +25,7 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	if h.HasPrizes {
 		h.Recovered = h.Version
 	}
+
 	old := t.hunts.get(h.ID)
 	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))
 	unrelated := slices.IndexFunc(linked, func(run Hunt) bool { return run.seriesSalt() != h.seriesSalt() })
@@ -32,7 +33,7 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case !h.valid() || !validName(h.Backup):
 		return reject(fsm.Invalid, "the backup's entry for hunt %.80q is not valid", h.ID)
 	case old != nil && old.Backup == h.Backup:
-		return huntResult(old, false)
+		return huntResult(old, false) // a retry
 	case old != nil:
 		return reject(fsm.Conflict, "hunt %s exists, and a restore never replaces a hunt: delete it first", h.ID)
 	case unrelated >= 0:
@@ -41,7 +42,8 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case t.hunts.len() >= t.capacity(MaxHunts, true): // only admins restore
 		return rejected(errTooManyHunts)
 	}
-	if err := t.retain(h.Hash, true); err != nil {
+
+	if err := t.retainDocument(h.Hash, true); err != nil {
 		return rejected(err)
 	}
 	t.meta.NextHunt++

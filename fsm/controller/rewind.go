@@ -27,6 +27,8 @@ func (r *RewindHunt) apply(t *tx) Result {
 	if !rewind.Valid() {
 		return reject(fsm.Invalid, "a rewind must have 1 to %d moves, in order and backward", fsm.MaxMoves)
 	}
+
+	// The times are changed in place, so the hunt must not share its pauses with the published State.
 	h := copyOf(old)
 	for _, at := range h.timestamps() {
 		*at = rewind.Apply(*at)
@@ -34,6 +36,7 @@ func (r *RewindHunt) apply(t *tx) Result {
 	h.Rewind = rewind
 	h.Version++
 	t.storeHunt(h)
+
 	if sent := t.notices.get(h.Incarnation); sent != nil {
 		moved := *sent
 		moved.Notices = slices.Clone(sent.Notices)

@@ -56,11 +56,17 @@ func (c *CreateHunt) nextRun(s *State) (next Run, earlier *Hunt, _ *fsm.Error) {
 	if !validName(c.RunKey) {
 		return Run{}, nil, fsm.Errorf(fsm.Invalid, "the run has no valid key")
 	}
+
 	runs := s.Runs(source.ID)
 	if i := slices.IndexFunc(runs, func(h Hunt) bool { return h.Run.Key == c.RunKey }); i >= 0 {
 		return Run{}, &runs[i], nil
 	}
-	return Run{
-		Series: source.Series(), Number: runs[0].RunNumber() + 1, Key: c.RunKey, SeriesSalt: source.seriesSalt(),
-	}, nil, nil
+
+	next = Run{
+		Series:     source.Series(),
+		Number:     runs[0].RunNumber() + 1,
+		Key:        c.RunKey,
+		SeriesSalt: source.seriesSalt(),
+	}
+	return next, nil, nil
 }

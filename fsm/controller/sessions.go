@@ -113,7 +113,7 @@ func (r *RevokeSession) apply(t *tx) Result {
 func (s *State) checkSessions() error {
 	for token, l := range s.sessions.all() {
 		if s.tokens.get(token) == nil || len(l.Sessions) == 0 || len(l.Sessions) > MaxSessions {
-			return broken(18, "%d sessions of token %.64q", len(l.Sessions), token)
+			return violation(18, "%d sessions of token %.64q", len(l.Sessions), token)
 		}
 	}
 	return nil

@@ -161,16 +161,19 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	n, _ := buf.WriteString(snapshotHeader)
 	size := int64(n)
 	record := func(tag uint8, body []byte) {
-		head, _ := buf.Write(binary.LittleEndian.AppendUint32([]byte{tag}, uint32(len(body))))
-		rest, _ := buf.Write(body)
-		size += int64(head + rest)
+		header := binary.LittleEndian.AppendUint32([]byte{tag}, uint32(len(body)))
+		headerBytes, _ := buf.Write(header)
+		bodyBytes, _ := buf.Write(body)
+		size += int64(headerBytes + bodyBytes)
 	}
+
 	for tag, part := range s.sections() {
 		if part.write != nil {
 			part.write(func(body []byte) { record(uint8(tag), body) })
 		}
 	}
 	record(tagEnd, nil)
+
 	if err := buf.Flush(); err != nil {
 		return size - int64(buf.Buffered()), fmt.Errorf("write controller snapshot: %w", err)
 	}
@@ -207,9 +210,10 @@ func readState(r *bufio.Reader) (*State, error) {
 	if string(header) != snapshotHeader {
 		return nil, errors.New("not a controller snapshot, or an unsupported version")
 	}
+
 	s := &State{}
 	sections := s.sections()
-	var last uint8
+	var last uint8 // the previous record's tag; 0 before the first
 	for {
 		tag, body, err := readRecord(r)
 		if err != nil {
@@ -218,13 +222,18 @@ func readState(r *bufio.Reader) (*State, error) {
 		if tag == tagEnd && len(body) == 0 && last != 0 {
 			break
 		}
-		if tag < last || int(tag) >= len(sections) || (tag == tagCluster) != (last == 0) {
+
+		// The first record must be tagCluster, and no other may be.
+		clusterMisplaced := (tag == tagCluster) != (last == 0)
+		if tag < last || int(tag) >= len(sections) || clusterMisplaced {
 			return nil, fmt.Errorf("%w: record of tag %d after one of tag %d", wire.ErrMalformed, tag, last)
 		}
 		if err := sections[tag].read(body); err != nil {
 			return nil, fmt.Errorf("record of tag %d: %w", tag, err)
 		}
-		// The level is in the first record, and explains why a later one cannot be read.
+
+		// A snapshot of a newer release may have records that this build cannot decode. The feature level is in
+		// the first record, so checking it here reports the real cause instead of a malformed record.
 		if err := s.meta.Level.CheckSupported(); err != nil {
 			return nil, err
 		}
@@ -233,6 +242,7 @@ func readState(r *bufio.Reader) (*State, error) {
 	if _, err := r.ReadByte(); err != io.EOF {
 		return nil, errors.Join(err, fmt.Errorf("%w: bytes after the last record", wire.ErrMalformed))
 	}
+
 	for _, d := range s.documents.all() {
 		if d.complete() && sha256.Sum256(d.Data) != d.Hash {
 			return nil, fmt.Errorf("%w: document %x does not match its hash", wire.ErrMalformed, d.Hash)

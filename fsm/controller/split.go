@@ -7,6 +7,20 @@ import (
 	"cairn/fsm"
 )
 
+// A split moves the upper slots of a partition, the parent, to a new partition, the child. It involves three
+// Raft logs, which cannot commit together, so it is a sequence of steps that may each be repeated:
+//
+//  1. The parent commits the split to its own log. It stops serving the upper slots, and each of its replicas
+//     keeps their data as its outgoing state.
+//  2. The parent's leader commits PublishSplit. The table now routes those slots to the child, whose replicas
+//     are on the nodes of the parent's voters.
+//  3. Each of those nodes creates its replica of the child from its own outgoing state, so no data crosses the
+//     network.
+//  4. The child's leader commits an entry, which proves that a majority has the data, and then FinishSplit.
+//  5. The parent discards the outgoing state.
+//
+// This file has the controller's part, steps 2 and 4. Package cluster/internal/replica takes the steps.
+
 // Seed says where the first replicas of a new partition get their state: from the outgoing state
 // of their node's replica of the parent. It is zero once a majority of them has it.
 type Seed struct {
@@ -36,13 +50,17 @@ func (s *PublishSplit) apply(t *tx) Result {
 	case s.Seed.Split == 0:
 		return reject(fsm.Invalid, "the split has no id")
 	case owner.Range.First == s.At:
+		// A retry: a partition's first slot never changes, so the owner is the child.
 		return Result{}
 	case owner.ID != s.Seed.Parent:
 		return reject(fsm.Conflict, "slot %d belongs to partition %d, not %d", s.At, owner.ID, s.Seed.Parent)
 	}
+
+	// A target is stored sorted by node (invariant 4).
 	child := Partition{Seed: s.Seed, Preferred: s.Leader}
 	for _, node := range slices.Sorted(slices.Values(s.Voters)) {
-		child.Target = append(child.Target, TargetReplica{fsm.Replica{Node: node, Incarnation: t.replica()}, true})
+		replica := fsm.Replica{Node: node, Incarnation: t.allocateIncarnation()}
+		child.Target = append(child.Target, TargetReplica{Replica: replica, Voter: true})
 	}
 	return appendPartition(t, child, s.At)
 }
@@ -60,6 +78,7 @@ func (f *FinishSplit) apply(t *tx) Result {
 	case !row.Splitting():
 		return Result{}
 	}
+
 	rows := slices.Clone(t.partitions)
 	rows[f.Partition].Seed = Seed{}
 	rows[f.Partition].Epoch++
@@ -78,27 +97,33 @@ type RestorePartition struct {
 }
 
 func (r *RestorePartition) apply(t *tx) Result {
-	if int(r.Partition) != len(t.partitions) || t.partitions[t.PartitionOf(r.First)].Range.First == r.First {
+	hasNextID := int(r.Partition) == len(t.partitions)
+	if !hasNextID || t.partitions[t.PartitionOf(r.First)].Range.First == r.First {
 		return reject(fsm.Conflict, "partition %d, which begins at slot %d, does not continue the table",
 			r.Partition, r.First)
 	}
+
+	// The replicas are already running, so they keep the incarnations that the lost entry allocated. Those count
+	// as allocated because Resume has advanced the counter past them.
 	row := Partition{Preferred: r.Leader}
-	for _, v := range slices.SortedFunc(slices.Values(r.Voters), func(a, b fsm.Replica) int {
+	voters := slices.SortedFunc(slices.Values(r.Voters), func(a, b fsm.Replica) int {
 		return cmp.Compare(a.Node, b.Node)
-	}) {
-		taken := slices.ContainsFunc(row.Target, func(o TargetReplica) bool {
-			return o.Replica.Incarnation == v.Incarnation
+	})
+	for _, voter := range voters {
+		listedTwice := slices.ContainsFunc(row.Target, func(other TargetReplica) bool {
+			return other.Replica.Incarnation == voter.Incarnation
 		})
-		if v.Incarnation == 0 || v.Incarnation >= t.meta.NextReplica || taken || t.inUse(v.Incarnation) {
-			return reject(fsm.Invalid, "replica %s was never allocated or is in use", v)
+		if !t.allocated(voter.Incarnation) || listedTwice || t.inUse(voter.Incarnation) {
+			return reject(fsm.Invalid, "replica %s was never allocated or is in use", voter)
 		}
-		row.Target = append(row.Target, TargetReplica{v, true})
+		row.Target = append(row.Target, TargetReplica{Replica: voter, Voter: true})
 	}
 	return appendPartition(t, row, r.First)
 }
 
-// appendPartition gives a new row the slots from at to the end of their current owner's range.
-func appendPartition(t *tx, row Partition, at fsm.Slot) Result {
+// appendPartition adds child to the table, and gives it the slots from at to the end of their current owner's
+// range. The caller sets the child's Target, Preferred and Seed.
+func appendPartition(t *tx, child Partition, at fsm.Slot) Result {
 	rows := slices.Clone(t.partitions)
 	parent := &rows[t.PartitionOf(at)]
 	switch {
@@ -107,24 +132,32 @@ func appendPartition(t *tx, row Partition, at fsm.Slot) Result {
 	case parent.Splitting():
 		return reject(fsm.Conflict, "partition %d has not finished the split that created it", parent.ID)
 	}
+
 	parent.Epoch++
-	row.ID = fsm.PartitionID(len(rows))
-	row.Epoch = parent.Epoch
-	row.Bootstrapped = true
-	row.Range = fsm.Range{First: at, Last: parent.Range.Last}
+	child.ID = fsm.PartitionID(len(rows))
+	child.Epoch = parent.Epoch
+	child.Bootstrapped = true // its replicas start from existing data, never as an empty group
+	child.Range = fsm.Range{First: at, Last: parent.Range.Last}
 	parent.Range.Last = at - 1
-	row.Target = slices.DeleteFunc(row.Target, func(r TargetReplica) bool {
+
+	// The voters come from a group's Raft configuration, which can still include a node that has left the cluster.
+	// A target must not. Rejecting the command would leave the slots without a partition that serves them, so
+	// such a node is left out.
+	child.Target = slices.DeleteFunc(child.Target, func(r TargetReplica) bool {
 		_, err := t.currentMember(r.Replica.Node)
 		return err != nil
 	})
-	change := TargetChange{Partition: row.ID, Preferred: row.Preferred}
-	for _, r := range row.Target {
-		change.Target = append(change.Target, DesiredReplica{r.Replica.Node, true})
+
+	// What remains must pass the same checks as any other target.
+	change := TargetChange{Partition: child.ID, Preferred: child.Preferred}
+	for _, r := range child.Target {
+		change.Target = append(change.Target, DesiredReplica{Node: r.Replica.Node, Voter: true})
 	}
-	if err := t.validTarget(&change); err != nil {
+	if err := t.validateTarget(&change); err != nil {
 		return rejected(err)
 	}
-	t.putTable(append(rows, row))
+
+	t.putTable(append(rows, child))
 	t.slots = slotTable(t.partitions)
 	return Result{Changed: true}
 }

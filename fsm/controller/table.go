@@ -7,6 +7,63 @@ import (
 	"cairn/fsm"
 )
 
+// Partition is one row of the partition table. The table holds the desired replicas, called the target; a
+// group's committed Raft configuration holds the actual ones.
+type Partition struct {
+	ID        fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Range     fsm.Range       `cbor:"2,keyasint,omitempty"` // the slots that it owns
+	Epoch     uint64          `cbor:"3,keyasint,omitempty"` // incremented on every change of the row
+	Target    []TargetReplica `cbor:"4,keyasint,omitempty"` // sorted by node
+	Preferred fsm.NodeID      `cbor:"5,keyasint,omitempty"` // the voter that should lead
+	// Bootstrapped is set once the Raft group exists. From then on, no replica may start an empty group for
+	// this row, which would compete with the existing one.
+	Bootstrapped bool `cbor:"6,keyasint,omitempty"`
+
+	// Recover and Recreate abandon the partition's history and start a new one. Base and Adopt describe the
+	// latest of them, and are zero if there was none. Replicas with an incarnation below Base belong to an
+	// abandoned history and are fenced. The first replica of the new history has incarnation Base and runs on
+	// Adopt.Node. It adopts the data of Adopt, or starts empty if Adopt.Incarnation is zero.
+	Base  uint64      `cbor:"7,keyasint,omitempty"`
+	Adopt fsm.Replica `cbor:"8,keyasint,omitempty"`
+
+	Seed Seed `cbor:"9,keyasint,omitempty"` // zero unless the partition is Splitting
+}
+
+// TargetReplica is a desired replica with its allocated incarnation.
+type TargetReplica struct {
+	Replica fsm.Replica `cbor:"1,keyasint,omitempty"`
+	Voter   bool        `cbor:"2,keyasint,omitempty"`
+}
+
+// Adopter returns the replica that adopts the data of Adopt. It is zero if the partition was never
+// recovered or has been recreated since.
+func (p *Partition) Adopter() fsm.Replica {
+	if p.Adopt.Incarnation == 0 {
+		return fsm.Replica{}
+	}
+	return p.firstReplica()
+}
+
+// Bootstrapper returns the replica that bootstraps a recreated partition. It is zero if the
+// partition was never recreated or has been recovered since.
+func (p *Partition) Bootstrapper() fsm.Replica {
+	if p.Base == 0 || p.Adopt.Incarnation != 0 {
+		return fsm.Replica{}
+	}
+	return p.firstReplica()
+}
+
+// firstReplica returns the first replica of the history started by Recover or Recreate.
+func (p *Partition) firstReplica() fsm.Replica {
+	return fsm.Replica{Node: p.Adopt.Node, Incarnation: p.Base}
+}
+
+// Fenced reports whether r belongs to an abandoned history.
+func (p *Partition) Fenced(r fsm.Replica) bool { return r.Incarnation < p.Base }
+
+// recreating reports whether the partition is between Recreate and MarkRecreated.
+func (p *Partition) recreating() bool { return p.Base > 0 && !p.Bootstrapped }
+
 // HasTarget reports whether the partition's target includes a replica on node.
 func (p *Partition) HasTarget(node fsm.NodeID) bool { return p.replicaOn(node) != nil }
 
@@ -19,10 +76,11 @@ func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
 	return nil
 }
 
-// SetTargets atomically changes the desired replicas of partitions. A node that is already in the
-// target keeps its replica, and any other node gets a new incarnation. Each change carries the
-// Epoch it was planned from (Conflict on a mismatch) and increments it. A target needs at least
-// one voter and may list only current members, each once. The table stores it sorted by node.
+// SetTargets atomically changes the desired replicas of partitions, for example to replace those of a failed
+// node or to balance the load. A node that is already in the target keeps its replica, and any other node gets
+// a new incarnation. Each change carries the Epoch it was planned from (Conflict on a mismatch) and increments
+// it. A target needs at least one voter and may list only current members, each once. The table stores it
+// sorted by node.
 type SetTargets struct {
 	Changes []TargetChange `cbor:"1,keyasint,omitempty"`
 }
@@ -46,64 +104,80 @@ type DesiredReplica struct {
 
 func (c *SetTargets) apply(t *tx) Result { return t.setTargets(c.Changes, nil) }
 
-// setTargets applies changes, reusing the replicas in kept.
-func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
+// setTargets implements SetTargets and ReuseReplicas.
+func (t *tx) setTargets(changes []TargetChange, reused []ReusedReplica) Result {
 	if len(changes) == 0 {
 		return reject(fsm.Invalid, "no partitions to change")
 	}
+
 	rows := slices.Clone(t.partitions)
 	for i := range changes {
-		ch := &changes[i]
-		if int(ch.Partition) >= len(rows) {
-			return rejected(errNoPartition(ch.Partition))
+		change := &changes[i]
+		if int(change.Partition) >= len(rows) {
+			return rejected(errNoPartition(change.Partition))
 		}
-		row := &rows[ch.Partition]
-		if row.Epoch != t.partitions[ch.Partition].Epoch {
-			return reject(fsm.Invalid, "partition %d is listed twice", ch.Partition)
+		row := &rows[change.Partition]
+
+		// t.partitions is still the old table, so the epochs differ if an earlier iteration changed the row.
+		if row.Epoch != t.partitions[change.Partition].Epoch {
+			return reject(fsm.Invalid, "partition %d is listed twice", change.Partition)
 		}
-		if row.Epoch != ch.Epoch {
+
+		// The plan was made from a State that may be stale by now: another change, a split or a recovery may
+		// have been committed first. Applying the plan would overwrite that.
+		if row.Epoch != change.Epoch {
 			return reject(fsm.Conflict,
 				"partition %d is at epoch %d, but the change was planned at epoch %d: plan it again",
-				ch.Partition, row.Epoch, ch.Epoch)
+				change.Partition, row.Epoch, change.Epoch)
 		}
-		if row.Base > 0 && !row.Bootstrapped {
-			return reject(fsm.Conflict, "partition %d is being recreated", ch.Partition)
+
+		// While a group is being created, its target is its initial Raft configuration. Replicas that read
+		// different targets would start with different configurations.
+		if row.recreating() {
+			return reject(fsm.Conflict, "partition %d is being recreated", change.Partition)
 		}
 		if row.Splitting() {
-			return reject(fsm.Conflict, "partition %d has not finished the split that created it", ch.Partition)
+			return reject(fsm.Conflict, "partition %d has not finished the split that created it", change.Partition)
 		}
-		if err := t.validTarget(ch); err != nil {
+
+		if err := t.validateTarget(change); err != nil {
 			return rejected(err)
 		}
-		row.Target = t.target(row, ch, kept)
-		row.Preferred = ch.Preferred
+		row.Target = t.assignReplicas(row, change, reused)
+		row.Preferred = change.Preferred
 		row.Epoch++
 	}
+
 	t.putTable(rows)
 	return Result{Changed: true}
 }
 
-// target builds a row's new target. A node gets its replica from kept if there is one. Otherwise
-// it keeps its current replica, or gets a new incarnation if it has none or is listed in Renew.
-func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []TargetReplica {
-	desired := slices.Clone(ch.Target)
+// assignReplicas returns a row's new target. A change names only nodes, so this chooses the replica on each.
+func (t *tx) assignReplicas(row *Partition, change *TargetChange, reused []ReusedReplica) []TargetReplica {
+	desired := slices.Clone(change.Target)
 	slices.SortFunc(desired, func(a, b DesiredReplica) int { return cmp.Compare(a.Node, b.Node) })
-	out := make([]TargetReplica, len(desired))
-	for i, w := range desired {
-		old := row.replicaOn(w.Node)
-		back := slices.IndexFunc(kept, func(k ReusedReplica) bool {
-			return k.Partition == row.ID && k.Replica.Node == w.Node
+
+	target := make([]TargetReplica, len(desired))
+	for i, want := range desired {
+		current := row.replicaOn(want.Node)
+		reuse := slices.IndexFunc(reused, func(r ReusedReplica) bool {
+			return r.Partition == row.ID && r.Replica.Node == want.Node
 		})
+
+		var replica fsm.Replica
 		switch {
-		case back >= 0:
-			out[i] = TargetReplica{kept[back].Replica, w.Voter}
-		case old == nil || slices.Contains(ch.Renew, w.Node):
-			out[i] = TargetReplica{fsm.Replica{Node: w.Node, Incarnation: t.replica()}, w.Voter}
+		case reuse >= 0:
+			replica = reused[reuse].Replica
+		case current == nil || slices.Contains(change.Renew, want.Node):
+			// The replica starts empty. Under an earlier incarnation, the group would count on votes and
+			// entries that it does not have.
+			replica = fsm.Replica{Node: want.Node, Incarnation: t.allocateIncarnation()}
 		default:
-			out[i] = TargetReplica{old.Replica, w.Voter}
+			replica = current.Replica
 		}
+		target[i] = TargetReplica{Replica: replica, Voter: want.Voter}
 	}
-	return out
+	return target
 }
 
 // ReuseReplicas is SetTargets for nodes that still hold a replica from an earlier target. Reusing
@@ -124,14 +198,15 @@ type ReusedReplica struct {
 }
 
 func (c *ReuseReplicas) apply(t *tx) Result {
-	for i, k := range c.Keep {
-		if slices.ContainsFunc(c.Keep[:i], func(o ReusedReplica) bool {
-			return o.Replica.Incarnation == k.Replica.Incarnation ||
-				o.Partition == k.Partition && o.Replica.Node == k.Replica.Node
-		}) {
-			return reject(fsm.Invalid, "replica %s is reused twice, or its node is listed twice", k.Replica)
+	for i, reused := range c.Keep {
+		listedTwice := slices.ContainsFunc(c.Keep[:i], func(earlier ReusedReplica) bool {
+			sameNode := earlier.Partition == reused.Partition && earlier.Replica.Node == reused.Replica.Node
+			return sameNode || earlier.Replica.Incarnation == reused.Replica.Incarnation
+		})
+		if listedTwice {
+			return reject(fsm.Invalid, "replica %s is reused twice, or its node is listed twice", reused.Replica)
 		}
-		if err := t.checkReuse(c.Changes, k); err != nil {
+		if err := t.checkReuse(c.Changes, reused); err != nil {
 			return rejected(err)
 		}
 	}
@@ -139,28 +214,38 @@ func (c *ReuseReplicas) apply(t *tx) Result {
 }
 
 // checkReuse validates one entry of ReuseReplicas.Keep.
-func (t *tx) checkReuse(changes []TargetChange, k ReusedReplica) *fsm.Error {
-	if int(k.Partition) >= len(t.partitions) {
-		return errNoPartition(k.Partition)
+func (t *tx) checkReuse(changes []TargetChange, reused ReusedReplica) *fsm.Error {
+	if int(reused.Partition) >= len(t.partitions) {
+		return errNoPartition(reused.Partition)
 	}
-	row := &t.partitions[k.Partition]
-	i := slices.IndexFunc(changes, func(ch TargetChange) bool { return ch.Partition == k.Partition })
+	row := &t.partitions[reused.Partition]
+	replica := reused.Replica
+
+	i := slices.IndexFunc(changes, func(change TargetChange) bool { return change.Partition == reused.Partition })
+	addsNode := i >= 0 && changes[i].includes(replica.Node) && !row.HasTarget(replica.Node)
 	switch {
-	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w DesiredReplica) bool {
-		return w.Node == k.Replica.Node
-	}) ||
-		slices.Contains(changes[i].Renew, k.Replica.Node) || row.HasTarget(k.Replica.Node):
+	case !addsNode || slices.Contains(changes[i].Renew, replica.Node):
 		return fsm.Errorf(fsm.Invalid,
 			"cannot reuse replica %s of partition %d: the change does not add its node, or renews it",
-			k.Replica, k.Partition)
-	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.meta.NextReplica || row.Fenced(k.Replica):
+			replica, reused.Partition)
+	case !t.allocated(replica.Incarnation) || row.Fenced(replica):
 		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
-			k.Replica, k.Partition)
-	case t.inUse(k.Replica.Incarnation):
+			replica, reused.Partition)
+	case t.inUse(replica.Incarnation):
 		return fsm.Errorf(fsm.Conflict, "the incarnation of replica %s of partition %d is already in use",
-			k.Replica, k.Partition)
+			replica, reused.Partition)
 	}
 	return nil
+}
+
+// includes reports whether the new target has a replica on node.
+func (c *TargetChange) includes(node fsm.NodeID) bool {
+	return slices.ContainsFunc(c.Target, func(want DesiredReplica) bool { return want.Node == node })
+}
+
+// allocated reports whether a replica incarnation has been allocated. It may no longer be in use.
+func (t *tx) allocated(incarnation uint64) bool {
+	return incarnation != 0 && incarnation < t.meta.NextReplica
 }
 
 // inUse reports whether a member or a target has the incarnation.
@@ -175,31 +260,33 @@ func (t *tx) inUse(incarnation uint64) bool {
 	})
 }
 
-// validTarget validates a change, except for its epoch. Choosing a sensible number of voters is
+// validateTarget validates a change, except for its epoch. Choosing a sensible number of voters is
 // left to the planner.
-func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
-	if n := len(ch.Target); n < 1 || n > MaxReplicas {
+func (t *tx) validateTarget(change *TargetChange) *fsm.Error {
+	if n := len(change.Target); n < 1 || n > MaxReplicas {
 		return fsm.Errorf(fsm.Invalid, "partition %d: a target must have 1 to %d replicas, got %d",
-			ch.Partition, MaxReplicas, n)
+			change.Partition, MaxReplicas, n)
 	}
-	leads := false
-	for i, w := range ch.Target {
-		if _, err := t.currentMember(w.Node); err != nil {
-			return fsm.Errorf(err.Kind, "partition %d: %s", ch.Partition, err.Msg)
+
+	preferredIsVoter := false
+	for i, want := range change.Target {
+		if _, err := t.currentMember(want.Node); err != nil {
+			return fsm.Errorf(err.Kind, "partition %d: %s", change.Partition, err.Msg)
 		}
-		if slices.ContainsFunc(ch.Target[:i], func(o DesiredReplica) bool { return o.Node == w.Node }) {
-			return fsm.Errorf(fsm.Invalid, "partition %d: node %s is in the target twice", ch.Partition, w.Node)
+		if slices.ContainsFunc(change.Target[:i], func(other DesiredReplica) bool { return other.Node == want.Node }) {
+			return fsm.Errorf(fsm.Invalid, "partition %d: node %s is in the target twice", change.Partition, want.Node)
 		}
-		leads = leads || w.Voter && w.Node == ch.Preferred
+		preferredIsVoter = preferredIsVoter || want.Voter && want.Node == change.Preferred
 	}
-	if !leads {
+	if !preferredIsVoter {
 		return fsm.Errorf(fsm.Invalid, "partition %d: the preferred leader %.80q must be a voter of the target",
-			ch.Partition, ch.Preferred)
+			change.Partition, change.Preferred)
 	}
-	for _, node := range ch.Renew {
-		if !slices.ContainsFunc(ch.Target, func(w DesiredReplica) bool { return w.Node == node }) {
+
+	for _, node := range change.Renew {
+		if !change.includes(node) {
 			return fsm.Errorf(fsm.Invalid, "partition %d: cannot renew node %.80q, which is not in the target",
-				ch.Partition, node)
+				change.Partition, node)
 		}
 	}
 	return nil
@@ -220,7 +307,7 @@ func (c *MarkBootstrapped) apply(t *tx) Result {
 			return rejected(errNoPartition(id))
 		}
 		row := &rows[id]
-		if row.Base > 0 && !row.Bootstrapped {
+		if row.recreating() {
 			return reject(fsm.Conflict, "partition %d is being recreated by %s", id, row.Bootstrapper())
 		}
 		if !row.Bootstrapped {
@@ -229,12 +316,14 @@ func (c *MarkBootstrapped) apply(t *tx) Result {
 			changed = true
 		}
 	}
+
 	if changed {
 		t.putTable(rows)
 	}
 	return Result{Changed: changed}
 }
 
+// putTable replaces the partition table. A caller that changes a range must also rebuild t.slots.
 func (t *tx) putTable(rows []Partition) {
 	t.partitions = rows
 	t.meta.TableVersion = t.meta.Version
@@ -262,6 +351,7 @@ func (c *RegisterSnapshots) apply(t *tx) Result {
 			return reject(fsm.Invalid, "the snapshot of partition %d lacks its replica, index, size or time",
 				s.Partition)
 		}
+
 		if old := t.snapshots.get(s.Partition); old == nil || s.Index > old.Index {
 			t.snapshots = t.snapshots.with(s.Partition, &s)
 			changed = true

@@ -42,23 +42,26 @@ func (c *CreateToken) apply(t *tx) Result {
 	if err := k.validate(); err != nil {
 		return rejected(err)
 	}
+
 	if old := t.tokens.get(k.ID); old != nil {
 		if old.Hash == k.Hash {
-			return Result{}
+			return Result{} // a retry
 		}
 		return reject(fsm.Conflict, "token id %s is in use: choose another", k.ID)
 	}
 	if t.byHash.get(string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
+
 	if k.Role == "join" && t.meta.Keys.Rotating() {
-		// It would name a CA that is about to be retired, or one not yet in use.
+		// A join token names the cluster's CA. Now it would name one that is about to be retired, or not yet in use.
 		return reject(fsm.Conflict, "the cluster's keys are being rotated: create the join token when that is complete")
 	}
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
-	if t.tokens.len() >= t.capacity(MaxTokens, k.adminMade()) {
+
+	if t.tokens.len() >= t.capacity(MaxTokens, k.createdByAdmin()) {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
@@ -70,12 +73,16 @@ func (c *CreateToken) apply(t *tx) Result {
 			return rejected(err)
 		}
 	}
+
+	// The creator was authenticated before the command was proposed, and may have been revoked since. A token
+	// that was added afterward would escape that revocation. Nor may it expire later than its creator.
 	if !t.validCreator(k.Creator) {
 		return rejected(errRevoked)
 	}
 	if creator := t.tokens.get(k.Creator); creator != nil && (k.Expires == 0 || creator.Expired(k.Expires)) {
 		k.Expires = creator.Expires
 	}
+
 	k.Created = c.Now
 	t.putToken(&k)
 	return Result{Changed: true}
@@ -102,7 +109,7 @@ func (c *RevokeToken) apply(t *tx) Result {
 	if old == nil {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)
 	}
-	if old.permanentAdmin() && !t.otherAdmin(old.ID) {
+	if old.permanentAdmin() && !t.hasOtherAdmin(old.ID) {
 		return reject(fsm.Conflict,
 			"this is the last admin token that does not expire: create another before you revoke it")
 	}
@@ -115,6 +122,7 @@ func (t *tx) dropToken(k *Token) {
 	t.tokens = t.tokens.without(k.ID)
 	t.byHash = t.byHash.without(string(k.Hash[:]))
 	t.sessions = t.sessions.without(k.ID)
+
 	for _, other := range t.tokens.all() {
 		if other.Creator == k.ID {
 			t.dropToken(other)
@@ -127,8 +135,8 @@ func (t *tx) dropToken(k *Token) {
 	}
 }
 
-// dropTokens removes the tokens of one hunt.
-func (t *tx) dropTokens(h fsm.HuntID) {
+// dropHuntTokens removes the tokens of one hunt.
+func (t *tx) dropHuntTokens(h fsm.HuntID) {
 	for _, k := range t.tokens.all() {
 		if k.Hunt == h {
 			t.dropToken(k)
@@ -139,7 +147,7 @@ func (t *tx) dropTokens(h fsm.HuntID) {
 // permanentAdmin reports whether k is an admin token that never expires, and needs no identity provider.
 func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
 
-func (t *tx) otherAdmin(id string) bool {
+func (t *tx) hasOtherAdmin(id string) bool {
 	for other, k := range t.tokens.all() {
 		if other != id && k.permanentAdmin() {
 			return true

@@ -18,7 +18,8 @@ func validName(s string) bool {
 	}
 	for i := range len(s) {
 		c := s[i]
-		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_') {
+		alphanumeric := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
+		if !alphanumeric && c != '-' && c != '_' {
 			return false
 		}
 	}
@@ -51,9 +52,15 @@ func (m *Member) validate() *fsm.Error {
 	if m.Name == "" || m.Address == "" {
 		return fsm.Errorf(fsm.Invalid, "node %s must have a name and an address", m.ID)
 	}
-	for _, f := range []struct{ what, text string }{
-		{"name", m.Name}, {"address", m.Address}, {"HTTP address", m.HTTP}, {"zone", m.Zone}, {"version", m.Version},
-	} {
+
+	fields := []struct{ what, text string }{
+		{"name", m.Name},
+		{"address", m.Address},
+		{"HTTP address", m.HTTP},
+		{"zone", m.Zone},
+		{"version", m.Version},
+	}
+	for _, f := range fields {
 		if !validText(f.text, MaxAddress) {
 			return fsm.Errorf(fsm.Invalid,
 				"node %s: its %s must be text of at most %d bytes without control characters",
@@ -65,6 +72,7 @@ func (m *Member) validate() *fsm.Error {
 
 // validate checks a new token.
 func (k *Token) validate() *fsm.Error {
+	scopedRole := k.Role == "organizer" || Delegated(k.Role)
 	switch {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
@@ -81,7 +89,7 @@ func (k *Token) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "account %.80q is not a valid id", k.Account)
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
-	case k.Hunt != "" && (k.Role != "organizer" && !Delegated(k.Role) || !fsm.ValidID(string(k.Hunt))):
+	case k.Hunt != "" && (!scopedRole || !fsm.ValidID(string(k.Hunt))):
 		return fsm.Errorf(fsm.Invalid,
 			"only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:

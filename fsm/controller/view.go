@@ -33,7 +33,7 @@ import (
 //  8. Every hunt's document is complete. A document counts the hunts that
 //     reference it and is idle exactly when there are none. At most MaxUploads
 //     documents are idle.
-//  9. held is the total size of the referenced documents.
+//  9. documentBytes is the total size of the referenced documents.
 //  10. byHash indexes every token.
 //  11. The snapshot registry refers only to existing partitions.
 //  12. No target contains a fenced replica. Base is below NextReplica and, if
@@ -58,7 +58,7 @@ type State struct {
 	byIncarnation sorted[fsm.Incarnation, Hunt] // derived from hunts
 	deleted       sorted[fsm.Incarnation, Hunt]
 	documents     sorted[string, document] // by hash
-	held          int                      // derived from documents
+	documentBytes int                      // derived: the total size of the referenced documents
 	notices       sorted[fsm.Incarnation, noticeList]
 	webhooks      sorted[string, Webhook]
 

@@ -45,6 +45,7 @@ func (c *AddWebhook) apply(t *tx) Result {
 			siblings++
 		}
 	}
+
 	switch {
 	case !fsm.ValidID(w.ID):
 		return reject(fsm.Invalid, "invalid webhook id")
@@ -55,12 +56,13 @@ func (c *AddWebhook) apply(t *tx) Result {
 	case !t.validCreator(w.Creator):
 		return rejected(errRevoked)
 	case t.webhooks.get(w.ID) != nil:
-		return Result{}
+		return Result{} // a retry
 	case siblings >= MaxHuntWebhooks:
 		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
 	case t.webhooks.len() >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
+
 	t.webhooks = t.webhooks.with(w.ID, &w)
 	return Result{Created: true, Changed: true}
 }
@@ -103,10 +105,10 @@ func (c *SetWebhookProgress) apply(t *tx) Result {
 func (s *State) checkWebhooks() error {
 	for id, w := range s.webhooks.all() {
 		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > s.capacity(MaxWebhooks, true) {
-			return broken(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
+			return violation(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
 		}
 		if !s.validCreator(w.Creator) {
-			return broken(19, "webhook %.64q has the creator %.64q", id, w.Creator)
+			return violation(19, "webhook %.64q has the creator %.64q", id, w.Creator)
 		}
 	}
 	return nil

@@ -125,11 +125,14 @@ func (c *BeginRotation) apply(t *tx) Result {
 	case c.Next.Created <= 0:
 		return rejected(errNoTime)
 	case c.Next.Number == old.Number && bytes.Equal(c.Next.CA, old.CA):
-		return Result{}
+		return Result{} // a retry
 	case t.meta.Keys.Rotating():
 		return reject(fsm.Conflict, "the rotation to generation %d is in progress: wait until it is complete",
 			old.Number)
 	}
+
+	// The proposer sealed the new cluster key for the members that it knew. If one has joined or left since, the
+	// wrong nodes would receive it. Members and envelopes are both sorted by node, so they are compared in step.
 	n := 0
 	matches := c.Next.Number == old.Number+1
 	for id, m := range t.members.all() {
@@ -147,6 +150,7 @@ func (c *BeginRotation) apply(t *tx) Result {
 		return reject(fsm.PreconditionFailed,
 			"the members or the keys changed while the rotation was prepared: try again")
 	}
+
 	return (&SetKeys{Keys{Phase: Distributing, Latest: c.Next, Previous: &old}}).apply(t)
 }
 
@@ -164,6 +168,8 @@ func (c *SetKeys) apply(t *tx) Result {
 	if k.Compare(t.meta.Keys) <= 0 {
 		return Result{}
 	}
+
+	// A join token names the CA that the joining node is to trust, so it is useless under another one.
 	if !bytes.Equal(k.Latest.CA, t.meta.Keys.Latest.CA) {
 		for _, token := range t.tokens.all() {
 			if token.Role == "join" {
@@ -171,6 +177,7 @@ func (c *SetKeys) apply(t *tx) Result {
 			}
 		}
 	}
+
 	t.meta.Keys = k
 	return Result{Changed: true}
 }

@@ -62,56 +62,6 @@ type Member struct {
 	PublicKey   [32]byte      `cbor:"13,keyasint,omitzero"` // for the envelopes of a rotation; fixed at admission
 }
 
-// Partition is one row of the partition table. The table holds the desired replicas; a group's
-// committed Raft configuration holds the actual ones.
-type Partition struct {
-	ID           fsm.PartitionID `cbor:"1,keyasint,omitempty"`
-	Range        fsm.Range       `cbor:"2,keyasint,omitempty"`
-	Epoch        uint64          `cbor:"3,keyasint,omitempty"` // incremented on every change of the row
-	Target       []TargetReplica `cbor:"4,keyasint,omitempty"` // sorted by node
-	Preferred    fsm.NodeID      `cbor:"5,keyasint,omitempty"`
-	Bootstrapped bool            `cbor:"6,keyasint,omitempty"`
-	// Base and Adopt describe the latest Recover or Recreate. Replicas with an incarnation below
-	// Base belong to an abandoned history and are fenced. The first replica of the new history has
-	// incarnation Base and runs on Adopt.Node. It adopts the data of Adopt, or starts empty if
-	// Adopt.Incarnation is zero.
-	Base  uint64      `cbor:"7,keyasint,omitempty"`
-	Adopt fsm.Replica `cbor:"8,keyasint,omitempty"`
-	Seed  Seed        `cbor:"9,keyasint,omitempty"` // zero unless the partition is Splitting
-}
-
-// Adopter returns the replica that adopts the data of Adopt. It is zero if the partition was never
-// recovered or has been recreated since.
-func (p *Partition) Adopter() fsm.Replica {
-	if p.Adopt.Incarnation == 0 {
-		return fsm.Replica{}
-	}
-	return p.first()
-}
-
-// Bootstrapper returns the replica that bootstraps a recreated partition. It is zero if the
-// partition was never recreated or has been recovered since.
-func (p *Partition) Bootstrapper() fsm.Replica {
-	if p.Base == 0 || p.Adopt.Incarnation != 0 {
-		return fsm.Replica{}
-	}
-	return p.first()
-}
-
-// first returns the first replica of the history started by Recover or Recreate.
-func (p *Partition) first() fsm.Replica {
-	return fsm.Replica{Node: p.Adopt.Node, Incarnation: p.Base}
-}
-
-// Fenced reports whether r belongs to an abandoned history.
-func (p *Partition) Fenced(r fsm.Replica) bool { return r.Incarnation < p.Base }
-
-// TargetReplica is a desired replica with its allocated incarnation.
-type TargetReplica struct {
-	Replica fsm.Replica `cbor:"1,keyasint,omitempty"`
-	Voter   bool        `cbor:"2,keyasint,omitempty"`
-}
-
 // Hunt is a catalog entry.
 type Hunt struct {
 	ID          fsm.HuntID      `cbor:"1,keyasint,omitempty"`
