@@ -10,10 +10,11 @@ import (
 // State is a node's liveness according to the detector.
 type State uint8
 
+// The states of a node; see the package comment.
 const (
-	Alive State = iota
-	Suspect
-	Down
+	Alive   State = iota // its heartbeats arrive
+	Suspect              // silent for Config.SuspectAfter
+	Down                 // silent for Config.DownAfter, or recorded as down in the log
 )
 
 // String returns the name used in the API.
@@ -37,13 +38,18 @@ type Config struct {
 // Default returns the configuration for a heartbeat interval and a node timeout.
 func Default(interval, timeout time.Duration) Config {
 	return Config{
-		SuspectAfter: min(3*interval, timeout/2), DownAfter: timeout, Grace: timeout,
-		UpAfter: 2 * time.Second, MaxUpAfter: 2 * time.Minute, ForgetFlaps: 10 * time.Minute,
-		PauseAfter: min(time.Second, timeout/4),
+		SuspectAfter: min(3*interval, timeout/2),
+		DownAfter:    timeout,
+		Grace:        timeout,
+		UpAfter:      2 * time.Second,
+		MaxUpAfter:   2 * time.Minute,
+		ForgetFlaps:  10 * time.Minute,
+		PauseAfter:   min(time.Second, timeout/4),
 	}
 }
 
-// Detector tracks the nodes of a cluster during one term of the controller's leader.
+// Detector tracks the nodes of a cluster during one term of the controller's leader. It is not safe
+// for concurrent use.
 type Detector struct {
 	conf      Config
 	start     time.Time
@@ -53,17 +59,20 @@ type Detector struct {
 
 // node is the detector's state for one node.
 type node struct {
-	known       bool      // a heartbeat has arrived
-	lastSeen    time.Time // last heartbeat, or the end of the grace period
-	upSince     time.Time // start of the current run of heartbeats without a gap of SuspectAfter
-	down        bool      // as recorded in the log
-	flaps       int       // recent failures
-	lastFailure time.Time // time of the last failure
-	slow        condition
-	busy        condition
-	stalls      history
-	meanStalls  history
-	roundTrips  history
+	// Liveness.
+	hasHeartbeat bool      // a heartbeat has arrived
+	lastSeen     time.Time // last heartbeat, or the end of the grace period or of a pause
+	upSince      time.Time // start of the current run of heartbeats; zero after a failure, until the next one
+	down         bool      // as recorded in the log
+	flaps        int       // recent failures
+	lastFailure  time.Time // time of the last failure
+
+	// Performance; see Classify.
+	slow       condition
+	busy       condition
+	stalls     history
+	meanStalls history
+	roundTrips history
 }
 
 // New returns a detector whose grace period starts at now.
@@ -75,12 +84,18 @@ func New(c Config, now time.Time) *Detector {
 func (d *Detector) node(id fsm.NodeID, now time.Time) *node {
 	n := d.nodes[id]
 	if n == nil {
+		// After an election, the nodes must find the new leader before they can send it heartbeats.
+		// During the grace period lastSeen is therefore in the future, and the silence is negative.
 		lastSeen := d.start.Add(d.conf.Grace)
 		if now.After(lastSeen) {
 			lastSeen = now
 		}
+
 		n = &node{
-			lastSeen: lastSeen, upSince: d.start, slow: condition{lastBad: d.start}, busy: condition{lastBad: d.start},
+			lastSeen: lastSeen,
+			upSince:  d.start,
+			slow:     condition{lastBad: d.start},
+			busy:     condition{lastBad: d.start},
 		}
 		d.nodes[id] = n
 	}
@@ -90,11 +105,17 @@ func (d *Detector) node(id fsm.NodeID, now time.Time) *node {
 // RecordHeartbeat records the arrival of a heartbeat.
 func (d *Detector) RecordHeartbeat(id fsm.NodeID, now time.Time) {
 	n := d.node(id, now)
-	if !n.known || n.upSince.IsZero() || now.Sub(n.lastSeen) >= d.conf.SuspectAfter {
+	if !d.sendsHeartbeats(n, now) {
 		n.upSince = now
 	}
-	n.known = true
+	n.hasHeartbeat = true
 	n.lastSeen = now
+}
+
+// sendsHeartbeats reports whether a node is in a run of heartbeats, which a gap of SuspectAfter or a
+// failure ends.
+func (d *Detector) sendsHeartbeats(n *node, now time.Time) bool {
+	return n.hasHeartbeat && !n.upSince.IsZero() && now.Sub(n.lastSeen) < d.conf.SuspectAfter
 }
 
 // Member is a node's status as recorded in the controller's log.
@@ -115,12 +136,16 @@ type Verdict struct {
 // heartbeat interval.
 func (d *Detector) Check(members []Member, now time.Time) Verdict {
 	d.discountPause(now)
-	known := map[fsm.NodeID]bool{}
+
+	isMember := map[fsm.NodeID]bool{}
 	var v Verdict
 	for _, m := range members {
-		known[m.ID] = true
+		isMember[m.ID] = true
 		n := d.node(m.ID, now)
 		n.down = m.Down
+
+		// Each case compares with the status in the log. A change is thus reported on every call until
+		// it is committed, which retries a proposal that was lost.
 		silence := now.Sub(n.lastSeen)
 		switch {
 		case !m.Down && silence >= d.conf.DownAfter:
@@ -133,11 +158,13 @@ func (d *Detector) Check(members []Member, now time.Time) Verdict {
 			v.Up = append(v.Up, m.ID)
 		}
 	}
+
 	for id := range d.nodes {
-		if !known[id] {
+		if !isMember[id] {
 			delete(d.nodes, id)
 		}
 	}
+
 	slices.Sort(v.Down)
 	slices.Sort(v.Up)
 	slices.Sort(v.Suspects)
@@ -156,21 +183,28 @@ func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 	}
 }
 
-// Dead reports whether a node is silent and has been down for at least timeout. downFor is the
-// downtime according to the log. The locally observed silence also counts, because clocks may have
-// been set back since the log entry was written.
+// Dead reports whether a node has been down for at least timeout, so that its replicas should be
+// replaced. downFor is the downtime according to the log.
 func (d *Detector) Dead(id fsm.NodeID, downFor time.Duration, now time.Time, timeout time.Duration) bool {
+	// A node that has returned stays down in the log until it has recovered. It still has its replicas.
 	silence := now.Sub(d.node(id, now).lastSeen)
-	return silence >= d.conf.SuspectAfter && max(silence-d.conf.DownAfter, downFor) >= timeout
+	stillSilent := silence >= d.conf.SuspectAfter
+
+	// downFor is too short if the clocks have been set back since the log entry was written, so the
+	// silence that this detector observed counts too.
+	downtime := max(silence-d.conf.DownAfter, downFor)
+	return stillSilent && downtime >= timeout
 }
 
-// discountPause restarts every node's silence if this process was paused.
+// discountPause restarts every node's silence if this process was paused. It received no heartbeats
+// meanwhile, and would otherwise declare all nodes down at once.
 func (d *Detector) discountPause(now time.Time) {
 	pause := now.Sub(d.lastCheck)
 	d.lastCheck = now
 	if pause < d.conf.PauseAfter {
 		return
 	}
+
 	for _, n := range d.nodes {
 		if n.lastSeen.Before(now) {
 			n.lastSeen = now
@@ -180,9 +214,10 @@ func (d *Detector) discountPause(now time.Time) {
 
 // recordFailure counts a failure once, although Check reports it until the log records it.
 func (d *Detector) recordFailure(n *node, now time.Time) {
-	if n.upSince.IsZero() {
+	if n.upSince.IsZero() { // already counted
 		return
 	}
+
 	if now.Sub(n.lastFailure) > d.conf.ForgetFlaps {
 		n.flaps = 0
 	}
@@ -193,9 +228,12 @@ func (d *Detector) recordFailure(n *node, now time.Time) {
 
 // recovered reports whether a down node has sent heartbeats for long enough.
 func (d *Detector) recovered(n *node, now time.Time) bool {
-	if !n.known || n.upSince.IsZero() || now.Sub(n.lastSeen) >= d.conf.SuspectAfter {
+	if !d.sendsHeartbeats(n, now) {
 		return false
 	}
+
+	// A node that is marked up gets leaderships again, and its next failure interrupts those
+	// partitions. The wait therefore doubles with each recent failure after the first.
 	need := d.conf.UpAfter
 	for range n.flaps - 1 {
 		need = 2 * need

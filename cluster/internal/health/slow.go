@@ -63,13 +63,19 @@ type hysteresis struct {
 
 var (
 	slowHysteresis = hysteresis{
-		window: 9 * time.Second, count: 4, minSpan: 1500 * time.Millisecond, clearAfter: 15 * time.Second,
+		window:        9 * time.Second,
+		count:         4,
+		minSpan:       1500 * time.Millisecond,
+		clearAfter:    15 * time.Second,
 		maxClearAfter: 5 * time.Minute,
 	}
 	// busyHysteresis reacts slowly: the condition moves leaderships away, which itself makes the
 	// node less busy.
 	busyHysteresis = hysteresis{
-		window: 30 * time.Second, count: 20, minSpan: 9 * time.Second, clearAfter: 5 * time.Minute,
+		window:        30 * time.Second,
+		count:         20,
+		minSpan:       9 * time.Second,
+		clearAfter:    5 * time.Minute,
 		maxClearAfter: 2 * time.Hour,
 	}
 )
@@ -86,58 +92,50 @@ func (d *Detector) Classify(
 		n.meanStalls.add(samples[id].MeanStall)
 		n.roundTrips.add(samples[id].RoundTrip)
 	}
-	var syncs, stalls, meanStalls, roundTrips []time.Duration
-	var cpus []float64
-	leastPressure := math.MaxInt
+	limit := d.limits(samples, now)
+
 	slowCount := 0
-	for id, s := range samples {
-		n := d.node(id, now)
-		if n.slow.on {
+	for id := range samples {
+		if d.node(id, now).slow.on {
 			slowCount++
 		}
-		meanStalls = n.meanStalls.appendHighest(meanStalls)
-		roundTrips = n.roundTrips.appendHighest(roundTrips)
-		leastPressure = min(leastPressure, s.DiskPressure)
-		if s.Sync > 0 {
-			syncs = append(syncs, s.Sync)
-		}
-		stalls = append(stalls, slices.Max(n.stalls[:]))
-		if s.CPU > 0 {
-			cpus = append(cpus, s.CPU)
-		}
 	}
-	syncLimit := max(badSync, badFactor*median(syncs))
-	stallLimit := max(badStall, badFactor*median(stalls))
-	meanStallLimit := max(badMeanStall, badFactor*median(meanStalls))
-	roundTripLimit := max(BadRoundTrip, badFactor*median(roundTrips))
-	cpuLimit := max(busyCPU, busyFactor*median(cpus))
+
 	for _, id := range fresh {
 		s := samples[id]
 		n := d.node(id, now)
-		bad := 0
-		if s.Sync >= syncLimit || s.ClockOff || s.DiskPressure > leastPressure {
-			bad = 1
-		}
-		// Load causes these delays too, and moves with the leaderships. Without the bound to a
-		// minority, it could bar one node after another.
-		delayed := n.meanStalls.median() >= meanStallLimit || n.roundTrips.median() >= roundTripLimit
 		wasSlow := n.slow.on
-		if delayed && (wasSlow || 2*(slowCount+1) <= len(samples)) {
+
+		bad := 0
+		if s.Sync >= limit.sync || s.ClockOff || s.DiskPressure > limit.diskPressure {
 			bad = 1
 		}
-		if s.Stall >= stallLimit {
+
+		// Load also causes scheduling and network delays, and it moves with the leaderships. Barring
+		// one node could then make the next one slow, so these delays bar at most half of the nodes.
+		delayed := n.meanStalls.median() >= limit.meanStall || n.roundTrips.median() >= limit.roundTrip
+		mayBar := wasSlow || 2*(slowCount+1) <= len(samples)
+		if delayed && mayBar {
+			bad = 1
+		}
+
+		// A stalled node sends few samples, so a long stall counts as several.
+		if s.Stall >= limit.stall {
 			bad = int(min(max(1, s.Stall/stallUnit), maxStallSamples))
 		}
+
 		n.slow.observe(slowHysteresis, bad, now)
 		if n.slow.on && !wasSlow {
 			slowCount++
 		}
-		bad = 0
-		if s.CPU >= cpuLimit {
-			bad = 1
+
+		overCPU := 0
+		if s.CPU >= limit.cpu {
+			overCPU = 1
 		}
-		n.busy.observe(busyHysteresis, bad, now)
+		n.busy.observe(busyHysteresis, overCPU, now)
 	}
+
 	for id, n := range d.nodes {
 		if n.slow.on {
 			slow = append(slow, id)
@@ -149,6 +147,43 @@ func (d *Detector) Classify(
 	slices.Sort(slow)
 	slices.Sort(busy)
 	return slow, busy
+}
+
+// sampleLimits holds the value of each measurement from which a sample is bad.
+type sampleLimits struct {
+	sync, stall, meanStall, roundTrip time.Duration
+	cpu                               float64
+	diskPressure                      int // the lowest of all nodes; only a higher value is bad
+}
+
+// limits derives the limits from the median node. Unknown values, such as the Sync of a node without
+// commits, are left out of the medians.
+func (d *Detector) limits(samples map[fsm.NodeID]Sample, now time.Time) sampleLimits {
+	var syncs, stalls, meanStalls, roundTrips []time.Duration
+	var cpus []float64
+	leastPressure := math.MaxInt
+	for id, s := range samples {
+		n := d.node(id, now)
+		stalls = append(stalls, slices.Max(n.stalls[:]))
+		meanStalls = n.meanStalls.appendHighest(meanStalls)
+		roundTrips = n.roundTrips.appendHighest(roundTrips)
+		leastPressure = min(leastPressure, s.DiskPressure)
+		if s.Sync > 0 {
+			syncs = append(syncs, s.Sync)
+		}
+		if s.CPU > 0 {
+			cpus = append(cpus, s.CPU)
+		}
+	}
+
+	return sampleLimits{
+		sync:         max(badSync, badFactor*median(syncs)),
+		stall:        max(badStall, badFactor*median(stalls)),
+		meanStall:    max(badMeanStall, badFactor*median(meanStalls)),
+		roundTrip:    max(BadRoundTrip, badFactor*median(roundTrips)),
+		cpu:          max(busyCPU, busyFactor*median(cpus)),
+		diskPressure: leastPressure,
+	}
 }
 
 // history holds a node's last known values of a delay, newest first, and is padded with zeros.
@@ -180,26 +215,30 @@ func (h *history) appendHighest(list []time.Duration) []time.Duration {
 // condition tracks whether a node persistently produces bad samples of one kind.
 type condition struct {
 	on       bool
-	bad      []time.Time
-	lastBad  time.Time // time of the last bad sample
-	episodes int       // how often the condition was set recently
+	bad      []time.Time // times of the bad samples within the window, oldest first
+	lastBad  time.Time   // time of the last bad sample
+	episodes int         // how often the condition was set recently
 }
 
 // observe records a sample that counts as the given number of bad samples.
-func (h *condition) observe(t hysteresis, bad int, now time.Time) {
-	h.bad = slices.DeleteFunc(h.bad, func(at time.Time) bool { return now.Sub(at) > t.window })
+func (c *condition) observe(h hysteresis, bad int, now time.Time) {
+	c.bad = slices.DeleteFunc(c.bad, func(at time.Time) bool { return now.Sub(at) > h.window })
 	for range bad {
-		h.bad = append(h.bad, now)
-		h.lastBad = now
+		c.bad = append(c.bad, now)
+		c.lastBad = now
 	}
+
+	goodFor := now.Sub(c.lastBad)
 	switch {
-	case !h.on && len(h.bad) >= t.count && now.Sub(h.bad[0]) >= t.minSpan:
-		h.on = true
-		h.episodes++
-	case h.on && now.Sub(h.lastBad) >= min(t.clearAfter<<min(h.episodes-1, 10), t.maxClearAfter):
-		h.on = false
-	case !h.on && now.Sub(h.lastBad) >= 4*t.maxClearAfter:
-		h.episodes = 0
+	case !c.on && len(c.bad) >= h.count && now.Sub(c.bad[0]) >= h.minSpan:
+		c.on = true
+		c.episodes++
+	case c.on && goodFor >= min(h.clearAfter<<min(c.episodes-1, 10), h.maxClearAfter):
+		// A node may look healthy only because it leads nothing. The wait doubles with each relapse,
+		// so that leaderships do not move back and forth.
+		c.on = false
+	case !c.on && goodFor >= 4*h.maxClearAfter:
+		c.episodes = 0
 	}
 }
 

@@ -30,6 +30,8 @@ func (s *Sender) shortestRoundTrip(ctx context.Context) time.Duration {
 	if heartbeat > 0 && heartbeat < health.BadRoundTrip {
 		return heartbeat
 	}
+
+	// The pings start together, so the first response is the fastest, and it cancels the other ping.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	shortest := heartbeat
@@ -41,6 +43,7 @@ func (s *Sender) shortestRoundTrip(ctx context.Context) time.Duration {
 			if s.conf.Router.PingWithin(ctx, id, maxRoundTrip) != nil {
 				return
 			}
+
 			first.Do(func() {
 				if trip := max(time.Since(start), minMeasured); heartbeat == 0 || trip < heartbeat {
 					shortest = trip
@@ -66,5 +69,8 @@ func neighbors(members []controller.Member, self fsm.NodeID) []fsm.NodeID {
 	if i < 0 || len(ring) == 1 {
 		return nil
 	}
-	return slices.Compact([]fsm.NodeID{ring[(i+1)%len(ring)].ID, ring[(i+len(ring)-1)%len(ring)].ID})
+
+	next := ring[(i+1)%len(ring)].ID
+	previous := ring[(i+len(ring)-1)%len(ring)].ID
+	return slices.Compact([]fsm.NodeID{next, previous})
 }

@@ -149,6 +149,7 @@ func (r Replica) Converged(target []controller.TargetReplica) bool {
 	if len(r.Members) != len(target) {
 		return false
 	}
+
 	voter := map[fsm.Replica]bool{}
 	for _, m := range r.Members {
 		voter[m.Replica] = m.Voter

@@ -26,9 +26,14 @@ func (m *loadMeter) add(cpu float64, now time.Time) float64 {
 		m.at = now
 		return 0
 	}
+
+	// An exponentially weighted moving average. Until a whole window has passed, it is the plain mean
+	// since the start, because the initial 0 is not a measurement.
 	age := now.Sub(m.started)
-	m.load += min(1, float64(now.Sub(m.at))/float64(min(age, recentWindow))) * (cpu - m.load)
+	weight := min(1, float64(now.Sub(m.at))/float64(min(age, recentWindow)))
+	m.load += weight * (cpu - m.load)
 	m.at = now
+
 	if age < recentWindow/2 {
 		return 0
 	}
@@ -74,6 +79,7 @@ func (m *stallMeter) take() (worst, mean time.Duration) {
 	if m.count == 0 {
 		return 0, 0
 	}
+
 	worst = m.worst
 	mean = max(m.total/time.Duration(m.count), minMeasured)
 	m.worst = 0
@@ -90,8 +96,9 @@ type clockFilter struct {
 }
 
 type clockSample struct {
-	at           time.Time
-	trip, offset time.Duration
+	at     time.Time     // when the response arrived
+	trip   time.Duration // round trip
+	offset time.Duration // how far this node's clock is ahead
 }
 
 const (

@@ -40,6 +40,7 @@ func (m *Message) Validate() error {
 	if err := checkLimits(longestList, longestID, m.CPU, m.Load); err != nil {
 		return err
 	}
+
 	for _, replicas := range [][]Replica{m.Replicas, m.Salvageable} {
 		for i := range replicas {
 			if err := replicas[i].validate(); err != nil {
@@ -47,6 +48,7 @@ func (m *Message) Validate() error {
 			}
 		}
 	}
+
 	for i := range m.Stores {
 		s := &m.Stores[i]
 		truncate(&s.Use, &s.URL, &s.Error)
@@ -87,7 +89,7 @@ func checkLimits(longestList, longestID int, numbers ...float64) error {
 func truncate(texts ...*string) {
 	for _, text := range texts {
 		if len(*text) > maxTextLen {
-			*text = strings.Clone((*text)[:maxTextLen])
+			*text = strings.Clone((*text)[:maxTextLen]) // a substring would retain the whole text
 		}
 	}
 }

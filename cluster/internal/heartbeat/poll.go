@@ -39,25 +39,26 @@ var pollMethod = rpc.Method[struct{}, PeerStatus]{ID: rpc.IDStatus, Large: true}
 
 // Poller collects the status of all members without involving the controller's leader.
 type Poller struct {
-	sender *Sender
-	book   *identity.AddressBook
+	sender    *Sender
+	addresses *identity.AddressBook
 }
 
 // NewPoller returns a Poller and registers the handler that responds to other nodes' polls.
-func NewPoller(s *Sender, book *identity.AddressBook) *Poller {
+func NewPoller(s *Sender, addresses *identity.AddressBook) *Poller {
 	pollMethod.Handle(s.conf.Router, func(context.Context, fsm.NodeID, uint32, struct{}) (PeerStatus, error) {
 		return s.status(), nil
 	})
-	return &Poller{sender: s, book: book}
+	return &Poller{sender: s, addresses: addresses}
 }
 
 // Poll returns the status of this node and of every member that responds before ctx ends.
 func (p *Poller) Poll(ctx context.Context) map[fsm.NodeID]PeerStatus {
 	router := p.sender.conf.Router
 	out := map[fsm.NodeID]PeerStatus{router.Self(): p.sender.status()}
+
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, id := range p.book.Peers(router.Self()) {
+	for _, id := range p.addresses.Peers(router.Self()) {
 		wg.Go(func() {
 			status, err := pollMethod.Send(ctx, router, id, rpc.ControllerGroup, struct{}{})
 			if err != nil || status.Controller.Replica.Node != id {
@@ -77,13 +78,20 @@ func (p *Poller) Poll(ctx context.Context) map[fsm.NodeID]PeerStatus {
 func (s *Sender) status() PeerStatus {
 	g := s.conf.Meta.Raft()
 	out := PeerStatus{
-		Controller: Replica{Replica: g.Replica(), Leads: g.Leads(), Leader: g.Leader(), Term: g.Term(), Last: g.Last()},
-		Silence:    g.SinceLeaderContact(),
+		Controller: Replica{
+			Replica: g.Replica(),
+			Leads:   g.Leads(),
+			Leader:  g.Leader(),
+			Term:    g.Term(),
+			Last:    g.Last(),
+		},
+		Silence: g.SinceLeaderContact(),
 	}
 	if conf, err := g.Configuration(); err == nil {
 		self, _ := conf.Has(g.Replica())
 		out.Controller.Voter = self.Voter
 	}
+
 	if last := s.last.Load(); last != nil {
 		out.Message = *last
 	}

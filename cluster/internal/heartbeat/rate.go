@@ -54,6 +54,7 @@ func (m *RateMeter) Divide(child *RateMeter, share float64) {
 	moved := Rate{Recent: share * m.rate.Recent, Steady: share * m.rate.Steady}
 	m.rate = Rate{Recent: m.rate.Recent - moved.Recent, Steady: m.rate.Steady - moved.Steady}
 	m.mu.Unlock()
+
 	child.mu.Lock()
 	defer child.mu.Unlock()
 	child.rate = moved
@@ -63,38 +64,49 @@ func (m *RateMeter) Divide(child *RateMeter, share float64) {
 func (m *RateMeter) Read(now time.Time) Rate {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	span := now.Sub(m.at)
 	if m.at.IsZero() || span <= 0 {
 		m.at = now
 		m.seen = m.events.Load()
 		return m.rate
 	}
+
 	events := m.events.Load()
 	current := float64(events-m.seen) / span.Seconds()
 	m.detectStep(now, events, current)
 	m.rate.Recent += min(1, float64(span)/float64(recentWindow)) * (current - m.rate.Recent)
 	m.rate.Steady += min(1, float64(span)/float64(steadyWindow)) * (current - m.rate.Steady)
+
 	m.at = now
 	m.seen = events
 	return m.rate
 }
 
-// detectStep takes the rate since the last Read as current.
+// detectStep replaces the recent average once the rate has clearly differed from it, in one
+// direction, for stepAfter. current is the rate since the last Read, and events the total count.
 func (m *RateMeter) detectStep(now time.Time, events int64, current float64) {
 	average := m.rate.Recent
-	if max(current, average) < stepRatio*min(current, average) || current == average {
+	withinNoise := max(current, average) < stepRatio*min(current, average) || current == average
+	if withinNoise {
 		m.stepAt = time.Time{}
 		return
 	}
-	if up := current > average; m.stepAt.IsZero() || up != m.stepUp { // a burst followed by silence is not a step
+
+	// A burst followed by silence is not a step, so a change of direction starts over.
+	if up := current > average; m.stepAt.IsZero() || up != m.stepUp {
 		m.stepAt = m.at
 		m.stepSeen = m.seen
 		m.stepUp = up
 	}
+
+	// The count of a Poisson process has a standard deviation of the square root of its mean.
 	elapsed := now.Sub(m.stepAt).Seconds()
-	deviation := math.Abs(float64(events-m.stepSeen) - average*elapsed)
-	if elapsed >= stepAfter.Seconds() && deviation >= max(stepEvents, stepSigmas*math.Sqrt(average*elapsed)) {
-		m.rate.Recent = float64(events-m.stepSeen) / elapsed
+	observed := float64(events - m.stepSeen)
+	deviation := math.Abs(observed - average*elapsed)
+	significant := deviation >= max(stepEvents, stepSigmas*math.Sqrt(average*elapsed))
+	if elapsed >= stepAfter.Seconds() && significant {
+		m.rate.Recent = observed / elapsed
 		m.stepAt = time.Time{}
 	}
 }

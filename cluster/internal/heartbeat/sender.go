@@ -80,6 +80,7 @@ func (s *Sender) Run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { s.stall.run(ctx) })
 	wg.Go(func() { s.measureLinks(ctx) })
+
 	for s.wait(ctx) {
 		s.Send(ctx)
 	}
@@ -99,19 +100,25 @@ func (s *Sender) wait(ctx context.Context) bool {
 func (s *Sender) Send(ctx context.Context) {
 	s.sendMu.Lock()
 	defer s.sendMu.Unlock()
+
 	m := s.measure()
 	s.last.Store(m)
 	defer s.updateFull(m.Space)
+
+	// A heartbeat is not worth more than one interval, because the next one supersedes it.
 	ctx, cancel := context.WithTimeout(ctx, Interval(s.conf.Meta.State()))
 	defer cancel()
 	start := time.Now()
 	wall := s.conf.Clock.Wall()
 	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, *m)
+
+	// The leader's own heartbeat crosses no link, so its duration is not a round trip.
 	var trip time.Duration
 	if err == nil && resp.Node != m.Node {
 		trip = max(time.Since(start), minMeasured)
 	}
 	s.heartbeatTrip.Store(int64(trip))
+
 	if err != nil {
 		s.failed.Add(1)
 		return
@@ -136,6 +143,9 @@ func (s *Sender) measure() *Message {
 	m.WantReplicas = s.conf.WantReplicas
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
+
+	// The store's counters cover only finished commits, so a disk that hangs would look idle. The age of
+	// the commit in progress therefore counts too.
 	commits, commitTime := dir.Commits()
 	if n := commits - s.commits; n > 0 {
 		m.Sync = (commitTime - s.commitTime) / time.Duration(n)
@@ -143,16 +153,21 @@ func (s *Sender) measure() *Message {
 	m.Sync = max(m.Sync, dir.Committing())
 	s.commits = commits
 	s.commitTime = commitTime
+
 	s.conf.Source.Heartbeat(m)
 	return m
 }
 
 // HandleResponse acts on the response to a heartbeat that was sent at start, when the wall clock read wall.
 func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
+	// The leader is assumed to have read its clock halfway through the round trip.
 	trip := time.Since(start)
-	sample := clockSample{at: start.Add(trip), trip: trip, offset: wall.Add(trip / 2).Sub(resp.Clock.Std())}
+	offset := wall.Add(trip / 2).Sub(resp.Clock.Std())
+	sample := clockSample{at: start.Add(trip), trip: trip, offset: offset}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if resp.Unreachable && !s.response.Unreachable {
 		s.conf.Log.Error(
 			"other nodes cannot reach this node, so its heartbeats are ignored: check the address and the firewall",
@@ -162,18 +177,25 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	if resp.Slow {
 		s.conf.Bar("the controller reports that this node is slow, its clock is wrong or its disk is nearly full")
 	}
+
+	// The leader identifies a wrong clock by comparing it with the median. If too few nodes are up for
+	// that, there is no comparison to wait for, and this node's clock is taken as it is.
 	switch {
 	case resp.Compared:
 		s.conf.Clock.Correct(resp.Ahead)
 	case resp.TooFew:
 		s.conf.Clock.Settle()
 	}
+
+	// A new leader lists no lost partitions until it has detected them. The previous list is kept for
+	// that long, so that they do not appear to have recovered.
 	switch {
 	case len(resp.Lost) > 0:
 		s.lostAt = sample.at
-	case sample.at.Sub(s.lostAt) < PartitionTimeout(s.conf.Meta.State()): // a new leader has yet to detect them
+	case sample.at.Sub(s.lostAt) < PartitionTimeout(s.conf.Meta.State()):
 		resp.Lost = s.response.Lost
 	}
+
 	s.response = resp
 	s.respondedAt = sample.at
 	s.filter.add(resp.Node, sample)
@@ -183,6 +205,7 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 // this one. It takes no lock, and the result must not be modified.
 func (s *Sender) FullNodes() []fsm.NodeID { return *s.full.Load() }
 
+// updateFull sets the result of FullNodes from the latest response and this node's own disk.
 func (s *Sender) updateFull(own store.Space) {
 	var full []fsm.NodeID
 	if s.SinceResponse() < LeaderlessTimeout {

@@ -12,6 +12,8 @@ import (
 
 // SplitView returns the input of [placement.Splits]. No partition is Ready while Confirm fails.
 func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
+	// Each node has its own bounds on the number of partitions. The lowest maximum and the highest
+	// minimum apply.
 	healthy := map[fsm.NodeID]bool{}
 	staying := 0
 	for _, m := range st.Members() {
@@ -19,6 +21,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		if m.State == controller.Left || m.AdminState == controller.Leaving {
 			continue
 		}
+
 		staying++
 		if limit := h.Message.MaxPartitions; limit > 0 && (v.Max == 0 || limit < v.Max) {
 			v.Max = limit
@@ -29,18 +32,28 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}
 	}
+
 	rows := st.Partitions()
 	leaders := t.Leaders()
 	splitting := Splitting(rows, leaders)
 	confirmed := t.Confirm(rows) == nil
+	impaired := func(m Member) bool { return !m.CaughtUp || !healthy[m.Replica.Node] }
 	for _, row := range rows {
+		// Each voter creates its replica of the new partition from its own replica of the parent. The
+		// new partition is therefore only as well replicated as the parent is at the split.
 		leader := leaders[row.ID]
-		ready := confirmed && row.Bootstrapped && !splitting[row.ID] &&
-			len(row.Target) == placement.RowSize(st.Replicas(), staying) && leader.Converged(row.Target) &&
-			!slices.ContainsFunc(leader.Members, func(m Member) bool { return !m.CaughtUp || !healthy[m.Replica.Node] })
+		fullyReplicated := len(row.Target) == placement.RowSize(st.Replicas(), staying) &&
+			leader.Converged(row.Target) && !slices.ContainsFunc(leader.Members, impaired)
+
 		v.Partitions = append(v.Partitions, placement.Shape{
-			ID: row.ID, Range: row.Range, Ready: ready, Bytes: leader.Bytes, Teams: leader.Teams,
-			Rate: leader.Rate, LongTermRate: leader.Steady, Median: leader.Median,
+			ID:           row.ID,
+			Range:        row.Range,
+			Ready:        confirmed && row.Bootstrapped && !splitting[row.ID] && fullyReplicated,
+			Bytes:        leader.Bytes,
+			Teams:        leader.Teams,
+			Rate:         leader.Rate,
+			LongTermRate: leader.Steady,
+			Median:       leader.Median,
 		})
 	}
 	return v
@@ -50,6 +63,8 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica) map[fsm.PartitionID]bool {
 	splitting := map[fsm.PartitionID]bool{}
 	for _, row := range rows {
+		// A parent commits a split to its own log before the table has it, and keeps the outgoing state
+		// until the child no longer needs it. Only its leader's heartbeat shows these two phases.
 		if leader, ok := leaders[row.ID]; ok && (leader.Range != row.Range || leader.Outgoing) {
 			splitting[row.ID] = true
 		}
@@ -68,6 +83,7 @@ func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) b
 	if !ok {
 		return false
 	}
+
 	voters := TargetVoters(row)
 	live := 0
 	for _, v := range voters {
@@ -75,8 +91,8 @@ func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) b
 		hasParent := slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool {
 			return r.Partition == parent && r.Last > 0
 		})
-		pending := hasParent && !h.Runs(v) && h.Message.Damaged[row.ID].IsZero()
-		if up[v.Node] && (pending || h.canVote(v)) {
+		willBeSeeded := hasParent && !h.Runs(v) && h.Message.Damaged[row.ID].IsZero()
+		if up[v.Node] && (willBeSeeded || h.canVote(v)) {
 			live++
 		}
 	}
@@ -89,10 +105,15 @@ func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
 	if row.Splitting() {
 		return row.Seed.Parent, true
 	}
+
 	for id, leader := range t.Leaders() {
+		// The heartbeat shows the parent either before the split, with the child's slots in its range, or
+		// after it, with a range that ends just below them and with their state still outgoing.
 		first := row.Range.First
 		r := leader.Range
-		if id != row.ID && first > r.First && (first <= r.Last || leader.Outgoing && first-1 == r.Last) {
+		beforeSplit := first <= r.Last
+		afterSplit := leader.Outgoing && first-1 == r.Last
+		if id != row.ID && first > r.First && (beforeSplit || afterSplit) {
 			return id, true
 		}
 	}
@@ -112,6 +133,8 @@ func (t Table) Confirm(rows []controller.Partition) error {
 			return fmt.Errorf("partition %d reports other slots than the table has", row.ID)
 		}
 	}
+
+	// Partition ids are consecutive, so the table has exactly those below len(rows).
 	for id, h := range t {
 		i := slices.IndexFunc(h.Message.Replicas, func(r Replica) bool { return int(r.Partition) >= len(rows) })
 		if i >= 0 && h.Fresh() {
@@ -122,8 +145,8 @@ func (t Table) Confirm(rows []controller.Partition) error {
 }
 
 const (
-	// A SlotSampler keeps sampleSize of every sampleEvery-th command: at placement.HotRate, those
-	// of the last eight seconds.
+	// A SlotSampler samples one command in sampleEvery on average, and keeps the last sampleSize samples.
+	// At placement.HotRate, they cover eight seconds.
 	sampleSize  = 256
 	sampleEvery = 32
 )

@@ -41,7 +41,11 @@ func (t Table) Leaders() map[fsm.PartitionID]Replica {
 	leaders := map[fsm.PartitionID]Replica{}
 	for _, h := range t {
 		for _, r := range h.Message.Replicas {
-			if other, ok := leaders[r.Partition]; r.Leads && h.Fresh() && (!ok || r.Term > other.Term) {
+			if !r.Leads || !h.Fresh() {
+				continue
+			}
+			// A deposed leader reports itself as the leader until it learns of the new term.
+			if other, ok := leaders[r.Partition]; !ok || r.Term > other.Term {
 				leaders[r.Partition] = r
 			}
 		}
@@ -55,12 +59,13 @@ func (t Table) Voters(row controller.Partition) []fsm.Replica {
 	var newest Replica
 	for _, h := range t {
 		for _, r := range h.Message.Replicas {
-			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Fresh() && len(r.Voters) > 0 &&
-				r.Config >= newest.Config {
+			reportsVoters := r.Partition == row.ID && !row.Fenced(r.Replica) && h.Fresh() && len(r.Voters) > 0
+			if reportsVoters && r.Config >= newest.Config {
 				newest = r
 			}
 		}
 	}
+
 	if len(newest.Voters) > 0 {
 		return newest.Voters
 	}
@@ -126,8 +131,8 @@ func (t Table) FullNodes() (nodes []fsm.NodeID) {
 	return nodes
 }
 
-// OutOfSpace reports whether a group's quorum depends on one of the full nodes. Its data must then
-// stop growing: a node exits when its log cannot grow, and the group could not even serve reads.
+// OutOfSpace reports whether a group's quorum depends on one of the full nodes. A node exits when its
+// log cannot grow, and without it such a group could not even serve reads. Its data must stop growing.
 func OutOfSpace(st *controller.State, voters []fsm.Replica, full []fsm.NodeID) bool {
 	anyFull := false
 	withSpace := 0

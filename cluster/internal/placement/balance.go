@@ -9,11 +9,12 @@ import (
 // balanceNew evens out the replicas that this plan adds. They have not been copied yet, so
 // reassigning them is free.
 func (p *planner) balanceNew() {
-	h := p.replicaHops(true)
+	h := p.replicaGraph(true)
 	if h == nil {
 		return
 	}
-	s := newSearch(p.count, p.rate, h.has, p.hasSpace, h)
+
+	s := newSearch(p.count, p.rate, h.receives, p.hasSpace, h)
 	for path := s.chain(); path != nil; path = s.chain() {
 		if p.moveAlong(h, path, len(path)) == 0 {
 			s.done[path[0]] = true
@@ -30,8 +31,10 @@ func (p *planner) balance() bool {
 	if p.view.Hold {
 		return true
 	}
-	h := p.replicaHops(false)
-	s := newSearch(p.count, p.rate, p.alive, p.hasSpace, h)
+
+	// Balance the counts.
+	h := p.replicaGraph(false)
+	s := newSearch(p.count, p.rate, p.usable, p.hasSpace, h)
 	for path := s.chain(); path != nil; path = s.chain() {
 		if p.moving >= MaxMoving {
 			return true
@@ -43,13 +46,19 @@ func (p *planner) balance() bool {
 	if p.waiting > 0 {
 		return true
 	}
+
+	// Balance the rates.
 	return p.exchange(&resource{
-		count: p.count, rate: p.rate, rows: p.longTerm, gives: p.alive, takes: p.hasSpace,
+		count:    p.count,
+		rate:     p.rate,
+		rowRate:  p.longTerm,
+		gives:    p.usable,
+		takes:    p.hasSpace,
 		partners: func(int) []int { return nil },
-		can:      func(a, b int) []int { return h.rows(a, b) },
+		movable:  func(a, b int) []int { return h.rows(a, b) },
 		move: func(i, a, b int) {
 			p.replace(i, a, b)
-			p.touch(i, ReasonBalance)
+			p.markChanged(i, ReasonBalance)
 		},
 	}, MaxMoving-p.moving)
 }
@@ -57,108 +66,119 @@ func (p *planner) balance() bool {
 // moveAlong moves one replica along each edge of a path, last edge first, and returns the number
 // moved: at most limit, and none if the path needs a row twice. The remainder of a truncated path
 // is a valid path for the next plan.
-func (p *planner) moveAlong(h *replicaHops, path []int, limit int) int {
+func (p *planner) moveAlong(h *replicaGraph, path []int, limit int) int {
+	// Choose all rows before moving any, so that a path that fails leaves the plan unchanged.
 	var rows []int
 	for k := len(path) - 1; k > 0 && len(rows) < limit; k-- {
 		from := path[k-1]
 		to := path[k]
-		i := p.best(h.rows(from, to), rows, to, p.longTerm, p.rate[from]-p.rate[to], func(i int) bool {
-			return p.rows[i].leader == from
-		})
+		ledBySource := func(i int) bool { return p.rows[i].leader == from } // moving it takes a transfer too
+		i := p.bestRow(h.rows(from, to), rows, to, p.longTerm, p.rate[from]-p.rate[to], ledBySource)
 		if i < 0 {
 			return 0
 		}
 		rows = append(rows, i)
 	}
+
 	for k, i := range rows {
 		to := len(path) - 1 - k
 		p.replace(i, path[to-1], path[to])
-		p.touch(i, ReasonBalance)
+		p.markChanged(i, ReasonBalance)
 	}
 	return len(rows)
 }
 
-// best returns the best row to move to a node, or -1. It skips the rows in used, prefers those
+// bestRow returns the best row to move to a node, or -1. It skips the rows in used, prefers those
 // that are not costly and then the one that best evens out the difference in rate, and breaks ties
 // deterministically.
-func (p *planner) best(rows, used []int, to int, rate []float64, difference float64, costly func(i int) bool) int {
+func (p *planner) bestRow(rows, used []int, to int, rate []float64, difference float64, costly func(i int) bool) int {
 	best := -1
-	bestCost := false
-	bestLeft := 0.0
+	bestCostly := false
+	bestRemaining := 0.0
 	for _, i := range rows {
 		if slices.Contains(used, i) {
 			continue
 		}
-		cost := costly(i)
-		left := math.Abs(difference - 2*rate[i])
-		better := left < bestLeft || left == bestLeft && best >= 0 && scatter(i, to) < scatter(best, to)
-		if best < 0 || bestCost && !cost || bestCost == cost && better {
+
+		// A move lowers one node's rate and raises the other's, so it counts twice in their difference.
+		isCostly := costly(i)
+		remaining := math.Abs(difference - 2*rate[i])
+		evener := remaining < bestRemaining ||
+			remaining == bestRemaining && best >= 0 && scatter(i, to) < scatter(best, to)
+		cheaper := bestCostly && !isCostly
+		if best < 0 || cheaper || bestCostly == isCostly && evener {
 			best = i
-			bestCost = cost
-			bestLeft = left
+			bestCostly = isCostly
+			bestRemaining = remaining
 		}
 	}
 	return best
 }
 
-// replicaHops is the graph of replica moves that keep a row as evenly spread over the zones.
-type replicaHops struct {
+// replicaGraph is the graph of replica moves that keep a row as evenly spread over the zones.
+type replicaGraph struct {
 	p         *planner
-	fresh     bool    // move only replicas that this plan adds; otherwise only those of free rows
-	has       []bool  // nodes to which this plan adds a replica
+	addedOnly bool    // move only replicas that this plan adds; otherwise only those of free rows
+	receives  []bool  // nodes to which this plan adds a replica
 	zones     []int   // zones with an unvisited node
 	unvisited [][]int // unvisited nodes, by zone
 }
 
-// replicaHops returns nil if fresh is set and this plan adds no replica.
-func (p *planner) replicaHops(fresh bool) *replicaHops {
-	h := &replicaHops{
-		p: p, fresh: fresh, has: make([]bool, len(p.nodes)), unvisited: make([][]int, slices.Max(p.zone)+1),
+// replicaGraph returns nil if addedOnly is set and this plan adds no replica.
+func (p *planner) replicaGraph(addedOnly bool) *replicaGraph {
+	h := &replicaGraph{
+		p:         p,
+		addedOnly: addedOnly,
+		receives:  make([]bool, len(p.nodes)),
+		unvisited: make([][]int, slices.Max(p.zone)+1),
 	}
-	some := false
+
+	anyAdded := false
 	for i := range p.rows {
-		for _, n := range p.rows[i].fresh {
-			h.has[n] = true
-			some = true
+		for _, n := range p.rows[i].added {
+			h.receives[n] = true
+			anyAdded = true
 		}
 	}
-	if fresh && !some {
+	if addedOnly && !anyAdded {
 		return nil
 	}
 	return h
 }
 
 // movable reports whether row i may move off node n.
-func (h *replicaHops) movable(i, n int) bool {
-	if h.fresh {
-		return slices.Contains(h.p.rows[i].fresh, n)
+func (h *replicaGraph) movable(i, n int) bool {
+	if h.addedOnly {
+		return slices.Contains(h.p.rows[i].added, n)
 	}
 	return h.p.rows[i].free()
 }
 
 // fits reports whether row i stays as evenly spread if its replica on node n moves to zone z.
-func (h *replicaHops) fits(i, n, z int) bool {
+func (h *replicaGraph) fits(i, n, z int) bool {
 	p := h.p
-	set := h.p.rows[i].set
+	set := h.p.rows[i].replicas
 	return p.zoneOverlap(set, n, z) <= p.zoneOverlap(set, n, p.zone[n])
 }
 
 // rows returns the rows that can move from node n to node m.
-func (h *replicaHops) rows(n, m int) []int {
+func (h *replicaGraph) rows(n, m int) []int {
 	var out []int
-	for _, i := range h.p.on[n] {
-		if h.movable(i, n) && !slices.Contains(h.p.rows[i].set, m) && h.fits(i, n, h.p.zone[m]) {
+	for _, i := range h.p.rowsOn[n] {
+		if h.movable(i, n) && !slices.Contains(h.p.rows[i].replicas, m) && h.fits(i, n, h.p.zone[m]) {
 			out = append(out, i)
 		}
 	}
 	return out
 }
 
-func (h *replicaHops) begin(open func(n int) bool) {
+// begin implements moveGraph.
+func (h *replicaGraph) begin(open func(n int) bool) {
 	h.zones = h.zones[:0]
 	for z := range h.unvisited {
 		h.unvisited[z] = h.unvisited[z][:0]
 	}
+
 	for n, z := range h.p.zone {
 		if !open(n) {
 			continue
@@ -170,15 +190,18 @@ func (h *replicaHops) begin(open func(n int) bool) {
 	}
 }
 
-func (h *replicaHops) from(n int, reach func(m int)) {
-	for _, i := range h.p.on[n] {
+// from implements moveGraph. A row can move to almost any node, so the graph is dense. To keep a search close
+// to linear, each node is dropped from unvisited once it is reached, and each zone once it is empty.
+func (h *replicaGraph) from(n int, reach func(m int)) {
+	for _, i := range h.p.rowsOn[n] {
 		if len(h.zones) == 0 {
 			return
 		}
 		if !h.movable(i, n) {
 			continue
 		}
-		set := h.p.rows[i].set
+
+		set := h.p.rows[i].replicas
 		h.zones = slices.DeleteFunc(h.zones, func(z int) bool {
 			if h.fits(i, n, z) {
 				h.unvisited[z] = slices.DeleteFunc(h.unvisited[z], func(m int) bool {
@@ -196,12 +219,12 @@ func (h *replicaHops) from(n int, reach func(m int)) {
 
 // resource is what exchange balances: replicas or leaderships.
 type resource struct {
-	count        []int // by node
-	rate         []float64
-	rows         []float64 // rate by row
-	gives, takes []bool
+	count        []int                // by node
+	rate         []float64            // by node
+	rowRate      []float64            // rate by row
+	gives, takes []bool               // by node: whether it may give up rows, and receive them
 	partners     func(a int) []int    // nodes with which node a may exchange; nil means all
-	can          func(a, b int) []int // rows that can move from node a to node b
+	movable      func(a, b int) []int // rows that can move from node a to node b
 	move         func(i, a, b int)
 }
 
@@ -218,6 +241,7 @@ func (p *planner) exchange(s *resource, budget int) bool {
 		if !ok {
 			break
 		}
+
 		moved = true
 		s.move(t.give, t.from, t.to)
 		budget--
@@ -236,7 +260,8 @@ type trade struct {
 	gain       float64 // reduction of the higher rate, in units of the mean partition rate
 }
 
-// bestTrade returns the best trade of the busiest node that has one.
+// bestTrade returns the best trade of the busiest node that has one. Unless swap is set, it considers
+// only moves of a single row.
 func (p *planner) bestTrade(s *resource, swap bool) (trade, bool) {
 	var order []int // by ascending rate
 	sum := 0.0
@@ -248,18 +273,23 @@ func (p *planner) bestTrade(s *resource, swap bool) (trade, bool) {
 	}
 	byRate := func(a, b int) int { return cmp.Or(cmp.Compare(s.rate[a], s.rate[b]), a-b) }
 	slices.SortFunc(order, byRate)
+
 	for _, a := range slices.Backward(order) {
-		if s.rate[a]*float64(len(order)) <= (1+Noise)*sum {
+		withinNoiseOfMean := s.rate[a]*float64(len(order)) <= (1+Noise)*sum
+		if withinNoiseOfMean {
 			break
 		}
+
 		partners := s.partners(a)
 		if partners == nil {
 			partners = order
 		} else {
 			slices.SortFunc(partners, byRate)
 		}
+
 		best := trade{take: -1}
 		for _, b := range partners[:min(len(partners), maxPartners)] {
+			// A trade gains at most half of the difference, and the remaining partners are busier still.
 			if s.rate[a]-s.rate[b] < 2*MinGain {
 				break
 			}
@@ -277,39 +307,43 @@ func (p *planner) bestTrade(s *resource, swap bool) (trade, bool) {
 	return trade{}, false
 }
 
-// trade returns the best trade between two nodes, with zero gain if none is worthwhile.
+// trade returns the best trade between the busy node a and node b, with zero gain if none is worthwhile.
 func (p *planner) trade(s *resource, a, b int, swap bool) trade {
 	best := trade{from: a, to: b, take: -1}
-	give := s.can(a, b)
+	give := s.movable(a, b)
 	var take []int
 	if swap {
-		take = s.can(b, a)
-		slices.SortFunc(take, func(x, y int) int { return cmp.Or(cmp.Compare(s.rows[x], s.rows[y]), x-y) })
+		take = s.movable(b, a)
+		slices.SortFunc(take, func(x, y int) int { return cmp.Or(cmp.Compare(s.rowRate[x], s.rowRate[y]), x-y) })
 	}
+
+	// A trade that shifts half of the difference leaves both nodes with the same rate.
 	half := (s.rate[a] - s.rate[b]) / 2
 	try := func(i, j int) {
 		back := 0.0
 		if j >= 0 {
-			back = s.rows[j]
+			back = s.rowRate[j]
 		}
-		if gain := tradeGain(s.rate[a], s.rate[b], s.rows[i], back); gain > best.gain {
+		if gain := tradeGain(s.rate[a], s.rate[b], s.rowRate[i], back); gain > best.gain {
 			best.give = i
 			best.take = j
 			best.gain = gain
 		}
 	}
+
+	// A move without a swap keeps the counts as even only if the busy node has more rows.
 	for _, i := range give {
 		if s.count[a] > s.count[b] {
 			try(i, -1)
 		}
-		// The best row to take back is next to the ideal rate, clamped to the range of rates that
-		// yield a gain.
-		r := s.rows[i]
-		low := max(r-2*half+MinGain, s.rate[b]-(s.rate[a]-r)/margin)
-		high := min(r-MinGain, r/margin)
-		k, _ := slices.BinarySearchFunc(take, min(max(r-half, low), high), func(j int, x float64) int {
-			return cmp.Compare(s.rows[j], x)
-		})
+
+		// The ideal row to take back has the given row's rate less half. Only rates from low to high pass
+		// the tests of tradeGain, so try the rows next to the closest such rate.
+		given := s.rowRate[i]
+		low := max(given-2*half+MinGain, s.rate[b]-(s.rate[a]-given)/margin)
+		high := min(given-MinGain, given/margin)
+		ideal := min(max(given-half, low), high)
+		k, _ := slices.BinarySearchFunc(take, ideal, func(j int, x float64) int { return cmp.Compare(s.rowRate[j], x) })
 		for j := max(0, k-1); j < min(len(take), k+2); j++ {
 			try(i, take[j])
 		}
@@ -320,13 +354,16 @@ func (p *planner) trade(s *resource, a, b int, swap bool) trade {
 // margin is the ratio by which a measured rate must exceed another to be higher despite noise.
 const margin = (1 + Noise) / (1 - Noise)
 
-// tradeGain returns the gain if the busy node gives one row and takes another back. It returns 0
-// if the gain is below MinGain or could be due to noise: the given row must exceed the returned
-// one by margin, and so must the giver's remaining rate exceed the taker's.
+// tradeGain returns by how much the higher of two nodes' rates falls if the busy node gives one row and
+// takes another back. It returns 0 if the gain is below MinGain or could be due to noise.
 func tradeGain(busy, quiet, give, back float64) float64 {
+	// The given row must exceed the returned one by margin, and so must the rest of the busy node's rate
+	// exceed the rest of the quiet node's.
 	if give <= margin*back || busy-give <= margin*(quiet-back) {
 		return 0
 	}
+
+	// The second term applies if the trade overshoots, and the quiet node becomes the busier one.
 	gain := min(give-back, busy-quiet-(give-back))
 	if gain < MinGain {
 		return 0

@@ -13,12 +13,12 @@ import (
 // the allowed moves. Chains are the augmenting paths of a convex cost flow (Ahuja, Magnanti and
 // Orlin, Network Flows, chapter 14).
 type search struct {
-	load  []int
+	load  []int     // by node, like the other slices; the caller updates it as it makes the moves
 	tie   []float64 // among equal loads, the node with the lowest value receives
-	gives []bool
-	takes []bool
-	depth int // maximum number of moves in a chain
-	hops  hops
+	gives []bool    // a chain may start at this node
+	takes []bool    // a chain may pass through or end at this node
+	depth int       // maximum number of moves in a chain
+	graph moveGraph
 	done  []bool // no chain starts at or passes through this node
 	via   []int  // predecessor in the search; -1 if unvisited
 
@@ -26,8 +26,8 @@ type search struct {
 	next int // next node to search at that load
 }
 
-// hops is the graph of allowed moves.
-type hops interface {
+// moveGraph is the graph of allowed moves.
+type moveGraph interface {
 	// begin starts a search among the open nodes.
 	begin(open func(n int) bool)
 	// from calls reach for every open node to which node n can move an item. It may omit nodes
@@ -35,10 +35,17 @@ type hops interface {
 	from(n int, reach func(m int))
 }
 
-func newSearch(load []int, tie []float64, gives, takes []bool, h hops) *search {
+func newSearch(load []int, tie []float64, gives, takes []bool, h moveGraph) *search {
 	n := len(load)
 	s := &search{
-		load: load, tie: tie, gives: gives, takes: takes, depth: n, hops: h, done: make([]bool, n), via: make([]int, n),
+		load:  load,
+		tie:   tie,
+		gives: gives,
+		takes: takes,
+		depth: n,
+		graph: h,
+		done:  make([]bool, n),
+		via:   make([]int, n),
 	}
 	s.restart()
 	return s
@@ -51,8 +58,8 @@ func (s *search) restart() {
 	s.next = len(s.load)
 }
 
-// chain returns a shortest chain from a most loaded node, or nil if there is none. It may be
-// called again after the moves are made, because no node reaches the load of those that are done.
+// chain returns the nodes of a shortest chain from a most loaded node, or nil if there is none. After the
+// moves are made, the next call continues the search: no node can reach the load of those that are done.
 func (s *search) chain() []int {
 	for {
 		for ; s.next < len(s.load); s.next++ {
@@ -83,6 +90,7 @@ func (s *search) lower() bool {
 			least = min(least, load)
 		}
 	}
+
 	s.top = top
 	s.next = 0
 	return top-2 >= least
@@ -96,13 +104,14 @@ func (s *search) explore(from int) []int {
 		s.via[n] = -1
 	}
 	s.via[from] = from
-	s.hops.begin(func(n int) bool { return s.takes[n] && !s.done[n] && n != from })
+	s.graph.begin(func(n int) bool { return s.takes[n] && !s.done[n] && n != from })
+
 	layer := []int{from}
 	for range s.depth {
 		var next []int
 		best := -1
 		for _, n := range layer {
-			s.hops.from(n, func(m int) {
+			s.graph.from(n, func(m int) {
 				if s.via[m] >= 0 || s.done[m] || !s.takes[m] {
 					return
 				}
@@ -116,6 +125,9 @@ func (s *search) explore(from int) []int {
 		if best >= 0 {
 			return s.path(best)
 		}
+
+		// The search has reached every node that it can. The visited nodes reach only each other, so none of
+		// them starts a chain either.
 		layer = next
 		if len(layer) == 0 {
 			for n, via := range s.via {
@@ -124,10 +136,13 @@ func (s *search) explore(from int) []int {
 			return nil
 		}
 	}
+
+	// The search stopped at the depth limit, which proves nothing about the other nodes.
 	s.done[from] = true
 	return nil
 }
 
+// emptier reports whether node a should receive an item rather than node b.
 func (s *search) emptier(a, b int) bool {
 	if s.load[a] != s.load[b] {
 		return s.load[a] < s.load[b]

@@ -46,9 +46,9 @@ const MaxControllerVoters = 5
 // With fewer than three voters it grows to three at once, because Next promotes two replicas
 // together. With three or more, it always retains a majority of the current voters.
 func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) bool) []DesiredReplica {
-	present := 0
+	present := 0 // current voters
 	eligible := 0
-	stay := 0
+	staying := 0
 	rank := make([]int, len(members))
 	voter := make([]bool, len(members))
 	for i, m := range members {
@@ -61,30 +61,38 @@ func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) 
 			eligible++
 		}
 		if !m.Leaving {
-			stay++
+			staying++
 		}
 	}
-	number := odd(min(MaxControllerVoters, stay, eligible))
+
+	// Choose the voters that the group should end up with. A smaller group whose majority is dead or
+	// leaving would lose its quorum, so in that case the group does not shrink.
+	number := odd(min(MaxControllerVoters, staying, eligible))
 	best := chooseVoters(members, rank, number)
 	if number < present && !liveMajority(best, rank) {
 		number = odd(present)
 		best = chooseVoters(members, rank, number)
 	}
-	in := slices.DeleteFunc(slices.Clone(best), func(i int) bool { return voter[i] })
-	step := 1
-	if present < minVoters {
-		step = max(1, min(number, minVoters)-present)
-	}
-	if present >= number && (present > number || len(in) > 0) {
-		if out := worst(members, rank, voter, best); out >= 0 {
+
+	// Take one step toward them: remove a voter, add one, or do both to replace one.
+	newcomers := slices.DeleteFunc(slices.Clone(best), func(i int) bool { return voter[i] })
+	tooMany := present > number
+	replacing := present == number && len(newcomers) > 0
+	if tooMany || replacing {
+		if out := voterToRemove(members, rank, voter, best); out >= 0 {
 			voter[out] = false
 		}
 	}
-	if present <= number {
-		for _, i := range in[:min(len(in), step)] {
+	if !tooMany {
+		step := 1
+		if present < minVoters {
+			step = max(1, min(number, minVoters)-present)
+		}
+		for _, i := range newcomers[:min(len(newcomers), step)] {
 			voter[i] = true
 		}
 	}
+
 	out := make([]DesiredReplica, len(members))
 	for i, m := range members {
 		out[i] = DesiredReplica{m.Replica, voter[i]}
@@ -101,10 +109,12 @@ func ControllerPreferred(members []ControllerNode, votes func(fsm.Replica) bool,
 		if m.Replica == leader && m.canLead() {
 			return ""
 		}
-		if m.canLead() && m.Alive && votes(m.Replica) && (best < 0 || seniority(m, members[best]) < 0) {
+		candidate := m.canLead() && m.Alive && votes(m.Replica)
+		if candidate && (best < 0 || seniority(m, members[best]) < 0) {
 			best = i
 		}
 	}
+
 	if best < 0 {
 		return ""
 	}
@@ -132,12 +142,13 @@ func voterRank(m ControllerNode, votes bool) int {
 	case !m.Alive:
 		return deadVoter
 	}
+
 	rank := healthy
 	if m.Unfit {
 		rank = unfit
 	}
 	if votes {
-		rank--
+		rank-- // healthyVoter or unfitVoter
 	}
 	return rank
 }
@@ -161,27 +172,39 @@ func odd(n int) int { return max(1, (n-1)/2*2+1) }
 // same reason an unfit node may be the only voter of its zone: it may just be distant.
 func chooseVoters(members []ControllerNode, rank []int, number int) []int {
 	var out []int
-	zones := map[string]int{}
+	zones := map[string]int{} // voters chosen so far, by zone
+
+	// class is the rank, except that healthy nodes are equal whether or not they vote, and that any live
+	// node counts as healthy in a zone without a voter.
 	class := func(i int) int {
 		if rank[i] <= unfit && zones[members[i].Zone] == 0 {
 			return healthy
 		}
 		return max(rank[i], healthy)
 	}
+	better := func(i, j int) bool {
+		return cmp.Or(
+			class(i)-class(j),
+			zones[members[i].Zone]-zones[members[j].Zone],
+			rank[i]-rank[j],
+			seniority(members[i], members[j]),
+		) < 0
+	}
+
 	for len(out) < number {
 		best := -1
-		for i, m := range members {
+		for i := range members {
 			if rank[i] >= noVoter || slices.Contains(out, i) {
 				continue
 			}
-			if best < 0 || cmp.Or(class(i)-class(best),
-				zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
+			if best < 0 || better(i, best) {
 				best = i
 			}
 		}
 		if best < 0 {
 			break
 		}
+
 		out = append(out, best)
 		zones[members[best].Zone]++
 	}
@@ -193,9 +216,9 @@ func seniority(a, b ControllerNode) int {
 	return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Replica.Node, b.Replica.Node))
 }
 
-// worst returns the voter to remove, or -1 if all are in best. It prefers a dead one, which raises
+// voterToRemove returns the voter to remove, or -1 if all are in best. It prefers a dead one, which raises
 // the quorum without contributing to it, then the worst rank, then the newest member.
-func worst(members []ControllerNode, rank []int, voter []bool, best []int) int {
+func voterToRemove(members []ControllerNode, rank []int, voter []bool, best []int) int {
 	out := -1
 	for i, m := range members {
 		if !voter[i] || slices.Contains(best, i) {

@@ -7,6 +7,19 @@
 // [DesiredControllerMembers] chooses the voters of the controller group, and [Splits] the
 // partitions to split. No plan is stored, so a crash at any point loses nothing.
 //
+// # Terms
+//
+// The partition table has one row per partition. A row holds the partition's slots, its target (the
+// replicas that it should have) and its preferred leader. A node is usable if it is neither dead nor
+// leaving.
+//
+// # Example: a node fails
+//
+// A partition has voters on the nodes a, b and c, and c stays down long enough to count as dead.
+// Plan changes the row's target to a, b and d. The partition's leader sees the new row, and
+// successive calls of Next have it add d as a non-voter, wait until d has caught up, remove c, and
+// promote d.
+//
 // # Priorities
 //
 // Plan pursues five goals, each only as far as it does not harm the earlier ones:

@@ -13,8 +13,10 @@ func (p *planner) placeLeaders(moving bool) {
 	for i := range p.rows {
 		p.chooseLeader(i)
 	}
-	h := &leaderHops{p: p}
-	s := newSearch(p.leads, p.leadRate, p.takes, p.takes, h)
+
+	// Balance the counts.
+	h := &leaderGraph{p: p}
+	s := newSearch(p.leads, p.leadRate, p.eligible, p.eligible, h)
 	if moving {
 		s.depth = 1
 	}
@@ -23,11 +25,21 @@ func (p *planner) placeLeaders(moving bool) {
 			s.done[path[0]] = true
 		}
 	}
+
+	// Balance the rates.
 	h.freeOnly = moving
 	p.exchange(&resource{
-		count: p.leads, rate: p.leadRate, rows: p.recent, gives: p.takes, takes: p.takes,
-		partners: h.partners, can: h.rows,
-		move: func(i, _, b int) { p.setLeader(i, b); p.rows[i].rated = true },
+		count:    p.leads,
+		rate:     p.leadRate,
+		rowRate:  p.recent,
+		gives:    p.eligible,
+		takes:    p.eligible,
+		partners: h.partners,
+		movable:  h.rows,
+		move: func(i, _, b int) {
+			p.setLeader(i, b)
+			p.rows[i].movedForRate = true
+		},
 	}, MaxMoving)
 }
 
@@ -38,23 +50,30 @@ func (p *planner) chooseLeader(i int) {
 	if r.fixed {
 		return
 	}
-	keeps := slices.Contains(r.set, r.leader)
-	if len(r.set) < minVoters {
+
+	// A row with one or two replicas has a single voter, which is its leader.
+	if len(r.replicas) < minVoters {
 		if n := p.soleVoter(i); n != r.leader {
 			p.setLeader(i, n)
 		}
 		return
 	}
-	stays := r.moving && r.reason == ""
-	if keeps && (p.unfit(r.leader) == 0 || stays && !p.nodes[r.leader].Dead) {
+
+	// A new leader would restart the copy of a moving row, so that row changes only a dead leader.
+	hasLeader := slices.Contains(r.replicas, r.leader)
+	copying := r.keepsMoving()
+	if hasLeader && (p.unfitness(r.leader) == 0 || copying && !p.nodes[r.leader].Dead) {
 		return
 	}
+
+	// Take the node with the best rank. Among equals the current leader stays, and otherwise the node
+	// that leads least wins.
 	best := -1
-	if keeps {
+	if hasLeader {
 		best = r.leader
 	}
-	for _, n := range r.set {
-		if stays && !p.votes(i, n) {
+	for _, n := range r.replicas {
+		if copying && !p.votesInTable(i, n) {
 			continue
 		}
 		if best < 0 || p.leaderRank(i, n) < p.leaderRank(i, best) ||
@@ -63,15 +82,16 @@ func (p *planner) chooseLeader(i int) {
 		}
 	}
 	if best < 0 {
-		best = r.set[0]
+		best = r.replicas[0]
 	}
+
 	if best != r.leader {
 		p.setLeader(i, best)
 	}
 }
 
-// unfit ranks a node for leadership: 0 eligible, 1 barred, 2 leaving, 3 dead.
-func (p *planner) unfit(n int) int {
+// unfitness ranks a node for leadership: 0 eligible, 1 barred, 2 leaving, 3 dead.
+func (p *planner) unfitness(n int) int {
 	switch node := &p.nodes[n]; {
 	case node.Dead:
 		return 3
@@ -86,8 +106,8 @@ func (p *planner) unfit(n int) int {
 // leaderRank ranks node n as the leader of row i, lowest first: by eligibility, then by whether it
 // already has the data.
 func (p *planner) leaderRank(i, n int) int {
-	rank := 2 * p.unfit(n)
-	if slices.Contains(p.rows[i].fresh, n) {
+	rank := 2 * p.unfitness(n)
+	if slices.Contains(p.rows[i].added, n) {
 		rank++
 	}
 	return rank
@@ -105,11 +125,18 @@ func (p *planner) leadsLess(a, b int) bool {
 // unless the row is changing and that node is dead or leaving.
 func (p *planner) soleVoter(i int) int {
 	r := &p.rows[i]
+
+	// A rank is a binary number with one bit per drawback, the worst first. The lowest rank wins.
 	rank := func(n int) int {
+		drawbacks := []bool{
+			r.reason != "" && !p.usable[n], // dead or leaving, in a row that changes anyway
+			!p.votesInTable(i, n),          // not the current voter
+			slices.Contains(r.added, n),    // has no data yet
+			p.unfitness(n) > 0,
+			n != r.leader,
+		}
 		rank := 0
-		for _, bad := range []bool{
-			r.reason != "" && !p.alive[n], !p.votes(i, n), slices.Contains(r.fresh, n), p.unfit(n) > 0, n != r.leader,
-		} {
+		for _, bad := range drawbacks {
 			rank *= 2
 			if bad {
 				rank++
@@ -117,8 +144,9 @@ func (p *planner) soleVoter(i int) int {
 		}
 		return rank
 	}
-	best := r.set[0]
-	for _, n := range r.set[1:] {
+
+	best := r.replicas[0]
+	for _, n := range r.replicas[1:] {
 		if rank(n) < rank(best) || rank(n) == rank(best) && p.leadsLess(n, best) {
 			best = n
 		}
@@ -128,49 +156,50 @@ func (p *planner) soleVoter(i int) int {
 
 // transferAlong transfers one leadership along each edge of a path. It does nothing and returns
 // false if the path needs a row twice.
-func (p *planner) transferAlong(h *leaderHops, path []int) bool {
+func (p *planner) transferAlong(h *leaderGraph, path []int) bool {
 	var rows []int
-	for k, n := range path[1:] {
-		i := p.best(h.rows(path[k], n), rows, n, p.recent, p.leadRate[path[k]]-p.leadRate[n], func(i int) bool {
-			return slices.Contains(p.rows[i].fresh, n)
-		})
+	for k, to := range path[1:] {
+		from := path[k]
+		lacksData := func(i int) bool { return slices.Contains(p.rows[i].added, to) }
+		i := p.bestRow(h.rows(from, to), rows, to, p.recent, p.leadRate[from]-p.leadRate[to], lacksData)
 		if i < 0 {
 			return false
 		}
 		rows = append(rows, i)
 	}
+
 	for k, i := range rows {
 		p.setLeader(i, path[k+1])
 	}
 	return true
 }
 
-// leaderHops is the graph of leadership transfers within rows of several voters.
-type leaderHops struct {
+// leaderGraph is the graph of leadership transfers within rows of several voters.
+type leaderGraph struct {
 	p        *planner
 	freeOnly bool // exclude rows whose replicas this plan changes
 }
 
 // movable reports whether a row's leadership may move.
-func (h *leaderHops) movable(r *row) bool { return r.settled() && (!h.freeOnly || r.free()) }
+func (h *leaderGraph) movable(r *row) bool { return r.transferable() && (!h.freeOnly || r.free()) }
 
 // rows returns the rows whose leadership can move from node n to node m.
-func (h *leaderHops) rows(n, m int) []int {
+func (h *leaderGraph) rows(n, m int) []int {
 	var out []int
-	for _, i := range h.p.led[n] {
-		if r := &h.p.rows[i]; h.movable(r) && slices.Contains(r.set, m) {
+	for _, i := range h.p.rowsLed[n] {
+		if r := &h.p.rows[i]; h.movable(r) && slices.Contains(r.replicas, m) {
 			out = append(out, i)
 		}
 	}
 	return out
 }
 
-func (h *leaderHops) begin(func(int) bool) {}
+func (h *leaderGraph) begin(func(int) bool) {}
 
-func (h *leaderHops) from(n int, reach func(m int)) {
-	for _, i := range h.p.led[n] {
+func (h *leaderGraph) from(n int, reach func(m int)) {
+	for _, i := range h.p.rowsLed[n] {
 		if r := &h.p.rows[i]; h.movable(r) {
-			for _, m := range r.set {
+			for _, m := range r.replicas {
 				reach(m)
 			}
 		}
@@ -178,10 +207,10 @@ func (h *leaderHops) from(n int, reach func(m int)) {
 }
 
 // partners returns the nodes to which node a can transfer a leadership.
-func (h *leaderHops) partners(a int) []int {
-	out := []int{}
+func (h *leaderGraph) partners(a int) []int {
+	out := []int{} // not nil, which would mean all nodes
 	h.from(a, func(m int) {
-		if m != a && h.p.takes[m] {
+		if m != a && h.p.eligible[m] {
 			out = append(out, m)
 		}
 	})

@@ -57,10 +57,10 @@ func (m Member) mayVote() bool { return m.Alive && (m.CaughtUp || m.KeepsPace) }
 type Group struct {
 	Self        fsm.Replica
 	Members     []Member // the configuration, including Self, which is alive and caught up
-	ConfigIndex uint64
-	Committed   bool // the configuration's entry is committed
+	ConfigIndex uint64   // log index of the configuration's entry
+	Committed   bool     // that entry is committed
 	Desired     []DesiredReplica
-	Preferred   fsm.NodeID
+	Preferred   fsm.NodeID // the node that should lead, or ""
 	// KeepLiveVoters retains live voters while a desired voter is not alive. It is false for the
 	// controller group, because a decommissioned node stops whether or not the group has removed
 	// it.
@@ -87,6 +87,7 @@ type Group struct {
 //     transfers leadership first.
 //  6. Transfer leadership to the preferred node once it is stable.
 func Next(g Group) Step {
+	// Rule 1.
 	if !g.Committed {
 		return Step{Reason: "the last change is not committed yet"}
 	}
@@ -95,6 +96,8 @@ func Next(g Group) Step {
 			return Step{Reason: "a live voter has not received the last change"}
 		}
 	}
+
+	// Rules 2 to 6. A rule that returns true decides the step, even if the step is to wait.
 	for _, decide := range []func(Group) (Step, bool){removeDead, yieldToSuccessor, add, promote, removeExtra, prefer} {
 		if s, ok := decide(g); ok {
 			return s
@@ -103,6 +106,7 @@ func Next(g Group) Step {
 	return Step{Reason: "the configuration is as desired"}
 }
 
+// desired returns the entry of r in the desired configuration. Without one, Voter is false.
 func (g Group) desired(r fsm.Replica) (DesiredReplica, bool) {
 	for _, w := range g.Desired {
 		if w.Replica == r {
@@ -119,6 +123,12 @@ func (g Group) member(r fsm.Replica) (Member, bool) {
 		}
 	}
 	return Member{}, false
+}
+
+// canTakeOver reports whether leadership can be transferred to m, and m will remain a voter.
+func (g Group) canTakeOver(m Member) bool {
+	w, _ := g.desired(m.Replica)
+	return w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self
 }
 
 // quorumWithout reports whether the live voters other than r are a majority of
@@ -147,14 +157,24 @@ func (g Group) desiredVoterDown() bool {
 	return false
 }
 
+// removeDead is rule 2 of Next.
 func removeDead(g Group) (Step, bool) {
 	for _, m := range g.Members {
-		if _, desired := g.desired(m.Replica); desired || m.Replica == g.Self || m.Alive && !g.superseded(m.Replica) {
+		_, desired := g.desired(m.Replica)
+		superseded := g.superseded(m.Replica)
+		dead := !m.Alive || superseded
+		if desired || m.Replica == g.Self || !dead {
 			continue
 		}
-		if g.KeepLiveVoters && m.Voter && !m.Leaving && !g.superseded(m.Replica) && g.awaitingReplacement() {
+
+		// Three voters have the same quorum as two. Removing the dead one early gains nothing, and if it
+		// returned with its data, it could stand in for a second failure.
+		mayReturn := !m.Leaving && !superseded
+		if g.KeepLiveVoters && m.Voter && mayReturn && g.awaitingReplacement() {
 			continue
 		}
+
+		// The removal must be committed by a majority of the remaining voters.
 		if !m.Voter || g.quorumWithout(m.Replica) {
 			return Step{Remove, m.Replica, "it is dead and no longer desired"}, true
 		}
@@ -175,10 +195,12 @@ func (g Group) awaitingReplacement() bool {
 			}
 		}
 	}
-	return voters%2 == 1 && dead == 1 && slices.ContainsFunc(g.Desired, func(w DesiredReplica) bool {
+
+	catchingUp := func(w DesiredReplica) bool {
 		m, _ := g.member(w.Replica)
 		return w.Voter && !m.Voter && !m.mayVote()
-	})
+	}
+	return voters%2 == 1 && dead == 1 && slices.ContainsFunc(g.Desired, catchingUp)
 }
 
 // superseded reports whether a later incarnation of r is desired. If so, the data of r is gone,
@@ -192,13 +214,14 @@ func (g Group) superseded(r fsm.Replica) bool {
 	return false
 }
 
-// yieldToSuccessor transfers leadership if a later incarnation of the leader is desired.
+// yieldToSuccessor transfers leadership if a later incarnation of the leader is desired (rule 2).
 func yieldToSuccessor(g Group) (Step, bool) {
 	if _, desired := g.desired(g.Self); desired || !g.superseded(g.Self) {
 		return Step{}, false
 	}
+
 	for _, m := range g.Members {
-		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
+		if g.canTakeOver(m) {
 			return Step{
 				Transfer, m.Replica, "a new replica on the leader's node is waiting for the leader's removal",
 			}, true
@@ -207,6 +230,7 @@ func yieldToSuccessor(g Group) (Step, bool) {
 	return Step{}, false
 }
 
+// add is rule 3 of Next.
 func add(g Group) (Step, bool) {
 	for _, w := range g.Desired {
 		if _, ok := g.member(w.Replica); !ok {
@@ -216,9 +240,10 @@ func add(g Group) (Step, bool) {
 	return Step{}, false
 }
 
+// promote is rule 4 of Next.
 func promote(g Group) (Step, bool) {
 	voters := 0
-	var ready, late []Member
+	var ready, late []Member // the non-voters that should vote, by whether they have caught up
 	for _, m := range g.Members {
 		w, _ := g.desired(m.Replica)
 		switch {
@@ -230,23 +255,31 @@ func promote(g Group) (Step, bool) {
 			late = append(late, m)
 		}
 	}
+
 	switch {
 	case len(ready) == 0 && len(late) == 0:
 		return Step{}, false
 	case len(ready) == 0:
 		return Step{Reason: "a desired voter has not caught up"}, true
-	case voters%2 == 1 && len(late) > 0 && len(ready) == 1 && voters < 3:
+	case voters == 1 && len(ready) == 1 && len(late) > 0:
+		// Two voters need each other for a quorum, so they fail more easily than one. The group would stay
+		// that way until the late replica has caught up.
 		return Step{Reason: "two new replicas must be promoted together and one has not caught up"}, true
 	}
+
+	// Going from three voters to four raises the quorum to three. If one of them is dead, every quorum
+	// would need the new voter, so a dead voter that is due to be demoted goes first.
 	if s, ok := g.shrink(true, false); ok && s.Action == Demote && voters%2 == 1 {
 		return s, true
 	}
 	return Step{Promote, ready[0].Replica, "it has caught up"}, true
 }
 
+// removeExtra is rule 5 of Next.
 func removeExtra(g Group) (Step, bool) {
 	self, ok := g.desired(g.Self)
-	leads := ok && self.Voter
+	staysVoter := ok && self.Voter
+
 	// Demote dead voters first, then remove members, then demote live voters. A member that is
 	// being removed may be about to stop, so the quorum must not come to depend on it.
 	if s, ok := g.shrink(true, false); ok {
@@ -255,21 +288,27 @@ func removeExtra(g Group) (Step, bool) {
 	if s, ok := g.shrink(false, true); ok {
 		return s, true
 	}
-	if !leads {
+	if !staysVoter {
 		return g.transferAway(), true
 	}
 	return g.shrink(true, true)
 }
 
-// shrink returns the step that removes the first member that is no longer desired or, if demoted
+// shrink returns the step that removes the first member that is no longer desired or, if demote
 // is set, demotes the first voter that is desired as a non-voter. It skips live members unless
-// live is set, and returns false if there is no such member.
-func (g Group) shrink(demoted, live bool) (Step, bool) {
+// includeLive is set, and returns false if there is no such member.
+func (g Group) shrink(demote, includeLive bool) (Step, bool) {
 	for _, m := range g.Members {
 		w, desired := g.desired(m.Replica)
-		switch {
-		case desired != demoted || m.Replica == g.Self || desired && (w.Voter || !m.Voter) || m.Alive && !live:
+		due := !desired
+		if demote {
+			due = desired && m.Voter && !w.Voter
+		}
+		if !due || m.Replica == g.Self || m.Alive && !includeLive {
 			continue
+		}
+
+		switch {
 		case m.Voter && !g.quorumWithout(m.Replica):
 			return Step{Reason: "a voter cannot leave unless the others have a live majority"}, true
 		case g.KeepLiveVoters && m.Voter && m.Alive && g.desiredVoterDown():
@@ -288,19 +327,19 @@ func (g Group) transferAway() Step {
 	best := fsm.Replica{}
 	found := false
 	for _, m := range g.Members {
-		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
-			if !found || m.Replica.Node == g.Preferred {
-				best = m.Replica
-				found = true
-			}
+		if g.canTakeOver(m) && (!found || m.Replica.Node == g.Preferred) {
+			best = m.Replica
+			found = true
 		}
 	}
+
 	if !found {
 		return Step{Reason: "the leader must step down but no voter can take over yet"}
 	}
 	return Step{Transfer, best, "the leader is no longer a desired voter"}
 }
 
+// prefer is rule 6 of Next.
 func prefer(g Group) (Step, bool) {
 	if g.Self.Node == g.Preferred {
 		return Step{}, false

@@ -133,9 +133,11 @@ func RowSize(replicas, members int) int {
 // Planning for 1,000 nodes and 4,096 partitions takes milliseconds.
 func Plan(v View) []Change {
 	p := newPlanner(v)
-	if p.want == 0 {
+	if p.rowSize == 0 {
 		return nil
 	}
+
+	// The steps share one budget of moves, so the more urgent ones come first.
 	for i := range p.rows {
 		p.repair(i)
 	}
@@ -145,138 +147,167 @@ func Plan(v View) []Change {
 	p.balanceNew()
 	p.trim()
 	p.spread()
-	p.placeLeaders(p.balance())
+	moving := p.balance()
+
+	p.placeLeaders(moving)
 	return p.changes()
 }
 
-// planner refers to nodes by their index in id order, and to rows by partition.
+// planner is a working copy of the partition table, which each step of Plan edits. It refers to nodes
+// by their index in id order (n and m, or a and b), and to rows by partition (i and j).
 //
 // Invariants:
 //
-//  1. count, rate and on agree with the rows' sets. leads, leadRate and led agree
+//  1. count, rate and rowsOn agree with the rows' replicas. leads, leadRate and rowsLed agree
 //     with their leaders, apart from BusyPenalty.
-//  2. A row's set has no duplicates.
+//  2. A row has at most one replica on a node.
 //  3. A fixed row never changes.
 type planner struct {
-	view     View
-	nodes    []Node
-	zone     []int     // by node
-	zones    []int     // the zones with a usable node
-	alive    []bool    // usable: neither dead nor leaving
-	takes    []bool    // usable and not barred; every usable node if all are barred
-	hasSpace []bool    // takes and not full, so it can receive replicas
-	busy     []float64 // CPU use relative to the mean; 0 if unknown
-	rows     []row
-	want     int // replicas per row
+	view    View
+	nodes   []Node
+	rows    []row
+	rowSize int // replicas per row
+
+	zone        []int     // by node
+	zones       []int     // the zones with a usable node
+	usable      []bool    // by node: neither dead nor leaving
+	eligible    []bool    // by node: usable and not barred; every usable node if all are barred
+	hasSpace    []bool    // by node: eligible and not full, so it can receive replicas
+	relativeCPU []float64 // by node: CPU use relative to the mean; 0 if unknown
 
 	recent   []float64 // Rate by row, relative to the mean
 	longTerm []float64 // LongTermRate by row, relative to the mean
 
-	count []int     // replicas by node
-	rate  []float64 // long-term rate by node
-	on    [][]int   // rows by node
+	count  []int     // replicas by node
+	rate   []float64 // long-term rate by node
+	rowsOn [][]int   // rows by node
 
 	leads    []int     // preferred leaderships by node
 	leadRate []float64 // their rate, plus the penalty of a busy node
-	led      [][]int
+	rowsLed  [][]int   // their rows
 
 	waiting int // rows that were moving before this plan
 	moving  int // waiting, plus the rows whose replicas this plan changes
 }
 
-// row is one partition.
+// row is the planner's working copy of one partition's row.
 type row struct {
-	set    []int // nodes with a replica
-	fresh  []int // subset that this plan added
-	gone   int   // replicas on nodes that are no longer members
-	leader int   // preferred node, or -1
-	fixed  bool  // lost or splitting, so it never changes
-	moving bool
-	reason string // why this plan changed its replicas; empty if it did not
-	rated  bool   // this plan moved its leadership by rate
+	replicas     []int  // nodes with a replica
+	added        []int  // subset that this plan added
+	gone         int    // replicas on nodes that are no longer members
+	leader       int    // preferred node, or -1
+	fixed        bool   // lost or splitting, so it never changes
+	moving       bool   // see View.Moving
+	reason       string // why this plan changed its replicas; empty if it did not
+	movedForRate bool   // this plan moved its leadership by rate
 }
 
 // free reports whether a row's replicas may move for leave, zones or balance.
 func (r *row) free() bool { return !r.fixed && !r.moving && r.reason == "" }
 
-// settled reports whether a row's leadership may move for balance.
-func (r *row) settled() bool {
-	return !r.fixed && (!r.moving || r.reason != "") && len(r.set) >= minVoters
+// transferable reports whether a row's leadership may move for balance.
+func (r *row) transferable() bool {
+	return !r.fixed && !r.keepsMoving() && len(r.replicas) >= minVoters
 }
+
+// keepsMoving reports whether a row is in a move from an earlier plan, which this plan does not change.
+func (r *row) keepsMoving() bool { return r.moving && r.reason == "" }
 
 func newPlanner(v View) *planner {
 	p := &planner{view: v, nodes: slices.Clone(v.Nodes)}
 	slices.SortFunc(p.nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
+
 	n := len(p.nodes)
 	p.count = make([]int, n)
 	p.rate = make([]float64, n)
 	p.leads = make([]int, n)
 	p.leadRate = make([]float64, n)
+
 	p.readNodes()
 	p.readRows()
 	return p
 }
 
+// readNodes derives the nodes' zones and states, and the desired size of a row.
 func (p *planner) readNodes() {
 	n := len(p.nodes)
 	p.zone = make([]int, n)
-	p.alive = make([]bool, n)
-	p.takes = make([]bool, n)
-	p.busy = make([]float64, n)
-	names := map[string]int{}
-	stay := 0
-	takers := 0
-	cpu := 0.0
-	known := 0
-	named := slices.ContainsFunc(p.nodes, func(n Node) bool { return n.Zone != "" })
+	p.usable = make([]bool, n)
+	p.eligible = make([]bool, n)
+	p.relativeCPU = make([]float64, n)
+
+	staying := 0
 	for i, node := range p.nodes {
-		zone := node.Zone
-		if zone == "" && named {
-			zone = " " + string(node.ID)
-		}
-		if _, ok := names[zone]; !ok {
-			names[zone] = len(names)
-		}
-		p.zone[i] = names[zone]
 		if !node.Leaving {
-			stay++
+			staying++
 		}
-		p.alive[i] = !node.Dead && !node.Leaving
-		p.takes[i] = p.alive[i] && !node.Barred
-		if p.takes[i] {
-			takers++
-		}
-		if p.alive[i] && !slices.Contains(p.zones, p.zone[i]) {
-			p.zones = append(p.zones, p.zone[i])
-		}
-		if node.CPU > 0 && p.alive[i] {
-			cpu += node.CPU
-			known++
-		}
+		p.usable[i] = !node.Dead && !node.Leaving
+		p.eligible[i] = p.usable[i] && !node.Barred
 	}
-	p.want = RowSize(p.view.Replicas, stay)
-	if takers == 0 {
-		copy(p.takes, p.alive)
+	p.rowSize = RowSize(p.view.Replicas, staying)
+
+	// Every row needs a leader, so if all usable nodes are barred, none is.
+	if !slices.Contains(p.eligible, true) {
+		copy(p.eligible, p.usable)
 	}
-	p.hasSpace = slices.Clone(p.takes)
+	p.hasSpace = slices.Clone(p.eligible)
 	for i, node := range p.nodes {
 		p.hasSpace[i] = p.hasSpace[i] && !node.Full
 	}
+
+	p.readZones()
+	p.readCPU()
+}
+
+// readZones numbers the zones, and lists those with a usable node.
+func (p *planner) readZones() {
+	numbers := map[string]int{}
+	anyNamed := slices.ContainsFunc(p.nodes, func(n Node) bool { return n.Zone != "" })
 	for i, node := range p.nodes {
-		if cpu > 0 && p.alive[i] {
-			p.busy[i] = node.CPU * float64(known) / cpu
+		zone := node.Zone
+		if zone == "" && anyNamed {
+			zone = " " + string(node.ID) // a zone of its own; see Node.Zone
+		}
+		if _, ok := numbers[zone]; !ok {
+			numbers[zone] = len(numbers)
+		}
+
+		p.zone[i] = numbers[zone]
+		if p.usable[i] && !slices.Contains(p.zones, p.zone[i]) {
+			p.zones = append(p.zones, p.zone[i])
 		}
 	}
 }
 
+// readCPU relates each usable node's CPU use to the mean of those that report one.
+func (p *planner) readCPU() {
+	total := 0.0
+	known := 0
+	for i, node := range p.nodes {
+		if node.CPU > 0 && p.usable[i] {
+			total += node.CPU
+			known++
+		}
+	}
+
+	for i, node := range p.nodes {
+		if total > 0 && p.usable[i] {
+			p.relativeCPU[i] = node.CPU * float64(known) / total
+		}
+	}
+}
+
+// readRows copies the table into rows, and establishes invariant 1.
 func (p *planner) readRows() {
 	number := make(map[fsm.NodeID]int, len(p.nodes))
 	for i, node := range p.nodes {
 		number[node.ID] = i
 	}
-	p.recent = p.relative(p.view.Rate)
-	p.longTerm = p.relative(p.view.LongTermRate)
-	buf := make([]int, 0, (p.want+2)*len(p.view.Table))
+	p.recent = p.relativeRates(p.view.Rate)
+	p.longTerm = p.relativeRates(p.view.LongTermRate)
+
+	// The rows' lists share one allocation. Each is clipped, so that appending to it cannot overwrite the next.
+	buf := make([]int, 0, (p.rowSize+2)*len(p.view.Table))
 	p.rows = make([]row, len(p.view.Table))
 	for i := range p.view.Table {
 		part := &p.view.Table[i]
@@ -287,6 +318,7 @@ func (p *planner) readRows() {
 		if r.moving {
 			p.waiting++
 		}
+
 		from := len(buf)
 		for _, t := range part.Target {
 			n, ok := number[t.Replica.Node]
@@ -301,20 +333,22 @@ func (p *planner) readRows() {
 				p.leads[n]++
 			}
 		}
-		r.set = slices.Clip(buf[from:])
+		r.replicas = slices.Clip(buf[from:])
 	}
 	p.moving = p.waiting
-	p.on = lists(p.count)
-	p.led = lists(p.leads)
+
+	// The counts are known now, so the lists by node can be allocated and filled.
+	p.rowsOn = lists(p.count)
+	p.rowsLed = lists(p.leads)
 	for i := range p.rows {
 		r := &p.rows[i]
-		for _, n := range r.set {
+		for _, n := range r.replicas {
 			p.rate[n] += p.longTerm[i]
-			p.on[n] = append(p.on[n], i)
+			p.rowsOn[n] = append(p.rowsOn[n], i)
 		}
 		if n := r.leader; n >= 0 {
 			p.leadRate[n] += p.recent[i]
-			p.led[n] = append(p.led[n], i)
+			p.rowsLed[n] = append(p.rowsLed[n], i)
 		}
 	}
 	p.penalizeBusy()
@@ -329,6 +363,7 @@ func (p *planner) penalizeBusy() {
 	for _, rate := range p.recent {
 		sum += rate
 	}
+
 	for n, node := range p.nodes {
 		if node.Busy {
 			p.leads[n] += int(math.Round(BusyPenalty * float64(len(p.rows)) / float64(len(p.nodes))))
@@ -345,6 +380,7 @@ func lists(count []int) [][]int {
 	for _, n := range count {
 		sum += n + more
 	}
+
 	buf := make([]int, sum)
 	out := make([][]int, len(count))
 	for i, n := range count {
@@ -354,9 +390,9 @@ func lists(count []int) [][]int {
 	return out
 }
 
-// relative returns the partitions' rates relative to their mean. Unknown rates are 0. What the mean
-// lacks of QuietRate is distributed by slots, which predict the load to come.
-func (p *planner) relative(rate []float64) []float64 {
+// relativeRates returns the partitions' rates relative to their mean. A rate that is unknown or out of range
+// counts as 0.
+func (p *planner) relativeRates(rate []float64) []float64 {
 	out := make([]float64, len(p.view.Table))
 	sum := 0.0
 	slots := 0
@@ -367,6 +403,9 @@ func (p *planner) relative(rate []float64) []float64 {
 			sum += out[i]
 		}
 	}
+
+	// The rates of a nearly idle cluster are mostly chance, and a partition's slots predict its load
+	// better. What the mean lacks of QuietRate is therefore distributed by slots.
 	n := float64(len(out))
 	lacking := max(0, QuietRate*n-sum)
 	for i := range out {
@@ -378,31 +417,31 @@ func (p *planner) relative(rate []float64) []float64 {
 
 // add puts a replica of row i on node n.
 func (p *planner) add(i, n int) {
-	p.rows[i].set = append(p.rows[i].set, n)
+	p.rows[i].replicas = append(p.rows[i].replicas, n)
 	p.count[n]++
 	p.rate[n] += p.longTerm[i]
-	p.on[n] = append(p.on[n], i)
+	p.rowsOn[n] = append(p.rowsOn[n], i)
 }
 
 // drop removes the replica of row i from node n.
 func (p *planner) drop(i, n int) {
 	r := &p.rows[i]
-	r.set = without(r.set, n)
-	r.fresh = without(r.fresh, n)
+	r.replicas = without(r.replicas, n)
+	r.added = without(r.added, n)
 	p.count[n]--
 	p.rate[n] -= p.longTerm[i]
-	p.on[n] = without(p.on[n], i)
+	p.rowsOn[n] = without(p.rowsOn[n], i)
 }
 
 // replace moves the replica of row i from node n to node m.
 func (p *planner) replace(i, n, m int) {
 	p.drop(i, n)
 	p.add(i, m)
-	p.rows[i].fresh = append(p.rows[i].fresh, m)
+	p.rows[i].added = append(p.rows[i].added, m)
 }
 
-// touch records why this plan changed the replicas of row i.
-func (p *planner) touch(i int, reason string) {
+// markChanged records why this plan changed the replicas of row i.
+func (p *planner) markChanged(i int, reason string) {
 	r := &p.rows[i]
 	if r.reason != "" {
 		return
@@ -419,12 +458,12 @@ func (p *planner) setLeader(i, n int) {
 	if old := r.leader; old >= 0 {
 		p.leads[old]--
 		p.leadRate[old] -= p.recent[i]
-		p.led[old] = without(p.led[old], i)
+		p.rowsLed[old] = without(p.rowsLed[old], i)
 	}
 	r.leader = n
 	p.leads[n]++
 	p.leadRate[n] += p.recent[i]
-	p.led[n] = append(p.led[n], i)
+	p.rowsLed[n] = append(p.rowsLed[n], i)
 }
 
 // without removes x from list in place, if present.
@@ -435,8 +474,8 @@ func without(list []int, x int) []int {
 	return list
 }
 
-// votes reports whether node n is a voter of row i in the table.
-func (p *planner) votes(i, n int) bool {
+// votesInTable reports whether node n is a voter of row i in the table.
+func (p *planner) votesInTable(i, n int) bool {
 	return slices.ContainsFunc(p.view.Table[i].Target, func(t controller.TargetReplica) bool {
 		return t.Voter && t.Replica.Node == p.nodes[n].ID
 	})
@@ -451,22 +490,26 @@ func (p *planner) changes() []Change {
 		if r.fixed {
 			continue
 		}
-		members := p.matchesTable(i)
-		if members && part.Preferred == p.nodes[r.leader].ID {
+		sameReplicas := p.matchesTable(i)
+		if sameReplicas && part.Preferred == p.nodes[r.leader].ID {
 			continue
 		}
+
 		c := Change{Reason: r.reason}
 		c.Partition = part.ID
 		c.Epoch = part.Epoch
 		c.Preferred = p.nodes[r.leader].ID
-		slices.Sort(r.set)
-		for _, n := range r.set {
-			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.voter(i, n)})
+		slices.Sort(r.replicas)
+		for _, n := range r.replicas {
+			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.shouldVote(i, n)})
 		}
+
+		// Without a reason, no replica was added or dropped. What differs is then either which replicas
+		// vote, or only the preferred leader.
 		if c.Reason == "" {
 			c.Reason = ReasonJoin
-			if members {
-				c.Reason = p.leaderReason(part.Preferred, r.rated)
+			if sameReplicas {
+				c.Reason = p.leaderReason(part.Preferred, r.movedForRate)
 			}
 		}
 		out = append(out, c)
@@ -474,27 +517,27 @@ func (p *planner) changes() []Change {
 	return out
 }
 
-// voter reports whether the replica of row i on node n should vote.
-func (p *planner) voter(i, n int) bool {
+// shouldVote reports whether the replica of row i on node n should vote.
+func (p *planner) shouldVote(i, n int) bool {
 	r := &p.rows[i]
-	if r.moving && r.reason == "" {
-		return p.votes(i, n)
+	if r.keepsMoving() {
+		return p.votesInTable(i, n)
 	}
-	return len(r.set) >= minVoters || n == r.leader
+	return len(r.replicas) >= minVoters || n == r.leader
 }
 
 // matchesTable reports whether row i has the same replicas and voters as in the table.
 func (p *planner) matchesTable(i int) bool {
 	r := &p.rows[i]
 	target := p.view.Table[i].Target
-	if len(r.set) != len(target) {
+	if len(r.replicas) != len(target) {
 		return false
 	}
-	for _, n := range r.set {
-		voter := p.voter(i, n)
-		if !slices.ContainsFunc(target, func(t controller.TargetReplica) bool {
-			return t.Voter == voter && t.Replica.Node == p.nodes[n].ID
-		}) {
+
+	for _, n := range r.replicas {
+		voter := p.shouldVote(i, n)
+		matches := func(t controller.TargetReplica) bool { return t.Voter == voter && t.Replica.Node == p.nodes[n].ID }
+		if !slices.ContainsFunc(target, matches) {
 			return false
 		}
 	}
@@ -502,14 +545,14 @@ func (p *planner) matchesTable(i int) bool {
 }
 
 // leaderReason returns the reason for replacing a row's preferred leader.
-func (p *planner) leaderReason(id fsm.NodeID, rated bool) string {
+func (p *planner) leaderReason(id fsm.NodeID, movedForRate bool) string {
 	n, ok := slices.BinarySearchFunc(p.nodes, id, func(n Node, id fsm.NodeID) int { return cmp.Compare(n.ID, id) })
 	switch {
 	case !ok || p.nodes[n].Dead:
 		return ReasonRepair
 	case p.nodes[n].Leaving:
 		return ReasonLeave
-	case rated:
+	case movedForRate:
 		return ReasonLoad
 	}
 	return ReasonLeader

@@ -9,43 +9,51 @@ func (p *planner) repair(i int) {
 	if r.fixed {
 		return
 	}
-	for k := 0; k < len(r.set); k++ {
-		n := r.set[k]
+
+	// Replace the replicas that are lost or can never be created. Both drop and replace remove the element
+	// at k, so the same position is examined again.
+	for k := 0; k < len(r.replicas); k++ {
+		n := r.replicas[k]
 		if !p.nodes[n].Dead && !p.stuck(i, n) {
 			continue
 		}
+
 		reason := ReasonRepair
 		if p.nodes[n].Leaving {
 			reason = ReasonLeave
 		}
-		if p.redundant(r.set, n) {
+		if p.redundant(r.replicas, n) {
 			p.drop(i, n)
-			p.touch(i, reason)
+			p.markChanged(i, reason)
 			k--
-		} else if m := p.pick(i, n); m >= 0 {
-			p.replace(i, n, m) // appends m to the set
-			p.touch(i, reason)
+		} else if m := p.pickNode(i, n); m >= 0 {
+			p.replace(i, n, m) // appends m to r.replicas
+			p.markChanged(i, reason)
 			k--
 		}
 	}
+
+	// Fill the row. It is short if replicas were on nodes that are no longer members, or if the desired
+	// size has grown.
 	reason := ReasonJoin
 	if r.gone > 0 {
 		reason = ReasonRepair
 	}
-	for len(r.set) < p.want {
-		m := p.pick(i, -1)
+	for len(r.replicas) < p.rowSize {
+		m := p.pickNode(i, -1)
 		if m < 0 {
 			break
 		}
 		p.add(i, m)
-		r.fresh = append(r.fresh, m)
-		p.touch(i, reason)
+		r.added = append(r.added, m)
+		p.markChanged(i, reason)
 	}
+
 	switch {
-	case len(r.set) == 0:
+	case len(r.replicas) == 0:
 		r.fixed = true // all its nodes were removed and no other is available
 	case r.gone > 0:
-		p.touch(i, reason)
+		p.markChanged(i, reason) // the row changes even if no node could replace those replicas
 	}
 }
 
@@ -63,7 +71,7 @@ func (p *planner) redundant(set []int, n int) bool {
 			stay++
 		}
 	}
-	return stay >= p.want
+	return stay >= p.rowSize
 }
 
 // leave moves one replica of a row off a live node that is leaving. If the row has more replicas
@@ -73,40 +81,44 @@ func (p *planner) leave(i int) {
 	if p.moving >= MaxLeaving || !r.free() {
 		return
 	}
+
+	// Find a replica on a live node that is leaving. The leader's goes last.
 	from := -1
-	usable := false
-	for _, n := range r.set {
-		if p.alive[n] {
-			usable = true
+	hasUsable := false
+	for _, n := range r.replicas {
+		if p.usable[n] {
+			hasUsable = true
 		} else if !p.nodes[n].Dead && (from < 0 || from == r.leader) {
 			from = n
 		}
 	}
+
 	switch {
 	case from < 0:
-	case len(r.set) > p.want && usable:
+	case len(r.replicas) > p.rowSize && hasUsable:
 		p.drop(i, from)
-		p.touch(i, ReasonLeave)
+		p.markChanged(i, ReasonLeave)
 	default:
-		if m := p.pick(i, from); m >= 0 {
+		if m := p.pickNode(i, from); m >= 0 {
 			p.replace(i, from, m)
-			p.touch(i, ReasonLeave)
+			p.markChanged(i, ReasonLeave)
 		}
 	}
 }
 
-// pick returns the best usable node with free space for a new replica of row i, replacing the one
+// pickNode returns the best usable node with free space for a new replica of row i, replacing the one
 // on node n (-1 for none). It prefers, in order, the least used zone, a node that is not barred, fewer
 // replicas, a CPU that is not hot, and a lower rate. Ties are broken deterministically. It returns
 // -1 if there is no candidate.
-func (p *planner) pick(i, n int) int {
-	set := p.rows[i].set
+func (p *planner) pickNode(i, n int) int {
+	set := p.rows[i].replicas
 	best := -1
 	bestOverlap := 0
 	for m := range p.nodes {
-		if !p.alive[m] || p.nodes[m].Full || slices.Contains(set, m) {
+		if !p.usable[m] || p.nodes[m].Full || slices.Contains(set, m) {
 			continue
 		}
+
 		overlap := p.zoneOverlap(set, n, p.zone[m])
 		if best < 0 || overlap < bestOverlap || overlap == bestOverlap && p.betterTarget(i, m, best) {
 			best = m
@@ -119,12 +131,12 @@ func (p *planner) pick(i, n int) int {
 // betterTarget reports whether node a is better than node b for a replica of row i.
 func (p *planner) betterTarget(i, a, b int) bool {
 	switch {
-	case p.takes[a] != p.takes[b]:
-		return p.takes[a]
+	case p.eligible[a] != p.eligible[b]:
+		return p.eligible[a]
 	case p.count[a] != p.count[b]:
 		return p.count[a] < p.count[b]
-	case (p.busy[a] > HotCPU) != (p.busy[b] > HotCPU):
-		return p.busy[b] > HotCPU
+	case (p.relativeCPU[a] > HotCPU) != (p.relativeCPU[b] > HotCPU):
+		return p.relativeCPU[b] > HotCPU
 	case p.rate[a] != p.rate[b]:
 		return p.rate[a] < p.rate[b]
 	}
@@ -139,16 +151,18 @@ func scatter(i, n int) uint64 {
 	return x ^ x>>32
 }
 
-// usableOverlap is the weight of a usable replica in zoneOverlap. One that is dead or leaving weighs 1.
+// usableOverlap is the weight of a usable replica in zoneOverlap. One that is dead or leaving weighs 1:
+// it is about to go, so it decides only between zones with equally many usable replicas.
 const usableOverlap = 4
 
-// zoneOverlap weighs the replicas of set in zone z, other than the one on node n.
+// zoneOverlap measures how much of a row is in zone z: the total weight of the replicas of set there,
+// other than the one on node n. The lower it is, the better z suits the replica on n.
 func (p *planner) zoneOverlap(set []int, n, z int) int {
 	overlap := 0
 	for _, o := range set {
 		switch {
 		case o == n || p.zone[o] != z:
-		case p.alive[o]:
+		case p.usable[o]:
 			overlap += usableOverlap
 		default:
 			overlap++
@@ -161,14 +175,14 @@ func (p *planner) zoneOverlap(set []int, n, z int) int {
 func (p *planner) trim() {
 	for i := range p.rows {
 		r := &p.rows[i]
-		if len(r.set) <= p.want || !r.free() || p.moving >= MaxMoving {
+		if len(r.replicas) <= p.rowSize || !r.free() || p.moving >= MaxMoving {
 			continue
 		}
-		if slices.ContainsFunc(r.set, func(n int) bool { return !p.alive[n] }) {
+		if slices.ContainsFunc(r.replicas, func(n int) bool { return !p.usable[n] }) {
 			continue // repair or leave removes that one first
 		}
-		p.drop(i, p.spare(r, 0))
-		p.touch(i, ReasonBalance)
+		p.drop(i, p.leastNeeded(r, 0))
+		p.markChanged(i, ReasonBalance)
 	}
 }
 
@@ -180,34 +194,43 @@ func (p *planner) spread() {
 		if p.moving >= MaxMoving || len(p.zones) < 2 {
 			return
 		}
-		n := p.spare(r, usableOverlap)
+
+		// Only a replica that shares its zone with another usable one is worth moving.
+		n := p.leastNeeded(r, usableOverlap)
 		if !r.free() || n < 0 {
 			continue
 		}
-		limit := p.zoneOverlap(r.set, n, p.zone[n]) - usableOverlap
-		better := func(z int) bool { return p.zoneOverlap(r.set, n, z) <= limit }
+
+		// The new zone must have one usable replica fewer than the old zone keeps. Otherwise the two would
+		// just swap their counts, and the next plan would move the replica back.
+		limit := p.zoneOverlap(r.replicas, n, p.zone[n]) - usableOverlap
+		better := func(z int) bool { return p.zoneOverlap(r.replicas, n, z) <= limit }
 		if !slices.ContainsFunc(p.zones, better) { // saves the search of all nodes
 			continue
 		}
-		if m := p.pick(i, n); m >= 0 && better(p.zone[m]) {
+		if m := p.pickNode(i, n); m >= 0 && better(p.zone[m]) {
 			p.replace(i, n, m)
-			p.touch(i, ReasonZone)
+			p.markChanged(i, ReasonZone)
 		}
 	}
 }
 
-// spare returns the usable node that a row needs least, or -1. It prefers the highest zoneOverlap,
+// leastNeeded returns the usable node that a row needs least, or -1. It prefers the highest zoneOverlap,
 // which must reach minOverlap, then the most replicas, then a follower.
-func (p *planner) spare(r *row, minOverlap int) int {
+func (p *planner) leastNeeded(r *row, minOverlap int) int {
 	best := -1
 	bestOverlap := 0
-	for _, n := range r.set {
-		overlap := p.zoneOverlap(r.set, n, p.zone[n])
-		if !p.alive[n] || overlap < minOverlap {
+	for _, n := range r.replicas {
+		overlap := p.zoneOverlap(r.replicas, n, p.zone[n])
+		if !p.usable[n] || overlap < minOverlap {
 			continue
 		}
-		if best < 0 || overlap > bestOverlap || overlap == bestOverlap && (p.count[n] > p.count[best] ||
-			p.count[n] == p.count[best] && best == r.leader) {
+
+		better := best < 0 || overlap > bestOverlap
+		if !better && overlap == bestOverlap {
+			better = p.count[n] > p.count[best] || p.count[n] == p.count[best] && best == r.leader
+		}
+		if better {
 			best = n
 			bestOverlap = overlap
 		}

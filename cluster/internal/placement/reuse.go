@@ -10,14 +10,15 @@ import (
 // copy. Under a new name the old replica would have to be removed first, and the group would lack
 // a voter until the copy completes.
 func ReusableReplicas(row controller.Partition, c controller.TargetChange, members []Member) (reusable []fsm.Replica) {
-	for _, w := range c.Target {
-		if row.HasTarget(w.Node) {
+	for _, desired := range c.Target {
+		if row.HasTarget(desired.Node) {
 			continue
 		}
+
 		var newest fsm.Replica
 		for _, m := range members {
-			if m.Replica.Node == w.Node && m.Alive && !row.Fenced(m.Replica) &&
-				m.Replica.Incarnation > newest.Incarnation {
+			usable := m.Replica.Node == desired.Node && m.Alive && !row.Fenced(m.Replica)
+			if usable && m.Replica.Incarnation > newest.Incarnation {
 				newest = m.Replica
 			}
 		}
