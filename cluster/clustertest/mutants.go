@@ -256,7 +256,7 @@ var Mutants = slices.Concat(splitMutants, layoutMutants, stateMutants, raceMutan
 	},
 	{
 		"nominate-anyone", "a non-voter campaigns (TimeoutNow to a non-voter)",
-		[]Change{{"cluster/internal/raftgroup/members.go", "!in || !self.Voter || leader", `!in || !self.Voter && !mutant.On("nominate-anyone") || leader`}},
+		[]Change{{"cluster/internal/raftgroup/leadership.go", "!in || !self.Voter || leader", `!in || !self.Voter && !mutant.On("nominate-anyone") || leader`}},
 	},
 	{
 		"time-back", "log time follows the leader's clock and can move backward",

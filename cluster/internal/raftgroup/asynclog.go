@@ -27,10 +27,10 @@ type asyncLog struct {
 	onError func(error) // called when a background write fails
 
 	mu      sync.Mutex
-	written sync.Cond
+	written sync.Cond   // signaled after each background write
 	pending []*raft.Log // accepted but not yet durable, in index order
-	writing bool
-	err     error // first write error; all later writes fail with it
+	writing bool        // the goroutine that runs write exists
+	err     error       // first write error; all later writes fail with it
 }
 
 func newAsyncLog(l raft.LogStore, allowed func() bool, onError func(error)) *asyncLog {
@@ -41,13 +41,16 @@ func newAsyncLog(l raft.LogStore, allowed func() bool, onError func(error)) *asy
 
 func (a *asyncLog) StoreLog(l *raft.Log) error { return a.StoreLogs([]*raft.Log{l}) }
 
+// StoreLogs returns before the entries are durable if the write may be asynchronous.
 func (a *asyncLog) StoreLogs(logs []*raft.Log) error {
-	if !a.allowed() || hasConfiguration(logs) || !a.contiguous(logs[0].Index) {
+	synchronous := !a.allowed() || hasConfiguration(logs) || !a.contiguous(logs[0].Index)
+	if synchronous {
 		if err := a.waitDurable(allEntries); err != nil {
 			return err
 		}
 		return a.LogStore.StoreLogs(logs)
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.err != nil {
@@ -94,11 +97,13 @@ var errWriteAborted = errors.New("the log write was aborted")
 func (a *asyncLog) next(written []*raft.Log, err error) []*raft.Log {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	a.written.Broadcast()
 	a.pending = a.pending[len(written):]
 	if len(a.pending) == 0 {
 		a.pending = nil
 	}
+
 	a.err = err
 	a.writing = err == nil && len(a.pending) > 0
 	if !a.writing {
@@ -114,6 +119,8 @@ const allEntries = math.MaxUint64
 func (a *asyncLog) waitDurable(index uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
+	// Do not wait for entries that are stored after this call, or a busy leader might never return.
 	if n := len(a.pending); n > 0 {
 		index = min(index, a.pending[n-1].Index)
 	}
@@ -123,6 +130,7 @@ func (a *asyncLog) waitDurable(index uint64) error {
 	return a.err
 }
 
+// GetLog also finds pending entries, which Raft replicates before they are durable.
 func (a *asyncLog) GetLog(index uint64, l *raft.Log) error {
 	a.mu.Lock()
 	if len(a.pending) > 0 && index >= a.pending[0].Index && index-a.pending[0].Index < uint64(len(a.pending)) {

@@ -89,8 +89,11 @@ func appendAppend(w *wire.Writer, q *raft.AppendEntriesRequest) {
 
 func readAppend(r *wire.Reader, e envelope) *raft.AppendEntriesRequest {
 	q := &raft.AppendEntriesRequest{
-		RPCHeader: e.header(),
-		Term:      r.Uvarint(), PrevLogEntry: r.Uvarint(), PrevLogTerm: r.Uvarint(), LeaderCommitIndex: r.Uvarint(),
+		RPCHeader:         e.header(),
+		Term:              r.Uvarint(),
+		PrevLogEntry:      r.Uvarint(),
+		PrevLogTerm:       r.Uvarint(),
+		LeaderCommitIndex: r.Uvarint(),
 	}
 	if n := r.Count(maxEntries); n > 0 {
 		q.Entries = make([]*raft.Log, n)
@@ -110,8 +113,11 @@ func appendAppendResponse(w *wire.Writer, p *raft.AppendEntriesResponse) {
 
 func readAppendResponse(r *wire.Reader, e envelope, p *raft.AppendEntriesResponse) {
 	*p = raft.AppendEntriesResponse{
-		RPCHeader: e.header(),
-		Term:      r.Uvarint(), LastLog: r.Uvarint(), Success: r.Bool(), NoRetryBackoff: r.Bool(),
+		RPCHeader:      e.header(),
+		Term:           r.Uvarint(),
+		LastLog:        r.Uvarint(),
+		Success:        r.Bool(),
+		NoRetryBackoff: r.Bool(),
 	}
 }
 
@@ -124,8 +130,11 @@ func appendVote(w *wire.Writer, q *raft.RequestVoteRequest) {
 
 func readVote(r *wire.Reader, e envelope) *raft.RequestVoteRequest {
 	return &raft.RequestVoteRequest{
-		RPCHeader: e.header(),
-		Term:      r.Uvarint(), LastLogIndex: r.Uvarint(), LastLogTerm: r.Uvarint(), LeadershipTransfer: r.Bool(),
+		RPCHeader:          e.header(),
+		Term:               r.Uvarint(),
+		LastLogIndex:       r.Uvarint(),
+		LastLogTerm:        r.Uvarint(),
+		LeadershipTransfer: r.Bool(),
 	}
 }
 
@@ -137,7 +146,10 @@ func appendPreVote(w *wire.Writer, q *raft.RequestPreVoteRequest) {
 
 func readPreVote(r *wire.Reader, e envelope) *raft.RequestPreVoteRequest {
 	return &raft.RequestPreVoteRequest{
-		RPCHeader: e.header(), Term: r.Uvarint(), LastLogIndex: r.Uvarint(), LastLogTerm: r.Uvarint(),
+		RPCHeader:    e.header(),
+		Term:         r.Uvarint(),
+		LastLogIndex: r.Uvarint(),
+		LastLogTerm:  r.Uvarint(),
 	}
 }
 
@@ -158,9 +170,14 @@ func appendSnapshotRequest(w *wire.Writer, q *raft.InstallSnapshotRequest) {
 
 func readSnapshotRequest(r *wire.Reader, e envelope) *raft.InstallSnapshotRequest {
 	return &raft.InstallSnapshotRequest{
-		RPCHeader: e.header(), SnapshotVersion: 1,
-		Term: r.Uvarint(), LastLogIndex: r.Uvarint(), LastLogTerm: r.Uvarint(),
-		Configuration: append([]byte(nil), r.Bytes(maxConfig)...), ConfigurationIndex: r.Uvarint(), Size: r.Varint(),
+		RPCHeader:          e.header(),
+		SnapshotVersion:    1,
+		Term:               r.Uvarint(),
+		LastLogIndex:       r.Uvarint(),
+		LastLogTerm:        r.Uvarint(),
+		Configuration:      append([]byte(nil), r.Bytes(maxConfig)...),
+		ConfigurationIndex: r.Uvarint(),
+		Size:               r.Varint(),
 	}
 }
 

@@ -27,9 +27,11 @@ const (
 	snapshotMaxFactor     = 4               // maximum entry threshold, as a multiple of the minimum
 )
 
+// snapshotLoop takes the snapshots and runs the purges that are due, until ctx ends.
 func (g *Group) snapshotLoop(ctx context.Context) {
 	defer g.running.Done()
 	g.rememberSnapshot()
+
 	wait := time.Duration(snapshotCheckInterval)
 	var purges purger
 	for {
@@ -39,7 +41,9 @@ func (g *Group) snapshotLoop(ctx context.Context) {
 		case <-time.After(clock.Next(wait, g.conf.Phase)):
 		}
 		wait = snapshotCheckInterval
+
 		g.purgeIfDue(&purges)
+
 		select {
 		case <-g.snaps.unreadable:
 			g.conf.Logger.Error("the newest snapshot is unreadable; writing a new one", "group", g.conf.Name)
@@ -93,17 +97,21 @@ func (g *Group) snapshotDue() bool {
 	if g.snapshotOutdated.Load() || g.conf.SnapshotDue != nil && g.conf.SnapshotDue() {
 		return true
 	}
+
 	var size int64
 	var index uint64
 	if last := g.LastSnapshot(); last != nil {
 		size = last.Size
 		index = last.Index
 	}
+
+	byteThreshold := uint64(max(snapshotBytes, size/2))
 	minimum := snapshotMinFactor * uint64(g.conf.Trailing)
-	entries := min(max(minimum, uint64(size)/snapshotBytesPerEntry), snapshotMaxFactor*minimum)
+	entryThreshold := min(max(minimum, uint64(size)/snapshotBytesPerEntry), snapshotMaxFactor*minimum)
+
 	staggered := func(n uint64) uint64 { return stagger(n, g.conf.Replica.Incarnation) }
-	return uint64(g.fsm.bytes.Load()) > staggered(uint64(max(snapshotBytes, size/2))) ||
-		g.Applied()-min(index, g.Applied()) > staggered(entries)
+	return uint64(g.fsm.bytes.Load()) > staggered(byteThreshold) ||
+		g.Applied()-min(index, g.Applied()) > staggered(entryThreshold)
 }
 
 // stagger increases n by up to 50%, depending on the incarnation. Otherwise equally loaded
@@ -141,6 +149,8 @@ func (g *Group) snapshot() error {
 	if g.conf.OnSnapshot != nil {
 		g.conf.OnSnapshot(time.Since(start))
 	}
+
+	// Compare the snapshot that Raft takes for the newest with the one that is; see Snapshot.
 	g.rememberSnapshot()
 	last, err := strconv.ParseUint(g.raft.Stats()["last_snapshot_index"], 10, 64)
 	newest := g.LastSnapshot()
@@ -150,9 +160,9 @@ func (g *Group) snapshot() error {
 
 func (g *Group) rememberSnapshot() {
 	if list, err := g.conf.Snapshots.List(); err == nil && len(list) > 0 {
-		g.snapshots.Store(list[0])
+		g.lastSnapshot.Store(list[0])
 	}
 }
 
 // LastSnapshot returns the metadata of the newest snapshot, or nil if there is none.
-func (g *Group) LastSnapshot() *raft.SnapshotMeta { return g.snapshots.Load() }
+func (g *Group) LastSnapshot() *raft.SnapshotMeta { return g.lastSnapshot.Load() }

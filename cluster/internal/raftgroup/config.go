@@ -18,18 +18,21 @@ type Config struct {
 	Name string
 	// Replica is this member's name in the group.
 	Replica fsm.Replica
+
 	// Machine is the replicated state. Open takes ownership of it.
 	Machine Machine
 	// Logs, Stable and Snapshots are the replica's storage.
 	Logs      raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
+
 	// Link carries messages. Its errors wrap Unsent when nothing was sent.
 	Link   Link
 	Unsent error
 	// SnapshotSlots is a semaphore, shared by the node's groups, that limits concurrent outgoing
 	// snapshots. Nil means no limit.
 	SnapshotSlots chan struct{}
+
 	// Timing holds the election timeouts. The zero value means DefaultTiming.
 	Timing Timing
 	// Trailing is the number of entries kept after compaction for lagging followers. Zero means
@@ -47,6 +50,7 @@ type Config struct {
 	// Campaign starts an election at once, which is not reported to OnElected. One voter of a new
 	// group sets it.
 	Campaign bool
+
 	// SnapshotDue, if set, reports whether to take a snapshot although the log has not grown enough.
 	SnapshotDue func() bool
 	// Discarded, if set, reports whether the entry that Machine has just applied removed data that
@@ -58,10 +62,12 @@ type Config struct {
 	// PurgeDelay is how long, plus up to 50%, such entries are collected for one purge. It bounds the
 	// work that deletions can cause. It is required with Purge.
 	PurgeDelay time.Duration
+
 	// Phase shifts when heartbeats leave, see clock.Next.
 	Phase time.Duration
 	// Logger receives the library's log messages.
 	Logger *slog.Logger
+
 	// Fatal is called when the replica cannot continue. In production it must end the process.
 	Fatal func(error)
 	// OnLeader is called when this replica gains or loses leadership. term is the term in which it

@@ -54,16 +54,22 @@ func (d *deferral) plan(
 ) (time.Duration, <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
+	// Each follower keeps its element of sent, by the order of their names.
 	last := &d.sent[0]
 	if to > other {
 		last = &d.sent[1]
 	}
+
 	wait := maxDeferral - now.Sub(last.at)
-	if last.to != to || wait <= 0 || q.Term != d.term || d.fastest != other ||
-		q.PrevLogEntry+maxDeferredEntries <= d.index || sizeOf(q.Entries) >= maxDeferredBytes {
+	sentRecently := last.to == to && wait > 0
+	otherIsFaster := q.Term == d.term && d.fastest == other
+	backlogFull := q.PrevLogEntry+maxDeferredEntries <= d.index || sizeOf(q.Entries) >= maxDeferredBytes
+	if !sentRecently || !otherIsFaster || backlogFull {
 		*last = sentAppend{to, now}
 		return 0, nil
 	}
+
 	d.bytes = 0
 	d.from = q.PrevLogEntry
 	d.full = make(chan struct{})
@@ -74,10 +80,13 @@ func (d *deferral) plan(
 func (d *deferral) acknowledged(q *raft.AppendEntriesRequest, by raft.ServerID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
+	// Only the first acknowledgment of an entry shows which follower is faster.
 	index := q.Entries[len(q.Entries)-1].Index
 	if q.Term < d.term || q.Term == d.term && index <= d.index {
 		return
 	}
+
 	d.term = q.Term
 	d.fastest = by
 	d.index = index
@@ -122,6 +131,7 @@ func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
 	if wait == 0 {
 		return nil
 	}
+
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	select {
@@ -131,6 +141,8 @@ func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
 		return g.trans.ctx.Err()
 	}
 	d.resumed(to, g.trans.now())
+
+	// Extend the append, or the follower would stay one deferral behind.
 	r := g.opened.Load()
 	commit := r.CommitIndex()
 	last := r.LastIndex()
@@ -142,7 +154,10 @@ func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
 		}
 		entries = append(entries, l)
 	}
-	// Raft enters a new term before another leader can change its log or commit index.
+
+	// If this replica was deposed meanwhile, what it has just read may be from another leader, and must
+	// not be sent under the old term. Raft enters a new term before another leader can change its log or
+	// commit index, so checking the term afterwards is enough.
 	if r.CurrentTerm() != q.Term {
 		return errTermEnded
 	}
@@ -164,6 +179,7 @@ func (d *deferral) otherFollower(follower raft.ServerID) (other raft.ServerID, o
 	if len(voters) != 3 {
 		return "", false
 	}
+
 	voters = slices.DeleteFunc(voters, func(id raft.ServerID) bool {
 		return id == follower || string(id) == g.trans.name
 	})

@@ -19,6 +19,18 @@
 // reads wait for a log entry proposed after they arrived; see [Queue]. They do not use
 // VerifyLeader, which also counts responses to messages sent before the call.
 //
+// # Changes of leader
+//
+// Raft's own timeouts are long (see [Timing]), so they are only the last resort. A leader normally
+// changes in one of two faster ways, both in leadership.go:
+//
+//   - The leader has failed. The node learns of it first, from a refused connection or from the
+//     controller's failure detector, and calls [Group.Campaign] on one follower.
+//   - The leader is alive but should not lead. The node calls [Group.TransferTo] on it.
+//
+// Either way the result is an ordinary Raft election, so a wrong decision cannot lose an entry.
+// [Config.OnLeader] reports the outcome.
+//
 // # Workarounds for hashicorp/raft v1.8.0
 //
 // Each of these has a test. Issue numbers refer to the library's tracker.

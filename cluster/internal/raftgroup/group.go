@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"reflect"
 	"slices"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -28,19 +26,25 @@ type Group struct {
 	log   *asyncLog
 
 	// opened is the same as raft, for callbacks from the main loop, which starts before NewRaft returns.
-	opened           atomic.Pointer[raft.Raft]
-	leading          atomic.Bool
+	opened atomic.Pointer[raft.Raft]
+
+	// Leadership.
+	leading          atomic.Bool   // the state that watch has last seen
 	leaderStartIndex atomic.Uint64 // last index when this replica became leader
-	wedged           atomic.Int64  // Unix nanoseconds since when a stuck transfer has blocked writes, or 0
+	wedgedSince      atomic.Int64  // Unix nanoseconds since when a stuck transfer has blocked writes, or 0
 	campaignTerm     atomic.Uint64 // newest term in which Campaign started an election
-	snapshots        atomic.Pointer[raft.SnapshotMeta]
+
+	// Snapshots.
+	lastSnapshot     atomic.Pointer[raft.SnapshotMeta] // see LastSnapshot
 	snaps            watchedSnapshots
 	snapshotOutdated atomic.Bool // Raft's snapshot index is outdated; see Snapshot
-	openedAt         time.Time
-	cancel           context.CancelFunc
-	running          sync.WaitGroup
-	closed           chan struct{} // closed once Raft has stopped
-	closeOnce        sync.Once     // closes closed
+
+	// Lifetime.
+	openedAt  time.Time
+	cancel    context.CancelFunc
+	running   sync.WaitGroup
+	closed    chan struct{} // closed once Raft has stopped
+	closeOnce sync.Once     // closes closed
 }
 
 // observations is the buffer size for state changes. Raft drops any beyond it, which is harmless
@@ -63,31 +67,15 @@ func Open(c Config) (*Group, error) {
 	if err := c.Timing.Validate(); err != nil {
 		return nil, err
 	}
+
+	// Repair the states of the storage that Raft cannot start from.
 	if err := errors.Join(undoPartialBootstrap(c), raiseTermToSnapshot(c)); err != nil {
 		return nil, fmt.Errorf("start replica %s of %s: %w", c.Replica, c.Name, err)
 	}
-	g := &Group{
-		conf: c, fsm: &applier{machine: c.Machine, fatal: c.Fatal, snaps: c.Snapshots, onApplied: c.OnApplied},
-		snaps: newWatchedSnapshots(c.Snapshots), openedAt: time.Now(), closed: make(chan struct{}),
-	}
-	g.fsm.restored = g.snapshots.Store
-	g.fsm.discarded = c.Discarded
-	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
-	g.trans.snapshotSlots = c.SnapshotSlots
-	g.trans.onSuperseded = c.OnSuperseded
-	g.trans.wall = c.Now
-	g.trans.phase = c.Phase
-	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
-	g.fsm.logs = g.log
-	g.trans.waitDurable = g.log.waitDurable
-	g.trans.committedPrefix = g.committedPrefix
-	g.trans.termOf = g.log.termOf
-	g.trans.applied = g.Applied
-	if c.DeferAppends {
-		g.trans.deferral.group = g
-	}
-	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable},
-		g.snaps, g.trans)
+
+	g := newGroup(c)
+	logs := watchedLog{g.log, &g.fsm.configs}
+	r, err := raft.NewRaft(c.raft(), g.fsm, logs, &voteStore{StableStore: c.Stable}, g.snaps, g.trans)
 	if err != nil {
 		g.trans.Close()
 		if g.fsm.restoreErr != nil { // not wrapped: a transient read error must not be classified as corruption
@@ -97,6 +85,7 @@ func Open(c Config) (*Group, error) {
 	}
 	g.raft = r
 	g.opened.Store(r)
+
 	ctx, cancel := context.WithCancel(context.Background())
 	g.cancel = cancel
 	seen := make(chan raft.Observation, observations)
@@ -107,14 +96,50 @@ func Open(c Config) (*Group, error) {
 	g.running.Add(2)
 	go g.watch(ctx, seen)
 	go g.snapshotLoop(ctx)
+
+	// Waiting for Raft's first timeout would leave the group without a leader for seconds.
 	if c.Campaign {
-		g.trans.transferAt.Store(new(g.trans.now()))
+		g.trans.transferAt.Store(new(g.trans.now())) // counts as a transfer, so OnElected is not called
 		g.running.Go(g.trans.campaign)
 	} else {
 		g.campaignIfOnlyVoter()
 		g.running.Go(func() { g.shortenFirstTimeout(ctx) })
 	}
 	return g, nil
+}
+
+// newGroup connects the parts that Raft is given: the machine, the log and the transport.
+func newGroup(c Config) *Group {
+	g := &Group{
+		conf:     c,
+		snaps:    newWatchedSnapshots(c.Snapshots),
+		openedAt: time.Now(),
+		closed:   make(chan struct{}),
+	}
+	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
+	g.fsm = &applier{
+		machine:   c.Machine,
+		fatal:     c.Fatal,
+		snaps:     c.Snapshots,
+		logs:      g.log,
+		restored:  g.lastSnapshot.Store,
+		onApplied: c.OnApplied,
+		discarded: c.Discarded,
+	}
+
+	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
+	g.trans.snapshotSlots = c.SnapshotSlots
+	g.trans.onSuperseded = c.OnSuperseded
+	g.trans.wall = c.Now
+	g.trans.phase = c.Phase
+	g.trans.waitDurable = g.log.waitDurable
+	g.trans.committedPrefix = g.committedPrefix
+	g.trans.termOf = g.log.termOf
+	g.trans.applied = g.Applied
+	if c.DeferAppends {
+		g.trans.deferral.group = g
+	}
+	return g
 }
 
 // committedPrefix returns the current term and the last index that this replica both holds, in its
@@ -139,40 +164,6 @@ func (g *Group) Bootstrap() error {
 	return nil
 }
 
-// campaignIfOnlyVoter starts an election immediately if this replica is the only voter. Otherwise
-// a single-voter group would wait up to two heartbeat timeouts at startup.
-func (g *Group) campaignIfOnlyVoter() {
-	conf, err := g.Configuration()
-	if err != nil {
-		return
-	}
-	for _, s := range conf.Servers {
-		if s.Voter != (s.Replica == g.conf.Replica) {
-			return
-		}
-	}
-	if len(conf.Servers) > 0 {
-		g.running.Go(g.trans.campaign)
-	}
-}
-
-// shortenFirstTimeout ends a replica's first wait for a leader after a quarter to three quarters of
-// the heartbeat timeout, instead of one to two. After a restart of all nodes there is none to wait for.
-// If there is one, its followers reject the pre-vote, so this causes no election.
-func (g *Group) shortenFirstTimeout(ctx context.Context) {
-	timeout := g.conf.Timing.Heartbeat
-	if !delay.Sleep(ctx, timeout/4+rand.N(timeout/2)) || !g.LastContact().IsZero() || g.Last() == 0 {
-		return
-	}
-	// A follower checks its last contact at once when its timeout is lowered.
-	conf := g.raft.ReloadableConfig()
-	raised := conf
-	raised.HeartbeatTimeout++
-	raised.ElectionTimeout++
-	_ = g.raft.ReloadConfig(raised) // both are valid
-	_ = g.raft.ReloadConfig(conf)
-}
-
 // Close stops the replica. Everything that it acknowledged is durable.
 func (g *Group) Close() error {
 	g.cancel()
@@ -191,6 +182,7 @@ func (g *Group) canWriteAsync() bool {
 	if r == nil || r.State() != raft.Leader {
 		return false
 	}
+
 	newest, _ := g.fsm.configs.newest()
 	voters := 0
 	for _, s := range newest.conf.Servers {
@@ -212,6 +204,7 @@ func (g *Group) writeFailed(err error) {
 // whose entry was committed but not applied at shutdown. Error also waits on the future's
 // ShutdownCh, which Raft leaves nil for log entries, so await sets it.
 func (g *Group) await(f raft.Future) error {
+	// The types of futures are unexported, so only reflection can reach the field.
 	v := reflect.Indirect(reflect.ValueOf(f))
 	index, ok := shutdownFields.Load(v.Type())
 	if !ok {
@@ -221,91 +214,17 @@ func (g *Group) await(f raft.Future) error {
 	if index := index.([]int); index != nil && v.FieldByIndex(index).IsNil() {
 		v.FieldByIndex(index).Set(reflect.ValueOf(g.closed))
 	}
+
 	return f.Error()
 }
 
 // shutdownFields caches the index of ShutdownCh by type of future, because the search allocates.
 var shutdownFields sync.Map
 
-// watch reports leadership changes to OnLeader. Raft changes its state before it sends an
-// observation, and drops one only if others are queued. Rereading the state after each observation
-// therefore always ends with the current one.
-func (g *Group) watch(ctx context.Context, seen <-chan raft.Observation) {
-	defer g.running.Done()
-	for {
-		if leads := g.Leads(); g.leading.Load() != leads {
-			if leads {
-				g.leaderStartIndex.Store(g.raft.LastIndex())
-			}
-			g.leading.Store(leads)
-			g.leadershipChanged(leads)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-seen:
-		}
-	}
-}
-
-func (g *Group) leadershipChanged(leads bool) {
-	g.wedged.Store(0)
-	if !leads {
-		if age, ok := g.sinceQuorumContact(); ok { // it had every committed entry at that time
-			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)),
-				g.trans.now().Add(-age), g.Applied())
-		}
-	}
-	at := g.trans.transferAt.Swap(nil)
-	if leads && g.conf.OnElected != nil && (at == nil || g.trans.now().Sub(*at) > transferTimeout) {
-		g.conf.OnElected()
-	}
-	if g.conf.OnLeader != nil {
-		term := g.Term()
-		if !g.Leads() || g.Term() != term { // Raft steps down before it enters a new term
-			term = 0
-		}
-		g.conf.OnLeader(leads, term)
-	}
-}
-
 // Replica returns this member's name. Name and ID identify the group.
 func (g *Group) Replica() fsm.Replica { return g.conf.Replica }
 func (g *Group) Name() string         { return g.conf.Name }
 func (g *Group) ID() uint32           { return g.conf.ID }
-
-// Leads reports whether this replica is in the leader state. It may already have been deposed;
-// only committing an entry proves otherwise.
-func (g *Group) Leads() bool { return g.raft.State() == raft.Leader }
-
-// Leader returns the last known leader, or the zero value if there is none.
-func (g *Group) Leader() fsm.Replica {
-	_, id := g.raft.LeaderWithID()
-	r, _ := fsm.ParseReplica(string(id))
-	return r
-}
-
-// Term returns the current term.
-func (g *Group) Term() uint64 { return g.raft.CurrentTerm() }
-
-// LastContact returns the time of the last message from a leader, or zero if there was none. On
-// the leader it returns the current time.
-func (g *Group) LastContact() time.Time {
-	if g.Leads() {
-		return time.Now()
-	}
-	return g.raft.LastContact()
-}
-
-// SinceLeaderContact returns the time since the last message from a leader, or since Open if that
-// is more recent.
-func (g *Group) SinceLeaderContact() time.Duration {
-	at := g.LastContact()
-	if at.Before(g.openedAt) {
-		at = g.openedAt
-	}
-	return time.Since(at)
-}
 
 // Applied returns the last index applied to the machine. Last returns the last index in the log.
 func (g *Group) Applied() uint64 { return g.fsm.index() }
@@ -355,6 +274,7 @@ func (g *Group) WaitUnless(ctx context.Context, index uint64, abort func(start t
 		if applied >= index {
 			return nil
 		}
+
 		poll := time.NewTimer(abortPollInterval)
 		select {
 		case <-moved:
@@ -380,7 +300,8 @@ func (g *Group) Staleness(skew time.Duration) (age time.Duration, ok bool) {
 		age, ok = g.sinceQuorumContact()
 		return age, ok && g.leading.Load()
 	}
-	age, ok = g.trans.peers.age(g.effectiveApplied(), g.conf.Now(), g.trans.now(), skew)
+
+	age, ok = g.trans.progress.age(g.effectiveApplied(), g.conf.Now(), g.trans.now(), skew)
 	return max(0, age) + g.conf.Timing.Lease + skew, ok
 }
 
@@ -392,6 +313,8 @@ func (g *Group) sinceQuorumContact() (age time.Duration, ok bool) {
 	if err != nil || g.effectiveApplied() < g.leaderStartIndex.Load() {
 		return 0, false
 	}
+
+	// A response proves that its sender accepted this leader at some time after the request was sent.
 	now := g.trans.now()
 	sent := []time.Time{}
 	for _, s := range conf.Servers {
@@ -400,14 +323,16 @@ func (g *Group) sinceQuorumContact() (age time.Duration, ok bool) {
 		case s.Replica == g.Replica():
 			sent = append(sent, now)
 		default:
-			sent = append(sent, g.trans.peers.lastRequest(s.Replica.String()))
+			sent = append(sent, g.trans.progress.lastRequest(s.Replica.String()))
 		}
 	}
 	if len(sent) == 0 {
 		return 0, false
 	}
+
+	// A majority has responded to a request that was sent at or after the lower median.
 	slices.SortFunc(sent, time.Time.Compare)
-	last := sent[(len(sent)-1)/2] // a majority has responded to a request sent at or after this time
+	last := sent[(len(sent)-1)/2]
 	return now.Sub(last), !last.IsZero()
 }
 
@@ -417,11 +342,11 @@ func (g *Group) ApplyLag() (entries uint64, ok bool) {
 	if g.Leads() {
 		return 0, true
 	}
-	return g.trans.peers.applyLag(g.effectiveApplied())
+	return g.trans.progress.applyLag(g.effectiveApplied())
 }
 
 // Peer returns this leader's view of a follower in the current term.
-func (g *Group) Peer(r fsm.Replica) Peer { return g.trans.peers.Peer(g.Term(), r.String()) }
+func (g *Group) Peer(r fsm.Replica) Peer { return g.trans.progress.Peer(g.Term(), r.String()) }
 
 // Serve handles a Raft message from a peer and returns the response.
 func (g *Group) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body []byte) ([]byte, error) {
@@ -449,39 +374,16 @@ func (g *Group) Propose(entry []byte) (index uint64, result any, err error) {
 	err = g.await(f)
 	switch {
 	case err == nil:
-		g.wedged.Store(0)
+		g.wedgedSince.Store(0)
 		return f.Index(), f.Response(), nil
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		g.wedged.CompareAndSwap(0, time.Now().UnixNano())
+		// This is normal while a transfer lasts. Note when it began, in case it never ends; see Wedged.
+		g.wedgedSince.CompareAndSwap(0, time.Now().UnixNano())
 		return 0, nil, g.NotLeader()
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout):
 		return 0, nil, g.NotLeader()
 	}
+
+	// Leadership was lost or the group was closed, possibly after the entry had reached a follower.
 	return 0, nil, fsm.Errorf(fsm.OutcomeUnknown, "%s: %v", g.conf.Name, err)
-}
-
-// NotLeader returns a NotLeader error whose hint is the leader known to this replica.
-func (g *Group) NotLeader() *fsm.Error {
-	leader := g.Leader().Node
-	if leader == g.conf.Replica.Node {
-		leader = "" // it leads, but hands over
-	}
-	return fsm.NotLeaderError(leader)
-}
-
-// ConfirmWedged is like Wedged, but verifies a positive result by proposing a barrier. Wedged
-// alone is also true after a failed transfer if nothing has been proposed since.
-func (g *Group) ConfirmWedged() bool {
-	if !g.Wedged() {
-		return false
-	}
-	g.Propose(nil)
-	return g.Wedged()
-}
-
-// Wedged reports whether an unfinished leadership transfer has blocked this leader's writes for
-// two election timeouts (hashicorp/raft issue 696). To recover, close and reopen the group.
-func (g *Group) Wedged() bool {
-	since := g.wedged.Load()
-	return since != 0 && g.Leads() && time.Since(time.Unix(0, since)) > 2*g.conf.Timing.Election
 }

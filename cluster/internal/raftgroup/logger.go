@@ -36,6 +36,7 @@ func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	if !r.l.Enabled(context.Background(), to) {
 		return
 	}
+
 	for i, arg := range args {
 		if f, ok := arg.(hclog.Format); ok && len(f) > 0 { // a format string and its arguments
 			args[i] = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
@@ -46,14 +47,24 @@ func (r *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 
 // expected lists the library's messages about peers and votes that are normal during a restart.
 var expected = map[string]bool{
-	"failed to heartbeat to": true, "failed to appendEntries to": true, "failed to make requestVote RPC": true,
-	"appendEntries rejected, sending older logs": true, "failed to install snapshot": true,
-	"failed to send snapshot to": true, "failed to contact": true, "peer has newer term, stopping replication": true,
-	"heartbeat timeout reached, starting election": true, "Election timeout reached, restarting election": true,
-	"pre-vote campaign failed, waiting for election timeout": true, "no known peers, aborting election": true,
-	"failed to contact quorum of nodes, stepping down": true, "failed to get previous log": true,
-	"previous log term mis-match": true, "clearing log suffix": true, "duplicate requestVote from": true,
-	"skipping application of old log": true,
+	"failed to heartbeat to":                                 true,
+	"failed to appendEntries to":                             true,
+	"failed to make requestVote RPC":                         true,
+	"appendEntries rejected, sending older logs":             true,
+	"failed to install snapshot":                             true,
+	"failed to send snapshot to":                             true,
+	"failed to contact":                                      true,
+	"peer has newer term, stopping replication":              true,
+	"heartbeat timeout reached, starting election":           true,
+	"Election timeout reached, restarting election":          true,
+	"pre-vote campaign failed, waiting for election timeout": true,
+	"no known peers, aborting election":                      true,
+	"failed to contact quorum of nodes, stepping down":       true,
+	"failed to get previous log":                             true,
+	"previous log term mis-match":                            true,
+	"clearing log suffix":                                    true,
+	"duplicate requestVote from":                             true,
+	"skipping application of old log":                        true,
 }
 
 func isExpected(msg string) bool { return expected[msg] || strings.HasPrefix(msg, "rejecting ") }

@@ -68,6 +68,7 @@ func (a *applier) Apply(l *raft.Log) any {
 			a.fatal(fmt.Errorf("cannot apply entry %d; stopping the replica: %w", l.Index, err))
 			return err
 		}
+
 		a.bytes.Add(int64(len(l.Data)))
 		if a.onApplied != nil {
 			a.onApplied(l.Data, result)
@@ -76,6 +77,7 @@ func (a *applier) Apply(l *raft.Log) any {
 			a.discardedAt.Store(l.Index)
 		}
 	}
+
 	a.setApplied(l.Index)
 	return result
 }
@@ -133,7 +135,10 @@ func (a *applier) Restore(r io.ReadCloser) error {
 	if _, err := io.ReadFull(r, index[:]); err != nil {
 		return err
 	}
-	all, err := a.snaps.List() // list first: Raft assumes that a failed Restore left the state unchanged
+
+	// Raft assumes that a failed Restore left the state unchanged, so list the snapshots, which can fail,
+	// before the machine is replaced.
+	all, err := a.snaps.List()
 	if err != nil {
 		return err
 	}
@@ -141,18 +146,20 @@ func (a *applier) Restore(r io.ReadCloser) error {
 		a.restoreErr = err
 		return err
 	}
+
 	applied := binary.LittleEndian.Uint64(index[:])
 	if len(all) > 0 && a.logs != nil {
 		if err := a.dropConflictingPrefix(all[0]); err != nil {
 			return err
 		}
 	}
+
 	a.bytes.Store(0)
 	if len(all) > 0 && a.restored != nil {
 		a.restored(all[0])
 	}
-	a.restoredFrom(all, applied)
-	a.discardedAt.Store(applied)
+	a.restoreConfiguration(all, applied)
+	a.discardedAt.Store(applied) // the snapshot may cover an entry that needs a purge; see purge.go
 	a.setApplied(applied)
 	return nil
 }
@@ -170,6 +177,7 @@ func (a *applier) dropConflictingPrefix(newest *raft.SnapshotMeta) error {
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 		return err
 	}
+
 	first, err := a.logs.FirstIndex()
 	if err != nil || first == 0 || first > newest.Index {
 		return err
@@ -177,9 +185,9 @@ func (a *applier) dropConflictingPrefix(newest *raft.SnapshotMeta) error {
 	return a.logs.DeleteRange(first, newest.Index)
 }
 
-// restoredFrom records the configuration of the restored snapshot, which is the oldest one that
+// restoreConfiguration records the configuration of the restored snapshot, which is the oldest one that
 // covers applied.
-func (a *applier) restoredFrom(all []*raft.SnapshotMeta, applied uint64) {
+func (a *applier) restoreConfiguration(all []*raft.SnapshotMeta, applied uint64) {
 	for _, s := range slices.Backward(all) { // all is sorted newest first
 		if s.Index >= applied {
 			a.configs.commit(s.ConfigurationIndex, s.Configuration, s.Index)

@@ -32,6 +32,7 @@ func Replay(c Config) (DiskState, error) {
 	if err != nil {
 		return DiskState{}, err
 	}
+
 	have := DiskState{newest.Index, newest.Term, conf}
 	if c.Logs == nil {
 		return have, nil
@@ -75,6 +76,7 @@ func (g *Group) RewriteSnapshot() error {
 	} else if err := g.log.GetLog(at, last); err != nil {
 		return fmt.Errorf("read the last applied entry of replica %s of %s: %w", g.conf.Replica, g.conf.Name, err)
 	}
+
 	applied := g.fsm.configs.applied()
 	conf, err := configuration(applied.index, applied.conf)
 	if err != nil {
@@ -120,6 +122,7 @@ func SalvageExtent(damaged DamagedStore) (end DiskState, covered, contiguous uin
 		end.Index = list[0].Index
 		end.Term = list[0].Term
 	}
+
 	covered = end.Index
 	contiguous = end.Index
 	_, last := damaged.Entries()
@@ -154,11 +157,13 @@ func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, mi
 	if err != nil {
 		return DiskState{}, 0, fmt.Errorf("salvage replica %s of %s: %w", c.Replica, c.Name, err)
 	}
+
 	have.Index = newest.Index
 	have.Term = newest.Term
 	_, last := damaged.Entries()
 	for i := have.Index + 1; i <= last; i++ {
 		var entry raft.Log
+		// Terms never decrease within one log, so an entry with a lower term is left over from another.
 		if damaged.GetLog(i, &entry) != nil || entry.Term < have.Term {
 			missing++
 			continue
@@ -170,6 +175,7 @@ func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, mi
 		}
 		have.Term = entry.Term
 	}
+
 	have.Index = max(have.Index, last)
 	return have, missing, nil
 }
@@ -214,6 +220,7 @@ func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 	if err != nil {
 		return err
 	}
+
 	for have.Index < last {
 		var entry raft.Log
 		if err := logs.GetLog(have.Index+1, &entry); err != nil {
@@ -222,6 +229,7 @@ func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 		if entry.Term < have.Term {
 			return nil
 		}
+
 		switch entry.Type {
 		case raft.LogCommand:
 			if err, failed := a.Apply(&entry).(error); failed {
@@ -246,6 +254,7 @@ func persist(c Config, have DiskState) error {
 	if err != nil {
 		return err
 	}
+
 	var conf raft.Configuration
 	for _, s := range have.Configuration.Servers {
 		server := raft.Server{ID: raft.ServerID(s.Replica.String()), Address: raft.ServerAddress(s.Replica.String())}
@@ -254,6 +263,7 @@ func persist(c Config, have DiskState) error {
 		}
 		conf.Servers = append(conf.Servers, server)
 	}
+
 	sink, err := c.Snapshots.Create(raft.SnapshotVersionMax, have.Index, have.Term, conf, have.Configuration.Index,
 		&Transport{}) // the transport only encodes names
 	if err != nil {

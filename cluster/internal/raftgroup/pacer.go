@@ -30,11 +30,11 @@ type Pacer struct {
 	began  time.Time     // start of the latest round
 	timer  *time.Timer   // calls next; set only while entries wait, so an uncontended entry needs none
 
-	mean            time.Duration // moving average of entry latency; 0: unknown
-	fastest, before time.Duration // minimum latency in this window and the previous one
-	window          time.Time     // start of this window
-	fast, slow      int           // samples since the last adjustment
-	probing, resume int           // samples left in the current probe, and the limit after it
+	mean                     time.Duration // moving average of entry latency; 0: unknown
+	fastest, previousFastest time.Duration // minimum latency in this window and the previous one
+	window                   time.Time     // start of this window
+	fast, slow               int           // samples since the last adjustment
+	probing, resume          int           // samples left in the current probe, and the limit after it
 }
 
 // round is a set of entries that were proposed together.
@@ -96,6 +96,7 @@ func (p *Pacer) join() *round {
 		defer p.mu.Unlock()
 		return p.begin(1)
 	}
+
 	ready := make(chan *round, 1)
 	p.queue = append(p.queue, ready)
 	p.next()
@@ -108,9 +109,8 @@ func (p *Pacer) delay() time.Duration {
 	now := p.now()
 	p.rounds = slices.DeleteFunc(p.rounds, func(r *round) bool { return r.pending == 0 || !now.Before(r.detachAt) })
 	if len(p.rounds) >= p.limit {
-		return slices.MinFunc(p.rounds, func(a, b *round) int {
-			return a.detachAt.Compare(b.detachAt)
-		}).detachAt.Sub(now)
+		first := slices.MinFunc(p.rounds, func(a, b *round) int { return a.detachAt.Compare(b.detachAt) })
+		return first.detachAt.Sub(now)
 	}
 	return p.gap() - now.Sub(p.began)
 }
@@ -128,6 +128,7 @@ func (p *Pacer) next() {
 	if len(p.queue) == 0 {
 		return
 	}
+
 	if p.timer != nil {
 		p.timer.Stop()
 	}
@@ -139,6 +140,7 @@ func (p *Pacer) next() {
 		})
 		return
 	}
+
 	r := p.begin(len(p.queue))
 	for _, ready := range p.queue {
 		ready <- r
@@ -153,8 +155,8 @@ func (p *Pacer) gap() time.Duration {
 
 // best returns the minimum recent latency, or 0. It requires p.mu.
 func (p *Pacer) best() time.Duration {
-	if p.before > 0 {
-		return min(p.fastest, p.before)
+	if p.previousFastest > 0 {
+		return min(p.fastest, p.previousFastest)
 	}
 	return p.fastest
 }
@@ -180,8 +182,9 @@ func (p *Pacer) observe(took time.Duration) {
 // adjust classifies a sample as slow if it exceeds 1.5 times the minimum, and updates the limit.
 // It requires p.mu.
 func (p *Pacer) adjust(took time.Duration) {
+	// A new window needs a new minimum, so it begins with a probe at a limit of one; see probeFor.
 	if now := p.now(); now.Sub(p.window) > fastestFor {
-		p.before = p.fastest
+		p.previousFastest = p.fastest
 		p.fastest = took
 		p.window = now
 		if p.limit > 1 {
@@ -191,6 +194,8 @@ func (p *Pacer) adjust(took time.Duration) {
 		}
 	}
 	p.fastest = min(p.fastest, took)
+
+	// The samples of a probe say nothing about the usual limit.
 	if p.probing > 0 {
 		p.probing--
 		if p.probing == 0 {
@@ -198,6 +203,7 @@ func (p *Pacer) adjust(took time.Duration) {
 		}
 		return
 	}
+
 	if best := p.best(); took <= best+best/2 {
 		p.fast++
 	} else {
@@ -206,6 +212,7 @@ func (p *Pacer) adjust(took time.Duration) {
 	if p.fast+p.slow < adjustAfter {
 		return
 	}
+
 	switch {
 	case p.fast > 3*p.slow:
 		p.limit = min(p.limit+1, maxRounds)

@@ -108,6 +108,7 @@ func (p *Progress) update(term uint64, replica string, change func(*Peer)) {
 		clear(p.peers)
 		clear(p.resetAt)
 	}
+
 	peer := p.peers[replica]
 	change(&peer)
 	p.peers[replica] = peer
@@ -166,10 +167,14 @@ func (p *Progress) applyLag(applied uint64) (entries uint64, ok bool) {
 func (p *Progress) age(applied uint64, wall, now time.Time, skew time.Duration) (age time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// Under load, the entries that the last append committed are often still being applied.
 	a := p.last
 	if applied < a.commit && a.received.Sub(p.applied.received) <= maxAppendGap {
 		a = p.applied
 	}
-	since := wall.Sub(a.sent.Std())
-	return max(since, now.Sub(a.received)), a.sent != 0 && applied >= a.commit && since >= -skew
+
+	sinceSent := wall.Sub(a.sent.Std())
+	ok = a.sent != 0 && applied >= a.commit && sinceSent >= -skew
+	return max(sinceSent, now.Sub(a.received)), ok
 }

@@ -27,12 +27,15 @@ func (g *Group) purgeIfDue(p *purger) {
 	if g.conf.Purge == nil || index <= p.done {
 		return
 	}
+
 	if p.due.IsZero() {
-		p.due = time.Now().Add(time.Duration(stagger(uint64(g.conf.PurgeDelay), g.conf.Replica.Incarnation)))
+		delay := stagger(uint64(g.conf.PurgeDelay), g.conf.Replica.Incarnation)
+		p.due = time.Now().Add(time.Duration(delay))
 	}
 	if time.Now().Before(p.due) {
 		return
 	}
+
 	if err := g.purge(index); err != nil {
 		g.conf.Logger.Warn("cannot remove erased data from the disk; will retry", "group", g.conf.Name, "err", err)
 		p.due = time.Now().Add(snapshotRetryDelay)
@@ -41,6 +44,7 @@ func (g *Group) purgeIfDue(p *purger) {
 	*p = purger{done: index}
 }
 
+// purge replaces the log up to index with a snapshot, and has the storage remove the bytes.
 func (g *Group) purge(index uint64) error {
 	if g.snapshotIndex() < index {
 		if err := g.Snapshot(); err != nil {

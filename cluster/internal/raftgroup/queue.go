@@ -74,7 +74,7 @@ type Outcome struct {
 	// Results has one element per command. Its Err is the state machine's rejection, or one of the
 	// errors of Queue.Do.
 	Results []partition.Result
-	// Err is the last of the latter, or the error of a read.
+	// Err is the last error of Queue.Do among the results, or the error of a read.
 	Err error
 	// Index and Size describe the last entry that was committed for the request. Size counts all
 	// of its commands.
@@ -99,8 +99,12 @@ type part struct {
 // NewQueue starts the queue of a group. Close the queue before the group.
 func NewQueue(g *Group, p *Pacer, events QueueEvents) *Queue {
 	q := &Queue{
-		group: g, pacer: p, now: time.Now, events: events,
-		wake: make(chan struct{}, 1), done: make(chan struct{}),
+		group:  g,
+		pacer:  p,
+		now:    time.Now,
+		events: events,
+		wake:   make(chan struct{}, 1),
+		done:   make(chan struct{}),
 	}
 	go q.run()
 	return q
@@ -183,18 +187,26 @@ var (
 		partition.MaxEntry)
 )
 
-// Start queues all of the commands or, after an error of Do, none. The caller must not modify them
-// until ctx has ended or Wait has returned.
+// Start queues either all of the commands or none; its errors are those of Do. Without commands it
+// queues a read. The caller must not modify the commands until ctx has ended or Wait has returned.
 func (q *Queue) Start(ctx context.Context, commands []*partition.Command) (*Future, error) {
 	if !q.group.Leads() {
 		return nil, q.group.NotLeader()
 	}
+
+	// Commands are stamped with this clock, and a partition's time never moves back, so a clock that is
+	// ahead would have a lasting effect. A read has no timestamp.
 	if valid := q.group.conf.ClockValid; len(commands) > 0 && valid != nil && !valid() {
 		return nil, errClockUnverified
 	}
+
 	f := &Future{
-		q: q, commands: commands, at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx,
-		done: make(chan struct{}),
+		q:        q,
+		commands: commands,
+		at:       q.now(),
+		clock:    fsm.TimeOf(q.group.conf.Now()),
+		ctx:      ctx,
+		done:     make(chan struct{}),
 	}
 	return f, q.enqueue(f)
 }
@@ -209,6 +221,9 @@ func (f *Future) Wait() Outcome {
 		return f.out
 	case <-f.ctx.Done():
 	}
+
+	// The context has ended, but the queue may still be working on the request, so return a copy of the
+	// results so far. Commands that were dequeued may yet be committed, and their outcome is unknown.
 	f.q.mu.Lock()
 	defer f.q.mu.Unlock()
 	out := f.out
@@ -242,6 +257,7 @@ func (f *Future) settle() {
 
 func (q *Queue) enqueue(f *Future) error {
 	f.bytes = weight(f.commands)
+
 	q.mu.Lock()
 	full := q.depth+f.len() > MaxQueued || q.bytes+f.bytes > MaxQueuedBytes
 	closed := q.closed
@@ -252,6 +268,7 @@ func (q *Queue) enqueue(f *Future) error {
 	}
 	first := len(q.items) == 1
 	q.mu.Unlock()
+
 	switch {
 	case closed:
 		return q.group.NotLeader()
@@ -259,6 +276,8 @@ func (q *Queue) enqueue(f *Future) error {
 		q.reject("queue_full")
 		return errFull
 	}
+
+	// run empties the queue before it waits again, so only the first request needs to wake it.
 	if first {
 		q.signal()
 	}
@@ -285,16 +304,19 @@ func (q *Queue) run() {
 	var parts []part
 	for range q.wake {
 		for q.Depth() > 0 {
+			// Build the batch only once the round has started, so that it includes what arrived meanwhile.
 			release := q.pacer.Acquire()
-			done := false
+			committed := false
 			parts = q.take(&batch, parts[:0])
 			if len(parts) > 0 {
-				done = q.commit(&batch, parts)
+				committed = q.commit(&batch, parts)
 			}
-			release(done)
+			release(committed)
+
 			batch.Reset()
 			clear(parts)
 		}
+
 		if q.drained() {
 			return
 		}
@@ -318,34 +340,40 @@ func (q *Queue) take(b *partition.Batch, parts []part) []part {
 	if len(q.items) > 0 {
 		q.waited = max(q.waited, q.now().Sub(q.items[0].at))
 	}
+
 	b.Grow(q.bytes / 2) // weights are about twice the encoded size
-	n := 0
-	for n < len(q.items) {
-		f := q.items[n]
+	finished := 0       // requests at the head of the queue that are completely dequeued
+	for finished < len(q.items) {
+		f := q.items[finished]
 		if err := f.ctx.Err(); err != nil {
+			// Wait reports these commands as not applied, so they must never be proposed.
 			if errors.Is(err, context.DeadlineExceeded) {
 				q.reject("deadline")
 			}
 			q.drop(f, f.len()-f.taken, errExpired)
 		} else if len(f.commands) == 0 {
+			// A read adds nothing to the entry, and only waits for it.
 			q.advance(f, 1)
 			parts = append(parts, part{f, 0})
 		} else if added := f.addTo(b); added > 0 {
 			q.advance(f, added)
 			parts = append(parts, part{f, added})
 			if f.taken < f.len() {
-				break
+				break // the entry is full, and the request continues in the next one
 			}
 		} else if b.Len() > 0 {
-			break
+			break // the entry is full
 		} else {
+			// The command does not fit even into an empty entry, and would block the queue forever.
 			q.drop(f, 1, errTooLarge)
 		}
+
 		if f.taken == f.len() {
-			n++
+			finished++
 		}
 	}
-	q.items = slices.Delete(q.items, 0, n)
+
+	q.items = slices.Delete(q.items, 0, finished)
 	return parts
 }
 
@@ -392,6 +420,7 @@ func (q *Queue) commit(b *partition.Batch, parts []part) bool {
 	if b.Len() > 0 {
 		entry = b.Bytes()
 	}
+
 	waited := q.now().Sub(parts[0].at) // excludes replication
 	index, out, err := q.group.Propose(entry)
 	if err == nil && q.events.Committed != nil {
@@ -401,14 +430,16 @@ func (q *Queue) commit(b *partition.Batch, parts []part) bool {
 	if err == nil && entry != nil {
 		results = out.([]partition.Result)
 	}
+
+	// The results are in the order of the parts, and each part takes its own from the front.
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, p := range parts {
 		if err != nil {
 			p.out.fail(max(p.n, 1), fsm.AsError(err))
 		} else {
-			own := results[:p.n:p.n]
-			if p.out.Results != nil {
+			own := results[:p.n:p.n]  // capped, so that an append cannot overwrite the next part's results
+			if p.out.Results != nil { // the request began in an earlier entry
 				own = append(p.out.Results, own...)
 			}
 			p.out.Results = own

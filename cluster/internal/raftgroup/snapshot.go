@@ -35,6 +35,7 @@ func (t *Transport) InstallSnapshot(
 	if err != nil {
 		return err
 	}
+
 	if t.snapshotSlots != nil {
 		select {
 		case t.snapshotSlots <- struct{}{}:
@@ -43,13 +44,14 @@ func (t *Transport) InstallSnapshot(
 			return t.ctx.Err()
 		}
 	}
+
 	conn, err := t.link.Stream(t.ctx, peer.Node, uint8(KindSnapshot), t.group)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(t.ctx, func() { conn.Close() })()
-	defer t.peers.beginSnapshot(string(to))()
+	defer context.AfterFunc(t.ctx, func() { conn.Close() })() // Close must interrupt a blocked write
+	defer t.progress.beginSnapshot(string(to))()
 
 	var w wire.Writer
 	sent := t.now()
@@ -64,6 +66,7 @@ func (t *Transport) InstallSnapshot(
 	} else if n != q.Size {
 		return fmt.Errorf("snapshot holds %d of %d bytes", n, q.Size)
 	}
+
 	out.idle = restoreTimeout // the follower sends nothing while it restores
 	header, err := readHeader(out)
 	if err != nil {
@@ -75,8 +78,9 @@ func (t *Transport) InstallSnapshot(
 	if err := r.Done(); err != nil {
 		return err
 	}
+
 	if p.Success {
-		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
+		t.progress.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) { peer.Match = q.LastLogIndex })
 	}
 	return nil
 }
@@ -85,6 +89,7 @@ func (t *Transport) InstallSnapshot(
 func (t *Transport) ServeSnapshot(from fsm.NodeID, conn net.Conn) error {
 	defer conn.Close()
 	defer context.AfterFunc(t.ctx, func() { conn.Close() })()
+
 	in := &idleTimeoutConn{Conn: conn}
 	header, err := readHeader(in)
 	if err != nil {
@@ -99,10 +104,12 @@ func (t *Transport) ServeSnapshot(from fsm.NodeID, conn net.Conn) error {
 	if q.Size < 0 {
 		return fmt.Errorf("snapshot of %d bytes", q.Size)
 	}
+
 	resp, err := t.restore(q, bufio.NewReaderSize(io.LimitReader(in, q.Size), 64<<10))
 	if err != nil {
 		return err
 	}
+
 	var w wire.Writer
 	t.envelope(raft.ServerAddress(e.from)).append(&w)
 	appendSnapshotResponse(&w, resp)
@@ -114,12 +121,12 @@ var errStaleSnapshot = errors.New("the snapshot is older than the local state")
 
 // restore installs a snapshot, unless this replica already has all of its entries, applied or in
 // the log. A leader sends such a snapshot when it misses a response. Raft would roll back to it,
-// then stall on entries that were compacted, and forget any later configuration in the log. The
-// replica's position is stable only in Raft's main loop, so the check runs on the first read of
-// the content.
+// then stall on entries that were compacted, and forget any later configuration in the log.
 func (t *Transport) restore(q *raft.InstallSnapshotRequest, content io.Reader) (*raft.InstallSnapshotResponse, error) {
+	// The replica's position is stable only in Raft's main loop, so the check runs there, on the first
+	// read of the content.
 	stale := false // also set if Raft failed to create the snapshot and only drains the content
-	first := &checkedReader{content, func() error {
+	checked := &checkedReader{content, func() error {
 		prefix, term := t.committedPrefix()
 		if q.Term >= term && (q.LastLogIndex <= prefix || t.termOf(q.LastLogIndex) == q.LastLogTerm) {
 			stale = true
@@ -127,10 +134,13 @@ func (t *Transport) restore(q *raft.InstallSnapshotRequest, content io.Reader) (
 		}
 		return nil
 	}}
-	resp, err := t.consume(t.ctx, raft.RPC{Command: q, Reader: first})
+	resp, err := t.consume(t.ctx, raft.RPC{Command: q, Reader: checked})
 	if err != nil && (resp == nil || !stale) {
 		return nil, err
 	}
+
+	// A stale snapshot is reported as installed, so that the leader continues with the entries after it.
+	// That acknowledges the entries up to it, which must therefore be durable.
 	p := resp.(*raft.InstallSnapshotResponse)
 	if err != nil {
 		p.Success = true

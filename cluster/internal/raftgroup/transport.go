@@ -53,28 +53,33 @@ type Link interface {
 // Transport is the raft.Transport of one group over the shared Link. Server ids
 // and addresses are replica names ("node.incarnation").
 type Transport struct {
-	group           uint32
-	local           fsm.Replica
-	name            string // of local
-	link            Link
-	unsent          error // wrapped by Link's errors when nothing was sent
-	now             func() time.Time
-	wall            func() time.Time                    // timestamps envelopes
-	beat            time.Duration                       // heartbeats are aligned to this interval, unless it is 0
-	phase           time.Duration                       // of the node's beats
+	group  uint32
+	local  fsm.Replica
+	name   string // of local
+	link   Link
+	unsent error // wrapped by Link's errors when nothing was sent
+
+	now   func() time.Time
+	wall  func() time.Time // timestamps envelopes
+	beat  time.Duration    // heartbeats are aligned to this interval, unless it is 0
+	phase time.Duration    // of the node's beats
+
+	// The Group sets these.
 	onSuperseded    func(as fsm.Replica, by fsm.NodeID) // see Config.OnSuperseded; may be nil
 	snapshotSlots   chan struct{}                       // see Config.SnapshotSlots; may be nil
-	peers           *Progress
-	waitDurable     func(index uint64) error    // see asyncLog
-	committedPrefix func() (index, term uint64) // see Group.committedPrefix
-	applied         func() uint64               // see Group.Applied
-	termOf          func(index uint64) uint64   // see asyncLog.termOf
-	deferral        deferral
-	ownCommit       atomic.Pointer[committed] // from the newest term in which this leader committed an entry
-	transferAt      atomic.Pointer[time.Time] // when a leader last transferred its leadership to this replica
-	rpcs            chan raft.RPC
-	ctx             context.Context
-	stop            context.CancelFunc
+	waitDurable     func(index uint64) error            // see asyncLog
+	committedPrefix func() (index, term uint64)         // see Group.committedPrefix
+	applied         func() uint64                       // see Group.Applied
+	termOf          func(index uint64) uint64           // see asyncLog.termOf
+
+	progress   *Progress
+	deferral   deferral
+	ownCommit  atomic.Pointer[committed] // from the newest term in which this leader committed an entry
+	transferAt atomic.Pointer[time.Time] // when a leader last transferred its leadership to this replica
+
+	rpcs chan raft.RPC // to Raft's main loop
+	ctx  context.Context
+	stop context.CancelFunc
 }
 
 // committed is the position of a committed entry.
@@ -91,13 +96,22 @@ var (
 func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat time.Duration) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	return &Transport{
-		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now,
-		wall: time.Now, beat: beat,
-		peers: newProgress(), waitDurable: func(uint64) error { return nil },
+		group:           group,
+		local:           local,
+		name:            local.String(),
+		link:            l,
+		unsent:          unsent,
+		now:             time.Now,
+		wall:            time.Now,
+		beat:            beat,
+		waitDurable:     func(uint64) error { return nil },
 		committedPrefix: func() (index, term uint64) { return 0, 0 },
-		termOf:          func(uint64) uint64 { return 0 }, applied: func() uint64 { return 0 },
-		rpcs: make(chan raft.RPC),
-		ctx:  ctx, stop: stop,
+		applied:         func() uint64 { return 0 },
+		termOf:          func(uint64) uint64 { return 0 },
+		progress:        newProgress(),
+		rpcs:            make(chan raft.RPC),
+		ctx:             ctx,
+		stop:            stop,
 	}
 }
 
@@ -133,6 +147,7 @@ func (t *Transport) call(
 	if err != nil {
 		return nil, envelope{}, err
 	}
+
 	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	defer cancel()
 	resp, err := t.link.Call(ctx, peer.Node, uint8(kind), t.group, body)
@@ -155,6 +170,9 @@ func (t *Transport) AppendEntries(
 	} else if err := t.deferral.await(id, q); err != nil {
 		return err
 	}
+
+	// A follower bounds the age of its state by the timestamp of an append. A new leader's commit index may
+	// still lack entries of earlier terms, so until then its appends have no timestamp.
 	trim(q)
 	w := wire.Writer{B: make([]byte, 0, headerBytes+entryBytes*len(q.Entries)+sizeOf(q.Entries))}
 	env := t.envelope(to)
@@ -164,14 +182,15 @@ func (t *Transport) AppendEntries(
 	}
 	env.append(&w)
 	appendAppend(&w, q)
+
+	// After an error Raft would back off for up to ten seconds, so wait for an absent peer here instead.
 	start := t.now()
 	sent := start
 	if !heartbeat {
-		t.peers.recordRequest(q.Term, string(to), start)
+		t.progress.recordRequest(q.Term, string(to), start)
 	}
 	r, e, err := t.call(to, KindAppend, appendTimeout, w.B)
-	for err != nil && !heartbeat && (errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound) &&
-		t.now().Sub(start) < unreachableWait {
+	for err != nil && !heartbeat && t.peerAbsent(err) && t.now().Sub(start) < unreachableWait {
 		select {
 		case <-time.After(redialMin + rand.N(redialMax-redialMin)):
 		case <-t.ctx.Done():
@@ -190,6 +209,7 @@ func (t *Transport) AppendEntries(
 	if err != nil {
 		return err
 	}
+
 	readAppendResponse(r, e, p)
 	if err := r.Done(); err != nil {
 		return err
@@ -197,20 +217,30 @@ func (t *Transport) AppendEntries(
 	if heartbeat && p.Term > q.Term {
 		return errStaleTerm
 	}
+
+	// Raft counts the leader's own copy as stored, although it may still be on its way to the disk. This
+	// response can commit the entries, so Raft must not see it before they are durable here too.
 	if p.Success && len(q.Entries) > 0 {
 		t.deferral.acknowledged(q, id)
 		if err := t.waitDurable(q.Entries[len(q.Entries)-1].Index); err != nil {
 			return err
 		}
 	}
+
+	// A follower in a later term no longer accepts this leader, so its response is not a contact.
 	if p.Term <= q.Term {
-		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
+		t.progress.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
 			if !heartbeat {
 				peer.recordMatch(q, p.Success, current, start)
 			}
 		})
 	}
 	return nil
+}
+
+// peerAbsent reports whether a call failed because the node is unreachable or has not opened the replica.
+func (t *Transport) peerAbsent(err error) bool {
+	return errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound
 }
 
 // recordMatch notes a response to an append that was first sent at start. current is the result
@@ -289,9 +319,10 @@ const beatsPerTimeout = 4
 // gets its heartbeat immediately, so that it learns of a new leader quickly.
 func (t *Transport) awaitBeat(term uint64, to string) {
 	now := t.now()
-	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).LastResponse) >= t.beat {
+	if t.beat <= 0 || now.Sub(t.progress.Peer(term, to).LastResponse) >= t.beat {
 		return
 	}
+
 	beat := time.NewTimer(clock.Next(t.beat, t.phase))
 	defer beat.Stop()
 	select {
@@ -308,23 +339,27 @@ func (t *Transport) RequestVote(
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	appendVote(&w, q)
+
 	start := t.now()
 	r, e, err := t.call(to, KindVote, voteTimeout, w.B)
-	for ; fsm.KindOf(err) == fsm.NotFound &&
-		t.now().Sub(start) < voteRetryFor; r, e, err = t.call(to, KindVote, voteTimeout, w.B) {
+	for fsm.KindOf(err) == fsm.NotFound && t.now().Sub(start) < voteRetryFor {
+		backoff := voteRetryMin + t.now().Sub(start)/8
 		select {
-		case <-time.After(voteRetryMin + t.now().Sub(start)/8):
+		case <-time.After(backoff):
 		case <-t.ctx.Done():
 			return t.ctx.Err()
 		}
+		r, e, err = t.call(to, KindVote, voteTimeout, w.B)
 	}
 	if err != nil {
 		return err
 	}
+
 	*p = raft.RequestVoteResponse{RPCHeader: e.header(), Term: r.Uvarint(), Granted: r.Bool()}
 	return r.Done()
 }
 
+// RequestPreVote asks whether a peer would grant its vote, without raising either's term.
 func (t *Transport) RequestPreVote(
 	_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
 ) error {
@@ -339,6 +374,7 @@ func (t *Transport) RequestPreVote(
 	return r.Done()
 }
 
+// TimeoutNow has the target of a leadership transfer start an election.
 func (t *Transport) TimeoutNow(
 	_ raft.ServerID, to raft.ServerAddress, _ *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse,
 ) error {
@@ -372,6 +408,7 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	if err := t.validate(from, e, r.Done()); err != nil {
 		return nil, err
 	}
+
 	if kind == KindTimeoutNow {
 		t.transferAt.Store(new(t.now()))
 	}
@@ -385,6 +422,7 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	if err != nil {
 		return nil, err
 	}
+
 	w := wire.Writer{B: make([]byte, 0, headerBytes)}
 	t.envelope(raft.ServerAddress(e.from)).append(&w)
 	switch p := resp.(type) {
@@ -394,7 +432,7 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 		appendGrant(&w, p.Term, p.Granted)
 	case *raft.RequestPreVoteResponse:
 		appendGrant(&w, p.Term, p.Granted)
-	case *raft.TimeoutNowResponse:
+	case *raft.TimeoutNowResponse: // only the envelope
 	}
 	return w.B, nil
 }
@@ -404,6 +442,7 @@ func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesReque
 	prev := q.PrevLogEntry
 	committed := q.LeaderCommitIndex
 	last := q.PrevLogEntry + uint64(len(q.Entries))
+
 	// Cap the commit index at the last new entry (Raft paper, figure 2). The library would also
 	// commit later local entries, which may be from another leader.
 	q.LeaderCommitIndex = min(committed, last)
@@ -411,10 +450,11 @@ func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesReque
 	if err != nil {
 		return nil, err
 	}
+
+	// Raft looks for the previous entry only in its log, and rejects the append if that entry was
+	// compacted. Committed entries are known to match the leader's, so retry without them.
 	prefix, term := t.committedPrefix()
 	if !resp.(*raft.AppendEntriesResponse).Success && q.Term >= term && prev <= prefix {
-		// The previous entry is committed here but may have been compacted, and Raft looks only in
-		// the log. Retry without the entries known to match.
 		q.Entries = q.Entries[min(prefix-prev, last-prev):]
 		q.PrevLogEntry = 0
 		q.PrevLogTerm = 0 // skips the consistency check
@@ -425,13 +465,18 @@ func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesReque
 	if !resp.(*raft.AppendEntriesResponse).Success {
 		return resp, nil
 	}
+
+	// Raft skips the entries that it already has. It may have stored them asynchronously, as the previous
+	// leader, and they must be durable before they are acknowledged.
 	if last > prev {
 		if err := t.waitDurable(last); err != nil {
 			return nil, err
 		}
 	}
+
+	// A heartbeat has no commit index, so only other appends bound the age of this replica's state.
 	if prev > 0 && e.sent != 0 { // sent is 0 unless commitIsCurrent
-		t.peers.recordAppend(committed, e.sent, t.now(), t.applied())
+		t.progress.recordAppend(committed, e.sent, t.now(), t.applied())
 	}
 	return resp, nil
 }
@@ -443,10 +488,12 @@ func (t *Transport) validate(from fsm.NodeID, e envelope, decode error) error {
 	if decode != nil {
 		return decode
 	}
+
 	sender, err := fsm.ParseReplica(e.from)
 	if err != nil || sender.Node != from {
 		return fsm.Errorf(fsm.Forbidden, "node %s claims to be replica %q", from, e.from)
 	}
+
 	if e.to != t.name {
 		r, err := fsm.ParseReplica(e.to)
 		if t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
@@ -468,6 +515,7 @@ func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
 	case <-t.ctx.Done():
 		return nil, t.ctx.Err()
 	}
+
 	select {
 	case a := <-done:
 		return a.Response, a.Error

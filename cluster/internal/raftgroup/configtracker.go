@@ -59,7 +59,10 @@ func (c *configTracker) observe(l *raft.Log) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if l.Index > c.committed.index && (len(c.stored) == 0 || l.Index > c.stored[len(c.stored)-1].index) {
+
+	// Raft also reads old entries, to send them to followers.
+	isNew := l.Index > c.committed.index && (len(c.stored) == 0 || l.Index > c.stored[len(c.stored)-1].index)
+	if isNew {
 		c.stored = append(c.stored, configEntry{l.Index, l.Term, raft.DecodeConfiguration(l.Data)})
 	}
 }
