@@ -32,9 +32,9 @@ const maxName = 64
 // second preimages, and more would only lengthen the join token.
 const fingerprintBytes = 20
 
-// text encodes fingerprints and secrets in lowercase characters that a double click selects as one
+// tokenEncoding encodes fingerprints and secrets in lowercase characters that a double click selects as one
 // word.
-var text = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 // Authority is a cluster's certificate authority. It is created at bootstrap or by a rotation, and
 // its key is stored encrypted (see [Seal]).
@@ -52,10 +52,12 @@ func NewAuthority(cluster string) (*Authority, error) {
 	if !validName(cluster) {
 		return nil, invalidName("cluster", cluster)
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate the CA key: %w", err)
 	}
+
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "cairn cluster " + cluster},
 		URIs:                  []*url.URL{authorityURI(cluster)},
@@ -70,6 +72,7 @@ func NewAuthority(cluster string) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sign the cluster's CA certificate: %w", err)
 	}
+
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("encode the cluster's CA key: %w", err)
@@ -88,6 +91,7 @@ func LoadAuthority(certPEM, key []byte) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := parseKey(key)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the CA key: %v", err)
@@ -112,7 +116,7 @@ func (a *Authority) Cluster() string { return a.cluster }
 func (a *Authority) Fingerprint() string { return fingerprint(a.cert) }
 
 // Issue returns a PEM certificate for a node. It has the single URI name
-// cairn://<cluster>/node/<id>, is valid for client and server authentication until notAfter.
+// cairn://<cluster>/node/<id>, and is valid for client and server authentication until notAfter.
 // The node supplies only its public key, which must be ECDSA P-256 (see [NewKey]). Bad arguments
 // yield Invalid.
 func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID, notAfter time.Time) ([]byte, error) {
@@ -126,6 +130,7 @@ func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID,
 	if key, ok := pub.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
 		return nil, fsm.Errorf(fsm.Invalid, "a node's key must be ECDSA on P-256")
 	}
+
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "cairn node " + string(node)},
 		URIs:                  []*url.URL{nodeURI(cluster, node)},
@@ -178,7 +183,7 @@ func Fingerprint(certPEM []byte) (string, error) {
 
 func fingerprint(cert *x509.Certificate) string {
 	sum := sha256.Sum256(cert.Raw)
-	return text.EncodeToString(sum[:fingerprintBytes])
+	return tokenEncoding.EncodeToString(sum[:fingerprintBytes])
 }
 
 // uriScheme is the scheme of the names in certificates. The host is the cluster and the path is
@@ -199,9 +204,10 @@ func clusterOf(cert *x509.Certificate) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	cluster, ok := strings.CutPrefix(name, uriScheme+"://")
-	cluster, role := strings.CutSuffix(cluster, "/ca")
-	if !ok || !role || !cert.IsCA || !validName(cluster) {
+
+	cluster, hasScheme := strings.CutPrefix(name, uriScheme+"://")
+	cluster, hasRole := strings.CutSuffix(cluster, "/ca")
+	if !hasScheme || !hasRole || !cert.IsCA || !validName(cluster) {
 		return "", fsm.Errorf(fsm.Forbidden, "the certificate %q is not the CA of a cluster", name)
 	}
 	return cluster, nil

@@ -26,14 +26,14 @@ const (
 // Callers do not write themselves, because a write to a paused process can block for writeTimeout
 // and a call must return when its context is done.
 type callConn struct {
-	peer      *peer
-	tls       *tls.Conn
-	track     *tracked
-	opened    time.Time
-	out       outbox
-	keepalive keepalive
-	kick      chan struct{} // signals write to flush
-	done      chan struct{} // closed by fail
+	peer        *peer
+	tls         *tls.Conn
+	tracked     *tracked
+	opened      time.Time
+	out         outbox
+	keepalive   keepalive
+	flushSignal chan struct{} // signals write to flush
+	done        chan struct{} // closed by fail
 
 	mu      sync.Mutex
 	waiting map[uint64]chan<- callResult // by request id; nil after the connection has failed
@@ -51,14 +51,14 @@ type callResult struct {
 
 func newCallConn(p *peer, tc *tls.Conn, t *tracked) *callConn {
 	return &callConn{
-		peer:    p,
-		tls:     tc,
-		track:   t,
-		opened:  time.Now(),
-		out:     outbox{conn: tc, sent: &p.link.sent},
-		kick:    make(chan struct{}, 1),
-		done:    make(chan struct{}),
-		waiting: map[uint64]chan<- callResult{},
+		peer:        p,
+		tls:         tc,
+		tracked:     t,
+		opened:      time.Now(),
+		out:         outbox{conn: tc, sent: &p.link.sent},
+		flushSignal: make(chan struct{}, 1),
+		done:        make(chan struct{}),
+		waiting:     map[uint64]chan<- callResult{},
 	}
 }
 
@@ -79,26 +79,32 @@ func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []by
 	if err := ctx.Err(); err != nil {
 		return nil, unsent(err)
 	}
+
+	// Register before sending, because the response can arrive at once.
 	result := make(chan callResult, 1)
 	id, err := c.register(result, limit)
 	if err != nil {
 		return nil, unsent(err)
 	}
 	h.id = id
-	at, first, err := c.out.put(ctx, h, body)
+	at, mustFlush, err := c.out.put(ctx, h, body)
 	if err != nil {
 		c.remove(id)
 		return nil, unsent(err)
 	}
-	if first {
-		c.kick <- struct{}{}
+	if mustFlush {
+		c.flushSignal <- struct{}{}
 	}
+
 	select {
-	case a := <-result:
-		return c.outcome(a, at)
+	case res := <-result:
+		return c.outcome(res, at)
 	case <-ctx.Done():
 	}
-	if c.remove(id) == nil { // the result is being delivered
+
+	// The context has ended. If the call is no longer registered, another goroutine is just delivering
+	// its result, which says more than ErrLost.
+	if c.remove(id) == nil {
 		return c.outcome(<-result, at)
 	}
 	c.control(header{typ: typeCancel, id: id})
@@ -107,14 +113,14 @@ func (c *callConn) call(ctx context.Context, kind uint8, group uint32, body []by
 
 // outcome converts a callResult to the return values of Call. at is the request's position in the
 // outbox.
-func (c *callConn) outcome(a callResult, at uint64) ([]byte, error) {
+func (c *callConn) outcome(res callResult, at uint64) ([]byte, error) {
 	switch {
-	case !a.broken:
-		return a.body, a.err
+	case !res.broken:
+		return res.body, res.err
 	case c.out.wasTaken(at):
-		return nil, lost(a.err)
+		return nil, lost(res.err)
 	default:
-		return nil, unsent(a.err)
+		return nil, unsent(res.err)
 	}
 }
 
@@ -150,22 +156,24 @@ func (c *callConn) read() error {
 		if err != nil {
 			return err
 		}
-		var a callResult
+
+		var res callResult
 		switch h.typ {
 		case typePong:
 			continue
 		case typeResponse:
-			a.body, err = readBody(r, h)
+			res.body, err = readBody(r, h)
 		case typeError:
-			a.err, err = readRemote(r, h)
+			res.err, err = readRemoteError(r, h)
 		default:
 			err = fmt.Errorf("%w: type %d from the accepting side", errFrame, h.typ)
 		}
 		if err != nil {
 			return err
 		}
+
 		if result := c.remove(h.id); result != nil { // nil if the call was canceled
-			result <- a
+			result <- res
 		}
 	}
 }
@@ -174,7 +182,7 @@ func (c *callConn) read() error {
 func (c *callConn) write() error {
 	for {
 		select {
-		case <-c.kick:
+		case <-c.flushSignal:
 			if err := c.out.flush(); err != nil {
 				return err
 			}
@@ -188,11 +196,11 @@ func (c *callConn) ping() { c.control(header{typ: typePing}) }
 
 // control sends a frame without blocking.
 func (c *callConn) control(h header) {
-	first, err := c.out.putControl(h, nil)
+	mustFlush, err := c.out.putControl(h, nil)
 	if err != nil {
 		c.fail(err)
-	} else if first {
-		c.kick <- struct{}{}
+	} else if mustFlush {
+		c.flushSignal <- struct{}{}
 	}
 }
 
@@ -206,11 +214,13 @@ func (c *callConn) fail(cause error) {
 	if waiting == nil {
 		return
 	}
+
 	c.out.close() // the set of requests that may have been sent is now final
 	close(c.done)
-	c.peer.link.conns.remove(c.track)
+	c.peer.link.conns.remove(c.tracked)
+
 	// Detach the connection before failing the calls, so that a retry does not pick it again.
-	c.peer.broken(c, cause)
+	c.peer.detach(c, cause)
 	for _, result := range waiting {
 		result <- callResult{err: cause, broken: true}
 	}

@@ -49,6 +49,7 @@ type identity struct {
 	owns Ownership
 }
 
+// identity parses and checks the credentials; see Validate.
 func (c Credentials) identity() (*identity, error) {
 	ca, err := parseCert(c.CA)
 	if err != nil {
@@ -62,6 +63,7 @@ func (c Credentials) identity() (*identity, error) {
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the node key: %v", err)
 	}
+
 	if !key.PublicKey.Equal(leaf.PublicKey) {
 		return nil, fsm.Errorf(fsm.Invalid, "the node key does not match its certificate")
 	}
@@ -70,14 +72,23 @@ func (c Credentials) identity() (*identity, error) {
 	} else if cluster != c.Cluster {
 		return nil, fsm.Errorf(fsm.Forbidden, "the CA belongs to cluster %s, not %s", cluster, c.Cluster)
 	}
+
 	id := &identity{
-		cluster: c.Cluster, node: c.Node, roots: x509.NewCertPool(), leaf: leaf, ca: ca, key: key, now: time.Now,
-		owns: ownsAny,
+		cluster: c.Cluster,
+		node:    c.Node,
+		roots:   x509.NewCertPool(),
+		leaf:    leaf,
+		ca:      ca,
+		key:     key,
+		now:     time.Now,
+		owns:    ownsAny,
 	}
 	id.roots.AddCert(ca)
 	if c.OtherCA != nil && !id.roots.AppendCertsFromPEM(c.OtherCA) {
 		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the second CA certificate")
 	}
+
+	// A node both dials and accepts, so its peers verify this certificate in both roles.
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if node, err := id.verify(leaf, usage); err != nil {
 			return nil, err
@@ -92,7 +103,9 @@ func (c Credentials) identity() (*identity, error) {
 // by an accepted CA. Its expiry is not checked.
 func (id *identity) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
 	_, err := leaf.Verify(x509.VerifyOptions{
-		Roots: id.roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: leaf.NotBefore,
+		Roots:       id.roots,
+		KeyUsages:   []x509.ExtKeyUsage{usage},
+		CurrentTime: leaf.NotBefore,
 	})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errUntrusted, fsm.Errorf(fsm.Forbidden, "%v", err))
@@ -124,11 +137,14 @@ func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.
 	if cs.Version != tls.VersionTLS13 || protocolOf(cs) != proto || len(cs.PeerCertificates) == 0 {
 		return "", fsm.Errorf(fsm.Forbidden, "the peer must use %s over TLS 1.3 with a certificate", proto)
 	}
+
+	// An exchange of keys repairs an expired certificate or an unknown CA, so it cannot check either.
 	leaf := cs.PeerCertificates[0]
 	node, err := owner(leaf, id.cluster, id.owns)
 	if err != nil || proto == protoKeys {
 		return node, err
 	}
+
 	if id.now().After(leaf.NotAfter) {
 		return "", fmt.Errorf("%w: %w",
 			errUntrusted, fsm.Errorf(fsm.Forbidden, "it expired at %s by this node's clock", fsm.TimeOf(leaf.NotAfter)))
@@ -235,11 +251,15 @@ func joinTLS(caFingerprint string, own ...tls.Certificate) *tls.Config {
 		if cs.Version != tls.VersionTLS13 || protocolOf(cs) != protoJoin || len(cs.PeerCertificates) != 2 {
 			return foreign
 		}
+
+		// The CA's certificate is public, so any server can send it. Only the signature on the server's own
+		// certificate shows that it belongs to the cluster.
 		leaf := cs.PeerCertificates[0]
 		ca := cs.PeerCertificates[1]
 		if fingerprint(ca) != caFingerprint {
 			return foreign
 		}
+
 		cluster, err := clusterOf(ca)
 		if err != nil {
 			return err

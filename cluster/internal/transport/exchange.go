@@ -34,9 +34,9 @@ func isUntrusted(err error) bool {
 	return ok && alert.Op == "remote error" || errors.Is(err, errUntrusted)
 }
 
-// reconcile runs an exchange with the node at addr if that may resolve cause, the error of a
+// repairCredentials runs an exchange with the node at addr if that may resolve cause, the error of a
 // handshake. It returns nil if the caller should dial again.
-func (l *Link) reconcile(ctx context.Context, node fsm.NodeID, addr string, cause error) error {
+func (l *Link) repairCredentials(ctx context.Context, node fsm.NodeID, addr string, cause error) error {
 	if l.conf.Exchanger == nil || !isUntrusted(cause) {
 		return cause
 	}
@@ -64,6 +64,7 @@ func (l *Link) exchange(ctx context.Context, node fsm.NodeID, addr string) error
 func (l *Link) serveExchange(tc *tls.Conn, from fsm.NodeID) error {
 	defer tc.Close()
 	tc.SetDeadline(time.Now().Add(handshakeTimeout))
+
 	var rejection error
 	if !l.conf.Member(from) {
 		rejection = l.conf.Reject(from)
@@ -71,6 +72,7 @@ func (l *Link) serveExchange(tc *tls.Conn, from fsm.NodeID) error {
 	if err := sendReady(tc, rejection); err != nil {
 		return err
 	}
+
 	h, err := readHeader(tc, MaxJoinResponse)
 	if err != nil {
 		return err
@@ -82,6 +84,7 @@ func (l *Link) serveExchange(tc *tls.Conn, from fsm.NodeID) error {
 	if err != nil {
 		return err
 	}
+
 	l.conf.Exchanger.Accept(from, offer)
 	_, err = tc.Write(appendFrame(nil, header{typ: typeResponse}, l.conf.Exchanger.Offer(from)))
 	return err

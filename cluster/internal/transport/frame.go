@@ -37,11 +37,11 @@ const (
 	typeEnd
 )
 
-// shape lists the fields that a frame type uses. The others must be zero, which keeps the encoding
+// frameFields lists the fields that a frame type uses. The others must be zero, which keeps the encoding
 // canonical and reserves them for later versions.
-type shape struct{ id, target, deadline, body bool }
+type frameFields struct{ id, target, deadline, body bool }
 
-var shapes = [typeEnd]shape{
+var usedFields = [typeEnd]frameFields{
 	typeRequest:  {id: true, target: true, deadline: true, body: true},
 	typeResponse: {id: true, body: true},
 	typeError:    {id: true, body: true},
@@ -87,17 +87,22 @@ func parseHeader(b *[headerSize]byte, maxBody int) (header, error) {
 		group:    binary.LittleEndian.Uint32(b[14:]),
 		deadline: binary.LittleEndian.Uint32(b[18:]),
 	}
+
 	if length < headerSize-lengthSize || int64(length) > int64(maxBody)+headerSize-lengthSize {
 		return header{}, fmt.Errorf("%w: length %d is outside %d to %d",
 			errFrame, length, headerSize-lengthSize, maxBody+headerSize-lengthSize)
 	}
 	h.size = int(length) - (headerSize - lengthSize)
+
 	if h.typ == 0 || h.typ >= typeEnd {
 		return header{}, fmt.Errorf("%w: unknown type %d", errFrame, h.typ)
 	}
-	s := shapes[h.typ]
-	if !s.id && h.id != 0 || !s.target && (h.kind != 0 || h.group != 0) || !s.deadline && h.deadline != 0 ||
-		!s.body && h.size != 0 {
+	uses := usedFields[h.typ]
+	unusedFieldSet := !uses.id && h.id != 0 ||
+		!uses.target && (h.kind != 0 || h.group != 0) ||
+		!uses.deadline && h.deadline != 0 ||
+		!uses.body && h.size != 0
+	if unusedFieldSet {
 		return header{}, fmt.Errorf("%w: type %d has a nonzero unused field", errFrame, h.typ)
 	}
 	return h, nil
@@ -166,9 +171,9 @@ func decodeError(b []byte) (*fsm.Error, error) {
 	return &e, nil
 }
 
-// readRemote reads the body of an error frame. It returns the peer's error as remote, and a
+// readRemoteError reads the body of an error frame. It returns the peer's error as remote, and a
 // failure to read it as err.
-func readRemote(r io.Reader, h header) (remote *fsm.Error, err error) {
+func readRemoteError(r io.Reader, h header) (remote *fsm.Error, err error) {
 	if h.size > maxErrorBody {
 		return nil, fmt.Errorf("%w: error body of %d bytes", errFrame, h.size)
 	}

@@ -46,6 +46,7 @@ func (g *joinLimiter) acquire(now time.Time) *fsm.Error {
 	defer g.mu.Unlock()
 	g.tokens = min(joinBurst, g.tokens+joinRate*max(now.Sub(g.last), 0).Seconds())
 	g.last = now
+
 	switch {
 	case g.busy >= maxJoins:
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "too many concurrent join requests: try again", After: time.Second}
@@ -54,6 +55,7 @@ func (g *joinLimiter) acquire(now time.Time) *fsm.Error {
 			Kind: fsm.RateLimited, Msg: "the rate limit for join requests is exceeded: try again", After: time.Second,
 		}
 	}
+
 	g.tokens--
 	g.busy++
 	return nil
@@ -69,6 +71,7 @@ func (g *joinLimiter) release() {
 func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 	tc.SetDeadline(time.Now().Add(joinTimeout))
 	body, err := l.handleJoin(tc, remote)
+
 	resp := header{typ: typeResponse}
 	if err == nil && len(body) > MaxJoinResponse {
 		err = fsm.Errorf(fsm.TooLarge, "a join response of %d bytes is over the limit of %d",
@@ -90,6 +93,8 @@ func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The key comes from the handshake and not from the request, so the client has proved that it holds it.
 	var pub *ecdsa.PublicKey
 	if certs := tc.ConnectionState().PeerCertificates; len(certs) > 0 {
 		pub, _ = certs[0].PublicKey.(*ecdsa.PublicKey)
@@ -98,10 +103,12 @@ func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 		return nil, fsm.Errorf(fsm.Unauthenticated,
 			"a joining node must present a TLS client certificate for its ECDSA P-256 key")
 	}
+
 	if rejection := l.joins.acquire(time.Now()); rejection != nil {
 		return nil, rejection
 	}
 	defer l.joins.release()
+
 	ctx, cancel := context.WithTimeout(l.ctx, joinTimeout)
 	defer cancel()
 	return l.conf.Join(ctx, remote, pub, req)
@@ -120,6 +127,7 @@ func Join(ctx context.Context, dial Dialer, addr, fingerprint string, key, req [
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	tc, err := dialTLS(ctx, dial, addr, joinTLS(fingerprint, cert))
@@ -187,7 +195,7 @@ func readJoinResponse(r io.Reader) (body []byte, remote *fsm.Error, err error) {
 	case typeResponse:
 		body, err = readBody(r, h)
 	case typeError:
-		remote, err = readRemote(r, h)
+		remote, err = readRemoteError(r, h)
 	default:
 		err = fmt.Errorf("%w: expected a join response, got type %d", errFrame, h.typ)
 	}

@@ -50,6 +50,7 @@ func (p *keepalive) watch(done <-chan struct{}, limit int, ping func()) error {
 			return errClosed
 		case <-time.After(clock.Next(keepaliveTick, 0)):
 		}
+
 		idle++
 		if p.active.Swap(false) {
 			idle = 0

@@ -91,7 +91,7 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.OwnsID == nil {
 		c.OwnsID = ownsAny
-		c.Exchanger = nil
+		c.Exchanger = nil // an exchange authenticates a peer by OwnsID alone
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -99,6 +99,7 @@ func (c Config) WithDefaults() Config {
 	if c.Reject == nil {
 		c.Reject = func(fsm.NodeID) error { return errNotMember }
 	}
+
 	if c.Handle == nil {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			return nil, fsm.Errorf(fsm.Unavailable, "this node does not serve calls yet")
@@ -113,6 +114,7 @@ func (c Config) WithDefaults() Config {
 				"this node does not accept join requests yet: try again, or use another address")
 		}
 	}
+
 	c.Events = c.Events.withDefaults()
 	return c
 }
@@ -224,6 +226,7 @@ func (l *Link) Serve() error {
 		return nil
 	}
 	defer l.wg.Done()
+
 	for {
 		raw, err := l.conf.Listener.Accept()
 		switch {
@@ -292,6 +295,7 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 		return nil, fsm.Errorf(fsm.TooLarge, "a request between nodes of %d bytes is over the limit of %d",
 			len(body), MaxBody)
 	}
+
 	p, err := l.peer(node)
 	if err != nil {
 		return nil, unsent(err)
@@ -300,6 +304,7 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 	if err != nil {
 		return nil, unsent(err)
 	}
+
 	limit := maxCalls
 	if slices.Contains(l.conf.ProbeKinds, kind) {
 		limit += spareCalls
@@ -313,7 +318,7 @@ func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint
 func (l *Link) CallAt(ctx context.Context, node fsm.NodeID, addr string, kind uint8, body []byte) ([]byte, error) {
 	tc, err := l.dialReady(ctx, addr, l.id.Load().clientTLS(protoNode, node))
 	if err != nil {
-		if err = l.reconcile(ctx, node, addr, err); err == nil {
+		if err = l.repairCredentials(ctx, node, addr, err); err == nil {
 			tc, err = l.dialReady(ctx, addr, l.id.Load().clientTLS(protoNode, node))
 		}
 	}
@@ -346,6 +351,8 @@ func (l *Link) peer(node fsm.NodeID) (*peer, error) {
 	if _, ok := l.conf.Resolve(node); !ok { // a callback, so called without the lock
 		return nil, errNoAddress
 	}
+
+	// Another call may have created the state meanwhile.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.peers[node]
@@ -356,6 +363,7 @@ func (l *Link) peer(node fsm.NodeID) (*peer, error) {
 	return p, nil
 }
 
+// known returns the dialing state of a node, or nil if there is none yet.
 func (l *Link) known(node fsm.NodeID) (*peer, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

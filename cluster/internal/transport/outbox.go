@@ -55,7 +55,7 @@ type traffic struct {
 // put queues a frame, blocking while the outbox is full. It returns the frame's position for
 // wasTaken, and whether the caller must arrange a flush. After an error (ctx.Err() or errClosed),
 // nothing was queued.
-func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, first bool, err error) {
+func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, mustFlush bool, err error) {
 	o.mu.Lock()
 	for !o.closed && len(o.pending) > 0 && len(o.pending)+headerSize+len(body) > maxPending {
 		if o.room == nil {
@@ -63,6 +63,7 @@ func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, fir
 		}
 		room := o.room
 		o.mu.Unlock()
+
 		select {
 		case <-room:
 		case <-ctx.Done():
@@ -71,16 +72,17 @@ func (o *outbox) put(ctx context.Context, h header, body []byte) (at uint64, fir
 		o.mu.Lock()
 	}
 	defer o.mu.Unlock()
+
 	if o.closed {
 		return 0, false, errClosed
 	}
-	at, first = o.queue(h, body)
-	return at, first, nil
+	at, mustFlush = o.queue(h, body)
+	return at, mustFlush, nil
 }
 
 // putControl queues a frame without blocking, and reports whether the caller must arrange a flush.
 // It returns errSlowReader if maxControl would be exceeded.
-func (o *outbox) putControl(h header, body []byte) (first bool, err error) {
+func (o *outbox) putControl(h header, body []byte) (mustFlush bool, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
@@ -89,16 +91,18 @@ func (o *outbox) putControl(h header, body []byte) (first bool, err error) {
 	case len(o.pending)+headerSize+len(body) > maxControl:
 		return false, errSlowReader
 	}
-	_, first = o.queue(h, body)
-	return first, nil
+	_, mustFlush = o.queue(h, body)
+	return mustFlush, nil
 }
 
-func (o *outbox) queue(h header, body []byte) (at uint64, first bool) {
+// queue appends a frame regardless of the limits. The caller holds mu.
+func (o *outbox) queue(h header, body []byte) (at uint64, mustFlush bool) {
 	at = o.queued
-	first = !o.flushing
+	mustFlush = !o.flushing
 	o.flushing = true
 	o.pending = appendFrame(o.pending, h, body)
 	o.queued += uint64(headerSize + len(body))
+
 	if o.sent != nil {
 		o.sent.frames.Add(1)
 		o.sent.bytes.Add(uint64(headerSize + len(body)))
@@ -106,7 +110,7 @@ func (o *outbox) queue(h header, body []byte) (at uint64, first bool) {
 			o.sent.keepalives.Add(1)
 		}
 	}
-	return at, first
+	return at, mustFlush
 }
 
 // flush writes until nothing is pending. After an error the caller must close the connection,
@@ -117,6 +121,7 @@ func (o *outbox) flush() error {
 		// Yield so that runnable goroutines can add their frames. A write costs much more than a
 		// frame.
 		runtime.Gosched()
+
 		o.mu.Lock()
 		if written != nil && cap(written) <= maxSpare {
 			o.spare = written[:0]
@@ -126,6 +131,9 @@ func (o *outbox) flush() error {
 			o.mu.Unlock()
 			return nil
 		}
+
+		// Swap the buffers, so that senders can queue frames during the write. From here on the taken
+		// frames count as possibly sent, even if the write fails.
 		written = o.pending
 		o.pending = o.spare
 		o.spare = nil

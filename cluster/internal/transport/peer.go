@@ -31,7 +31,7 @@ type peer struct {
 	conn     *callConn // nil unless connected
 	dial     *attempt  // nil unless dialing
 	failures int       // consecutive
-	retry    time.Time // earliest time of the next attempt
+	retryAt  time.Time // earliest time of the next attempt
 	cause    error     // of the last failure
 }
 
@@ -50,9 +50,11 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 		p.mu.Unlock()
 		return c, nil
 	}
+
+	// All calls share one dial. It runs in its own goroutine, so that it outlasts the call that began it.
 	a := p.dial
 	if a == nil {
-		if wait := time.Until(p.retry); wait > 0 {
+		if wait := time.Until(p.retryAt); wait > 0 {
 			cause := p.cause
 			p.mu.Unlock()
 			return nil, fmt.Errorf("transport: no connection to node %s, next attempt in %v: %w",
@@ -67,6 +69,7 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 		go p.run(a)
 	}
 	p.mu.Unlock()
+
 	select {
 	case <-a.done:
 		return a.conn, a.err
@@ -90,7 +93,7 @@ func (p *peer) run(a *attempt) {
 	if err == nil {
 		p.conn = c
 	} else {
-		p.failed(err)
+		p.startBackoff(err)
 	}
 	p.mu.Unlock()
 
@@ -105,13 +108,13 @@ func (p *peer) run(a *attempt) {
 	c.start()
 }
 
-// broken detaches a failed connection.
-func (p *peer) broken(c *callConn, cause error) {
+// detach detaches a failed connection.
+func (p *peer) detach(c *callConn, cause error) {
 	p.mu.Lock()
 	if p.conn == c {
 		p.conn = nil
 		if time.Since(c.opened) < shortLived {
-			p.failed(cause)
+			p.startBackoff(cause)
 		} else {
 			p.failures = 0
 		}
@@ -120,10 +123,10 @@ func (p *peer) broken(c *callConn, cause error) {
 	p.link.conf.Events.Disconnected(p.node, cause)
 }
 
-// failed starts a backoff. The caller holds mu.
-func (p *peer) failed(cause error) {
+// startBackoff starts a backoff. The caller holds mu.
+func (p *peer) startBackoff(cause error) {
 	p.cause = cause
-	p.retry = time.Now().Add(delay.Exponential(backoffMin, backoffMax, p.failures))
+	p.retryAt = time.Now().Add(delay.Exponential(backoffMin, backoffMax, p.failures))
 	p.failures++
 }
 
@@ -136,11 +139,14 @@ func (l *Link) open(ctx context.Context, node fsm.NodeID) (*tls.Conn, *tracked, 
 	if !ok {
 		return nil, nil, errNoAddress
 	}
+
 	tc, t, err := l.openAt(ctx, node, addr)
 	if err == nil {
 		return tc, t, nil
 	}
-	if err := l.reconcile(ctx, node, addr, err); err != nil {
+
+	// If one side rejected the other's certificate, an exchange of keys may repair that.
+	if err := l.repairCredentials(ctx, node, addr, err); err != nil {
 		return nil, nil, err
 	}
 	return l.openAt(ctx, node, addr)
@@ -170,6 +176,7 @@ func (l *Link) clientHandshake(ctx context.Context, raw net.Conn, node fsm.NodeI
 	if !l.conf.Member(node) {
 		return nil, errNotMember
 	}
+
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	tc, err := connectTLS(&strictEOFConn{Conn: raw}, l.id.Load().clientTLS(protoNode, node))
 	if err == nil {
@@ -187,11 +194,12 @@ func awaitReady(tc *tls.Conn) error {
 	if err != nil {
 		return fmt.Errorf("wait for the ready frame: %w", err)
 	}
+
 	switch h.typ {
 	case typeReady:
 		return nil
 	case typeError:
-		remote, err := readRemote(tc, h)
+		remote, err := readRemoteError(tc, h)
 		if err != nil {
 			return err
 		}

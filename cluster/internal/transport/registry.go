@@ -61,14 +61,14 @@ func (r *registry) accept(raw net.Conn) (*tracked, error) {
 
 // evict closes and removes the oldest unauthenticated connection. The caller holds mu.
 func (r *registry) evict() {
-	var first *tracked
+	var oldest *tracked
 	for t := range r.open {
-		if t.accepted && t.node == "" && (first == nil || t.number < first.number) {
-			first = t
+		if t.accepted && t.node == "" && (oldest == nil || t.number < oldest.number) {
+			oldest = t
 		}
 	}
-	first.raw.Close()
-	delete(r.open, first)
+	oldest.raw.Close()
+	delete(r.open, oldest)
 	r.unauthenticated--
 }
 

@@ -23,7 +23,7 @@ func Seal(key [32]byte, plaintext, aad []byte) []byte {
 }
 
 // Unseal decrypts the result of Seal. It returns Forbidden if the key or aad differ or the value
-// was modified, and Invalid if its version is unknown.
+// was modified, and Internal if its version is unknown.
 func Unseal(key [32]byte, sealed, aad []byte) ([]byte, error) {
 	if len(sealed) == 0 || sealed[0] != sealV1 {
 		return nil, fsm.Errorf(fsm.Internal, "the sealed value is empty or of an unknown version: upgrade this node")

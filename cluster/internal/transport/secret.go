@@ -80,8 +80,8 @@ func verifyProof(tc *tls.Conn, secret, role string, got []byte) error {
 	return err
 }
 
-// CallWithSecret sends a request to the node at addr once that has proved the secret, and returns
-// the response. The limits, key and the errors are those of [Join], and ErrWrongSecret.
+// CallWithSecret sends a request to the node at addr after that node has proved the secret, and returns
+// the response. The limits, the key argument and the errors are those of [Join], plus ErrWrongSecret.
 func CallWithSecret(ctx context.Context, dial Dialer, addr, secret string, key, req []byte) ([]byte, error) {
 	if len(req) > MaxJoinRequest {
 		return nil, fsm.Errorf(fsm.TooLarge, "a request of %d bytes is over the limit of %d", len(req), MaxJoinRequest)
@@ -90,6 +90,7 @@ func CallWithSecret(ctx context.Context, dial Dialer, addr, secret string, key, 
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	tc, err := dialTLS(ctx, dial, addr, secretTLS(cert))
@@ -97,6 +98,7 @@ func CallWithSecret(ctx context.Context, dial Dialer, addr, secret string, key, 
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { tc.NetConn().Close() })()
+
 	if err := authenticateServer(tc, secret); err != nil {
 		tc.NetConn().Close()
 		if errors.Is(err, ErrWrongSecret) {
@@ -115,6 +117,7 @@ func authenticateServer(tc *tls.Conn, secret string) error {
 	if _, err := tc.Write(appendFrame(nil, header{typ: typeRequest}, own)); err != nil {
 		return err
 	}
+
 	got, rejection, err := readJoinResponse(tc)
 	switch {
 	case err != nil:
@@ -133,6 +136,7 @@ func (s SecretServer) serveConn(ctx context.Context, tc *tls.Conn, remote string
 		tc.Write(appendFrame(nil, header{typ: typeError}, encodeError(err)))
 		return err
 	}
+
 	tc.SetDeadline(time.Now().Add(joinTimeout))
 	resp := header{typ: typeResponse}
 	body, err := s.handle(ctx, tc, remote)
@@ -194,10 +198,13 @@ func (s SecretServer) Serve(
 	if err != nil {
 		return err
 	}
+
+	// The deferred calls close the connections first, so that the wait for their goroutines is short.
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	conns := newRegistry()
 	defer conns.close()
+
 	for {
 		raw, err := l.accept(ctx)
 		switch {
@@ -211,6 +218,7 @@ func (s SecretServer) Serve(
 				return nil
 			}
 		}
+
 		t, _ := conns.accept(raw) // it fails only after close
 		wg.Go(func() {
 			defer conns.remove(t)
@@ -220,6 +228,7 @@ func (s SecretServer) Serve(
 			if err == nil {
 				err = s.serveConn(ctx, tc, remote)
 			}
+
 			// Other failures are routine: members still dial the node that had this address.
 			if errors.Is(err, ErrWrongSecret) || errors.Is(err, ErrWireVersion) {
 				rejected(remote, err)

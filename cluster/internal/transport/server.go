@@ -34,6 +34,7 @@ func (l *Link) accept(raw net.Conn) {
 		return
 	}
 	defer l.conns.remove(t)
+
 	raw.SetDeadline(time.Now().Add(handshakeTimeout))
 	id := l.id.Load()
 	tc, err := acceptTLS(raw, id.serverTLS)
@@ -45,6 +46,8 @@ func (l *Link) accept(raw net.Conn) {
 		l.conf.Events.Rejected(remote, fmt.Errorf("handshake: %w", err))
 		return
 	}
+
+	// The join and secret protocols serve one request of a client that is not a member.
 	cs := tc.ConnectionState()
 	if protocolOf(cs) == protoJoin {
 		l.serveJoin(tc, remote)
@@ -56,7 +59,8 @@ func (l *Link) accept(raw net.Conn) {
 		}
 		return
 	}
-	// The handshake has verified this certificate.
+
+	// The other protocols require a node's certificate, which the handshake has verified.
 	from, err := nodeOf(cs.PeerCertificates[0], id.cluster)
 	switch {
 	case err != nil:
@@ -73,6 +77,7 @@ func (l *Link) accept(raw net.Conn) {
 		l.conf.Events.Rejected(remote, err)
 		return
 	}
+
 	l.serve(tc, from)
 	l.conf.Events.InboundClosed(from)
 }
@@ -85,7 +90,9 @@ func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID, verifiedBy *iden
 	if err == nil && !l.conf.Member(from) {
 		err = l.conf.Reject(from)
 	}
-	if id := l.id.Load(); err == nil && id != verifiedBy { // the CA may have been retired during the handshake
+
+	// If the credentials were replaced during the handshake, the CA that verified the peer may be retired.
+	if id := l.id.Load(); err == nil && id != verifiedBy {
 		if _, err := id.verifyPeer(tc.ConnectionState(), protoNode, x509.ExtKeyUsageClientAuth); err != nil {
 			return err
 		}
@@ -128,8 +135,8 @@ type serverConn struct {
 	out       outbox
 	keepalive keepalive
 
-	ctx context.Context // parent of the requests' contexts; canceled when the connection closes
-	end context.CancelFunc
+	ctx       context.Context // parent of the requests' contexts; canceled when the connection closes
+	cancelAll context.CancelFunc
 
 	work chan request // to an idle worker
 	idle atomic.Int32 // workers
@@ -139,7 +146,7 @@ type serverConn struct {
 	bytes   int                           // total size of their bodies
 }
 
-// request is a request being served. Its body is pooled.
+// request is a request being served.
 type request struct {
 	header
 	body   []byte
@@ -149,10 +156,14 @@ type request struct {
 
 func newServerConn(l *Link, tc *tls.Conn, from fsm.NodeID) *serverConn {
 	s := &serverConn{
-		link: l, tls: tc, from: from, out: outbox{conn: tc, sent: &l.sent}, work: make(chan request),
+		link:    l,
+		tls:     tc,
+		from:    from,
+		out:     outbox{conn: tc, sent: &l.sent},
+		work:    make(chan request),
 		serving: map[uint64]context.CancelFunc{},
 	}
-	s.ctx, s.end = context.WithCancel(l.ctx)
+	s.ctx, s.cancelAll = context.WithCancel(l.ctx)
 	return s
 }
 
@@ -165,6 +176,7 @@ func (s *serverConn) run(h header) {
 		s.keepalive.watch(s.ctx.Done(), serverIdleTicks, func() {})
 		s.fail()
 	})
+
 	r := bufio.NewReaderSize(s.keepalive.reader(s.tls), readBuffer)
 	for {
 		if err := s.receive(r, h); err != nil {
@@ -182,7 +194,7 @@ func (s *serverConn) run(h header) {
 func (s *serverConn) fail() {
 	s.out.close()
 	s.tls.NetConn().Close() // skips close_notify, which can block on the peer
-	s.end()
+	s.cancelAll()
 }
 
 // receive handles one frame. An error closes the connection.
@@ -206,15 +218,19 @@ func (s *serverConn) request(r io.Reader, h header) error {
 	if err != nil {
 		return err
 	}
+
 	req := request{header: h, body: body}
 	req.ctx, req.cancel = s.context(h.deadline)
 	if err := s.begin(h, req.cancel); err != nil {
 		req.cancel()
+		// A limit rejects only this request. Any other error violates the protocol, and closes the connection.
 		if rejection, ok := err.(*fsm.Error); ok {
 			return s.control(header{typ: typeError, id: h.id}, encodeError(rejection))
 		}
 		return err
 	}
+
+	// A request never waits for a worker, because the requests of different groups must not block each other.
 	select {
 	case s.work <- req:
 	default:
@@ -228,7 +244,8 @@ func (s *serverConn) startWorker(req request) {
 	s.link.wg.Go(func() {
 		for ok := true; ok; s.idle.Add(-1) {
 			s.handle(req)
-			req = request{}
+			req = request{} // an idle worker must not retain the body
+
 			ok = s.idle.Add(1) <= maxIdleWorkers
 			if ok {
 				req, ok = <-s.work
@@ -250,6 +267,7 @@ func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFu
 func (s *serverConn) handle(req request) {
 	out, err := s.link.conf.Handle(req.ctx, s.from, req.kind, req.group, req.body)
 	s.finish(req.header)
+
 	resp := header{typ: typeResponse, id: req.id}
 	if err == nil && len(out) > MaxBody {
 		err = fsm.Errorf(fsm.TooLarge, "a response between nodes of %d bytes is over the limit of %d",
@@ -259,11 +277,12 @@ func (s *serverConn) handle(req request) {
 		resp.typ = typeError
 		out = encodeError(err)
 	}
+
 	// This blocks on a slow reader until the call's deadline. If the peer stops reading, a write
 	// times out and closes the connection, which cancels ctx.
-	_, first, err := s.out.put(req.ctx, resp, out)
+	_, mustFlush, err := s.out.put(req.ctx, resp, out)
 	req.cancel()
-	if err == nil && first {
+	if err == nil && mustFlush {
 		s.flush()
 	}
 }
@@ -304,8 +323,8 @@ func (s *serverConn) cancel(id uint64) {
 // control queues a frame from the reading goroutine. It flushes in another goroutine, so that a
 // slow peer cannot block reading.
 func (s *serverConn) control(h header, body []byte) error {
-	first, err := s.out.putControl(h, body)
-	if err == nil && first {
+	mustFlush, err := s.out.putControl(h, body)
+	if err == nil && mustFlush {
 		s.link.wg.Go(s.flush)
 	}
 	return err

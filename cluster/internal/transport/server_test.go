@@ -119,7 +119,7 @@ func overload(t *testing.T, tc *tls.Conn, limit int, body []byte) {
 	if err != nil || h.typ != typeError || h.id != last {
 		t.Fatalf("got %+v, %v, want an error for the last", h, err)
 	}
-	if e, err := readRemote(tc, h); err != nil || e.Kind != fsm.Overloaded {
+	if e, err := readRemoteError(tc, h); err != nil || e.Kind != fsm.Overloaded {
 		t.Errorf("got %+v, %v, want Overloaded", e, err)
 	}
 }

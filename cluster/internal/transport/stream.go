@@ -35,7 +35,7 @@ func (l *Link) Stream(ctx context.Context, node fsm.NodeID, kind uint8, group ui
 		return nil, unsent(err)
 	}
 	tc.SetWriteDeadline(time.Time{})
-	return &stream{Conn: tc, registry: l.conns, track: t}, nil
+	return &stream{Conn: tc, registry: l.conns, tracked: t}, nil
 }
 
 // strictEOFConn sits below TLS and turns io.EOF into errTruncated. crypto/tls treats an EOF
@@ -60,12 +60,12 @@ func (c *strictEOFConn) Read(b []byte) (int, error) {
 type stream struct {
 	*tls.Conn
 	registry *registry
-	track    *tracked
+	tracked  *tracked
 }
 
 // Close sends close_notify, so that the peer reads io.EOF, and closes the connection.
 func (s *stream) Close() error {
 	err := s.Conn.Close()
-	s.registry.remove(s.track)
+	s.registry.remove(s.tracked)
 	return err
 }

@@ -22,7 +22,7 @@ const (
 func NewJoinToken(id, fingerprint string) (string, error) {
 	secret := make([]byte, secretBytes)
 	rand.Read(secret) // never fails
-	token := joinPrefix + id + "." + fingerprint + "." + text.EncodeToString(secret)
+	token := joinPrefix + id + "." + fingerprint + "." + tokenEncoding.EncodeToString(secret)
 	if _, _, err := ParseJoinToken(token); err != nil {
 		return "", err
 	}
@@ -40,7 +40,7 @@ func ParseJoinToken(token string) (id, fingerprint string, err error) {
 	}
 	id = parts[0]
 	fingerprint = parts[1]
-	if !fsm.ValidID(id) || !isText(fingerprint, fingerprintBytes) || !isText(parts[2], secretBytes) {
+	if !fsm.ValidID(id) || !isEncoded(fingerprint, fingerprintBytes) || !isEncoded(parts[2], secretBytes) {
 		return "", "", fsm.Errorf(fsm.Invalid, "the join token is malformed: check that it was copied completely")
 	}
 	return id, fingerprint, nil
@@ -50,8 +50,8 @@ func ParseJoinToken(token string) (id, fingerprint string, err error) {
 // unnecessary for a secret of 256 random bits.
 func HashToken(token string) [sha256.Size]byte { return sha256.Sum256([]byte(token)) }
 
-// isText reports whether s is the canonical encoding of n bytes.
-func isText(s string, n int) bool {
-	b, err := text.DecodeString(s)
-	return err == nil && len(b) == n && text.EncodeToString(b) == s
+// isEncoded reports whether s is the canonical encoding of n bytes.
+func isEncoded(s string, n int) bool {
+	b, err := tokenEncoding.DecodeString(s)
+	return err == nil && len(b) == n && tokenEncoding.EncodeToString(b) == s
 }

@@ -90,9 +90,12 @@ func acceptTLS(raw net.Conn, configFor func(proto string) *tls.Config) (*tls.Con
 		proto, peer := parseOffer(hello.SupportedProtos)
 		conf := configFor(proto)
 		_, own := parseOffer(conf.NextProtos)
-		if proto == "" || peer.oldest <= own.newest && own.oldest <= peer.newest {
+		overlap := peer.oldest <= own.newest && own.oldest <= peer.newest
+		if proto == "" || overlap {
 			return conf, nil
 		}
+
+		// A failed handshake would not show the client which side to upgrade, but the selected name does.
 		conf.NextProtos = []string{serverIsNewer}
 		if own.newest < peer.oldest {
 			conf.NextProtos = []string{serverIsOlder}
@@ -101,6 +104,7 @@ func acceptTLS(raw net.Conn, configFor func(proto string) *tls.Config) (*tls.Con
 			ErrWireVersion, own, peer)
 		return conf, nil
 	}
+
 	tc := tls.Server(&strictEOFConn{Conn: raw}, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: choose})
 	err := tc.Handshake()
 	if mismatch != nil {
