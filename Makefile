@@ -17,7 +17,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # The pages are built when their sources change, and embedded by "go build". Their API types are
-# generated from the golden OpenAPI document, which a test keeps equal to the served one.
+# generated from the OpenAPI document.
 WEB = httpapi/web
 NPM = npm --prefix $(WEB) --loglevel error
 WEB_SOURCES = $(filter-out %.d.ts,$(wildcard $(WEB)/*.html $(WEB)/*.ts) $(shell find $(WEB)/build $(WEB)/src/*))
@@ -32,7 +32,7 @@ node:
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json | node
 	$(NPM) ci
 
-$(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/node_modules/.package-lock.json \
+$(WEB)/src/data/schema.d.ts: httpapi/internal/openapi/openapi.json $(WEB)/node_modules/.package-lock.json \
   $(wildcard $(WEB)/src/i18n/*/en.json)
 	$(NPM) run types
 
@@ -137,7 +137,7 @@ fixtures: ## write this version's directory in testdata/compat, once for each re
 docs: ## regenerate the schema, OpenAPI and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document
 	$(GO) test ./httpapi -run '^TestExamples$$' -update
-	$(GO) test ./httpapi -run '^TestBodies$$/^openapi$$' -update
+	$(GO) generate ./httpapi/internal/openapi
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/systemtest/doctest -update
 

@@ -18,7 +18,7 @@ import (
 // A browser has one cookie for the console, and in each hunt one for its team and one for the big
 // screen. A team's cookie holds the team's token; the others hold sessions.
 const (
-	staffCookie         = "cairn_staff"
+	staffCookie         = rest.StaffCookie
 	teamCookiePrefix    = "cairn_team_"    // followed by the hunt's id
 	displayCookiePrefix = "cairn_display_" // likewise
 

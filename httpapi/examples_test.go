@@ -237,7 +237,7 @@ func TestExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const file = "internal/openapi/examples.json"
+	const file = "internal/openapi/generate/examples.json"
 	got = append(got, '\n')
 	if *update {
 		err = os.WriteFile(file, got, 0o644)

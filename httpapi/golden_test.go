@@ -8,9 +8,9 @@ import (
 )
 
 // absent checks that missing values are omitted rather than null.
-func absent(t *testing.T, name, body string) {
+func absent(t *testing.T, body string) {
 	t.Helper()
-	if strings.Contains(body, "null") && name != "openapi" {
+	if strings.Contains(body, "null") {
 		t.Errorf("what has no value must be absent: %s", body)
 	}
 }
@@ -73,14 +73,13 @@ func TestBodies(t *testing.T) {
 		{"not_found", "GET", "/v1/hunts/none", "", "", 404, nil},
 		{"no_route", "GET", "/v2/hunts", "", "", 404, nil},
 		{"no_method", "PUT", "/v1/hunts", org, "", 405, nil},
-		{"openapi", "GET", "/openapi.json", "", "", 200, nil},
 	} {
 		t.Run(step.golden, func(t *testing.T) {
 			a := s.do(t, step.method, step.path, step.token, step.body, step.headers...)
 			if a.status != step.status {
 				t.Errorf("status %d, want %d: %s", a.status, step.status, a.body)
 			}
-			absent(t, step.golden, a.body)
+			absent(t, a.body)
 			golden(t, step.golden, a.body)
 		})
 	}

@@ -94,7 +94,7 @@ func getMetrics(c *call, _, _ rest.None) error {
 }
 
 func getOpenAPI(c *call, _, _ rest.None) error {
-	return c.WriteBody(http.StatusOK, c.api.openAPI())
+	return c.WriteBody(http.StatusOK, c.api.document())
 }
 
 var huntSchema = sync.OnceValue(document.Schema)

@@ -34,15 +34,13 @@ type route struct {
 	handle func(*call) error
 }
 
-// openAPI generates the OpenAPI document of a route table.
-func openAPI(table []route, version, prefix string) []byte {
-	doc := openapi.API{Version: version, Prefix: prefix, Cookie: staffCookie}
-	for _, rt := range table {
-		if !rt.page {
-			doc.Operations = append(doc.Operations, rt.Operation)
-		}
+// openAPI returns the OpenAPI document of this node.
+func (a *api) openAPI() []byte {
+	node := openapi.Node{Version: a.Version, Prefix: a.site.Prefix}
+	if a.HideMetrics {
+		node.Hidden = []string{rest.GetMetrics.Path}
 	}
-	return openapi.Generate(doc)
+	return openapi.Document(node)
 }
 
 // routes returns the route table.

@@ -19,7 +19,8 @@ import (
 // TestTableIsTheAPI: the endpoints, the OpenAPI document and the table name the same
 // routes, and every row is complete.
 func TestTableIsTheAPI(t *testing.T) {
-	table := routes(&api{Config: Config{}.WithDefaults(), site: &site.Site{}})
+	a := &api{Config: Config{}.WithDefaults(), site: &site.Site{}}
+	table := routes(a)
 	var want, documented []string
 	for _, rt := range table {
 		want = append(want, rt.Method+" "+rt.Path)
@@ -41,7 +42,7 @@ func TestTableIsTheAPI(t *testing.T) {
 			Responses   map[string]json.RawMessage `json:"responses"`
 		} `json:"paths"`
 	}
-	if err := json.Unmarshal(openAPI(table, "test", ""), &doc); err != nil {
+	if err := json.Unmarshal(a.openAPI(), &doc); err != nil {
 		t.Fatal(err)
 	}
 	ids := map[string]bool{}

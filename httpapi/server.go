@@ -133,7 +133,7 @@ type api struct {
 	site      *site.Site
 	geocoder  *geocoder.Client
 	sso       *sso.Client
-	openAPI   func() []byte                  // generates the document on first use
+	document  func() []byte                  // the result of openAPI, which is computed on first use
 	scrape    http.Handler                   // serves /metrics
 	templates func() (rest.Templates, error) // reads them on first use
 
@@ -173,7 +173,7 @@ func New(cfg Config) *Handler {
 	}
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
-	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.Prefix) })
+	a.document = sync.OnceValue(a.openAPI)
 	p := pipeline.New(pipeline.Config{
 		Logger: cfg.Logger, Registry: cfg.Registry, Tracer: cfg.Tracer,
 		MaxRequests: cfg.MaxRequests, MaxStreams: cfg.MaxStreams, MaxEventStreams: cfg.MaxEventStreams,

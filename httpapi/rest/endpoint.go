@@ -111,6 +111,9 @@ const (
 	SessionKeyHeader = "Cairn-Session-Key"
 )
 
+// StaffCookie is the name of the cookie that holds the session of staff.
+const StaffCookie = "cairn_staff"
+
 const (
 	huntPath = "/v1/hunts/{hunt}"
 	teamPath = huntPath + "/teams/{team}"

@@ -1,5 +1,5 @@
 # Probes and metrics take no input and no token, so they have no 4xx response.
-../testdata/golden/api_openapi.json:
+../internal/openapi/openapi.json:
   operation-4xx-response:
     - '#/paths/~1livez/get/responses'
     - '#/paths/~1metrics/get/responses'

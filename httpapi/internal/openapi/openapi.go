@@ -1,290 +1,68 @@
-// Package openapi generates an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.0) from
-// the endpoints of package rest. Schemas come from their types, and descriptions from their
-// comments, so each fact is written once.
+// Package openapi holds the API's OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.0).
+//
+// The program in the directory generate writes openapi.json from the endpoints of package rest, and from the
+// comments of their types. The file is committed, so a plain "go build" needs no generator, and the binary
+// needs no Go source. A test fails if it is out of date.
 package openapi
 
 import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
-	"net/http"
-	"regexp"
-	"slices"
-	"strconv"
-	"strings"
-
-	"github.com/danielgtaylor/huma/v2"
-
-	"cairn/fsm"
-	"cairn/httpapi/rest"
 )
 
-// API is the input of Generate.
-type API struct {
-	Version    string
-	Prefix     string // the path below which the API is served, or ""
-	Cookie     string // the name of the staff's cookie
-	Operations []*rest.Operation
+//go:generate go run ./generate
+
+//go:embed openapi.json
+var generated []byte
+
+// Node holds the parts of the document that differ between nodes.
+type Node struct {
+	Version string
+	Prefix  string   // the path below which the API is served, or ""
+	Hidden  []string // paths that the node does not serve
 }
 
-// body is the content of a request or a response.
-type body struct {
-	Media string
-	// Value has the type of the body, or of each line or event of a stream. It is a type of
-	// package rest, or oneOf. If it is nil, the body is opaque.
-	Value any
+// object is a JSON object whose values are not decoded.
+type object map[string]json.RawMessage
+
+// Document returns the document as a node serves it.
+func Document(n Node) []byte {
+	doc := decode(generated)
+
+	info := decode(doc["info"])
+	info["version"] = encode(n.Version)
+	doc["info"] = encode(info)
+	doc["servers"] = encode([]map[string]string{{"url": cmp.Or(n.Prefix, "/"), "description": "This node."}})
+
+	paths := decode(doc["paths"])
+	for _, path := range n.Hidden {
+		delete(paths, path)
+	}
+	doc["paths"] = encode(paths)
+
+	return append(encode(doc), '\n')
 }
 
-// oneOf is the Value of a body that has one of several types.
-type oneOf []any
+// decode and encode panic on an error, because their input is part of the program.
+func decode(data []byte) (o object) {
+	if err := json.Unmarshal(data, &o); err != nil {
+		panic(err)
+	}
+	return o
+}
 
-//go:embed introduction.md
-var introduction string
-
-// Generate returns the document as JSON. It panics if the input is inconsistent, because the input
-// is part of the program.
-func Generate(api API) []byte {
-	g := &generator{schemas: newSchemas(), responses: map[string]*huma.Response{}, examples: readExamples()}
-	g.comments = readComments(rest.Source)
-	doc := &huma.OpenAPI{
-		OpenAPI: "3.1.0",
-		Info: &huma.Info{
-			Title: "Cairn", Version: api.Version, Description: introduction + errorTable(),
-			License: &huma.License{Name: "Apache 2.0", Identifier: "Apache-2.0"},
-		},
-		Servers: []*huma.Server{{URL: cmp.Or(api.Prefix, "/"), Description: "This node."}},
-		Components: &huma.Components{
-			Schemas: g.schemas.registry, Responses: g.responses, Headers: responseHeaders,
-			SecuritySchemes: map[string]*huma.SecurityScheme{
-				"bearer": {
-					Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge, display or team token.",
-				},
-				"cookie": {
-					Type: "apiKey", In: "cookie", Name: api.Cookie, Description: "A browser's session: " + api.Cookie +
-						", or cairn_team_HUNT for a team. With both, the team's is used where it suffices, unless the query has " +
-						"session=staff. Under HTTPS the names begin with __Host-. Requests must come from the same origin.",
-				},
-			},
-		},
-	}
-	for _, op := range api.Operations {
-		doc.AddOperation(g.operation(op))
-	}
-	doc.Webhooks = map[string]*huma.PathItem{"event": {Post: g.delivery()}}
-	for _, t := range tags {
-		if slices.ContainsFunc(api.Operations, func(op *rest.Operation) bool { return tagOf(op) == t.name }) {
-			doc.Tags = append(doc.Tags, &huma.Tag{Name: t.name, Description: t.description})
-		}
-	}
-	g.schemas.finish(g.comments)
-	out, err := json.MarshalIndent(doc, "", " ")
+func encode(v any) []byte {
+	data, err := json.MarshalIndent(v, "", " ")
 	if err != nil {
 		panic(err)
 	}
-	return append(out, '\n')
+	return data
 }
 
-type generator struct {
-	schemas   *schemas
-	responses map[string]*huma.Response // problems, by their codes
-	comments  comments
-	examples  map[string]Example
-}
-
-func (g *generator) operation(op *rest.Operation) *huma.Operation {
-	access, security := describeAccess(op)
-	out := &huma.Operation{
-		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary,
-		Description: strings.TrimSpace(op.Doc + "\n\n**Access:** " + access),
-		Tags:        []string{tagOf(op)}, Parameters: g.params(op), Responses: map[string]*huma.Response{},
-		Security: security,
-	}
-	example := g.examples[op.ID]
-	if op.In != nil {
-		bodies := requestBodies(op)
-		g.schemas.markRequest(bodies[0].Value)
-		required := !op.OptionalBody || op == rest.FreezeHunt.Operation // as published; the server is more lenient
-		out.RequestBody = &huma.RequestBody{Required: required, Content: g.content(bodies, example.Request)}
-	}
-	for _, status := range op.Statuses {
-		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(successHeaders(op)...)}
-		if status == http.StatusOK && slices.Contains(op.Statuses, http.StatusCreated) {
-			r.Description = "An earlier request has created it."
-		}
-		if status != http.StatusNotModified && status != http.StatusNoContent {
-			r.Content = g.content(responseBodies(op), example.Response)
-		}
-		out.Responses[strconv.Itoa(status)] = r
-	}
-	byStatus := map[int][]fsm.KindInfo{}
-	for _, kind := range errorKinds(op) {
-		e := kind.Info()
-		byStatus[e.Status] = append(byStatus[e.Status], e)
-	}
-	for status, errors := range byStatus {
-		out.Responses[strconv.Itoa(status)] = g.problem(errors)
-	}
-	return out
-}
-
-// delivery describes the request that a webhook's receiver gets.
-func (g *generator) delivery() *huma.Operation {
-	op := &huma.Operation{
-		OperationID: "receiveEvent", Tags: []string{"Events"}, Summary: "Receive a solve, a finish or an inbox item",
-		Description: "Sent to the URL of each of the hunt's webhooks, in the format of [Standard Webhooks](https://www.standardwebhooks.com).",
-		Security:    []map[string][]string{},
-		RequestBody: &huma.RequestBody{
-			Required: true, Content: g.content([]body{{"application/json", rest.WebhookEvent{}}}, nil),
-		},
-		Responses: map[string]*huma.Response{
-			"2XX": {Description: "Confirms the event."},
-			"4XX": {
-				Description: "Like every other response and a timeout, this has the event sent again, after at most a minute.",
-			},
-		},
-	}
-	for _, h := range [][2]string{
-		{
-			"webhook-id",
-			"Identifies the event. It is the same in every attempt, so ignore a request whose id you have handled.",
-		},
-		{"webhook-timestamp", "When the attempt was made, in seconds since 1970."},
-		{
-			"webhook-signature",
-			"`v1,` and the HMAC-SHA256 of the id, the timestamp and the body, joined by dots, in base64.",
-		},
-	} {
-		op.Parameters = append(op.Parameters, &huma.Param{
-			Name: h[0], In: "header", Required: true, Description: h[1], Schema: &huma.Schema{Type: "string"},
-		})
-	}
-	return op
-}
-
-// content describes alternative bodies. The example belongs to the first.
-func (g *generator) content(bodies []body, example json.RawMessage) map[string]*huma.MediaType {
-	content := map[string]*huma.MediaType{}
-	for i, b := range bodies {
-		schema := &huma.Schema{Type: "string"}
-		switch {
-		case b.Value != nil:
-			schema = g.schemas.of(b.Value)
-		case b.Media == "application/json":
-			schema = &huma.Schema{Type: "object", AdditionalProperties: true}
-		case !strings.HasPrefix(b.Media, "text/"):
-			schema.Format = "binary"
-		}
-		content[b.Media] = &huma.MediaType{Schema: schema}
-		if i == 0 && example != nil {
-			content[b.Media].Example = example
-		}
-	}
-	return content
-}
-
-// problem returns a reference to the response for errors of one status.
-func (g *generator) problem(errors []fsm.KindInfo) *huma.Response {
-	var codes, lines []string
-	for _, e := range errors {
-		codes = append(codes, e.Code)
-		lines = append(lines, "- `"+e.Code+"`: "+e.Help)
-	}
-	first := errors[0]
-	name := strings.Join(codes, ".")
-	example, _ := json.Marshal(rest.Problem{
-		Type: "urn:cairn:problem:" + first.Code, Title: first.Title, Status: first.Status, Code: first.Code,
-	})
-	g.responses[name] = &huma.Response{
-		Description: strings.Join(lines, "\n"), Headers: headerRefs(problemHeaders[first.Status]...),
-		Content: g.content([]body{{"application/problem+json", rest.Problem{}}}, example),
-	}
-	return &huma.Response{Ref: "#/components/responses/" + name}
-}
-
-func errorTable() string {
-	var errors []fsm.KindInfo
-	for _, kind := range fsm.Kinds() {
-		if !kind.Redirects() { // those are reported as Unavailable
-			errors = append(errors, kind.Info())
-		}
-	}
-	slices.SortStableFunc(errors, func(a, b fsm.KindInfo) int { return a.Status - b.Status })
-	table := "\n<details><summary>All error codes</summary>\n\n| code | status | meaning |\n|---|---|---|\n"
-	for _, e := range errors {
-		table += "| `" + e.Code + "` | " + strconv.Itoa(e.Status) + " | " + e.Help + " |\n"
-	}
-	return table + "\n</details>\n"
-}
-
-func header(description string) *huma.Header {
-	return &huma.Header{Description: description, Schema: &huma.Schema{Type: "string"}}
-}
-
-var (
-	responseHeaders = map[string]*huma.Header{
-		"Cairn-Backup-Id": header("The backup's id in the catalog."),
-		"Cairn-Staleness": header(
-			"With consistency=stale: a duration that bounds the age of the state that was read.",
-		),
-		"Content-Range":   header("In a 206 response: the bytes that the body holds, and the file's size."),
-		"ETag":            header("Identifies this version, for If-Match and If-None-Match."),
-		"Idempotency-Key": header("The request's key, or the one that was generated for it. Send it with a retry."),
-		"Location":        header("In a 201 response: the path of what was created."),
-		"RateLimit": header(
-			"What remains of the caller's rate limit, in the format of draft-ietf-httpapi-ratelimit-headers.",
-		),
-		"RateLimit-Policy": header("The quota and the window of that limit."),
-		"Retry-After":      header("Seconds to wait before a retry."),
-		"Set-Cookie":       header("Stores or deletes the browser's session."),
-		"WWW-Authenticate": header("Names the Bearer scheme."),
-		"X-Request-Id":     header("Identifies the request in the node's log. A request may supply its own."),
-	}
-	problemHeaders = map[int][]string{
-		http.StatusUnauthorized:       {"WWW-Authenticate"},
-		http.StatusTooManyRequests:    {"Retry-After", "RateLimit", "RateLimit-Policy"},
-		http.StatusServiceUnavailable: {"Retry-After"},
-	}
-)
-
-// headerRefs returns references to the named headers, and to the one that every response has.
-func headerRefs(names ...string) map[string]*huma.Header {
-	refs := map[string]*huma.Header{}
-	for _, name := range slices.Concat(names, []string{"X-Request-Id"}) {
-		if responseHeaders[name] == nil {
-			panic("openapi: header " + name + " is not described")
-		}
-		refs[name] = &huma.Header{Ref: "#/components/headers/" + name}
-	}
-	return refs
-}
-
-// tags are the sections of the reference, in order. No path matches two of them.
-var tags = []struct{ name, paths, description string }{
-	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/texts|/budget|/runs)?|templates.*|addresses)`, "Create and edit hunts."},
-	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
-	{"Sessions", `.*/(join|runs:find|session|session/oidc.*|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
-	{"Play", "", "What a player's app calls."},
-	{"Leaderboards", `.*/(leaderboard.*|stats|visits|freeze|reveal|displays.*|screen)`, "Ranks, scores and counts."},
-	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
-	{"Prizes", `.*/prizes.*`, "List winners, hand prizes over and take them back."},
-	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
-	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
-	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},
-	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
-	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, tokens, keys, backups and the audit log."},
-	{"Node", `/[^/]+`, "Probes, metrics and this reference."},
-}
-
-// tagOf returns the section that matches an operation's path. Without one, it is "Play" for a team's own
-// operations, and else "Other".
-func tagOf(op *rest.Operation) string {
-	for _, t := range tags {
-		if matched, _ := regexp.MatchString("^("+t.paths+")$", op.Path); matched {
-			return t.name
-		}
-	}
-	if op.Access == rest.AccessTeam || op.Access == rest.AccessPlay {
-		return "Play"
-	}
-	return "Other"
+// Example holds the bodies of one real exchange. Those that are not JSON are absent. TestExamples of package
+// httpapi records one for each operation, and fails if the API later behaves otherwise.
+type Example struct {
+	Request  json.RawMessage `json:"request,omitempty"`
+	Response json.RawMessage `json:"response,omitempty"`
 }

@@ -22,7 +22,7 @@ func TestAPIReference(t *testing.T) {
 			Tags                 []string
 		}
 	}
-	if err := json.Unmarshal([]byte(readFile(t, "httpapi/testdata/golden/api_openapi.json")), &api); err != nil {
+	if err := json.Unmarshal([]byte(readFile(t, "httpapi/internal/openapi/openapi.json")), &api); err != nil {
 		t.Fatal(err)
 	}
 	var r Reference

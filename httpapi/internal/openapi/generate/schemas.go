@@ -1,7 +1,8 @@
-package openapi
+package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"strings"
@@ -18,14 +19,20 @@ const schemaPrefix = "#/components/schemas/"
 
 // schemas collects the schemas that operations refer to.
 type schemas struct {
+	source   *source
 	registry huma.Registry
 	requests map[reflect.Type]bool
 }
 
-func newSchemas() *schemas {
-	registry := huma.NewMapRegistry(schemaPrefix, huma.DefaultSchemaNamer)
+func newSchemas(source *source) *schemas {
+	registry := huma.NewMapRegistry(schemaPrefix, func(t reflect.Type, hint string) string {
+		for t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		return cmp.Or(source.name(t), hint)
+	})
 	registry.RegisterTypeAlias(reflect.TypeFor[fsm.Time](), reflect.TypeFor[time.Time]())
-	return &schemas{registry, map[reflect.Type]bool{}}
+	return &schemas{source, registry, map[reflect.Type]bool{}}
 }
 
 // of returns the schema of a body's Value, which is not nil.
@@ -49,26 +56,26 @@ func (s *schemas) of(value any) *huma.Schema {
 func (s *schemas) markRequest(value any) { s.requests[reflect.TypeOf(value)] = true }
 
 // finish describes the collected schemas, and adds those of a hunt's document.
-func (s *schemas) finish(comments comments) {
+func (s *schemas) finish() {
 	all := s.registry.Map()
 	for name, schema := range all {
 		t := s.registry.TypeFromRef(schemaPrefix + name)
-		schema.Description = comments.ofType(t)
+		schema.Description = s.source.describeType(t)
 		schema.AdditionalProperties = nil
 		if s.requests[t] {
 			schema.AdditionalProperties = false
 		}
-		s.describeFields(schema, t, comments)
+		s.describeFields(schema, t)
 	}
 
-	var source struct {
+	var hunt struct {
 		Defs map[string]map[string]any `json:"$defs"`
 	}
-	err := json.Unmarshal(bytes.ReplaceAll(document.Schema(), []byte("#/$defs/"), []byte(schemaPrefix)), &source)
+	err := json.Unmarshal(bytes.ReplaceAll(document.Schema(), []byte("#/$defs/"), []byte(schemaPrefix)), &hunt)
 	if err != nil {
 		panic(err)
 	}
-	for name, keywords := range source.Defs {
+	for name, keywords := range hunt.Defs {
 		if all[name] != nil {
 			panic("openapi: two schemas are named " + name)
 		}
@@ -77,19 +84,23 @@ func (s *schemas) finish(comments comments) {
 }
 
 // describeFields completes the properties that are fields of t, or of a type that t embeds.
-func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type, c comments) {
+func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type) {
 	for f := range t.Fields() {
-		if f.Anonymous {
-			s.describeFields(schema, f.Type, c)
+		if f.Anonymous && jsonName(f) != "-" {
+			s.describeFields(schema, f.Type)
 		}
 		p := schema.Properties[jsonName(f)]
 		if p == nil {
 			continue
 		}
+
 		if name := f.Tag.Get("schema"); name != "" { // the type of raw JSON
 			*p = huma.Schema{Ref: schemaPrefix + name}
 		}
-		p.Description = c.ofField(t, f.Name)
+		for _, value := range s.source.constants[s.source.key(f.Type)] {
+			p.Enum = append(p.Enum, value)
+		}
+		p.Description = s.source.describeField(t, f.Name)
 		for ; p != nil; p = p.Items {
 			p.Nullable = false // an empty list is [], and anything else is absent
 		}

@@ -1,15 +1,11 @@
-package openapi
+package main
 
 import (
 	_ "embed"
 	"encoding/json"
-)
 
-// Example holds the bodies of one real exchange. Those that are not JSON are absent.
-type Example struct {
-	Request  json.RawMessage `json:"request,omitempty"`
-	Response json.RawMessage `json:"response,omitempty"`
-}
+	"cairn/httpapi/internal/openapi"
+)
 
 // examples is recorded by TestExamples of package httpapi, which fails if the API behaves otherwise.
 //
@@ -17,7 +13,7 @@ type Example struct {
 var examples []byte
 
 // readExamples returns the examples by operation id.
-func readExamples() (byID map[string]Example) {
+func readExamples() (byID map[string]openapi.Example) {
 	if err := json.Unmarshal(examples, &byID); err != nil {
 		panic(err)
 	}

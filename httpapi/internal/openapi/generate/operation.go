@@ -1,4 +1,4 @@
-package openapi
+package main
 
 import (
 	"cmp"
@@ -93,7 +93,7 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 	for _, p := range op.Params {
 		out := &huma.Param{
 			Name: p.Name, In: "query", Required: p.Required, Schema: paramSchema(p),
-			Description: cmp.Or(g.comments[p.Struct.Name()+"."+p.Field.Name], sharedParams[p.Name]),
+			Description: cmp.Or(g.source.fieldComment(p.Struct, p.Field.Name), sharedParams[p.Name]),
 		}
 		if p.InPath {
 			out.In = "path"
