@@ -30,6 +30,12 @@
 // retried only if it is idempotent, such as a read or a write with an idempotency key. Retries use
 // exponential backoff with jitter, and honor Retry-After and the context. Call generates the key; see
 // [WithKey].
+//
+// # Stability
+//
+// This package and package rest are the only ones that are meant for other programs. The Go packages
+// section of docs/internals/compatibility.md says what stays compatible, and docs/develop/go-client.md
+// how to import them.
 package client
 
 import (

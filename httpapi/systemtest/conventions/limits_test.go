@@ -45,8 +45,8 @@ var innerLimits = strings.Fields(`
 	standings.MaxHistoryPoints standings.MaxProgressCells
 `)
 
-// TestLimitsAreDocumented checks that docs/reference/limits.md has the value of each constant that it names, and that it
-// names every exported constant that begins with Max.
+// TestLimitsAreDocumented checks that docs/reference/limits.md has the value of each constant that it names,
+// and that it names every exported constant that begins with Max.
 func TestLimitsAreDocumented(t *testing.T) {
 	doc, err := os.ReadFile(filepath.Join(repository, "docs", "reference", "limits.md"))
 	if err != nil {

@@ -31,8 +31,8 @@ type baselineRun struct {
 	files map[string]string // of testdata/baseline.txtar
 }
 
-// TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program. The fault suite
-// takes the same steps with NEMESIS=upgrade.
+// TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program.
+// The fault suite takes the same steps with NEMESIS=upgrade.
 func TestBaseline(t *testing.T) {
 	if !longForm {
 		t.Skip("builds the baseline; runs in make test-upgrade")

@@ -36,7 +36,9 @@ func TestGuides(t *testing.T) {
 				func(t *testing.T) { runGuide(t, d) })
 		}
 	}
-	for _, guide := range []string{"docs/develop/api.md", "docs/organize/first-hunt.md", "docs/organize/terminal.md", "docs/operate/tour.md"} {
+	for _, guide := range []string{
+		"docs/develop/api.md", "docs/organize/first-hunt.md", "docs/organize/terminal.md", "docs/operate/tour.md",
+	} {
 		if !slices.Contains(ran, guide) {
 			t.Errorf("%s has no shell block to run", guide)
 		}

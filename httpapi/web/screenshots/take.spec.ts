@@ -1,4 +1,5 @@
-// Takes the pictures in docs/images. The first part follows docs/organize/first-hunt.md, so it fails when the guide's steps do.
+// Takes the pictures in docs/images. The first part follows docs/organize/first-hunt.md,
+// so it fails when the guide's steps do.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, expect, test, type Browser, type BrowserContextOptions, type Page } from '@playwright/test';
