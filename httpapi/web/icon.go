@@ -21,33 +21,33 @@ var (
 	blaze   = color.RGBA{0xff, 0xa2, 0x4d, 0xff}
 )
 
-// look is the color and the icons that a browser shows around a page.
-type look struct {
+// appearance is the color and the icons that a browser shows around a page, as in its tab and on the home screen.
+type appearance struct {
 	Color  string
 	logo   string // see Hunt
 	prefix string
 }
 
-// look returns that of the hunt's brand. The console keeps Cairn's.
-func (s *Site) look(entry Entry, hunt Hunt) look {
+// appearance returns the appearance of a page, which follows the hunt's brand. The console keeps Cairn's.
+func (s *Site) appearance(entry Entry, hunt Hunt) appearance {
 	if entry == Admin {
 		hunt = Hunt{}
 	}
-	return look{cmp.Or(hunt.Color, themeColor), hunt.Logo, s.prefix}
+	return appearance{cmp.Or(hunt.Color, themeColor), hunt.Logo, s.prefix}
 }
 
 // minLogoIcon is the smallest icon that the API draws of a logo.
 const minLogoIcon = 192
 
-// Icon returns the URL of an icon of at least one of the sizes of icons.
-func (l look) Icon(size int) string {
+// Icon returns the URL of an icon with at least size pixels. size must be one of those in icons.
+func (l appearance) Icon(size int) string {
 	if l.logo != "" {
 		return fmt.Sprintf("%s?icon=%d", l.logo, max(size, minLogoIcon))
 	}
 	return fmt.Sprintf("%s/icons/%d.png", l.prefix, size)
 }
 
-// stone is an ellipse in the 64 x 64 box of src/ui/Mark.tsx. Its tilt is in radians.
+// stone is one of the ellipses of Cairn's mark, in the 64 x 64 box of src/ui/Mark.tsx. Its tilt is in radians.
 type stone struct {
 	x, y, rx, ry, tilt float64
 	color              color.RGBA
@@ -81,15 +81,18 @@ func icon(size int, fraction float64) func() []byte {
 		img := image.NewRGBA(image.Rect(0, 0, size, size))
 		unit := 64 / (float64(size) * fraction) // of the box, per pixel
 		toBox := func(pixel int) float64 { return 32 + (float64(pixel)+0.5-float64(size)/2)*unit }
+
 		for y := range size {
 			for x := range size {
 				c := brand
 				for _, s := range stones {
+					// Antialiasing: a pixel whose center is on the edge is half covered.
 					c = blend(c, s.color, 0.5-s.distance(toBox(x), toBox(y))/unit)
 				}
 				img.SetRGBA(x, y, c)
 			}
 		}
+
 		var out bytes.Buffer
 		_ = png.Encode(&out, img) // writing to a Buffer cannot fail
 		return out.Bytes()

@@ -29,6 +29,7 @@ func Preference(r *http.Request) []string {
 	if cookie, err := r.Cookie(languageCookie); err == nil {
 		lists = append(lists, cookie.Value)
 	}
+
 	var codes []string
 	for _, list := range append(lists, r.Header.Get("Accept-Language")) {
 		if len(list) > maxPreference {
@@ -79,6 +80,8 @@ var allMessages = sync.OnceValue(func() map[string]*Messages {
 	for _, file := range files {
 		code := strings.TrimSuffix(file.Name(), ".json")
 		m := &Messages{Language: code, Direction: direction(code)}
+
+		// The translation is decoded over the default language, which thus fills its gaps.
 		for _, layer := range []string{DefaultLanguage, code} {
 			data, _ := messageFiles.ReadFile(directory + "/" + layer + ".json")
 			if err := json.Unmarshal(data, m); err != nil {
@@ -105,6 +108,7 @@ func (s *Site) catalogs(entry Entry, code string) []string {
 	if entry == Admin {
 		names = append(names, "console")
 	}
+
 	var files []string
 	for _, name := range names {
 		c, ok := s.chunks["src/i18n/"+name+"/"+code+".json"]
@@ -128,6 +132,7 @@ func (s *Site) messages(entry Entry, hunt Hunt, preference []string) *Messages {
 	if entry == Docs { // the API reference is not translated
 		return MessagesIn(DefaultLanguage)
 	}
+
 	if entry != Admin {
 		preference = slices.Concat([]string{hunt.Language}, preference, hunt.Languages)
 	}

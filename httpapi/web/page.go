@@ -50,10 +50,16 @@ var hostSource = regexp.MustCompile(`^[a-z0-9.-]+(:\d+)?$`)
 // tileOrigin returns the origin of the hunt's tiles, or "" if there is no valid one.
 func (h Hunt) tileOrigin() string {
 	u, err := url.Parse(h.Tiles)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || !hostSource.MatchString(strings.ToLower(u.Host)) {
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
 		return ""
 	}
-	return u.Scheme + "://" + strings.ToLower(u.Host)
+
+	// The origin becomes part of the policy, to which an organizer's URL must not add wildcards or directives.
+	host := strings.ToLower(u.Host)
+	if !hostSource.MatchString(host) {
+		return ""
+	}
+	return u.Scheme + "://" + host
 }
 
 // basePolicy allows no inline script or style, and nothing from another origin.
@@ -88,16 +94,36 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string)
 		microphone = "(self)" // for videos
 		geolocation = "(self)"
 	}
-	if len(frames) > 0 && (entry == Player || entry == Admin) { // it also limits where a frame can navigate itself
+
+	// The frames are those of interactive clues. frame-src also limits where such a frame can navigate itself.
+	if len(frames) > 0 && (entry == Player || entry == Admin) {
 		sources = "frame-src " + strings.Join(frames, " ") + "; " + sources
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
+
 	compass := geolocation // the three sensors of an absolute orientation
 	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+microphone+
 		", accelerometer="+compass+", gyroscope="+compass+", magnetometer="+compass+", payment=(), usb=()")
+
 	// OpenStreetMap's tile usage policy requires a Referer. This one has the origin and no path.
 	h.Set("Referrer-Policy", "strict-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+}
+
+// headData is the argument of the template head. Its lists are separated by spaces, except for Catalogs.
+type headData struct {
+	Title      string
+	Brand      appearance
+	Prefix     string
+	Hunt       string
+	Tiles      string   // the origin of the map's tiles
+	Languages  string   // in which the page exists
+	Preference string   // the languages that the request prefers
+	Catalogs   []string // the scripts with the page's messages
+
+	// The files that the service worker may cache. Only the player app has them.
+	Assets        string
+	OfflineAssets string
 }
 
 // head replaces the marker in an entry's HTML. The meta elements are read by src/data/page.ts and
@@ -151,18 +177,18 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	if err != nil {
 		return err
 	}
+
 	preference := Preference(r)
 	messages := s.messages(entry, hunt, preference)
-	data := struct {
-		Brand                              look
-		Title, Prefix, Hunt, Tiles, Assets string
-		OfflineAssets                      string
-		Languages, Preference              string
-		Catalogs                           []string
-	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, messages.Language)}
-	data.Languages = strings.Join(s.languages(entry), " ")
-	data.Preference = strings.Join(preference, " ")
-	data.Brand = s.look(entry, hunt)
+	data := headData{
+		Title:      hunt.name(),
+		Brand:      s.appearance(entry, hunt),
+		Prefix:     s.prefix,
+		Hunt:       hunt.ID,
+		Languages:  strings.Join(s.languages(entry), " "),
+		Preference: strings.Join(preference, " "),
+		Catalogs:   s.catalogs(entry, messages.Language),
+	}
 	switch entry {
 	case Player:
 		data.Tiles = hunt.tileOrigin()
@@ -171,16 +197,21 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	case Admin:
 		data.Tiles = hunt.tileOrigin()
 	}
+
 	var elements strings.Builder
 	if err := head.Execute(&elements, data); err != nil {
 		return err
 	}
+
+	// Vite writes relative links to assets, because the prefix is unknown at build time. Pages are served at
+	// paths of any depth, so those links are made absolute.
 	page := strings.NewReplacer(
 		`<html lang="en"`, `<html lang="`+messages.Language+`" dir="`+messages.Direction+`"`,
 		marker, elements.String(),
 		"<!--placeholder-->", placeholder(messages),
 		`"./assets/`, `"`+template.HTMLEscapeString(s.prefix)+"/assets/",
 	).Replace(string(source))
+
 	var frames []string
 	if s.FrameSources != nil {
 		frames = s.FrameSources(r)
@@ -201,7 +232,7 @@ func placeholder(m *Messages) string {
 // ServeManifest responds with the manifest that makes a hunt's player app installable.
 func (s *Site) ServeManifest(w http.ResponseWriter, r *http.Request, hunt Hunt) error {
 	type object = map[string]any
-	brand := s.look(Player, hunt)
+	brand := s.appearance(Player, hunt)
 	var icons []object
 	for _, size := range []int{192, 512} {
 		for _, purpose := range []string{"any", "maskable"} {
@@ -210,14 +241,22 @@ func (s *Site) ServeManifest(w http.ResponseWriter, r *http.Request, hunt Hunt) 
 			})
 		}
 	}
+
 	app := s.prefix + "/h/" + hunt.ID
 	body, err := json.Marshal(object{
-		"id": app, "start_url": app, "scope": app, "name": hunt.name(), "display": "standalone",
-		"theme_color": brand.Color, "background_color": brand.Color, "icons": icons,
+		"id":               app,
+		"start_url":        app,
+		"scope":            app,
+		"name":             hunt.name(),
+		"display":          "standalone",
+		"theme_color":      brand.Color,
+		"background_color": brand.Color,
+		"icons":            icons,
 	})
 	if err != nil {
 		return err
 	}
+
 	write(w, r, "application/manifest+json", pageCaching, bytes.NewReader(body))
 	return nil
 }

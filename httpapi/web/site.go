@@ -79,11 +79,14 @@ func (s *Site) offlineAssets() []string {
 	})
 }
 
+// filesOf returns the sorted files of a source's chunk and of all that it imports, with lazy also on demand. It
+// does not follow imports of offlineModule and mathModule.
 func (s *Site) filesOf(source string, lazy bool) []string {
 	var files []string
-	for names, i := []string{source}, 0; i < len(names); i++ {
+	for names, i := []string{source}, 0; i < len(names); i++ { // breadth first; names grows in the loop
 		c := s.chunks[names[i]]
 		files = slices.Concat(files, []string{c.File}, c.CSS, c.Assets)
+
 		next := c.Imports
 		if lazy {
 			next = slices.Concat(next, c.DynamicImports)
@@ -94,6 +97,7 @@ func (s *Site) filesOf(source string, lazy bool) []string {
 			}
 		}
 	}
+
 	slices.Sort(files)
 	return slices.Compact(files)
 }
@@ -130,17 +134,21 @@ func (s *Site) ServeWorker(w http.ResponseWriter, r *http.Request) bool {
 	return s.serveFile(w, r, "sw.js", "no-cache")
 }
 
+// serveFile responds with a file of the build, or returns false if there is none that may be served.
 func (s *Site) serveFile(w http.ResponseWriter, r *http.Request, name, caching string) bool {
 	media := mediaTypes[path.Ext(name)]
 	if media == "" {
 		return false
 	}
-	for _, v := range []struct{ coding, suffix string }{{"br", ".br"}, {"gzip", ".gz"}, {"", ""}} {
-		if v.coding != "" && !Accepts(r.Header.Get("Accept-Encoding"), v.coding) {
+
+	// The build has compressed copies beside a file. The first one that exists and is accepted is sent.
+	for _, variant := range []struct{ coding, suffix string }{{"br", ".br"}, {"gzip", ".gz"}, {"", ""}} {
+		if variant.coding != "" && !Accepts(r.Header.Get("Accept-Encoding"), variant.coding) {
 			continue
 		}
+
 		// The file is not copied, so a slow client holds no memory.
-		f, err := s.files.Open(name + v.suffix)
+		f, err := s.files.Open(name + variant.suffix)
 		if err != nil {
 			continue
 		}
@@ -149,10 +157,11 @@ func (s *Site) serveFile(w http.ResponseWriter, r *http.Request, name, caching s
 		if !ok {
 			return false
 		}
+
 		h := w.Header()
 		h.Set("Vary", "Accept-Encoding")
-		if v.coding != "" {
-			h.Set("Content-Encoding", v.coding)
+		if variant.coding != "" {
+			h.Set("Content-Encoding", variant.coding)
 		}
 		write(w, r, media, caching, body)
 		return true
@@ -175,7 +184,7 @@ func Accepts(header, coding string) bool {
 		name, weight, _ := strings.Cut(one, ";")
 		if strings.EqualFold(strings.TrimSpace(name), coding) {
 			_, q, weighted := strings.Cut(weight, "=")
-			return !weighted || strings.Trim(q, " 0.") != ""
+			return !weighted || strings.Trim(q, " 0.") != "" // a weight of zero, such as q=0.0, excludes it
 		}
 	}
 	return false

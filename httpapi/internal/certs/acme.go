@@ -89,17 +89,26 @@ type state struct {
 	Ordering  bool     `json:"ordering,omitempty"`
 }
 
-// OpenACME loads the certificate of an earlier run into store, if there is one for conf.
+// OpenACME loads the certificate of an earlier run into store, if there is one for conf. It orders
+// nothing; see Run.
 func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME, error) {
 	client, err := httpClient(conf.CACert)
 	if err != nil {
 		return nil, err
 	}
+
+	// Members and earlier runs are matched by their lists of domains, so the order of the flags must not matter.
 	conf.Domains = slices.Compact(slices.Sorted(slices.Values(conf.Domains)))
 	a := &ACME{
-		conf: conf, store: store, cluster: cluster, disk: disk, http: client,
-		state: state{Directory: conf.Directory, Domains: conf.Domains},
+		conf:    conf,
+		store:   store,
+		cluster: cluster,
+		disk:    disk,
+		http:    client,
+		state:   state{Directory: conf.Directory, Domains: conf.Domains},
 	}
+
+	// A certificate can always be obtained again, so an unreadable file does not stop the node.
 	data, err := disk.ReadFile(stateFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		store.log.Warn("ignoring the stored TLS certificate", "err", err)
@@ -107,6 +116,7 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 	if stored, ok := a.decode(data); ok {
 		a.adopt(stored.PEM, "data directory")
 	}
+
 	a.share(false)
 	return a, nil
 }
@@ -114,8 +124,12 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 // Run obtains a certificate and renews it in time, until ctx ends.
 func (a *ACME) Run(ctx context.Context) {
 	defer a.http.CloseIdleConnections()
-	var waitingSince, retryAt time.Time
-	retry := minRetry
+
+	var (
+		waitingSince time.Time // when the renewal became due; zero while the certificate is current
+		retryAt      time.Time // this node places no order before it
+		retry        = minRetry
+	)
 	for wait := time.Duration(0); delay.Sleep(ctx, wait); {
 		wait = min(a.untilRenewal(), maxSleep)
 		if wait > 0 {
@@ -124,26 +138,38 @@ func (a *ACME) Run(ctx context.Context) {
 			retry = minRetry
 			continue
 		}
+
+		// The certificate is missing or due for renewal. Another member may already have a newer one.
 		wait = peerInterval
 		if waitingSince.IsZero() {
 			waitingSince = time.Now()
 		}
-		first := a.askPeers(ctx)
-		if a.untilRenewal() > 0 || time.Now().Before(retryAt) || !first && time.Since(waitingSince) < peerTimeout {
+		ownTurn := a.askPeers(ctx)
+		if a.untilRenewal() > 0 || time.Now().Before(retryAt) {
 			continue
 		}
+
+		// Another member is expected to order it. That member may be unable to reach the authority, so
+		// the wait is limited.
+		if !ownTurn && time.Since(waitingSince) < peerTimeout {
+			continue
+		}
+
 		if err := a.renew(ctx); err != nil && ctx.Err() == nil {
 			a.store.fail(
 				"cannot obtain a TLS certificate; check that each name or address leads to this cluster and that its port 80 is open",
 				"names", a.conf.Domains, "err", err, "retry_in", retry,
 			)
 		}
+
 		// The delay also follows a success, so that a wrong clock cannot cause a flood of orders.
 		retryAt = time.Now().Add(retry)
 		retry = min(4*retry, maxRetry)
 	}
 }
 
+// untilRenewal returns the time until the certificate is due for renewal. It is not positive if that time
+// has come, or if there is no certificate.
 func (a *ACME) untilRenewal() time.Duration {
 	c := a.store.current.Load()
 	if c == nil {
@@ -155,24 +181,27 @@ func (a *ACME) untilRenewal() time.Duration {
 	return time.Until(c.Leaf.NotAfter) - lifetime(c)/3
 }
 
-// askPeers adopts the newest certificate of the other members. It reports whether this node is
-// the one to order the next.
-func (a *ACME) askPeers(ctx context.Context) (first bool) {
-	first = true
+// askPeers adopts the newest certificate of the other members. It reports whether it is this node's turn
+// to order the next: no responding member has a lower id, or is already ordering.
+func (a *ACME) askPeers(ctx context.Context) (ownTurn bool) {
+	ownTurn = true
 	for id, data := range a.cluster.Shared(ctx) {
 		if peer, ok := a.decode(data); ok {
-			first = first && a.cluster.ID() < id && !peer.Ordering
+			ownTurn = ownTurn && a.cluster.ID() < id && !peer.Ordering
 			if a.adopt(peer.PEM, "member "+string(id)) {
 				a.save()
 			}
 		}
 	}
-	return first
+	return ownTurn
 }
 
+// renew orders a certificate and puts it to use. Meanwhile the other members see this node as ordering,
+// so that they do not order one too.
 func (a *ACME) renew(ctx context.Context) error {
 	a.share(true)
 	defer a.share(false)
+
 	pem, err := a.order(ctx)
 	if err != nil {
 		return err
@@ -205,6 +234,7 @@ func newer(c, than *tls.Certificate) bool {
 	return than == nil || c.Leaf.NotAfter.After(than.Leaf.NotAfter)
 }
 
+// share publishes the state to the other members, and returns it as encoded.
 func (a *ACME) share(ordering bool) (encoded []byte) {
 	a.state.Ordering = ordering
 	encoded, _ = json.Marshal(a.state) // strings always encode

@@ -29,6 +29,7 @@ func NewStore(reg prometheus.Registerer, log *slog.Logger) *Store {
 		Help: "Failed attempts to reload or obtain the client port's certificate.",
 	})}
 	reg.MustRegister(s.failures)
+
 	gauge := func(name, help string, value func(*tls.Certificate) float64) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
 			if c := s.current.Load(); c != nil {
@@ -43,6 +44,7 @@ func NewStore(reg prometheus.Registerer, log *slog.Logger) *Store {
 	gauge("cairn_tls_certificate_lifetime_seconds",
 		"Total validity period of the client port's certificate; 0 without one.",
 		func(c *tls.Certificate) float64 { return lifetime(c).Seconds() })
+
 	return s
 }
 
@@ -81,6 +83,7 @@ func parse(chain, key []byte) (*tls.Certificate, error) {
 	if bytes.Contains(rest, []byte("-----")) {
 		return nil, errors.New("the certificate file is truncated")
 	}
+
 	c, err := tls.X509KeyPair(chain, key)
 	return &c, err
 }

@@ -35,13 +35,14 @@ func OpenFiles(store *Store, cert, key string) (*Files, error) {
 // that once and the previous certificate stays in use.
 func (f *Files) Run(ctx context.Context) {
 	for previous := f.handled; delay.Sleep(ctx, pollInterval); {
-		now := f.read()
-		if now == previous && now != f.handled {
-			if err := f.load(now); err != nil {
+		current := f.read()
+		stable := current == previous
+		if stable && current != f.handled {
+			if err := f.load(current); err != nil {
 				f.store.fail("keeping the previous TLS certificate", "err", err)
 			}
 		}
-		previous = now
+		previous = current
 	}
 }
 

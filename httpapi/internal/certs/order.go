@@ -62,11 +62,13 @@ func (a *ACME) ServeChallenge(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
+
 	acct, err := a.deriveAccount()
 	if err != nil {
 		http.Error(w, "cannot derive the account key", http.StatusInternalServerError)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	_, _ = io.WriteString(w, token+"."+acct.thumbprint) // the authority reports a lost response
@@ -76,6 +78,7 @@ func (a *ACME) ServeChallenge(w http.ResponseWriter, r *http.Request) {
 func (a *ACME) order(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
+
 	client, err := a.register(ctx)
 	if err != nil {
 		return "", err
@@ -84,6 +87,8 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("create an order: %w", err)
 	}
+
+	// The authority validates each name by requesting a challenge from whichever node the name leads to.
 	for _, url := range order.AuthzURLs {
 		if err := authorize(ctx, client, url); err != nil {
 			return "", fmt.Errorf("validate a name or address: %w", err)
@@ -92,6 +97,7 @@ func (a *ACME) order(ctx context.Context) (string, error) {
 	if _, err := client.WaitOrder(ctx, order.URI); err != nil {
 		return "", fmt.Errorf("wait for the order: %w", err)
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return "", err
@@ -113,6 +119,7 @@ func (a *ACME) createOrder(ctx context.Context, client *acme.Client) (*acme.Orde
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var ids []acme.AuthzID
 	var request x509.CertificateRequest
 	for _, name := range a.conf.Domains {
@@ -124,10 +131,12 @@ func (a *ACME) createOrder(ctx context.Context, client *acme.Client) (*acme.Orde
 			request.DNSNames = append(request.DNSNames, name)
 		}
 	}
+
 	var options []acme.OrderOption
 	if _, offered := directory.Profiles[addressProfile]; offered && len(request.IPAddresses) > 0 {
 		options = append(options, acme.WithOrderIssuanceProfile(addressProfile))
 	}
+
 	order, err := client.AuthorizeOrder(ctx, ids, options...)
 	return order, &request, err
 }
@@ -139,6 +148,7 @@ func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
 		return nil, err
 	}
 	client := &acme.Client{Key: acct.key, DirectoryURL: a.conf.Directory, HTTPClient: a.http, UserAgent: "cairn"}
+
 	var details acme.Account
 	if a.conf.Email != "" {
 		details.Contact = []string{"mailto:" + a.conf.Email}
@@ -150,15 +160,19 @@ func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
 	return client, nil
 }
 
+// authorize has the authority validate one name or address by HTTP-01, unless it still holds an earlier
+// validation.
 func authorize(ctx context.Context, client *acme.Client, url string) error {
 	authz, err := client.GetAuthorization(ctx, url)
 	if err != nil || authz.Status == acme.StatusValid {
 		return err
 	}
+
 	i := slices.IndexFunc(authz.Challenges, func(c *acme.Challenge) bool { return c.Type == "http-01" })
 	if i < 0 {
 		return fmt.Errorf("the authority offers no HTTP-01 challenge for %s", authz.Identifier.Value)
 	}
+
 	if _, err := client.Accept(ctx, authz.Challenges[i]); err != nil {
 		return err
 	}

@@ -74,6 +74,7 @@ func Export(dir string, force bool) ([]Exported, error) {
 	if len(changed) > 0 && !force {
 		return nil, fmt.Errorf("%w: %s", ErrChanged, strings.Join(changed, ", "))
 	}
+
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}

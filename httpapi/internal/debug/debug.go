@@ -21,6 +21,7 @@ func Handler(log *Log, metrics http.Handler) http.Handler {
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	mux.Handle("GET /debug/log", log)
 	mux.Handle("GET "+rest.GetMetrics.Path, metrics)
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !Loopback(r.Host) {
 			http.Error(w, "The debug port is available only to localhost.", http.StatusForbidden)

@@ -15,39 +15,39 @@ const (
 	// Recent is the number of lines kept, and maxRecentLine the maximum bytes kept per line.
 	Recent        = 2048
 	maxRecentLine = 4 << 10
-	// readerBuffer is the number of lines buffered per follower. Further lines are dropped, and
-	// the follower receives their count.
-	readerBuffer = 1024
-	// maxReaders is the maximum number of concurrent followers.
-	maxReaders = 8
+	// subscriberBuffer is the number of lines buffered per subscriber. Further lines are dropped, and
+	// the subscriber receives their count.
+	subscriberBuffer = 1024
+	// maxSubscribers is the maximum number of concurrent subscribers.
+	maxSubscribers = 8
 )
 
-// Log keeps a node's most recent log lines and streams new ones to followers. A follower can
+// Log keeps a node's most recent log lines and streams new ones to subscribers. A subscriber can
 // request a lower level than the node logs at; such records are generated only while it is
 // connected.
 type Log struct {
-	minLevel atomic.Int64 // lowest level requested by any follower
+	minLevel atomic.Int64 // lowest level requested by any subscriber
 
-	mu      sync.Mutex
-	lines   [Recent]string // ring buffer; the next index is written % Recent
-	written int
-	level   slog.Level // level of the line being written
-	readers map[*reader]struct{}
+	mu          sync.Mutex
+	lines       [Recent]string // ring buffer; the next index is written % Recent
+	written     int
+	level       slog.Level // level of the line being written
+	subscribers map[*subscriber]struct{}
 }
 
-// reader is a client that follows the log.
-type reader struct {
+// subscriber is a client that follows the log.
+type subscriber struct {
 	level   slog.Level
 	lines   chan string
 	dropped int
 }
 
-// levelOff is above all levels and means that there are no followers.
+// levelOff is above all levels and means that there are no subscribers.
 const levelOff = 1 << 10
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	l := &Log{readers: map[*reader]struct{}{}}
+	l := &Log{subscribers: map[*subscriber]struct{}{}}
 	l.minLevel.Store(levelOff)
 	return l
 }
@@ -68,10 +68,13 @@ func (t *tee) Enabled(ctx context.Context, level slog.Level) bool {
 }
 
 func (t *tee) Handle(ctx context.Context, r slog.Record) error {
+	// The text handler passes only bytes to tap.Write, so the record's level reaches it through the Log.
 	t.log.mu.Lock()
 	t.log.level = r.Level
 	_ = t.tap.Handle(ctx, r) // tap.Write never fails
 	t.log.mu.Unlock()
+
+	// The record may exist only because a subscriber asked for its level.
 	if !t.next.Enabled(ctx, r.Level) {
 		return nil
 	}
@@ -95,65 +98,70 @@ func (t *tap) Write(b []byte) (int, error) {
 	if len(line) < len(b) {
 		line += "...\n"
 	}
+
 	if t.level >= slog.LevelInfo { // debug lines would evict the more important ones
 		t.lines[t.written%Recent] = line
 		t.written++
 	}
-	for r := range t.readers {
-		if t.level < r.level {
+
+	// Logging must never wait for a slow client.
+	for sub := range t.subscribers {
+		if t.level < sub.level {
 			continue
 		}
 		select {
-		case r.lines <- line:
+		case sub.lines <- line:
 		default:
-			r.dropped++
+			sub.dropped++
 		}
 	}
 	return len(b), nil
 }
 
-// subscribe returns the last n lines and, if follow is set, a reader for those that follow. ok is
-// false if there are too many readers.
-func (l *Log) subscribe(n int, level slog.Level, follow bool) (recent []string, r *reader, ok bool) {
+// subscribe returns the last n lines and, if follow is set, a subscriber for those that follow. Both
+// are taken under one lock, so no line is missed between them. ok is false if there are too many subscribers.
+func (l *Log) subscribe(n int, level slog.Level, follow bool) (recent []string, sub *subscriber, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	for i := max(0, l.written-min(n, Recent)); i < l.written; i++ {
 		recent = append(recent, l.lines[i%Recent])
 	}
 	if !follow {
 		return recent, nil, true
 	}
-	if len(l.readers) >= maxReaders {
+
+	if len(l.subscribers) >= maxSubscribers {
 		return nil, nil, false
 	}
-	r = &reader{level: level, lines: make(chan string, readerBuffer)}
-	l.readers[r] = struct{}{}
+	sub = &subscriber{level: level, lines: make(chan string, subscriberBuffer)}
+	l.subscribers[sub] = struct{}{}
 	l.updateLevel()
-	return recent, r, true
+	return recent, sub, true
 }
 
-func (l *Log) unsubscribe(r *reader) {
+func (l *Log) unsubscribe(sub *subscriber) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.readers, r)
+	delete(l.subscribers, sub)
 	l.updateLevel()
 }
 
 // updateLevel recomputes the lowest requested level. The caller holds mu.
 func (l *Log) updateLevel() {
 	minLevel := int64(levelOff)
-	for r := range l.readers {
-		minLevel = min(minLevel, int64(r.level))
+	for sub := range l.subscribers {
+		minLevel = min(minLevel, int64(sub.level))
 	}
 	l.minLevel.Store(minLevel)
 }
 
-// takeDropped returns and resets the number of lines dropped for r.
-func (l *Log) takeDropped(r *reader) int {
+// takeDropped returns and resets the number of lines dropped for sub.
+func (l *Log) takeDropped(sub *subscriber) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	n := r.dropped
-	r.dropped = 0
+	n := sub.dropped
+	sub.dropped = 0
 	return n
 }
 
@@ -177,32 +185,34 @@ func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	recent, follower, ok := l.subscribe(n, level, follow)
+
+	recent, sub, ok := l.subscribe(n, level, follow)
 	if !ok {
-		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxReaders),
+		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxSubscribers),
 			http.StatusTooManyRequests)
 		return
 	}
+
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	for _, line := range recent {
 		fmt.Fprint(w, line) // a disconnect is detected in stream
 	}
-	if follower != nil {
-		defer l.unsubscribe(follower)
-		l.stream(w, r, follower)
+	if sub != nil {
+		defer l.unsubscribe(sub)
+		l.stream(w, r, sub)
 	}
 }
 
 // stream writes lines until the client disconnects.
-func (l *Log) stream(w http.ResponseWriter, r *http.Request, follower *reader) {
+func (l *Log) stream(w http.ResponseWriter, r *http.Request, sub *subscriber) {
 	out := http.NewResponseController(w)
 	for {
 		if err := out.Flush(); err != nil {
 			return
 		}
 		select {
-		case line := <-follower.lines:
-			if n := l.takeDropped(follower); n > 0 {
+		case line := <-sub.lines:
+			if n := l.takeDropped(sub); n > 0 {
 				fmt.Fprintf(w, "(%d lines were dropped because the client was too slow)\n", n)
 			}
 			if _, err := fmt.Fprint(w, line); err != nil {

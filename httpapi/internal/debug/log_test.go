@@ -90,7 +90,7 @@ func TestFollow(t *testing.T) {
 // records.
 func TestReaderDisconnects(t *testing.T) {
 	log, url, _ := served(t)
-	for range 9 { // one more than maxReaders
+	for range 9 { // one more than maxSubscribers
 		resp, _ := get(t, url+"?follow=true&level=debug")
 		if resp.StatusCode != http.StatusOK || !log.Enabled(t.Context(), slog.LevelDebug) {
 			t.Fatalf("%s, details %t", resp.Status, log.Enabled(t.Context(), slog.LevelDebug))

@@ -1,6 +1,6 @@
 // Package geocoder searches addresses at a service that responds in GeoJSON, such as Nominatim, Photon or Pelias.
 //
-// The node makes the requests, so the service sees no organizer's address, and no organizer sees its key.
+// The node makes the requests, so the service sees no organizer's IP address, and no organizer sees its API key.
 package geocoder
 
 import (
@@ -45,8 +45,8 @@ type URL string
 // Set accepts "" and HTTP URLs in which the text cannot change the host or the path.
 func (u *URL) Set(text string) error {
 	parsed, err := url.Parse(text)
-	valid := err == nil && (parsed.Scheme == "https" || parsed.Scheme == "http") && parsed.Host != "" &&
-		strings.Count(text, placeholder) == 1 && strings.Contains(parsed.RawQuery, placeholder)
+	isHTTP := err == nil && (parsed.Scheme == "https" || parsed.Scheme == "http") && parsed.Host != ""
+	valid := isHTTP && strings.Count(text, placeholder) == 1 && strings.Contains(parsed.RawQuery, placeholder)
 	if text != "" && !valid {
 		return errors.New("must be a URL such as https://nominatim.example.org/search?format=geojson&q={query}")
 	}
@@ -85,7 +85,7 @@ func New(u URL, version string) *Client {
 }
 
 // Search returns the places that match a text. The result must not be modified. The errors are Invalid,
-// Overloaded and Unavailable; they never contain the URL, which may hold a key.
+// Overloaded and Unavailable; they never contain the URL, which may hold an API key.
 func (c *Client) Search(ctx context.Context, query string) (*rest.Addresses, error) {
 	query = strings.TrimSpace(query)
 	if utf8.RuneCountInString(query) > maxChars {
@@ -97,15 +97,18 @@ func (c *Client) Search(ctx context.Context, query string) (*rest.Addresses, err
 	if found, ok := c.cache.Get(query); ok {
 		return found, nil
 	}
+
 	queued, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 	if c.limiter.Wait(queued) != nil {
 		return nil, fsm.Errorf(fsm.Overloaded, "too many addresses are being searched; try again in a moment")
 	}
+
 	found, err := c.fetch(ctx, query)
 	if err != nil {
 		return nil, err
 	}
+	// The query may be a substring of a much longer text, which the cache must not keep in memory.
 	c.cache.Add(strings.Clone(query), found)
 	return found, nil
 }
@@ -118,11 +121,13 @@ func (c *Client) fetch(ctx context.Context, query string) (*rest.Addresses, erro
 	}
 	req.Header.Set("User-Agent", c.agent)
 	req.Close = true // searches are rare
+
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "the geocoder did not respond; try again, or enter coordinates")
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		return nil, fsm.Errorf(fsm.Unavailable, "the geocoder responded with status %d", resp.StatusCode)
 	}
@@ -155,9 +160,10 @@ func decode(body io.Reader) (*rest.Addresses, error) {
 	if err := json.NewDecoder(body).Decode(&collection); err != nil || collection.Features == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "the geocoder did not respond with GeoJSON points; check --geocoder")
 	}
+
 	out := &rest.Addresses{Enabled: true, Addresses: []rest.Address{}, Attribution: clip(collection.License)}
 	for _, f := range collection.Features {
-		position := f.Geometry.Coordinates
+		position := f.Geometry.Coordinates // longitude first
 		if len(position) < 2 || len(out.Addresses) == maxResults {
 			continue
 		}

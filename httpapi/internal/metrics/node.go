@@ -29,10 +29,6 @@ var fsyncs = prometheus.ExponentialBuckets(50e-6, 2, 16)
 // NewNode registers the node, Go runtime, process and build metrics.
 func NewNode(reg *prometheus.Registry, version string) *Node {
 	m := &Node{reg: reg}
-	changes := m.groupCounter("cairn_raft_leader_changes_total",
-		"Times this node gained or lost the leadership of a group.")
-	elections := m.groupCounter("cairn_raft_elections_total",
-		"Times this node gained the leadership of a group other than by a transfer from the previous leader.")
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
 		reg.MustRegister(c)
@@ -43,6 +39,11 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 		reg.MustRegister(h)
 		return h
 	}
+
+	changes := m.groupCounter("cairn_raft_leader_changes_total",
+		"Times this node gained or lost the leadership of a group.")
+	elections := m.groupCounter("cairn_raft_elections_total",
+		"Times this node gained the leadership of a group other than by a transfer from the previous leader.")
 	forwards := counter("cairn_forwards_total",
 		"Requests forwarded to the presumed leader of their partition.", "result")
 	rejected := counter("cairn_admission_rejected_total",
@@ -56,6 +57,7 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 		"Calls to other members that failed to connect or timed out.").WithLabelValues()
 	diverged := counter("cairn_replica_divergence_total",
 		"Consistency checks run by this node that found replicas with different states.").WithLabelValues()
+
 	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.",
 		Durations).WithLabelValues()
 	admitted := histogram("cairn_admission_wait_seconds",
@@ -65,18 +67,24 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", Durations).WithLabelValues()
 	fsync := histogram("cairn_log_fsync_duration_seconds",
 		"Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
+
+	// A series must exist at 0 for rate() to show its first increment.
 	for values, vec := range map[*[]string]*prometheus.CounterVec{
-		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned,
-		&cluster.SplitReasons: splits,
+		&cluster.ForwardResults:  forwards,
+		&cluster.RejectReasons:   rejected,
+		&cluster.ReassignReasons: reassigned,
+		&cluster.SplitReasons:    splits,
 	} {
 		for _, v := range *values {
 			vec.WithLabelValues(v)
 		}
 	}
+
 	forwarded := map[string]prometheus.Counter{} // saves hashing the label for each request
 	for _, result := range cluster.ForwardResults {
 		forwarded[result] = forwards.WithLabelValues(result)
 	}
+
 	m.Events = cluster.Events{
 		Committed: func(n int, waited time.Duration) {
 			if n > 0 { // 0 is a read barrier
@@ -96,6 +104,7 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 		Diverged:      diverged.Inc,
 	}
 	m.Store = store.Metrics{Commit: func(took time.Duration, _, _, _ int) { fsync.Observe(took.Seconds()) }}
+
 	registerProcess(reg, version)
 	return m
 }
@@ -153,23 +162,23 @@ var (
 		"Index of the last log entry applied by the local replica.", "partition")
 	descContact = desc("cairn_raft_last_contact_seconds",
 		"Time since the local replica last had contact with its leader.", "group")
-	descParts = desc("cairn_partitions", "Number of partitions in the partition table.")
-	descWant  = desc("cairn_desired_replicas", "Number of replicas per partition, given enough nodes.")
-	descTable = desc("cairn_table_version", "Version of the partition table on this node.")
-	descNodes = desc("cairn_nodes",
+	descPartitions = desc("cairn_partitions", "Number of partitions in the partition table.")
+	descDesired    = desc("cairn_desired_replicas", "Number of replicas per partition, given enough nodes.")
+	descTable      = desc("cairn_table_version", "Version of the partition table on this node.")
+	descNodes      = desc("cairn_nodes",
 		"Members by replicated state; suspect comes from this node's failure detector.", "state")
 	descSent = desc("cairn_peer_messages_total",
 		"Requests, responses and pings sent to other nodes, excluding snapshots.")
 	descWrites = desc("cairn_peer_writes_total",
 		"Network writes to other nodes. One write carries all pending messages for a node.")
-	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of the messages sent to other nodes, before TLS.")
-	descBeats   = desc("cairn_heartbeats_total", "Heartbeats sent to the controller leader, by result.", "result")
-	descLimit   = desc("cairn_admission_limit", "Adaptive limit on the client requests in flight.")
-	descBusy    = desc("cairn_admission_in_flight", "Client requests that hold a permit.")
-	descWaiting = desc("cairn_admission_waiting", "Client requests queued for a permit.")
-	descCutOff  = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
-	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
-	descStore   = desc("cairn_external_store_failing",
+	descBytes        = desc("cairn_peer_sent_bytes_total", "Bytes of the messages sent to other nodes, before TLS.")
+	descHeartbeats   = desc("cairn_heartbeats_total", "Heartbeats sent to the controller leader, by result.", "result")
+	descLimit        = desc("cairn_admission_limit", "Adaptive limit on the client requests in flight.")
+	descInFlight     = desc("cairn_admission_in_flight", "Client requests that hold a permit.")
+	descWaiting      = desc("cairn_admission_waiting", "Client requests queued for a permit.")
+	descBreakersOpen = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
+	descFree         = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
+	descStore        = desc("cairn_external_store_failing",
 		"1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
 	descForeign = desc("cairn_foreign_cluster_seen",
 		"1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
@@ -202,9 +211,10 @@ var (
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		descDepth, descLeads, descApplied, descContact, descParts, descWant, descTable, descNodes, descClock, descAhead,
-		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
-		descCertificate,
+		descDepth, descLeads, descApplied, descContact,
+		descPartitions, descDesired, descTable, descNodes, descClock, descAhead,
+		descSent, descWrites, descBytes, descHeartbeats,
+		descLimit, descInFlight, descWaiting, descBreakersOpen, descFree, descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupFailing, descBackupSize, descBackupLost,
 	} {
@@ -219,7 +229,11 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
+	count := func(d *prometheus.Desc, n uint64, labels ...string) {
+		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
+	}
 	g := c.node.Gauges()
+
 	for _, r := range g.Replicas {
 		gauge(descDepth, float64(r.Depth), r.Partition)
 		gauge(descLeads, boolValue(r.Leads), r.Partition)
@@ -227,6 +241,8 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		gauge(descContact, r.Contact.Seconds(), r.Group)
 	}
 	gauge(descContact, g.ControllerContact.Seconds(), controllerGroup)
+
+	// WithLabelValues creates the series of a group that has not been counted yet.
 	for _, counter := range c.byGroup {
 		for _, r := range g.Replicas {
 			counter.WithLabelValues(r.Group)
@@ -234,40 +250,41 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		counter.WithLabelValues(controllerGroup)
 		counter.Collect(ch)
 	}
-	gauge(descParts, float64(g.Partitions))
-	gauge(descWant, float64(g.WantReplicas))
+
+	gauge(descPartitions, float64(g.Partitions))
+	gauge(descDesired, float64(g.WantReplicas))
 	gauge(descTable, float64(g.TableVersion))
 	gauge(descClock, g.ClockOffset.Seconds())
 	gauge(descLimit, float64(g.Admission.Limit))
-	gauge(descBusy, float64(g.Admission.InFlight))
+	gauge(descInFlight, float64(g.Admission.InFlight))
 	gauge(descWaiting, float64(g.Admission.Queued))
 	gauge(descAhead, float64(g.HuntsAhead))
-	gauge(descCutOff, float64(g.CutOff))
+	gauge(descBreakersOpen, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
 	gauge(descForeign, boolValue(g.ForeignPeers))
 	for _, use := range []string{cluster.StoreMedia, cluster.StoreBackups} {
 		gauge(descStore, boolValue(g.StoreFailing[use]), use)
 	}
-	count := func(d *prometheus.Desc, n uint64, labels ...string) {
-		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
-	}
+
 	gauge(descMedia, float64(g.Blobs.Bytes), "replica")
 	gauge(descMedia, float64(g.Blobs.CacheBytes), "cache")
 	gauge(descMediaMissing, float64(g.Blobs.Missing))
 	count(descMediaCorrupt, uint64(g.Blobs.Corrupt))
 	count(descMediaFetched, uint64(g.Blobs.Fetched))
+
 	gauge(descBackupTime, float64(g.Backups.Last.Started)/1e6)
 	gauge(descBackupEvery, g.Backups.Every.Seconds())
 	gauge(descBackupSize, float64(g.Backups.Last.Size))
 	gauge(descBackupLost, float64(g.Backups.Last.Lost))
 	gauge(descBackupFailing, boolValue(g.Backups.Failing))
 	count(descBackupFailures, g.Backups.Failures)
+
 	count(descSent, g.Messages)
 	count(descWrites, g.Writes)
 	gauge(descCertificate, float64(g.Certificate.Unix()))
 	count(descBytes, g.Bytes)
-	count(descBeats, g.Heartbeats, "answered")
-	count(descBeats, g.Lost, "lost")
+	count(descHeartbeats, g.Heartbeats, "answered")
+	count(descHeartbeats, g.Lost, "lost")
 	for state, n := range g.Nodes {
 		gauge(descNodes, float64(n), state)
 	}

@@ -38,7 +38,7 @@ type scrapes struct {
 	request *http.Request
 
 	mu   sync.Mutex
-	next *scraped // the rendering that has not begun yet, or nil
+	next *rendering // the rendering that has not begun yet, or nil
 
 	turn chan struct{} // a semaphore of size one, held during the gap and the rendering
 	last time.Time     // when the last rendering ended; guarded by turn
@@ -49,49 +49,56 @@ func newScrapes(render http.Handler, encoding string) *scrapes {
 	return &scrapes{render: render, request: request, turn: make(chan struct{}, 1)}
 }
 
-// scraped is a recorded response.
-type scraped struct {
+// rendering is a recorded response.
+type rendering struct {
 	done   chan struct{} // closed when the other fields are complete
 	status int
 	header http.Header
 	body   bytes.Buffer
 }
 
-func (p *scraped) Header() http.Header         { return p.header }
-func (p *scraped) WriteHeader(status int)      { p.status = status }
-func (p *scraped) Write(b []byte) (int, error) { return p.body.Write(b) }
+func (p *rendering) Header() http.Header         { return p.header }
+func (p *rendering) WriteHeader(status int)      { p.status = status }
+func (p *rendering) Write(b []byte) (int, error) { return p.body.Write(b) }
 
 func (s *scrapes) serve(w http.ResponseWriter, r *http.Request) {
+	// Join the rendering that has not begun yet. The request that finds none starts it.
 	s.mu.Lock()
-	p := s.next
+	page := s.next
 	first := s.next == nil
 	if first {
-		p = &scraped{done: make(chan struct{}), status: http.StatusOK, header: http.Header{}}
-		s.next = p
+		page = &rendering{done: make(chan struct{}), status: http.StatusOK, header: http.Header{}}
+		s.next = page
 	}
 	s.mu.Unlock()
+
 	if first {
-		s.fill(p)
+		s.fill(page)
 	}
 	select {
-	case <-p.done:
+	case <-page.done:
 	case <-r.Context().Done():
 		return
 	}
-	maps.Copy(w.Header(), p.header)
-	w.WriteHeader(p.status)
-	w.Write(p.body.Bytes())
+
+	maps.Copy(w.Header(), page.header)
+	w.WriteHeader(page.status)
+	w.Write(page.body.Bytes())
 }
 
-// fill waits for the gap to pass and renders p.
-func (s *scrapes) fill(p *scraped) {
-	defer close(p.done)
+// fill waits for the gap to pass and renders page.
+func (s *scrapes) fill(page *rendering) {
+	defer close(page.done)
+
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
 	time.Sleep(time.Until(s.last.Add(scrapeGap)))
+
+	// A request that arrives from now on must not get values that were read before it, so it starts the next page.
 	s.mu.Lock()
 	s.next = nil
 	s.mu.Unlock()
-	s.render.ServeHTTP(p, s.request)
+
+	s.render.ServeHTTP(page, s.request)
 	s.last = time.Now()
 }

@@ -52,6 +52,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		}
 		in = bufio.NewReaderSize(unzipped, MaxLine+2)
 	}
+
 	if start, _ := in.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
 		in.Discard(len(byteOrderMark)) // cannot fail after Peek
 	}
@@ -64,7 +65,7 @@ const byteOrderMark = "\ufeff"
 // not after any other error.
 func (r *Reader) Next() (Line, error) {
 	for {
-		text, err := r.text()
+		text, err := r.readLine()
 		if err != nil {
 			return Line{}, err
 		}
@@ -91,15 +92,17 @@ func (r *Reader) Check(ctx context.Context, bad func(*LineError)) (lines int, er
 	return lines, ctx.Err()
 }
 
-// text returns one line without the white space around it. It is valid until
+// readLine returns one line without the white space around it. It is valid until
 // the next call.
-func (r *Reader) text() ([]byte, error) {
+func (r *Reader) readLine() ([]byte, error) {
 	text, err := r.in.ReadSlice('\n')
 	if len(text) > 0 {
 		r.number++
 	}
+
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
+		// Skip the rest of the line, so that reading can continue with the next one.
 		for errors.Is(err, bufio.ErrBufferFull) {
 			_, err = r.in.ReadSlice('\n')
 		}
@@ -112,6 +115,7 @@ func (r *Reader) text() ([]byte, error) {
 	case err != nil && err != io.EOF:
 		return nil, fmt.Errorf("read line %d: %w", r.number, err)
 	}
+
 	text = bytes.TrimSpace(text)
 	if len(text) > MaxLine {
 		return nil, r.errorf("longer than %d bytes", MaxLine)
@@ -125,6 +129,7 @@ func (r *Reader) parse(text []byte) (Line, error) {
 	if !utf8.Valid(text) {
 		return Line{}, r.errorf("not valid UTF-8")
 	}
+
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&line.BatchLine); err != nil {
@@ -133,42 +138,50 @@ func (r *Reader) parse(text []byte) (Line, error) {
 	if _, err := dec.Token(); err != io.EOF {
 		return Line{}, r.errorf("unexpected data after the JSON object")
 	}
+
+	// Decoding treats null as omitted, and an omitted "at" means now. A time that an exporter failed to
+	// fill in would thus go unnoticed.
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return Line{}, r.errorf("not a submission: %v", err)
 	}
 	for name, value := range fields {
-		if string(value) == "null" { // would be treated as omitted, and an omitted "at" means now
+		if string(value) == "null" {
 			return Line{}, r.errorf("%s is null: omit it or give a value", name)
 		}
 	}
+
+	unprintable := func(c rune) bool { return c < ' ' || c > '~' }
+	codeWithoutClue := line.Clue == "" && line.Answer != "" // the server finds the clue of a code
 	switch {
 	case line.Key == "":
 		return Line{}, r.errorf("no key: it is required, so that a retry does not count twice")
-	case len(line.Key) > partition.MaxKey || strings.ContainsFunc(line.Key, func(c rune) bool {
-		return c < ' ' || c > '~'
-	}):
+	case len(line.Key) > partition.MaxKey || strings.ContainsFunc(line.Key, unprintable):
 		return Line{}, r.errorf("the key must have at most %d printable ASCII characters", partition.MaxKey)
 	case line.At != nil && *line.At <= 0:
 		return Line{}, r.errorf("at is before 1970")
 	case !fsm.ValidID(string(line.Team)):
 		return Line{}, r.errorf("missing or invalid team ID: %.80q", line.Team)
-	case !fsm.ValidID(string(line.Clue)) && (line.Clue != "" || line.Answer == ""): // a code needs no clue
+	case !fsm.ValidID(string(line.Clue)) && !codeWithoutClue:
 		return Line{}, r.errorf("missing or invalid clue ID: %.80q", line.Clue)
 	}
+
 	if err := checkGuess(&line.BatchLine, fields["position"]); err != nil {
 		return Line{}, r.errorf("%v", err)
 	}
 	return line, nil
 }
 
-// checkGuess needs the position's source, because a missing coordinate is decoded as 0.
+// checkGuess validates a line's answer, position or photo. It needs the position's JSON, because a missing
+// coordinate is decoded as 0.
 func checkGuess(line *rest.BatchLine, position json.RawMessage) error {
 	var given struct{ Lat, Lon *float64 }
 	if line.Position != nil && (json.Unmarshal(position, &given) != nil || given.Lat == nil || given.Lon == nil) {
 		return errors.New("the position needs lat and lon")
 	}
-	if line.Answer == "" && (line.Position != nil || line.Media != "") {
+
+	checkInOrPhoto := line.Answer == "" && (line.Position != nil || line.Media != "")
+	if checkInOrPhoto {
 		return nil
 	}
 	return input.CheckAnswer(line.Answer)

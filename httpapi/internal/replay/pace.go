@@ -33,6 +33,7 @@ func (c *clock) due(n int, at *fsm.Time) time.Duration {
 		since := time.Duration(*at-c.first) * time.Microsecond
 		c.offset = max(c.offset, time.Duration(float64(since)/c.Speed))
 	}
+
 	due := c.offset
 	if c.Total > 0 {
 		due = max(due, time.Duration(float64(c.AtLeast)*float64(n)/float64(c.Total)))

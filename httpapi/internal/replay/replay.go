@@ -5,7 +5,7 @@
 // client, which retries them and keeps their order, and then takes those that became due meanwhile.
 //
 // An interrupted run is resumed by running it again: lines that were already counted are
-// deduplicated by their keys.
+// deduplicated by their idempotency keys.
 package replay
 
 import (
@@ -65,7 +65,12 @@ type Summary struct {
 // Run sends all lines of in. The Summary is valid even after an error, and a nil error means that
 // no line is unanswered. The error is that of in.Next, a client or ctx.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
-	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}, Rejections: map[string]int{}}}
+	r := &run{
+		cfg:   cfg,
+		start: time.Now(),
+		sum:   Summary{Verdicts: map[string]int{}, Rejections: map[string]int{}},
+	}
+
 	g, ctx := errgroup.WithContext(ctx)
 	workers := make([]chan Line, len(cfg.Clients))
 	for i, c := range cfg.Clients {
@@ -73,6 +78,7 @@ func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 		g.Go(func() error { return r.work(ctx, c, workers[i]) })
 	}
 	g.Go(func() error { return r.dispatch(ctx, in, workers) })
+
 	err := g.Wait()
 	r.sum.Elapsed = time.Since(r.start)
 	return r.sum, err
@@ -95,6 +101,7 @@ func (r *run) dispatch(ctx context.Context, in *Reader, workers []chan Line) err
 			close(w)
 		}
 	}()
+
 	pace := clock{Pace: r.cfg.Pace}
 	for n := 0; ; n++ {
 		line, err := in.Next()
@@ -102,16 +109,19 @@ func (r *run) dispatch(ctx context.Context, in *Reader, workers []chan Line) err
 			return nil
 		}
 		if bad, ok := errors.AsType[*LineError](err); ok {
-			r.bad(bad)
+			r.reportInvalid(bad)
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if !delay.Sleep(ctx, time.Until(r.start.Add(pace.due(n, line.At)))) {
+
+		dueAt := r.start.Add(pace.due(n, line.At))
+		if !delay.Sleep(ctx, time.Until(dueAt)) {
 			return ctx.Err()
 		}
-		r.due()
+
+		r.countDispatched()
 		select {
 		case workers[workerOf(line.Team, len(workers))] <- line:
 		case <-ctx.Done():
@@ -123,6 +133,7 @@ func (r *run) dispatch(ctx context.Context, in *Reader, workers []chan Line) err
 // work submits the lines of in, one batch at a time.
 func (r *run) work(ctx context.Context, c Client, in <-chan Line) error {
 	for first := range in {
+		// This worker is the channel's only reader, so taking the lines that are waiting never blocks.
 		lines := []Line{first}
 		for range len(in) {
 			lines = append(lines, <-in)
@@ -131,11 +142,12 @@ func (r *run) work(ctx context.Context, c Client, in <-chan Line) error {
 		for i, line := range lines {
 			batch[i] = line.BatchLine
 		}
+
 		resent, err := c.SubmitBatch(ctx, r.cfg.Hunt, batch, func(i int, res rest.BatchResult) error {
-			r.settle(lines[i], res)
+			r.recordResult(lines[i], res)
 			return nil
 		})
-		r.resent(resent)
+		r.countResent(resent)
 		if err != nil {
 			return err
 		}
@@ -150,16 +162,16 @@ func workerOf(team fsm.TeamID, workers int) int {
 	return int(h.Sum32() % uint32(workers))
 }
 
-// due counts a dispatched line.
-func (r *run) due() {
+// countDispatched counts a line that is about to be passed to its worker.
+func (r *run) countDispatched() {
 	r.mu.Lock()
 	r.sum.Lines++
 	r.sum.Unanswered++
 	r.mu.Unlock()
 }
 
-// settle records a line's definite result.
-func (r *run) settle(line Line, res rest.BatchResult) {
+// recordResult records a line's definite result.
+func (r *run) recordResult(line Line, res rest.BatchResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sum.Unanswered--
@@ -175,7 +187,7 @@ func (r *run) settle(line Line, res rest.BatchResult) {
 	r.cfg.Result(line, res)
 }
 
-func (r *run) bad(err *LineError) {
+func (r *run) reportInvalid(err *LineError) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sum.Lines++
@@ -183,7 +195,7 @@ func (r *run) bad(err *LineError) {
 	r.cfg.Bad(err)
 }
 
-func (r *run) resent(lines int) {
+func (r *run) countResent(lines int) {
 	r.mu.Lock()
 	r.sum.Resent += lines
 	r.mu.Unlock()

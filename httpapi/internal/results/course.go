@@ -12,7 +12,8 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// course is what the teams of a division have to solve.
+// course is what the teams of a division have to solve, in the terms of orienteering: a runner visits
+// controls, and punches at each to prove it.
 type course struct {
 	controls []control       // without the start and the finish
 	finish   control         // zero if the hunt has none
@@ -28,39 +29,43 @@ type control struct {
 }
 
 func newControl(doc *document.Document, c *document.Clue) control {
-	k := control{clue: c.ID}
+	ctl := control{clue: c.ID}
 	for _, a := range doc.Guessable(c).Answers {
 		if _, digest, err := answer.ReadCode(string(doc.ID), "", a.Value); a.Kind == answer.Code && err == nil {
-			k.code = cmp.Or(k.code, a.Station)
-			k.scans = append(k.scans, digest)
+			ctl.code = cmp.Or(ctl.code, a.Station)
+			ctl.scans = append(ctl.scans, digest)
 		}
 	}
-	k.code = cmp.Or(k.code, string(c.ID))
-	return k
+	ctl.code = cmp.Or(ctl.code, string(c.ID))
+	return ctl
 }
 
 // newCourse returns the course of a division that has the given rounds, or all if there are none.
-func newCourse(doc *document.Document, offered []string) *course {
+func newCourse(doc *document.Document, divisionRounds []string) *course {
 	rounds := map[string]*document.Round{}
 	for i := range doc.Rounds {
 		rounds[doc.Rounds[i].ID] = &doc.Rounds[i]
 	}
+
 	out := &course{ordered: true}
 	var previous *document.Clue
 	for i := range doc.Clues {
 		c := &doc.Clues[i]
 		round := rounds[c.Round]
+		otherDivision := round != nil && len(divisionRounds) > 0 && !slices.Contains(divisionRounds, c.Round)
+
 		switch {
 		case c.ID == doc.FinishClue:
 			out.finish = newControl(doc, c)
 			continue
 		case slices.Contains(c.Tags, document.StartTag):
 			continue
-		case round != nil && len(offered) > 0 && !slices.Contains(offered, c.Round):
+		case otherDivision:
 			continue
 		case previous == nil:
 			out.round = round
 		default:
+			// The order is fixed only if each control follows the previous one, by a route or by its condition.
 			routed := c.Round == previous.Round && round != nil && round.Open == 1 && !round.Spread
 			chained := c.Unlock.Op == rules.Solved && c.Unlock.Clue == previous.ID
 			out.ordered = out.ordered && (routed || chained)
@@ -68,22 +73,28 @@ func newCourse(doc *document.Document, offered []string) *course {
 				out.round = nil
 			}
 		}
+
 		out.controls = append(out.controls, newControl(doc, c))
 		previous = c
 	}
 	return out
 }
 
-// punches returns when a team was at each clue. A team that has missed a control solves none of the later ones,
-// so their times are those of its scans.
+// punches returns when a team was at each clue. That is usually the time of its solve. On an ordered course,
+// a team that has missed a control solves none of the later ones, although it may have scanned them. Their
+// times are then those of its scans.
 func (c *course) punches(p *standings.Play) map[fsm.ClueID]fsm.Time {
 	if len(p.Scans) == 0 {
 		return p.Solved
 	}
+
+	// Scans can stand in for the unsolved controls of an ordered course, and for the finish of any.
 	times := maps.Clone(p.Solved)
-	left := slices.DeleteFunc(append(slices.Clip(c.controls), c.finish), func(k control) bool {
-		return times[k.clue] != 0 || !c.ordered && k.clue != c.finish.clue
+	left := slices.DeleteFunc(append(slices.Clip(c.controls), c.finish), func(ctl control) bool {
+		solved := times[ctl.clue] != 0
+		return solved || !c.ordered && ctl.clue != c.finish.clue
 	})
+
 	// A loop repeats codes, and a runner may punch controls of other courses, so the scans are aligned with the
 	// controls by their longest common subsequence. longest[i][j] is its length for left[i:] and p.Scans[j:].
 	matches := func(i, j int) bool { return slices.Contains(left[i].scans, p.Scans[j].Digest) }
@@ -97,6 +108,8 @@ func (c *course) punches(p *standings.Play) map[fsm.ClueID]fsm.Time {
 			}
 		}
 	}
+
+	// Follow the table from its start, and give each control of the subsequence the time of its scan.
 	for i, j := 0, 0; longest[i][j] > 0; {
 		switch {
 		case matches(i, j):

@@ -58,13 +58,18 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 	if claims {
 		header = append(header, "claimed_solves")
 	}
+
 	err := t.Write(header)
 	for i := 0; i < len(teams) && err == nil; i++ {
 		r := &teams[i]
 		cells := append(teamCells(r),
-			durationCell(r.Elapsed, r.FinishedAt != 0), t.timeCell(r.FinishedAt), t.timeCell(r.LastSolve),
-			r.Status, rankCell(r.DivisionRank),
-			durationCell(r.ToLastScore, r.ToLastScore > 0), durationCell(r.ToLastSolve, r.ToLastSolve > 0),
+			durationCell(r.Elapsed, r.FinishedAt != 0),
+			t.timeCell(r.FinishedAt),
+			t.timeCell(r.LastSolve),
+			r.Status,
+			rankCell(r.DivisionRank),
+			durationCell(r.ToLastScore, r.ToLastScore > 0),
+			durationCell(r.ToLastSolve, r.ToLastSolve > 0),
 			durationCell(r.SolveTime, r.RanksSolveTime),
 		)
 		if claims {
@@ -72,6 +77,8 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 		}
 		err = t.Write(cells)
 	}
+
+	// The CSV writer remembers a failed write, so close reports it.
 	return t.close()
 }
 
@@ -82,6 +89,7 @@ func WriteClues(w io.Writer, doc *document.Document, teams []standings.Result, p
 	if err := t.Write(append(header, clueHeaders(doc.Clues)...)); err != nil {
 		return err
 	}
+
 	err := plays(teams, func(p *standings.Play) error {
 		line := append(teamCells(p.Result), p.Status, t.timeCell(p.Clock.Start))
 		for i := range doc.Clues {
@@ -105,6 +113,7 @@ func clueHeaders(clues []document.Clue) []string {
 	for i := range clues {
 		uses[clues[i].DisplayTitle()]++
 	}
+
 	headers := make([]string, len(clues))
 	for i := range clues {
 		title := clues[i].DisplayTitle()
@@ -131,7 +140,7 @@ func rankCell(rank int) string {
 	return strconv.Itoa(rank)
 }
 
-// timeCell has no offset, with which spreadsheets would read it as text.
+// timeCell returns a local time. It has no offset, because spreadsheets would read such a time as text.
 func (t table) timeCell(at fsm.Time) string {
 	if at == 0 {
 		return ""

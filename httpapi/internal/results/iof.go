@@ -21,7 +21,7 @@ type (
 		ID   string `xml:"Id,omitempty"`
 		Name string `xml:",omitempty"`
 	}
-	// A team is a person, because readers take a TeamResult for a relay.
+	// A team is written as a person, because other programs take a TeamResult for a relay.
 	iofPersonResult struct {
 		EntryID string `xml:"EntryId"`
 		Family  string `xml:"Person>Name>Family"`
@@ -58,21 +58,27 @@ type iofWriter struct {
 	resolution time.Duration
 	courses    map[string]*course // of the declared divisions, and "" for all other teams
 
-	class    string  // the division of the open ClassResult
-	course   *course // nil before the first
-	placed   int     // its teams with a position
-	position int     // of the last of them
-	key      view.RankKey
+	// The ClassResult that is being written.
+	class    string       // its division
+	course   *course      // nil before the first
+	placed   int          // the number of its teams that have a position so far
+	position int          // of the last of those teams
+	key      view.RankKey // of that team, to recognize a tie
 }
 
 // WriteIOF writes an IOF XML 3.0 ResultList with a class for each division that has teams. It sorts teams.
 func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []standings.Result, plays Plays) error {
 	w := &iofWriter{
-		enc: xml.NewEncoder(out), doc: doc, pauses: pauses, zone: doc.Zone(),
+		enc:        xml.NewEncoder(out),
+		doc:        doc,
+		pauses:     pauses,
+		zone:       doc.Zone(),
 		resolution: min(cmp.Or(doc.TimePrecision, time.Second), time.Second),
 		courses:    map[string]*course{"": newCourse(doc, nil)},
 	}
-	order := map[string]int{} // undeclared divisions follow, at 0
+
+	// Declared divisions get negative numbers. The others have the map's zero value, and follow by name.
+	order := map[string]int{}
 	for i, d := range doc.Divisions {
 		order[d.ID] = i - len(doc.Divisions)
 		w.courses[d.ID] = newCourse(doc, d.Rounds)
@@ -80,15 +86,18 @@ func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []
 	slices.SortStableFunc(teams, func(a, b standings.Result) int {
 		return cmp.Or(order[a.Division]-order[b.Division], cmp.Compare(a.Division, b.Division))
 	})
+
 	_, w.err = io.WriteString(out, xml.Header)
 	w.enc.Indent("", " ")
 	// The status is Complete also during play, because readers reject Snapshot.
 	w.open("ResultList", "xmlns", "http://www.orienteering.org/datastandard/3.0", "iofVersion", "3.0",
 		"creator", "Cairn", "status", "Complete")
 	w.element("Event", iofNamed{Name: doc.DisplayTitle()})
+
 	if err := plays(teams, w.team); err != nil {
 		return err
 	}
+
 	if w.course != nil {
 		w.close("ClassResult")
 	}
@@ -129,6 +138,7 @@ func (w *iofWriter) openClass(division string) {
 	w.class = division
 	w.course = cmp.Or(w.courses[division], w.courses[""])
 	w.placed = 0
+
 	name := cmp.Or(division, w.doc.DisplayTitle())
 	if i := slices.IndexFunc(w.doc.Divisions, func(d document.Division) bool { return d.ID == division }); i >= 0 {
 		name = w.doc.Divisions[i].DisplayTitle()
@@ -140,28 +150,37 @@ func (w *iofWriter) openClass(division string) {
 	}
 }
 
+// team writes the result of one team. Teams must come grouped by division, and in order of rank within one.
 func (w *iofWriter) team(p *standings.Play) error {
 	if w.course == nil || p.Division != w.class {
 		w.openClass(p.Division)
 	}
+
 	punches := w.course.punches(p)
 	finish := punches[w.doc.FinishClue]
 	r := iofResult{
-		StartTime: w.time(p.Clock.Start), FinishTime: w.time(finish), Time: w.sinceStart(p, finish),
-		Status: w.status(p, finish != 0), SplitTime: w.splits(p, punches),
+		StartTime:  w.time(p.Clock.Start),
+		FinishTime: w.time(finish),
+		Time:       w.sinceStart(p, finish),
+		Status:     w.status(p, finish != 0),
+		SplitTime:  w.splits(p, punches),
 	}
 	if p.FinishedAt != 0 {
 		r.Time = w.seconds(p.Elapsed) // with time penalties
 	}
+
+	// Until the end, the leaderboard also ranks teams that are still on the course. Only teams with the status
+	// OK have a position here, so they are counted again, or the positions would have gaps.
 	if r.Status == "OK" {
-		// Until the end, the leaderboard also ranks teams that are on the course, so its ranks would have gaps.
 		w.placed++
-		if w.placed == 1 || p.Key != w.key {
+		tied := w.placed > 1 && p.Key == w.key
+		if !tied {
 			w.position = w.placed
 		}
 		w.key = p.Key
 		r.Position = w.position
 	}
+
 	if slices.Contains(w.doc.Ranking, "points") {
 		r.Score = &p.Score
 	}
@@ -169,11 +188,12 @@ func (w *iofWriter) team(p *standings.Play) error {
 	return w.err
 }
 
-// status returns the ResultStatus of a team. back is whether it has been at the finish.
-func (w *iofWriter) status(p *standings.Play, back bool) string {
+// status returns the ResultStatus of a team. punchedFinish is whether it has solved or scanned the finish.
+func (w *iofWriter) status(p *standings.Play, punchedFinish bool) string {
 	played := p.Submitted > 0 || p.Solves > 0 || p.Score != 0
 	first := w.doc.Ranking[0]
 	needsFinish := w.doc.FinishRequired() || first == "elapsed" || first == "finish"
+
 	switch {
 	case p.Status == view.Disqualified.Name():
 		return "Disqualified"
@@ -185,7 +205,7 @@ func (w *iofWriter) status(p *standings.Play, back bool) string {
 		return "OK"
 	case p.Clock.Finished: // after the end, so that it does not count
 		return "OverTime"
-	case back:
+	case punchedFinish: // but could not solve it
 		return "MissingPunch"
 	case p.Clock.Playing():
 		return "Active"
@@ -197,14 +217,16 @@ func (w *iofWriter) status(p *standings.Play, back bool) string {
 	return "Inactive"
 }
 
-// splits lists every control of a course in a fixed order. Of any other it lists those that the team has punched,
-// in its order, as Additional: readers keep only the teams whose other splits are those of the first.
+// splits returns a team's split times. For an ordered course it lists every control. For any other, it lists
+// those that the team has punched, in the team's order, and marks them as Additional. Without that mark, other
+// programs would drop every team whose controls differ from those of the first team.
 func (w *iofWriter) splits(p *standings.Play, punches map[fsm.ClueID]fsm.Time) (splits []iofSplit) {
 	controls := w.course.controls
 	if !w.course.ordered {
 		controls = slices.DeleteFunc(slices.Clone(controls), func(k control) bool { return punches[k.clue] == 0 })
 		slices.SortStableFunc(controls, func(a, b control) int { return cmp.Compare(punches[a.clue], punches[b.clue]) })
 	}
+
 	for _, k := range controls {
 		split := iofSplit{ControlCode: k.code, Time: w.sinceStart(p, punches[k.clue])}
 		if !w.course.ordered {

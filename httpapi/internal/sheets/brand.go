@@ -33,6 +33,7 @@ func dataURL(id string, download func(string, io.Writer) error) (template.URL, e
 	if id == "" {
 		return "", nil
 	}
+
 	var file pictureBuffer
 	if err := download(id, &file); err != nil {
 		if file.tooLarge || fsm.KindOf(err) == fsm.NotFound {
@@ -40,6 +41,7 @@ func dataURL(id string, download func(string, io.Writer) error) (template.URL, e
 		}
 		return "", fmt.Errorf("read a picture of the brand: %w", err)
 	}
+
 	data := file.data.Bytes()
 	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
 	if !strings.HasPrefix(mediaType, "image/") {
@@ -48,6 +50,7 @@ func dataURL(id string, download func(string, io.Writer) error) (template.URL, e
 	return template.URL("data:" + mediaType + ";base64," + base64.StdEncoding.EncodeToString(data)), nil
 }
 
+// pictureBuffer collects a download, and fails it beyond maxPicture.
 type pictureBuffer struct {
 	data     bytes.Buffer
 	tooLarge bool

@@ -26,29 +26,39 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location, langu
 	if err != nil {
 		return nil, fmt.Errorf("decode the hunt's document: %w", err)
 	}
+
 	if doc.TimeZone != "" {
 		zone = doc.Zone()
 	}
-	if language != "" && web.MessagesIn(language) == nil && !slices.Contains(doc.Languages, language) {
+	unknownLanguage := language != "" && web.MessagesIn(language) == nil && !slices.Contains(doc.Languages, language)
+	if unknownLanguage {
 		return nil, fsm.Errorf(fsm.Invalid, "neither the hunt nor the sheets are in the language %.35q", language)
 	}
 	doc = doc.In(language)
+
 	set := &Set{Title: cmp.Or(doc.Title, h.Title), URL: app, Stations: stations(doc)}
 	set.languages = messagesOf(append([]string{language}, doc.Languages...))
 	set.translateTitles(doc)
 	set.Brand = h.Brand
+
+	// Station sheets and the poster stay in place between the runs of a hunt, so they link to the first run.
 	if h.Series != "" {
 		set.seriesURL = strings.TrimSuffix(app, string(h.ID)) + string(h.Series)
 	}
+
 	for i := range teams {
 		t := &teams[i]
 		if t.JoinCode == "" || t.Visitor { // it has expired, or needs no card
 			continue
 		}
 		set.Cards = append(set.Cards, Card{
-			Team: string(t.ID), Name: t.Name, Details: set.details(doc, t, zone), Code: t.JoinCode,
+			Team:    string(t.ID),
+			Name:    t.Name,
+			Details: set.cardDetails(doc, t, zone),
+			Code:    t.JoinCode,
 		})
 	}
+
 	if h.Registration != "closed" {
 		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode, Visitors: doc.HasVisitors()}
 	}
@@ -57,29 +67,35 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location, langu
 
 // stations returns a sheet for each station, however many clues name it, and then those of the clues' own codes.
 func stations(doc *document.Document) []Station {
-	var own []Station
+	var clueSheets []Station
 	clues := map[string][]string{} // by station
 	for i := range doc.Clues {
 		c := &doc.Clues[i]
 		for _, id := range c.Stations() {
 			clues[id] = append(clues[id], string(c.ID))
 		}
+
 		codes := doc.PrintedCodes(c)
 		for j, code := range codes {
-			s := Station{ID: string(c.ID), Title: c.DisplayTitle(), Code: code, Part: j + 1, Parts: len(codes)}
+			sheet := Station{ID: string(c.ID), Title: c.DisplayTitle(), Code: code, Part: j + 1, Parts: len(codes)}
 			if c.Location != nil {
-				s.Position = position(c.Location.Point)
+				sheet.Position = position(c.Location.Point)
 			}
-			own = append(own, s)
+			clueSheets = append(clueSheets, sheet)
 		}
 	}
-	var list []Station
+
+	var stationSheets []Station
 	for _, s := range doc.Stations {
-		list = append(list, Station{
-			ID: s.ID, Clues: clues[s.ID], Title: s.DisplayTitle(), Code: s.Code, Position: position(s.Point),
+		stationSheets = append(stationSheets, Station{
+			ID:       s.ID,
+			Clues:    clues[s.ID],
+			Title:    s.DisplayTitle(),
+			Code:     s.Code,
+			Position: position(s.Point),
 		})
 	}
-	return append(list, own...)
+	return append(stationSheets, clueSheets...)
 }
 
 func position(p *geo.Point) string {
@@ -89,7 +105,8 @@ func position(p *geo.Point) string {
 	return fmt.Sprintf("%.5f, %.5f", p.Lat, p.Lon)
 }
 
-func (s *Set) details(doc *document.Document, t *rest.Team, zone *time.Location) string {
+// cardDetails returns the line below a team's name on its card.
+func (s *Set) cardDetails(doc *document.Document, t *rest.Team, zone *time.Location) string {
 	var parts []string
 	if t.Kind == "test" {
 		parts = append(parts, s.Text("testTeam"))

@@ -37,6 +37,7 @@ func newPostedQR(text string) (QR, error) {
 
 func (q QR) size() int { return q.code.Bounds().Dx() + 2*quietZone }
 
+// dark reports whether a module is dark. Positions in the quiet zone and beyond it are light.
 func (q QR) dark(x, y int) bool {
 	x -= quietZone
 	y -= quietZone
@@ -48,6 +49,8 @@ func (q QR) dark(x, y int) bool {
 // whole-pixel size on an opaque background.
 func (q QR) SVG(label string, width int) template.HTML {
 	n := q.size()
+
+	// Each horizontal run of dark modules is one rectangle.
 	var path strings.Builder
 	for y := range n {
 		for x := 0; x < n; x++ {
@@ -60,31 +63,38 @@ func (q QR) SVG(label string, width int) template.HTML {
 			}
 		}
 	}
+
+	pixels := max(width/n, 1) * n
 	return template.HTML(fmt.Sprintf(
 		`<svg class="qr" role="img" aria-label="%[4]s" viewBox="0 0 %[1]d %[1]d" width="%[2]d" height="%[2]d" shape-rendering="crispEdges">`+
-			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`, n, max(width/n, 1)*n, path.String(),
-		template.HTMLEscapeString(label),
+			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`,
+		n, pixels, path.String(), template.HTMLEscapeString(label),
 	))
 }
 
 // Text draws the code for a terminal, with two rows of modules per line. With ansi it sets
 // black on white itself; otherwise it assumes light text on a dark background.
 func (q QR) Text(ansi bool) string {
+	// In an index of blocks, bit 0 fills the upper half of the character, and bit 1 the lower half.
 	blocks := [...]string{" ", "▀", "▄", "█"}
+
 	var b strings.Builder
 	for y := 0; y < q.size(); y += 2 {
 		if ansi {
 			b.WriteString("\x1b[38;5;16;48;5;231m")
 		}
+
 		for x := range q.size() {
 			i := 0
 			for half := range 2 {
+				// A filled half has the text's color, which is black with ansi, and otherwise light.
 				if q.dark(x, y+half) == ansi {
 					i |= 1 << half
 				}
 			}
 			b.WriteString(blocks[i])
 		}
+
 		if ansi {
 			b.WriteString("\x1b[0m")
 		}

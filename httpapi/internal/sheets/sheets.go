@@ -85,6 +85,7 @@ func linkProblem(link string) string {
 	if err != nil {
 		return ""
 	}
+
 	ip, _ := netip.ParseAddr(u.Hostname())
 	switch {
 	case u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified():

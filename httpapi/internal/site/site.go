@@ -33,8 +33,8 @@ type Config struct {
 	CORS []string
 }
 
-// reservedSegments begin the node's own paths. If a prefix began with one, a path could not
-// be told from the same path without the prefix.
+// reservedSegments are the first segments of the node's own paths. Requests are served with and without
+// the prefix, so a prefix that began with one of these would make paths ambiguous.
 var reservedSegments = []string{
 	"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "livez", "readyz", "metrics", "openapi.json",
 	"hunt.schema.json",
@@ -55,6 +55,7 @@ func (s Config) Validate() error {
 				s.PublicURL, first)
 		}
 	}
+
 	if s.allowsAnyOrigin() {
 		return nil
 	}
@@ -72,16 +73,18 @@ func (s Config) allowsAnyOrigin() bool { return slices.Equal(s.CORS, []string{"*
 // splitURL returns a URL's origin as browsers serialize it, and its path without a trailing slash.
 func splitURL(raw string) (origin, path string, err error) {
 	u, err := url.Parse(raw)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil ||
-		strings.ContainsAny(raw, "?#*") {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != ""
+	if !isHTTP || u.User != nil || strings.ContainsAny(raw, "?#*") {
 		return "", "", errors.New(
 			"must be http:// or https://, a host and an optional path, such as https://example.org/cairn",
 		)
 	}
+
 	path = strings.TrimSuffix(u.EscapedPath(), "/")
 	if !validPrefix.MatchString(path) {
 		return "", "", errors.New("the path may contain only letters, digits and - . _ ~")
 	}
+
 	defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
 	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), defaultPort), path, nil
 }
@@ -105,6 +108,7 @@ func New(conf Config, proxies []netip.Prefix) *Site {
 		s.Prefix = prefix
 		_ = s.origins.AddTrustedOrigin(origin) // a proxy may replace the Host header
 	}
+
 	for _, raw := range conf.CORS {
 		if origin, _, err := splitURL(raw); err == nil {
 			s.corsOrigins = append(s.corsOrigins, origin)
@@ -136,30 +140,36 @@ func (s *Site) HuntURL(id fsm.HuntID) string {
 // Wrap adds the removal of the prefix, HSTS and CORS to h.
 func (s *Site) Wrap(h http.Handler) http.Handler {
 	h = hstsHandler{s, s.stripPrefix(h)}
+
 	options := cors.Options{
-		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
-		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
+		AllowedOrigins:   s.corsOrigins,
+		AllowCredentials: true,
+		MaxAge:           7200, // Chromium's limit, in seconds
+		AllowedMethods:   []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
 		AllowedHeaders: []string{
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
-			"If-None-Match",
-			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", rest.SessionKeyHeader,
+			"If-None-Match", "If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
+			rest.SessionKeyHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",
 			"RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", "X-Request-Id",
 		},
 	}
+
 	switch {
 	case s.AnyOrigin:
+		// With credentials, any site could act with the cookies of its visitors.
 		options.AllowedOrigins = []string{"*"}
 		options.AllowCredentials = false
 	case len(s.corsOrigins) == 0:
+		// The library would take an empty list to mean every origin.
 		return h
 	}
 	return cors.New(options).Handler(h)
 }
 
-// strictTransport lasts a year. It omits includeSubDomains, because other hosts are not Cairn's.
+// strictTransport is valid for a year. It omits includeSubDomains, because other hosts are not Cairn's.
 var strictTransport = []string{"max-age=31536000"}
 
 // hstsHandler makes a browser that has used HTTPS keep to it (RFC 6797).
@@ -208,9 +218,10 @@ func (s *Site) CheckOrigin(r *http.Request) error {
 	return nil
 }
 
-// Foreign reports whether a browser says that a link, an image or a script of an untrusted origin caused
-// a request, of any method.
+// Foreign reports whether a browser's headers show that a link, an image or a script of an untrusted origin
+// caused a request, of any method.
 func (s *Site) Foreign(r *http.Request) bool {
+	// CheckOrigin lets every GET pass, so it is given a POST with the same headers.
 	asWrite := &http.Request{Method: http.MethodPost, Host: r.Host, URL: r.URL, Header: r.Header}
 	return s.CheckOrigin(asWrite) != nil
 }
@@ -243,9 +254,11 @@ var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-
 // of one, in the configuration or in the request, makes the client remote.
 func (s *Site) Local(r *http.Request) bool {
 	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
-	if !peer.IsLoopback() || !LoopbackHost(r) || s.url != "" || pipeline.Trusted(peer, s.proxies) {
+	proxyConfigured := s.url != "" || pipeline.Trusted(peer, s.proxies)
+	if !peer.IsLoopback() || !LoopbackHost(r) || proxyConfigured {
 		return false
 	}
+
 	if !r.ProtoAtLeast(1, 1) { // nginx without any settings sends HTTP/1.0, and adds no header
 		return false
 	}
@@ -257,6 +270,8 @@ func (s *Site) Secure(r *http.Request) bool {
 	if r.TLS != nil || strings.HasPrefix(s.url, "https:") {
 		return true
 	}
+
+	// Any client can send this header, so it counts only if the peer is a trusted proxy.
 	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
 	return strings.EqualFold(strings.TrimSpace(proto), "https") &&
 		pipeline.Trusted(pipeline.ClientAddr(r.RemoteAddr, nil, nil), s.proxies)
@@ -277,6 +292,7 @@ func RedirectToHTTPS(conf Config, port string) http.Handler {
 			}
 			origin = "https://" + strings.TrimSuffix(net.JoinHostPort(host, port), ":443")
 		}
+
 		read := r.Method == http.MethodGet || r.Method == http.MethodHead
 		if !read || r.Header.Get("Authorization") != "" || !strings.HasPrefix(r.URL.Path, "/") {
 			problem.Write(w, problem.Of(
@@ -284,6 +300,7 @@ func RedirectToHTTPS(conf Config, port string) http.Handler {
 			))
 			return
 		}
+
 		// Temporary, because a browser would remember a permanent redirect after TLS is turned off.
 		http.Redirect(w, r, origin+r.URL.RequestURI(), http.StatusTemporaryRedirect)
 	})

@@ -15,8 +15,8 @@ type Person struct {
 	// Account is a digest of the issuer and the subject, the only claims that are stable and unique
 	// (OpenID Connect Core 1.0, section 5.7).
 	Account string
-	// Name is the verified email address. Users may choose any other name, so that is followed by the
-	// beginning of Account.
+	// Name is the verified email address, if there is one. Users can choose their other names freely, and so
+	// could take a colleague's. Such a name is therefore followed by the beginning of Account.
 	Name string
 	// Role is admin, organizer or empty.
 	Role string
@@ -25,6 +25,7 @@ type Person struct {
 // claims are those of an ID token or of the UserInfo endpoint.
 type claims map[string]any
 
+// person derives a user's account, name and role from the merged claims.
 func (c Config) person(subject string, all claims) Person {
 	sum := sha256.Sum256([]byte(c.Issuer + "\x00" + subject))
 	p := Person{Account: hex.EncodeToString(sum[:16]), Name: all.name("email")}
@@ -32,6 +33,7 @@ func (c Config) person(subject string, all claims) Person {
 		name := cmp.Or(all.name("preferred_username"), all.name("name"), "account")
 		p.Name = fmt.Sprintf("%s (%.8s)", name, p.Account)
 	}
+
 	switch {
 	case slices.ContainsFunc(c.Admins, all.matches):
 		p.Role = "admin"
@@ -61,7 +63,8 @@ func (c claims) dropUnverifiedEmail() {
 	}
 }
 
-// matches reports whether the claim of a rule is its value, or has it as an element or a key.
+// matches evaluates a rule of the form CLAIM=VALUE. The claim must equal the value, be a list that contains
+// it, or be an object in which the member of that name is neither null nor false.
 func (c claims) matches(rule string) bool {
 	name, want, _ := strings.Cut(rule, "=")
 	switch value := c.lookup(name).(type) {
@@ -77,7 +80,8 @@ func (c claims) matches(rule string) bool {
 	return false
 }
 
-// lookup returns the claim with a name, which may be a URL, or else at a path with periods.
+// lookup returns the claim with a name. Such a name may contain periods, as a URL does. Only if there is no
+// such claim is the name read as a path into nested objects, such as realm_access.roles.
 func (c claims) lookup(name string) any {
 	if value, ok := c[name]; ok {
 		return value

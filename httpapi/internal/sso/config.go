@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Config names a provider, and says whom it gives a role. The zero value disables sign-in.
+// Config names a provider, and the users that get a role. The zero value disables sign-in.
 type Config struct {
 	// Issuer is the provider's URL, exactly as its tokens state it.
 	Issuer string
@@ -31,6 +31,7 @@ func (c Config) Validate(publicURL string) error {
 		}
 		return nil
 	}
+
 	switch {
 	case !secureURL(c.Issuer) || strings.ContainsAny(c.Issuer, "?#"):
 		return errors.New("--oidc-issuer must be an https URL without credentials or a query; http is for localhost")
@@ -41,6 +42,7 @@ func (c Config) Validate(publicURL string) error {
 	case publicURL == "":
 		return errors.New("--oidc-issuer needs --public-url, to which the provider sends browsers back")
 	}
+
 	for _, rule := range rules {
 		if claim, value, _ := strings.Cut(rule, "="); claim == "" || value == "" {
 			return fmt.Errorf("--oidc-admins and --oidc-organizers take CLAIM=VALUE, such as groups=ops, not %q", rule)
@@ -56,5 +58,6 @@ func secureURL(raw string) bool {
 		return false
 	}
 	addr, _ := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "https" || u.Scheme == "http" && (u.Hostname() == "localhost" || addr.IsLoopback())
+	local := u.Hostname() == "localhost" || addr.IsLoopback()
+	return u.Scheme == "https" || u.Scheme == "http" && local
 }

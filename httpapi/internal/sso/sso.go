@@ -1,11 +1,12 @@
 // Package sso authenticates staff at an OpenID Connect provider, by the authorization code flow
 // (OpenID Connect Core 1.0, section 3.1) with PKCE (RFC 7636).
 //
-// Nothing is stored between [Client.Start] and [Client.Finish], so they may run on different nodes, and a
-// stranger can fill no table. The state is an expiry, a random value and a MAC. That MAC, the nonce and
-// the PKCE verifier are derived from the first two under a key that is specific to one browser and known
-// only to nodes. A code and its state are therefore useless in another browser, whether they were stolen
-// or planted. The provider redeems a code only once.
+// Nothing is stored between [Client.Start] and [Client.Finish], so they may run on different nodes, and
+// anonymous clients cannot fill a table. Instead, the state parameter holds an attempt, which is an expiry
+// and a random value, and a MAC of it. That MAC, the nonce and the PKCE verifier are all derived from the
+// attempt, under a secret that is specific to one browser and known only to nodes. A code and its state are
+// therefore useless in another browser, whether they were stolen or planted. The provider redeems a code
+// only once.
 //
 // The provider is contacted only during a sign-in, and its tokens are then discarded.
 package sso
@@ -69,11 +70,19 @@ type Client struct {
 // New returns the client of a valid Config. It sends no request.
 func New(conf Config, log *slog.Logger) *Client {
 	return &Client{
-		conf: conf, log: log, warnings: rate.NewLimiter(rate.Every(10*time.Second), 10), now: time.Now,
-		http: &http.Client{Timeout: requestTimeout, Transport: transport{&http.Transport{
-			Proxy: http.ProxyFromEnvironment, MaxConnsPerHost: maxConnections, DisableKeepAlives: true,
-			TLSHandshakeTimeout: requestTimeout,
-		}}},
+		conf:     conf,
+		log:      log,
+		warnings: rate.NewLimiter(rate.Every(10*time.Second), 10),
+		now:      time.Now,
+		http: &http.Client{
+			Timeout: requestTimeout,
+			Transport: transport{&http.Transport{
+				Proxy:               http.ProxyFromEnvironment,
+				MaxConnsPerHost:     maxConnections,
+				DisableKeepAlives:   true,
+				TLSHandshakeTimeout: requestTimeout,
+			}},
+		},
 	}
 }
 
@@ -83,7 +92,8 @@ type Browser struct {
 	RedirectURL string // as registered at the provider
 }
 
-// derive returns 43 characters, the length that RFC 7636 recommends for a verifier.
+// derive returns a secret for one purpose in one attempt to sign in. It has 43 characters, the length that
+// RFC 7636 recommends for a verifier.
 func (b Browser) derive(purpose, attempt string) string {
 	mac := hmac.New(sha256.New, b.Key)
 	mac.Write([]byte(purpose + "/" + attempt))
@@ -97,10 +107,12 @@ func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state 
 	if err != nil {
 		return "", "", c.fail(errUnavailable, "discovery", err)
 	}
+
 	attempt := fmt.Sprintf("%d-%s", c.now().Add(stateLifetime).Unix(), rand.Text())
 	state = attempt + "." + b.derive("state", attempt)
 	options := []oauth2.AuthCodeOption{
-		oidc.Nonce(b.derive("nonce", attempt)), oauth2.S256ChallengeOption(b.derive("verifier", attempt)),
+		oidc.Nonce(b.derive("nonce", attempt)),
+		oauth2.S256ChallengeOption(b.derive("verifier", attempt)),
 	}
 	if prompt {
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
@@ -110,12 +122,14 @@ func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state 
 
 // Finish redeems the code with which the browser has returned. The error is Unauthenticated or Unavailable.
 func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Person, error) {
+	// The state is checked first, so that a forged one causes no request to the provider.
 	attempt, mac, _ := strings.Cut(state, ".")
 	seconds, _, _ := strings.Cut(attempt, "-")
 	expires, err := strconv.ParseInt(seconds, 10, 64)
 	if err != nil || !hmac.Equal([]byte(mac), []byte(b.derive("state", attempt))) || c.now().Unix() >= expires {
 		return Person{}, errState
 	}
+
 	ctx = oidc.ClientContext(ctx, c.http)
 	p, err := c.discover(ctx)
 	if err != nil {
@@ -125,6 +139,7 @@ func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Per
 	if err != nil {
 		return Person{}, c.failExchange(err)
 	}
+
 	subject, signed, err := c.verify(ctx, p, token, b.derive("nonce", attempt))
 	if err != nil {
 		return Person{}, c.fail(errRejected, "ID token", err)
@@ -133,10 +148,13 @@ func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Per
 	if err != nil {
 		return Person{}, c.fail(errUnavailable, "UserInfo", err)
 	}
-	// Before they are merged, so that one source cannot vouch for the other's address.
+
+	// Each source has its own email_verified. It is applied before the two are merged, or one source could
+	// mark the other's address as verified. The signed claims take precedence.
 	signed.dropUnverifiedEmail()
 	all.dropUnverifiedEmail()
 	maps.Copy(all, signed)
+
 	person := c.conf.person(subject, all)
 	c.log.Debug("the identity provider confirmed a sign-in",
 		"account", person.Account, "role", person.Role, "claims", slices.Sorted(maps.Keys(all)))
@@ -145,8 +163,11 @@ func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Per
 
 func (c *Client) oauth(p *provider, b Browser) *oauth2.Config {
 	return &oauth2.Config{
-		ClientID: c.conf.ClientID, ClientSecret: c.conf.ClientSecret, Endpoint: p.endpoint, RedirectURL: b.RedirectURL,
-		Scopes: append([]string{oidc.ScopeOpenID, "email", "profile"}, c.conf.Scopes...),
+		ClientID:     c.conf.ClientID,
+		ClientSecret: c.conf.ClientSecret,
+		Endpoint:     p.endpoint,
+		RedirectURL:  b.RedirectURL,
+		Scopes:       append([]string{oidc.ScopeOpenID, "email", "profile"}, c.conf.Scopes...),
 	}
 }
 
@@ -162,6 +183,9 @@ func (c *Client) verify(ctx context.Context, p *provider, token *oauth2.Token, n
 	if err := id.Claims(&signed); err != nil {
 		return "", nil, err
 	}
+
+	// A token for several audiences may have been issued to another client, which could then replay it here.
+	// The claim azp names the client that requested it.
 	party, hasParty := signed["azp"]
 	switch {
 	case id.Nonce != nonce:

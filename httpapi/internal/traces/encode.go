@@ -26,26 +26,34 @@ func encode(spans []trace.ReadOnlySpan) *otlp.TracesData {
 }
 
 func encodeSpan(s trace.ReadOnlySpan) *otlp.Span {
-	id := s.SpanContext()
-	parent := s.Parent()
-	trace := id.TraceID()
-	span := id.SpanID()
+	spanContext := s.SpanContext()
+	traceID := spanContext.TraceID()
+	spanID := spanContext.SpanID()
 	out := &otlp.Span{
-		TraceId: trace[:], SpanId: span[:], Name: s.Name(), Flags: uint32(id.TraceFlags()),
+		TraceId:           traceID[:],
+		SpanId:            spanID[:],
+		Name:              s.Name(),
+		Flags:             uint32(spanContext.TraceFlags()),
 		Kind:              otlp.Span_SpanKind(s.SpanKind()), // the enum values match
-		StartTimeUnixNano: uint64(s.StartTime().UnixNano()), EndTimeUnixNano: uint64(s.EndTime().UnixNano()),
-		Attributes: encodeAttributes(s.Attributes()), Status: &otlp.Status{Message: s.Status().Description},
+		StartTimeUnixNano: uint64(s.StartTime().UnixNano()),
+		EndTimeUnixNano:   uint64(s.EndTime().UnixNano()),
+		Attributes:        encodeAttributes(s.Attributes()),
+		Status:            &otlp.Status{Message: s.Status().Description},
 	}
-	if parent.HasSpanID() {
-		span := parent.SpanID()
-		out.ParentSpanId = span[:]
+
+	if parent := s.Parent(); parent.HasSpanID() {
+		parentID := parent.SpanID()
+		out.ParentSpanId = parentID[:]
 	}
 	if s.Status().Code == codes.Error {
 		out.Status.Code = otlp.Status_STATUS_CODE_ERROR
 	}
+
 	for _, e := range s.Events() {
 		out.Events = append(out.Events, &otlp.Span_Event{
-			TimeUnixNano: uint64(e.Time.UnixNano()), Name: e.Name, Attributes: encodeAttributes(e.Attributes),
+			TimeUnixNano: uint64(e.Time.UnixNano()),
+			Name:         e.Name,
+			Attributes:   encodeAttributes(e.Attributes),
 		})
 	}
 	return out

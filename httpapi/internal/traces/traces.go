@@ -67,6 +67,7 @@ func Start(conf Config, node, version string, log *slog.Logger) (p api.TracerPro
 	if err != nil {
 		return nil, nil, err
 	}
+
 	provider := trace.NewTracerProvider(
 		trace.WithSampler(trace.ParentBased(trace.TraceIDRatioBased(conf.Share))),
 		trace.WithBatcher(s, trace.WithExportTimeout(sendTimeout)),
@@ -76,13 +77,15 @@ func Start(conf Config, node, version string, log *slog.Logger) (p api.TracerPro
 			attribute.String("service.version", version),
 		)),
 	)
-	return provider, func() {
+
+	stop = func() {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {
 			log.Warn("failed to flush traces", "err", err)
 		}
-	}, nil
+	}
+	return provider, stop, nil
 }
 
 // sender implements trace.SpanExporter.
@@ -103,13 +106,17 @@ func newSender(conf Config, log *slog.Logger) (*sender, error) {
 	if strings.Trim(u.Path, "/") == "" {
 		u.Path = path
 	}
+
 	s := &sender{
-		url: u.String(), headers: http.Header{"Content-Type": {"application/x-protobuf"}}, log: log,
+		url:     u.String(),
+		headers: http.Header{"Content-Type": {"application/x-protobuf"}},
+		log:     log,
 		// A redirect could leak the headers to another host and drop the POST body.
 		client: http.Client{
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
+
 	for _, pair := range strings.Split(conf.Headers, ",") {
 		if strings.TrimSpace(pair) == "" {
 			continue
@@ -127,6 +134,8 @@ func newSender(conf Config, log *slog.Logger) (*sender, error) {
 // ExportSpans sends finished spans.
 func (s *sender) ExportSpans(ctx context.Context, spans []trace.ReadOnlySpan) error {
 	err := s.send(ctx, spans)
+
+	// Exports repeat every few seconds, so only the start and the end of an outage are logged.
 	if failing := err != nil; s.failing.Swap(failing) != failing {
 		if failing {
 			s.log.Warn("trace export is failing; spans are dropped", "err", err)
@@ -147,6 +156,7 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 		return err
 	}
 	req.Header = s.headers.Clone()
+
 	resp, err := s.client.Do(req)
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err // the address may hold a secret
@@ -155,6 +165,7 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 		return err
 	}
 	defer resp.Body.Close()
+
 	detail, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponse)) // for the error message and connection reuse
 	if resp.StatusCode/100 != 2 {
 		return fmt.Errorf("%s: %q", resp.Status, detail)
