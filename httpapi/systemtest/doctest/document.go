@@ -69,6 +69,7 @@ func (d *Document) At(line int) string { return fmt.Sprintf("%s:%d", d.Path, lin
 // Load parses every document of the repository.
 func Load(t testing.TB) []*Document {
 	t.Helper()
+
 	var docs []*Document
 	err := fs.WalkDir(os.DirFS(Root), ".", func(path string, e fs.DirEntry, err error) error {
 		switch {
@@ -83,12 +84,14 @@ func Load(t testing.TB) []*Document {
 		docs = append(docs, Parse(path, source))
 		return err
 	})
+
 	if err != nil || len(docs) == 0 {
 		t.Fatalf("found %d documents: %v", len(docs), err)
 	}
 	return docs
 }
 
+// skipped reports whether a directory holds only generated, foreign or test files.
 func skipped(dir string) bool {
 	return dir[0] == '.' || dir == "node_modules" || dir == "testdata" || dir == "test-results" ||
 		dir == "dist" || dir == "bin"
@@ -97,13 +100,17 @@ func skipped(dir string) bool {
 // Parse parses one document as GitHub renders it.
 func Parse(path string, source []byte) *Document {
 	d := &Document{Path: path, Anchors: map[string]bool{}}
-	root := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	parser := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser()
+	root := parser.Parse(text.NewReader(source))
+
 	offset := 0 // of the latest node that has a position
 	line := func() int { return 1 + bytes.Count(source[:offset], []byte("\n")) }
 	ast.Walk(root, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // the walker returns no error
 		if !entering {
 			return ast.WalkContinue, nil
 		}
+
+		// Only texts and blocks have a position. A link or a code span takes that of its text.
 		if t, ok := n.(*ast.Text); ok {
 			offset = t.Segment.Start
 		} else if t, ok := n.FirstChild().(*ast.Text); ok {
@@ -111,6 +118,7 @@ func Parse(path string, source []byte) *Document {
 		} else if n.Type() == ast.TypeBlock && n.Lines().Len() > 0 {
 			offset = n.Lines().At(0).Start
 		}
+
 		switch n := n.(type) {
 		case *ast.FencedCodeBlock:
 			d.Blocks = append(d.Blocks, Code{line(), string(n.Language(source)), string(n.Lines().Value(source))})

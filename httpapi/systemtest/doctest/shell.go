@@ -25,8 +25,9 @@ func (d *Document) Steps() []Step {
 		if b.Language != "sh" || strings.HasPrefix(b.Text, NotRun) {
 			continue
 		}
+
+		// The expected output must follow directly, with only two fences and an empty line in between.
 		step := Step{Code: b}
-		// Two fences and an empty line separate adjacent blocks.
 		adjacent := b.Line + strings.Count(b.Text, "\n") + 3
 		if rest := d.Blocks[i+1:]; len(rest) > 0 && rest[0].Language == "text" && rest[0].Line <= adjacent {
 			step.Expect = strings.Split(strings.TrimSpace(rest[0].Text), "\n")
@@ -78,19 +79,22 @@ var (
 // an invocation only if one of the subcommands follows.
 func Commands(code, program string, subcommands []string) (found [][]string) {
 	code = strings.ReplaceAll(code, "\\\n", " ")
+
+	// Each substitution moves to a line of its own at the end. The pattern matches only the innermost ones.
 	for substitution.MatchString(code) {
 		for _, m := range substitution.FindAllStringSubmatch(code, -1) {
 			code += "\n" + m[1]
 		}
 		code = substitution.ReplaceAllLiteralString(code, "$OUTPUT")
 	}
+
 	var words []string
 	for _, t := range token.FindAllString(code+"\n", -1) {
 		switch {
 		case strings.HasPrefix(t, "# "+program+" "): // a command that a configuration file refers to
 			found = append(found, Commands(t[2:], program, subcommands)...)
-		case t[0] == '#', redirect.MatchString(t):
-		case strings.Contains("\n;|&()", t):
+		case t[0] == '#', redirect.MatchString(t): // neither is an argument
+		case strings.Contains("\n;|&()", t): // the end of a simple command
 			if args, ok := invocation(words, program, subcommands); ok {
 				found = append(found, args)
 			}
@@ -102,15 +106,18 @@ func Commands(code, program string, subcommands []string) (found [][]string) {
 	return found
 }
 
+// invocation returns the program's arguments if the words of one simple command run it.
 func invocation(words []string, program string, subcommands []string) (args []string, ok bool) {
-	first := true
+	atStart := true // only assignments and prefixes precede the word
 	for i, word := range words {
 		rest := words[i+1:]
 		named := strings.TrimSuffix(path.Base(word), ".exe") == program
-		if named && (first && !assignment.MatchString(word) || len(rest) > 0 && slices.Contains(subcommands, rest[0])) {
+		isCommand := atStart && !assignment.MatchString(word)
+		beforeSubcommand := len(rest) > 0 && slices.Contains(subcommands, rest[0])
+		if named && (isCommand || beforeSubcommand) {
 			return rest, true
 		}
-		first = first && (assignment.MatchString(word) || slices.Contains(prefixes, word))
+		atStart = atStart && (assignment.MatchString(word) || slices.Contains(prefixes, word))
 	}
 	return nil, false
 }

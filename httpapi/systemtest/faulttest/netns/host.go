@@ -18,8 +18,8 @@ const (
 	device = "tun0"
 	// mtu is large because every packet costs the switch CPU time.
 	mtu = 9000
-	// queue is the number of packets from a host that may wait for the switch.
-	queue = 4096
+	// txQueueLen is the number of packets from a host that may wait for the switch.
+	txQueueLen = 4096
 )
 
 // Host is one network namespace. It is safe for concurrent use.
@@ -33,22 +33,26 @@ type Host struct {
 // newHost creates a namespace with a loopback device and a TUN device at addr.
 func newHost(addr netip.Addr) (*Host, error) {
 	h := &Host{Addr: addr}
-	made := make(chan error)
+
+	// A namespace is entered by one thread, which must not run other goroutines afterwards.
+	done := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
-		made <- h.make()
+		done <- h.setUp()
 	}()
-	if err := <-made; err != nil {
+	if err := <-done; err != nil {
 		h.close()
 		return nil, err
 	}
 	return h, nil
 }
 
-func (h *Host) make() error {
+// setUp moves the calling thread into a new namespace, and sets up its devices.
+func (h *Host) setUp() error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("create a network namespace: %w", err)
 	}
+
 	var err error
 	if h.ns, err = os.Open("/proc/thread-self/ns/net"); err != nil {
 		return err
@@ -65,6 +69,7 @@ func openTUN() (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open /dev/net/tun: %w", err)
 	}
+
 	req, err := unix.NewIfreq(device)
 	if err != nil {
 		return nil, err
@@ -79,11 +84,13 @@ func openTUN() (*os.File, error) {
 
 // configure assigns addresses to the devices in the calling thread's namespace and brings them up.
 func (h *Host) configure() error {
-	s, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	// The ioctls need any socket of the namespace.
+	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
-	defer unix.Close(s)
+	defer unix.Close(socket)
+
 	addr := h.Addr.As4()
 	for _, step := range []struct {
 		device string
@@ -93,7 +100,7 @@ func (h *Host) configure() error {
 		{device, unix.SIOCSIFADDR, func(r *unix.Ifreq) { must(r.SetInet4Addr(addr[:])) }},
 		{device, unix.SIOCSIFNETMASK, func(r *unix.Ifreq) { must(r.SetInet4Addr([]byte{255, 255, 255, 0})) }},
 		{device, unix.SIOCSIFMTU, func(r *unix.Ifreq) { r.SetUint32(mtu) }},
-		{device, unix.SIOCSIFTXQLEN, func(r *unix.Ifreq) { r.SetUint32(queue) }},
+		{device, unix.SIOCSIFTXQLEN, func(r *unix.Ifreq) { r.SetUint32(txQueueLen) }},
 		{device, unix.SIOCSIFFLAGS, func(r *unix.Ifreq) { r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING) }},
 		{"lo", unix.SIOCSIFFLAGS, func(r *unix.Ifreq) { r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING) }},
 	} {
@@ -102,7 +109,8 @@ func (h *Host) configure() error {
 			return err
 		}
 		step.set(req)
-		err = unix.IoctlIfreq(s, step.ioctl, req)
+
+		err = unix.IoctlIfreq(socket, step.ioctl, req)
 		if step.ioctl == unix.SIOCSIFTXQLEN && errors.Is(err, unix.EPERM) {
 			continue // not permitted in a user namespace; the default of 500 applies
 		}

@@ -33,10 +33,10 @@ type Counts struct{ Passed, Dropped, Delayed, Doubled uint64 }
 
 // Network is a set of hosts and the switch between them. It is safe for concurrent use.
 type Network struct {
-	hosts []*Host
-	pairs [][]*pair // by sender and receiver
-	all   sync.WaitGroup
-	end   chan struct{}
+	hosts      []*Host
+	pairs      [][]*pair // by sender and receiver
+	goroutines sync.WaitGroup
+	closed     chan struct{}
 }
 
 // pair is a directed pair of hosts.
@@ -44,7 +44,7 @@ type pair struct {
 	to                                *os.File
 	link                              atomic.Pointer[Link]
 	passed, dropped, delayed, doubled atomic.Uint64
-	line                              chan delayed
+	queue                             chan delayed
 }
 
 // delayed is a packet waiting for delivery.
@@ -59,7 +59,8 @@ func New(n int, seed uint64) (*Network, error) {
 	if n > MaxHosts {
 		return nil, fmt.Errorf("a network has at most %d hosts", MaxHosts)
 	}
-	w := &Network{end: make(chan struct{})}
+
+	w := &Network{closed: make(chan struct{})}
 	for i := range n {
 		h, err := newHost(netip.AddrFrom4([4]byte{10, 77, 0, byte(i + 1)}))
 		if err != nil {
@@ -68,17 +69,19 @@ func New(n int, seed uint64) (*Network, error) {
 		}
 		w.hosts = append(w.hosts, h)
 	}
+
 	for range n {
 		row := make([]*pair, n)
 		for to := range row {
-			row[to] = &pair{to: w.hosts[to].tun, line: make(chan delayed, maxDelayed)}
+			row[to] = &pair{to: w.hosts[to].tun, queue: make(chan delayed, maxDelayed)}
 			row[to].link.Store(&Link{})
-			w.all.Go(func() { row[to].deliver(w.end) })
+			w.goroutines.Go(func() { row[to].deliver(w.closed) })
 		}
 		w.pairs = append(w.pairs, row)
 	}
+
 	for i := range n {
-		w.all.Go(func() { w.forward(i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+		w.goroutines.Go(func() { w.forward(i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	}
 	return w, nil
 }
@@ -100,10 +103,10 @@ func (w *Network) Total() (sum Counts) {
 	for from := range w.hosts {
 		for to := range w.hosts {
 			c := w.Counts(from, to)
-			sum.Passed = sum.Passed + c.Passed
-			sum.Dropped = sum.Dropped + c.Dropped
-			sum.Delayed = sum.Delayed + c.Delayed
-			sum.Doubled = sum.Doubled + c.Doubled
+			sum.Passed += c.Passed
+			sum.Dropped += c.Dropped
+			sum.Delayed += c.Delayed
+			sum.Doubled += c.Doubled
 		}
 	}
 	return sum
@@ -111,11 +114,11 @@ func (w *Network) Total() (sum Counts) {
 
 // Close stops the switch and removes the hosts' devices.
 func (w *Network) Close() {
-	close(w.end)
+	close(w.closed)
 	for _, h := range w.hosts {
 		h.close()
 	}
-	w.all.Wait()
+	w.goroutines.Wait()
 }
 
 // forward forwards one host's packets until its device is closed.
@@ -143,8 +146,11 @@ func (w *Network) receiver(packet []byte) (int, bool) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
 		return 0, false // for example an IPv6 router solicitation
 	}
-	at := int(packet[19]) - 1
-	return at, [3]byte(packet[16:19]) == [3]byte{10, 77, 0} && at >= 0 && at < len(w.hosts)
+
+	// Bytes 16 to 19 are the destination address, and host i has 10.77.0.(i+1).
+	host := int(packet[19]) - 1
+	inSubnet := [3]byte(packet[16:19]) == [3]byte{10, 77, 0}
+	return host, inSubnet && host >= 0 && host < len(w.hosts)
 }
 
 // send applies the link's faults to a packet. Only the sender's goroutine accesses last.
@@ -154,11 +160,13 @@ func (p *pair) send(packet []byte, rng *rand.Rand, last *time.Time) {
 		p.dropped.Add(1)
 		return
 	}
+
 	copies := 1
 	if l.Duplicate > 0 && rng.Float64() < l.Duplicate {
 		copies = 2
 		p.doubled.Add(1)
 	}
+
 	now := time.Now()
 	due := now.Add(l.Delay)
 	if l.Jitter > 0 {
@@ -167,14 +175,17 @@ func (p *pair) send(packet []byte, rng *rand.Rand, last *time.Time) {
 	if due.Before(*last) {
 		due = *last // keep packets in order, also when the link changes
 	}
+
 	for range copies {
 		if !due.After(now) {
 			p.write(packet)
 			continue
 		}
+
+		// The caller reuses the packet's buffer, so a delayed packet is copied.
 		*last = due
 		select {
-		case p.line <- delayed{due, append([]byte(nil), packet...)}:
+		case p.queue <- delayed{due, append([]byte(nil), packet...)}:
 			p.delayed.Add(1)
 		default:
 			p.dropped.Add(1)
@@ -186,7 +197,7 @@ func (p *pair) send(packet []byte, rng *rand.Rand, last *time.Time) {
 func (p *pair) deliver(end <-chan struct{}) {
 	for {
 		select {
-		case d := <-p.line:
+		case d := <-p.queue:
 			select {
 			case <-time.After(time.Until(d.due)):
 			case <-end:

@@ -25,6 +25,7 @@ func BeRoot() (code int, ran bool, why error) {
 	if err != nil {
 		return 0, false, err
 	}
+
 	runtime.LockOSThread() // Pdeathsig kills the child when this thread exits
 	defer runtime.UnlockOSThread()
 	cmd := exec.Command(self, os.Args[1:]...)
@@ -40,6 +41,7 @@ func BeRoot() (code int, ran bool, why error) {
 	if err := cmd.Start(); err != nil {
 		return 0, false, fmt.Errorf("not root, and cannot create a user namespace: %w", err)
 	}
+
 	err = cmd.Wait()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() > 0 {
 		return exit.ExitCode(), true, nil

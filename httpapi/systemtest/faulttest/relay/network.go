@@ -28,11 +28,11 @@ const (
 
 // Network is a set of relays between hosts. It is safe for concurrent use.
 type Network struct {
-	hosts int
-	seed  uint64
-	pairs []pair // by sender and receiver
-	all   sync.WaitGroup
-	end   chan struct{}
+	hosts      int
+	seed       uint64
+	pairs      []pair // by sender and receiver
+	goroutines sync.WaitGroup
+	closed     chan struct{}
 
 	mu    sync.Mutex
 	open  map[io.Closer]bool // listeners and connections
@@ -48,7 +48,7 @@ type pair struct {
 // New creates a network of n hosts without faults. This process is on the last host. The seed
 // determines random loss and jitter.
 func New(n int, seed uint64) *Network {
-	w := &Network{hosts: n, seed: seed, pairs: make([]pair, n*n), end: make(chan struct{}), open: map[io.Closer]bool{}}
+	w := &Network{hosts: n, seed: seed, pairs: make([]pair, n*n), closed: make(chan struct{}), open: map[io.Closer]bool{}}
 	for i := range w.pairs {
 		w.pairs[i].link.Store(&netns.Link{})
 	}
@@ -64,9 +64,9 @@ func (w *Network) Set(from, to int, l netns.Link) { w.pair(from, to).link.Store(
 func (w *Network) Total() (sum netns.Counts) {
 	for i := range w.pairs {
 		p := &w.pairs[i]
-		sum.Passed = sum.Passed + p.passed.Load()
-		sum.Dropped = sum.Dropped + p.dropped.Load()
-		sum.Delayed = sum.Delayed + p.delayed.Load()
+		sum.Passed += p.passed.Load()
+		sum.Dropped += p.dropped.Load()
+		sum.Delayed += p.delayed.Load()
 	}
 	return sum
 }
@@ -78,14 +78,15 @@ func (w *Network) Open(host int, target string) (address string, err error) {
 		return "", err
 	}
 	w.track(l)
-	w.all.Go(func() {
+
+	w.goroutines.Go(func() {
 		for {
 			conn, err := l.Accept()
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
 			if err == nil {
-				w.all.Go(func() { w.relay(conn.(*net.TCPConn), host, target) })
+				w.goroutines.Go(func() { w.relay(conn.(*net.TCPConn), host, target) })
 			}
 		}
 	})
@@ -97,7 +98,7 @@ func (w *Network) track(c io.Closer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	select {
-	case <-w.end:
+	case <-w.closed:
 		c.Close()
 	default:
 		w.open[c] = true
@@ -115,25 +116,29 @@ func (w *Network) untrack(c io.Closer) {
 // Close closes all relays and their connections.
 func (w *Network) Close() {
 	w.mu.Lock()
-	close(w.end)
+	close(w.closed)
 	for c := range w.open {
 		c.Close()
 	}
 	w.mu.Unlock()
-	w.all.Wait()
+	w.goroutines.Wait()
 }
 
 // relay forwards one connection to a host until both directions have ended.
 func (w *Network) relay(client *net.TCPConn, to int, target string) {
 	w.track(client)
 	defer w.untrack(client)
+
+	// All hosts connect from 127.0.0.1, so the sender is identified by the process that owns the socket.
 	from, err := hostOf(addrPort(client.RemoteAddr()), addrPort(client.LocalAddr()), w.hosts-1)
 	if err != nil || from < 0 || from >= w.hosts {
 		return
 	}
-	there := w.pair(from, to)
-	back := w.pair(to, from)
-	if !w.awaitOpen(there) || !w.awaitOpen(back) {
+
+	// A TCP handshake needs both directions.
+	forward := w.pair(from, to)
+	backward := w.pair(to, from)
+	if !w.awaitOpen(forward) || !w.awaitOpen(backward) {
 		return
 	}
 	conn, err := net.Dial("tcp4", target)
@@ -144,13 +149,16 @@ func (w *Network) relay(client *net.TCPConn, to int, target string) {
 	server := conn.(*net.TCPConn)
 	w.track(server)
 	defer w.untrack(server)
+
+	// Each direction has a random stream of its own.
 	w.mu.Lock()
 	w.count += 2
-	n := w.count
+	stream := w.count
 	w.mu.Unlock()
+
 	var both sync.WaitGroup
-	both.Go(func() { w.carry(there, client, server, rand.New(rand.NewPCG(w.seed, n))) })
-	both.Go(func() { w.carry(back, server, client, rand.New(rand.NewPCG(w.seed, n+1))) })
+	both.Go(func() { w.forward(forward, client, server, rand.New(rand.NewPCG(w.seed, stream))) })
+	both.Go(func() { w.forward(backward, server, client, rand.New(rand.NewPCG(w.seed, stream+1))) })
 	both.Wait()
 }
 
@@ -167,7 +175,7 @@ func (w *Network) awaitOpen(p *pair) bool {
 	for p.link.Load().Drop {
 		select {
 		case <-time.After(pollInterval):
-		case <-w.end:
+		case <-w.closed:
 			return false
 		}
 	}
@@ -181,16 +189,21 @@ type piece struct {
 	err  error
 }
 
-// carry forwards one direction of a connection until either end closes.
-func (w *Network) carry(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
-	line := make(chan piece, window)
-	gone := make(chan struct{})
+// forward forwards one direction of a connection until either end closes.
+func (w *Network) forward(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
+	// Reading continues while earlier pieces wait, so that a delay adds latency without limiting the throughput
+	// to one piece per delay.
+	queue := make(chan piece, window)
+	stopped := make(chan struct{})
 	var reader sync.WaitGroup
-	reader.Go(func() { read(p, from, rng, line, gone) })
-	for next := range line {
-		if !w.until(next.due) || !w.awaitOpen(p) {
+	reader.Go(func() { read(p, from, rng, queue, stopped) })
+
+	for next := range queue {
+		if !w.sleepUntil(next.due) || !w.awaitOpen(p) {
 			break
 		}
+
+		// The end of the connection is delayed like data. After it, the reader closes the queue.
 		if next.err == io.EOF {
 			to.CloseWrite()
 			continue
@@ -199,18 +212,20 @@ func (w *Network) carry(p *pair, from, to *net.TCPConn, rng *rand.Rand) {
 			reset(to)
 			continue
 		}
+
 		if _, err := to.Write(next.data); err != nil {
 			reset(from) // the receiver is gone
 			break
 		}
 		p.passed.Add(1)
 	}
-	close(gone)
+
+	close(stopped)
 	reader.Wait()
 }
 
-// until sleeps until due. It returns false if the network closes.
-func (w *Network) until(due time.Time) bool {
+// sleepUntil sleeps until due. It returns false if the network closes.
+func (w *Network) sleepUntil(due time.Time) bool {
 	left := time.Until(due)
 	if left <= 0 {
 		return true
@@ -218,22 +233,22 @@ func (w *Network) until(due time.Time) bool {
 	select {
 	case <-time.After(left):
 		return true
-	case <-w.end:
+	case <-w.closed:
 		return false
 	}
 }
 
-// read queues pieces on line until the connection ends or gone is closed.
-func read(p *pair, from *net.TCPConn, rng *rand.Rand, line chan<- piece, gone <-chan struct{}) {
-	defer close(line)
+// read sends pieces to queue until the connection ends or stopped is closed.
+func read(p *pair, from *net.TCPConn, rng *rand.Rand, queue chan<- piece, stopped <-chan struct{}) {
+	defer close(queue)
 	var last time.Time
 	for {
 		buf := make([]byte, chunk)
 		n, err := from.Read(buf)
 		last = p.due(rng, last)
 		select {
-		case line <- piece{data: buf[:n], due: last, err: err}:
-		case <-gone:
+		case queue <- piece{data: buf[:n], due: last, err: err}:
+		case <-stopped:
 			return
 		}
 		if err != nil {
@@ -253,6 +268,8 @@ func (p *pair) due(rng *rand.Rand, last time.Time) time.Time {
 	if l.Jitter > 0 {
 		due = due.Add(time.Duration(rng.Int64N(int64(2*l.Jitter))) - l.Jitter)
 	}
+
+	// A byte stream cannot lose data, so a lost piece arrives after TCP's retransmission.
 	lost := l.Loss > 0 && rng.Float64() < l.Loss
 	if lost {
 		due = due.Add(retransmitDelay)
@@ -260,6 +277,7 @@ func (p *pair) due(rng *rand.Rand, last time.Time) time.Time {
 	if lost || l.Drop {
 		p.dropped.Add(1)
 	}
+
 	if due.Before(last) {
 		return last
 	}

@@ -27,16 +27,17 @@ func hostOf(from, to netip.AddrPort, self int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if holds("/proc/self", socket) {
+	if hasOpen("/proc/self", socket) {
 		return self, nil
 	}
+
 	environments, err := filepath.Glob("/proc/[0-9]*/environ")
 	if err != nil {
 		return 0, err
 	}
 	for _, path := range environments {
 		host, ok := hostIn(path)
-		if ok && holds(filepath.Dir(path), socket) {
+		if ok && hasOpen(filepath.Dir(path), socket) {
 			return host, nil
 		}
 	}
@@ -50,11 +51,14 @@ func socketOf(from, to netip.AddrPort) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	const local, remote, inode = 1, 2, 9
-	a := kernelAddress(from)
-	b := kernelAddress(to)
+
+	const local, remote, inode = 1, 2, 9 // columns
+	wantLocal := kernelAddress(from)
+	wantRemote := kernelAddress(to)
 	for line := range strings.Lines(string(table)) {
-		if f := strings.Fields(line); len(f) > inode && f[local] == a && f[remote] == b && f[inode] != "0" {
+		f := strings.Fields(line)
+		matches := len(f) > inode && f[local] == wantLocal && f[remote] == wantRemote
+		if matches && f[inode] != "0" { // 0 means that no process has it open, as in TIME_WAIT
 			return "socket:[" + f[inode] + "]", nil
 		}
 	}
@@ -82,8 +86,8 @@ func hostIn(environ string) (int, bool) {
 	return 0, false
 }
 
-// holds reports whether a process has a file open.
-func holds(process, file string) bool {
+// hasOpen reports whether a process has a file open.
+func hasOpen(process, file string) bool {
 	list, err := os.ReadDir(process + "/fd")
 	if err != nil {
 		return false
