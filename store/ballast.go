@@ -62,10 +62,12 @@ func (d *Dir) Preallocate() {
 	if d.opts.Ballast == 0 {
 		return
 	}
+
 	log := filepath.Join(d.path, controllerDir, controllerLog)
 	if info, err := os.Stat(log); err == nil {
 		_ = d.ballast.retry(0, func() error { return preallocate(log, info.Size()+controllerPrealloc) })
 	}
+
 	d.ballast.mu.Lock()
 	defer d.ballast.mu.Unlock()
 	free, err := d.Free()

@@ -18,10 +18,9 @@ import (
 // with the records of all groups. The newest segment therefore holds the latest record of every
 // group, and older segments are kept only for their entries.
 const (
-	batchFixed = 4
-	batchLine  = 8
-
-	recordPrefix = 2
+	batchFixed   = 4 // bytes of n
+	batchLine    = 8 // bytes of one group and its part size
+	recordPrefix = 2 // bytes of a record's length
 )
 
 // change is one group's part of a commit.
@@ -37,19 +36,21 @@ type change struct {
 type stored struct {
 	index uint64
 	sum   uint32
-	moved bool
-	value []byte
-	at    int // offset in the batch
+	moved bool   // relocated by compaction
+	value []byte // the encoded entry
+	at    int    // offset of value in the batch, or in the part after decoding
 }
 
 // appendBatch encodes changes and records each entry's offset in the batch.
 func appendBatch(b []byte, changes []*change) []byte {
+	// The lengths are known only once the data is appended. They are written as zeros, and set afterward.
 	b = binary.BigEndian.AppendUint32(b, uint32(len(changes)))
 	lines := len(b)
 	for _, c := range changes {
 		b = binary.BigEndian.AppendUint32(b, c.group.group)
 		b = binary.BigEndian.AppendUint32(b, 0)
 	}
+
 	for i, c := range changes {
 		start := len(b)
 		b = append(b, 0, 0)
@@ -57,6 +58,7 @@ func appendBatch(b []byte, changes []*change) []byte {
 			b = appendState(b, c.state)
 			binary.BigEndian.PutUint16(b[start:], uint16(len(b)-start-2))
 		}
+
 		for k := range c.entries {
 			e := &c.entries[k]
 			b = binary.BigEndian.AppendUint64(b, e.index)
@@ -64,6 +66,7 @@ func appendBatch(b []byte, changes []*change) []byte {
 			e.at = len(b)
 			b = append(b, e.value...)
 		}
+
 		binary.BigEndian.PutUint32(b[lines+i*batchLine+4:], uint32(len(b)-start))
 	}
 	return b
@@ -85,6 +88,7 @@ func parts(b *journal.Batch) ([]part, bool) {
 	if n > len(b.Data) || !b.Intact(0, at) {
 		return nil, false
 	}
+
 	found := make([]part, 0, n)
 	for line := b.Data[batchFixed:at]; len(line) > 0; line = line[batchLine:] {
 		p := part{group: binary.BigEndian.Uint32(line), from: at, to: at + int(binary.BigEndian.Uint32(line[4:]))}
@@ -108,6 +112,7 @@ func openPart(b []byte) (*state, []stored, error) {
 			return nil, nil, err
 		}
 	}
+
 	var entries []stored
 	for len(r.b) > 0 {
 		e := stored{index: r.uint64()}

@@ -18,14 +18,18 @@ const (
 // uses the ballast.
 func (d *Dir) OpenBlobs(cacheSize int64, corrupt func(blob.Hash, error)) (durable, cache *blob.Store, err error) {
 	conf := blob.Config{
-		Path: filepath.Join(d.path, blobsDir), FS: d.opts.FS, CheckSpace: d.CheckUploadSpace, Corrupt: corrupt,
+		Path:       filepath.Join(d.path, blobsDir),
+		FS:         d.opts.FS,
+		CheckSpace: d.CheckUploadSpace,
+		Corrupt:    corrupt,
 	}
 	if durable, err = blob.Open(conf); err != nil {
 		return nil, nil, err
 	}
+
 	conf.Path = filepath.Join(d.path, blobCacheDir)
 	conf.CacheSize = cacheSize
-	// Downloads pass through the cache, so it works on with less space, but keeps few files.
+	// Downloads pass through the cache, so it must keep working with less free space. It then keeps few files.
 	conf.CheckSpace = func() error { return d.checkBlobSpace(d.headroom()) }
 	conf.LowOnSpace = func() bool { return d.Space() != SpaceOK }
 	cache, err = blob.Open(conf)

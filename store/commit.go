@@ -20,15 +20,17 @@ type request struct {
 	before func() error
 	// apply stages the changes. An error rejects the request and must be returned before anything
 	// is staged.
-	apply   func(*txn) error
-	entries int
-	bytes   int
+	apply func(*txn) error
 
-	err  error
+	entries int // appended by apply; for the metrics
+	bytes   int // of those entries; also counts toward maxCommitBytes
+
+	err  error     // the result, set by the writer
 	wake chan bool // true: become the writer; false: done
 }
 
-// txn is a commit in progress.
+// txn is a commit in progress. Requests stage their changes in it, one change for each group. A request sees
+// what earlier ones have staged, but readers see nothing until the batch is durable.
 type txn struct{ changes []*change }
 
 // commit writes r together with other queued requests, and returns r's own error.
@@ -36,35 +38,41 @@ func (l *Logs) commit(r *request) error {
 	l.mu.Lock()
 	if closed := l.closed; closed || l.dir.dead.Load() {
 		l.mu.Unlock()
+		// Another goroutine has had a fatal error, and is terminating the process.
 		if !closed {
 			l.dir.awaitEnd()
 		}
 		return errClosed
 	}
+
+	// One caller at a time is the writer. Any other waits until the writer has either committed its request, or
+	// passed the role to it because it is first in the queue.
 	l.queue = append(l.queue, r)
 	if l.writing {
 		r.wake = make(chan bool, 1)
 		l.mu.Unlock()
-		if write := <-r.wake; !write {
+		if isWriter := <-r.wake; !isWriter {
 			return r.err
 		}
 	} else {
 		l.writing = true
 		l.mu.Unlock()
 	}
+
 	// Yield so that runnable goroutines can join this batch; a write is expensive enough to be
 	// worth sharing. If none is runnable, this returns immediately.
 	runtime.Gosched()
 	l.mu.Lock()
-	batch := l.take() // begins with r
+	requests := l.take() // begins with r
 	l.mu.Unlock()
 
-	defer l.release(batch, r)
-	l.write(batch)
+	defer l.release(requests, r)
+	l.write(requests)
 	return r.err
 }
 
-// take removes the requests for the next commit from the queue.
+// take removes the requests for the next commit from the queue: at least one, however large it is. The caller
+// holds mu.
 func (l *Logs) take() []*request {
 	n := 0
 	bytes := 0
@@ -72,60 +80,68 @@ func (l *Logs) take() []*request {
 		bytes += l.queue[n].bytes
 		n++
 	}
-	batch := l.queue[:n:n]
+
+	requests := l.queue[:n:n]
 	l.queue = l.queue[n:]
 	if len(l.queue) == 0 {
-		l.queue = nil // release the written requests
+		l.queue = nil // an empty slice would keep the written requests in memory
 	}
-	return batch
+	return requests
 }
 
-// release wakes the callers in batch and the next writer. It is deferred so that waiters do not
+// release wakes the callers of the written requests, and the next writer. It is deferred so that waiters do not
 // hang in tests, where a fatal error ends only the writer's goroutine.
-func (l *Logs) release(batch []*request, writer *request) {
+func (l *Logs) release(requests []*request, writer *request) {
 	if l.dir.dead.Load() {
-		failAll(batch)
+		failAll(requests)
 	}
-	for _, r := range batch {
+	for _, r := range requests {
 		if r != writer {
 			r.wake <- false
 		}
 	}
+
+	// The role of the writer passes directly to the first caller in the queue. If writing were cleared in between,
+	// a new caller could become a second writer.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.queue) > 0 {
-		l.queue[0].wake <- true // writing stays set
+		l.queue[0].wake <- true
 		return
 	}
 	l.writing = false
 }
 
-func failAll(batch []*request) {
-	for _, r := range batch {
+func failAll(requests []*request) {
+	for _, r := range requests {
 		r.err = errClosed
 	}
 }
 
-// write commits a batch of requests. An I/O error is fatal.
-func (l *Logs) write(batch []*request) {
+// write commits requests under the watchdog, and records the metrics. An I/O error is fatal.
+func (l *Logs) write(requests []*request) {
+	// The previous writer may have failed while these requests were queued. The end of the log is then unknown,
+	// and nothing may be written after it.
 	if l.dir.dead.Load() {
 		l.dir.awaitEnd()
-		failAll(batch)
+		failAll(requests)
 		return
 	}
+
 	defer l.dir.watch.end(l.dir.watch.begin(opLogWrite))
 	l.dir.writing.Store(time.Now().UnixNano())
 	defer l.dir.writing.Store(0)
-	took, err := l.transact(batch)
+	took, err := l.transact(requests)
 	if err != nil {
 		l.dir.fail(fmt.Errorf("write the partition log: %w", err))
 	}
+
 	l.dir.commits.Add(1)
 	l.dir.committing.Add(int64(took))
 	callers := 0
 	entries := 0
 	bytes := 0
-	for _, r := range batch {
+	for _, r := range requests {
 		if r.err == nil {
 			callers++
 			entries += r.entries
@@ -139,8 +155,8 @@ func (l *Logs) write(batch []*request) {
 
 // transact applies the requests, writes the batch and publishes the changes. It returns the time
 // spent writing and syncing, and only I/O errors.
-func (l *Logs) transact(batch []*request) (time.Duration, error) {
-	for _, r := range batch {
+func (l *Logs) transact(requests []*request) (time.Duration, error) {
+	for _, r := range requests {
 		if r.before == nil {
 			continue
 		}
@@ -148,14 +164,18 @@ func (l *Logs) transact(batch []*request) (time.Duration, error) {
 			return 0, err
 		}
 	}
+
+	// Stage. A request that is rejected does not affect the others.
 	t := &txn{}
 	defer t.unstage()
-	for _, r := range batch {
+	for _, r := range requests {
 		r.err = r.apply(t)
 	}
 	if len(t.changes) == 0 {
 		return 0, nil
 	}
+
+	// Write. A batch never spans segments, so one that does not fit starts a new segment.
 	l.payload = appendBatch(l.payload[:0], t.changes)
 	start := time.Now()
 	if !l.journal.Fits(len(l.payload)) {
@@ -168,6 +188,8 @@ func (l *Logs) transact(batch []*request) (time.Duration, error) {
 		return 0, err
 	}
 	took := time.Since(start)
+
+	// Publish. Raft acts on whatever it can read, so the changes become visible only now that they are durable.
 	segment := l.journal.Newest().Number
 	for _, c := range t.changes {
 		c.group.publish(c, segment, addr, l.used)
@@ -177,6 +199,7 @@ func (l *Logs) transact(batch []*request) (time.Duration, error) {
 			l.live[c.group.group] = c.group
 		}
 	}
+
 	if cap(l.payload) > maxCommitBytes {
 		l.payload = nil // do not retain an unusually large buffer
 	}

@@ -32,12 +32,15 @@ func (l *Logs) roll(room int) error {
 			drop = append(drop, s.Number)
 		}
 	}
+
 	if err := l.journal.Roll(l.checkpoint(), room, drop); err != nil {
 		return err
 	}
 	for _, number := range drop {
 		delete(l.used, number)
 	}
+
+	// Compaction writes through the commit queue, which this writer is holding up, so it runs in a goroutine.
 	victims := l.victims(l.journal.Segments(), l.dir.Space())
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,6 +59,7 @@ func (l *Logs) victims(segments []journal.Segment, space Space) []uint32 {
 		live += l.used[s.Number]
 		size = max(size, s.Size)
 	}
+
 	old := segments[:len(segments)-1]
 	tolerated := 2 * live / size
 	if space != SpaceFull {
@@ -64,6 +68,7 @@ func (l *Logs) victims(segments []journal.Segment, space Space) []uint32 {
 	if int64(len(old)) <= tolerated {
 		return nil
 	}
+
 	byUse := slices.SortedStableFunc(slices.Values(old), func(a, b journal.Segment) int {
 		return int(l.used[a.Number] - l.used[b.Number])
 	})
@@ -81,12 +86,14 @@ func (l *Logs) compact(victims []uint32) {
 		defer l.mu.Unlock()
 		l.compacting = false
 	}()
+
 	l.evacuating <- struct{}{}
 	defer func() { <-l.evacuating }()
 	l.dir.ensureReserve()
 	if err := l.journal.Prepare(); err != nil {
 		l.dir.opts.Logger.Warn("failed to preallocate a log segment; it will be allocated on demand", "error", err)
 	}
+
 	for _, segment := range victims {
 		if !l.evacuate(segment) {
 			return
@@ -107,11 +114,13 @@ func (l *Logs) evacuate(segment uint32) bool {
 	var step []moving
 	size := 0
 	for _, g := range l.all() {
+		// next is the index at which the group's next step begins, and 0 once the group is done.
 		for next := uint64(1); next > 0; {
 			m := moving{group: g}
 			g.mu.RLock()
 			found, after := g.index.in(segment, next, compactStep-size)
 			g.mu.RUnlock()
+
 			for _, index := range found {
 				if v := g.copyOf(index, segment); v != nil {
 					m.entries = append(m.entries, stored{index: index, sum: entrySumOf(v), moved: true, value: v})
@@ -121,6 +130,7 @@ func (l *Logs) evacuate(segment uint32) bool {
 			if len(m.entries) > 0 {
 				step = append(step, m)
 			}
+
 			if size >= compactStep {
 				if !l.move(segment, step) {
 					return false
@@ -176,11 +186,15 @@ func (t *txn) move(g *GroupLog, segment uint32, entries []stored) {
 	if err != nil {
 		return // dropped
 	}
+
+	// The entries were read before this commit began. Since then Raft may have deleted or replaced one, in an
+	// earlier commit or in this one. The last copy of an entry wins on replay, so writing it would bring it back.
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	for _, e := range entries {
 		at, ok := g.index.location(e.index)
-		if ok && at.segment == segment && c.state.first <= e.index && e.index <= c.keep {
+		retained := c.state.first <= e.index && e.index <= c.keep
+		if ok && at.segment == segment && retained {
 			c.entries = append(c.entries, e)
 		}
 	}

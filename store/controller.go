@@ -65,6 +65,7 @@ func (d *Dir) OpenController(replica string) (*ControllerStore, error) {
 	if err := checkReplica(replica); err != nil {
 		return nil, err
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
@@ -93,6 +94,8 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	case err != nil:
 		return nil, err
 	}
+
+	// The directory was complete when it got its name, so a file that is missing has been lost.
 	name, err := readSealed(filepath.Join(dir, controllerReplica))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -102,6 +105,7 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	case string(name) != replica:
 		return nil, fmt.Errorf("store: the log belongs to replica %s, not %s", name, replica)
 	}
+
 	path := filepath.Join(dir, controllerLog)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, corruptf("directory "+controllerDir, "its file %s is missing", controllerLog)
@@ -109,11 +113,13 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	if err := checkBolt(path); err != nil {
 		return nil, err
 	}
+
 	_ = preallocate(path, controllerPrealloc) // the disk may be full, or not support it
 	c := &ControllerStore{dir: d}
 	if err := guard(func() error { return c.open(path) }); err != nil {
 		return nil, err
 	}
+
 	err = guard(func() error { return c.load(replica) })
 	if err == nil {
 		err = guard(c.clean)
@@ -142,6 +148,7 @@ func (d *Dir) createController(dir, replica string) error {
 	if err := d.disk.writeSealed(filepath.Join(temp, controllerReplica), []byte(replica)); err != nil {
 		return err
 	}
+
 	c := &ControllerStore{dir: d}
 	if err := c.open(filepath.Join(temp, controllerLog)); err != nil {
 		return err
@@ -150,6 +157,7 @@ func (d *Dir) createController(dir, replica string) error {
 	if err := errors.Join(err, c.bolt.Close(), d.disk.SyncDir(temp)); err != nil {
 		return err
 	}
+
 	return d.disk.renameSynced(temp, dir)
 }
 
@@ -193,6 +201,9 @@ func (c *ControllerStore) load(replica string) error {
 	if s.replica != replica {
 		return corruptf("file "+controllerLog, "its record belongs to replica %s", s.replica)
 	}
+
+	// Each entry holds the checksum of its predecessor, and the record that of the last entry. The chain exposes an
+	// entry that is intact but stale.
 	var tail uint32
 	for i := s.first; i <= s.last && i != 0; i++ {
 		_, sum, prev, err := c.read(i)
@@ -207,6 +218,7 @@ func (c *ControllerStore) load(replica string) error {
 	if tail != s.tail {
 		return corruptf("file "+controllerLog, "entry %d does not match the record's checksum", s.last)
 	}
+
 	c.state.Store(s)
 	return nil
 }
@@ -214,12 +226,15 @@ func (c *ControllerStore) load(replica string) error {
 // clean removes entries outside the log's range, which a crash in DeleteRange can leave.
 func (c *ControllerStore) clean() error {
 	s := c.state.Load()
+
+	// Entries before the log, or all of them if the log is empty.
 	for {
 		first, err := c.bolt.FirstIndex()
 		if err != nil {
 			return err
 		}
-		if first == recordIndex || (s.last > 0 && first >= s.first) {
+		onlyRecord := first == recordIndex
+		if onlyRecord || (s.last > 0 && first >= s.first) {
 			break
 		}
 		last := first + deleteStep - 1
@@ -230,6 +245,8 @@ func (c *ControllerStore) clean() error {
 			return err
 		}
 	}
+
+	// Entries after the log. deleteRange works from the end, so those that it left follow the log without a gap.
 	for i := s.last + 1; s.last > 0; i++ {
 		var l raft.Log
 		err := c.bolt.GetLog(i, &l)
@@ -280,6 +297,7 @@ func (c *ControllerStore) read(index uint64) (v []byte, sum, prev uint32, err er
 	if len(l.Data) < frame || l.Index != index {
 		return nil, 0, 0, fmt.Errorf("entry %d has %d bytes of data and index %d", index, len(l.Data), l.Index)
 	}
+
 	sums := l.Data[:frame]
 	l.Data = l.Data[frame:]
 	if v, err = newEntry(&l); err != nil {

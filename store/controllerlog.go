@@ -22,13 +22,14 @@ func (c *ControllerStore) LastIndex() (uint64, error) { return c.state.Load().la
 
 // GetLog reads an entry, or returns raft.ErrLogNotFound. A corrupt entry is fatal.
 func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
-	has := func() bool {
+	inLog := func() bool {
 		s := c.state.Load()
 		return index != 0 && s.first <= index && index <= s.last
 	}
-	if !has() {
+	if !inLog() {
 		return raft.ErrLogNotFound
 	}
+
 	defer c.dir.watch.end(c.dir.watch.begin(opControllerRead))
 	var v []byte
 	err := guard(func() (err error) {
@@ -41,7 +42,7 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 	case err == nil:
 		openEntry(v, index, l)
 		return nil
-	case !has(): // deleted concurrently
+	case !inLog(): // deleted concurrently
 		return raft.ErrLogNotFound
 	default:
 		return c.fail("read", err)
@@ -59,6 +60,7 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	}
 	c.write.Lock()
 	defer c.write.Unlock()
+
 	first := logs[0].Index
 	for i, l := range logs {
 		if l.Index == 0 || l.Index == recordIndex || l.Index != first+uint64(i) {
@@ -68,6 +70,8 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 			return fmt.Errorf("store: entry %d has %d bytes, more than %d", l.Index, n, MaxEntry)
 		}
 	}
+
+	// Entries that do not continue the log replace its end, or all of it; see GroupLog.
 	if s := c.state.Load(); s.last != 0 && first != s.last+1 {
 		if first > s.last {
 			first = s.first // a gap: discard the whole log
@@ -76,6 +80,7 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 			return err
 		}
 	}
+
 	s := c.state.Load().clone()
 	sealed := make([]*raft.Log, 0, len(logs)+1)
 	for _, l := range logs {
@@ -119,6 +124,7 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	s := c.state.Load().clone()
 	lo = max(lo, s.first)
 	hi = min(hi, s.last)
+
 	switch {
 	case s.last == 0 || lo > hi:
 		return nil
@@ -129,6 +135,7 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	case lo == s.first:
 		s.first = hi + 1
 	case hi == s.last:
+		// The record holds the checksum of the last entry, which is now an earlier one.
 		var sum uint32
 		err := guard(func() (err error) {
 			_, sum, _, err = c.read(lo - 1)
@@ -145,14 +152,15 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	if err := c.store(s, nil); err != nil {
 		return err
 	}
-	stay := s.last > hi
+
+	laterEntriesRemain := s.last > hi
 	for lo <= hi { // from the end, so that a crash leaves no gap in the leftover entries
 		from := max(lo, hi-min(hi, deleteStep)+1)
 		if err := c.timed(func() error { return c.bolt.DeleteRange(from, hi) }); err != nil {
 			return c.fail("write", err)
 		}
 		hi = from - 1
-		if stay {
+		if laterEntriesRemain {
 			c.write.Unlock()
 			runtime.Gosched()
 			c.write.Lock()

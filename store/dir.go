@@ -115,7 +115,7 @@ type Dir struct {
 
 	filesMu sync.Mutex    // serializes writes of small files
 	reserve sync.Mutex    // guards the reserve file
-	short   atomic.Uint64 // free bytes that were too few for a snapshot
+	short   atomic.Uint64 // the free bytes that were last too few for a snapshot
 	ballast ballast
 
 	mu         sync.Mutex // guards the fields below
@@ -137,12 +137,16 @@ func Open(path string, o Options) (*Dir, error) {
 		}
 	}
 	o = o.withDefaults()
+
+	// A directory that this build cannot read, or has no key for, must stay untouched, so these two checks come
+	// before any write. Their other errors are found again below, under the lock.
 	if _, err := checkStamp(path, o.Level); errors.Is(err, ErrIncompatible) && !o.Restore {
 		return nil, err
 	}
 	if _, err := o.Keys.outdated(path); errors.Is(err, ErrKey) && !o.Restore {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
+
 	on := disk{o.FS}
 	if err := on.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("create the data directory: %w", err)
@@ -151,6 +155,7 @@ func Open(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err = on.prepareRestore(path, o.Restore); err == nil {
 		err = on.prepare(path, o.Level)
 	}
@@ -161,13 +166,22 @@ func Open(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the data directory %s: %w", path, err), lock.Close())
 	}
-	d := &Dir{path: path, opts: o, disk: on, lock: lock, snapshots: map[string]*Snapshots{}, ended: make(chan struct{})}
+
+	d := &Dir{
+		path:      path,
+		opts:      o,
+		disk:      on,
+		lock:      lock,
+		snapshots: map[string]*Snapshots{},
+		ended:     make(chan struct{}),
+	}
 	d.stamp.Store(&stamp)
 	d.ballast.path = filepath.Join(path, ballastFile)
 	if o.Ballast > 0 {
 		d.disk = disk{ballastFS{o.FS, &d.ballast}}
 	}
 	d.watch = startWatchdog(d.opts.HungAfter, d.fail)
+
 	if len(o.Keys) > 0 && !o.Existing {
 		if err := d.reencrypt(); err != nil {
 			return nil, errors.Join(fmt.Errorf("encrypt the data directory %s: %w", path, err), d.Close())
@@ -186,6 +200,7 @@ func lockDir(path string) (osfs.Lock, error) {
 	} else if err != nil {
 		return l, fmt.Errorf("lock the data directory %s: %w", path, err)
 	}
+
 	// The PID matters only while this process runs, so it is not synced and errors are ignored.
 	_ = l.File.Truncate(0)
 	_, _ = l.File.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
@@ -209,6 +224,7 @@ func (d disk) prepare(path string, level uint32) error {
 	if err != nil {
 		return err
 	}
+
 	for _, sub := range subdirectories {
 		if info, err := os.Stat(filepath.Join(path, sub)); err != nil || !info.IsDir() {
 			return corruptf("the data directory", "its directory %s is missing", sub)
@@ -219,6 +235,7 @@ func (d disk) prepare(path string, level uint32) error {
 			return err
 		}
 	}
+
 	// A partial snapshot may be filling the disk, and the logs need space to open.
 	groups, err := os.ReadDir(filepath.Join(path, snapshotsDir))
 	for _, g := range groups {
@@ -249,6 +266,7 @@ func (d disk) initialize(path string) error {
 	if err := osfs.MakePrivate(path); err != nil { // it will hold private keys
 		return err
 	}
+
 	for _, sub := range subdirectories {
 		if err := d.MkdirAll(filepath.Join(path, sub), 0o700); err != nil {
 			return err
@@ -278,6 +296,7 @@ func checkEmpty(path string, allowed ...string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		if stray(e.Name()) || slices.Contains(allowed, e.Name()) {
 			continue
@@ -319,6 +338,7 @@ func (d *Dir) Close() error {
 		return nil
 	}
 	d.closed = true
+
 	var errs []error
 	if d.logs != nil {
 		errs = append(errs, d.logs.close())

@@ -33,5 +33,15 @@
 //     call is fatal too; otherwise a leader with a stalled disk would remain
 //     leader.
 //
+// The partition log is a write-ahead log that all partition groups share, so that one sync serves them all. An
+// append passes through three layers:
+//
+//	GroupLog.StoreLogs   encodes one group's entries                          group.go
+//	Logs.commit          combines the requests of all groups into one batch   commit.go
+//	Journal.Append       writes the batch as checksummed sectors, and syncs   internal/journal
+//
+// Recovery takes the same way back. The journal finds the batches and drops a torn last one, and Logs.load
+// (load.go) replays them to rebuild and verify the index of each group.
+//
 // DESIGN.md describes the formats, crash recovery and the limits of corruption detection.
 package store

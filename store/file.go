@@ -66,6 +66,7 @@ func readSealed(path string) ([]byte, error) {
 	if info.Size() > int64(MaxFile+encryptedOverhead+sealSize) {
 		return nil, corruptf("file "+filepath.Base(path), "it has %d bytes", info.Size())
 	}
+
 	var sealed []byte
 	err = retryRead(func() (err error) {
 		sealed, err = os.ReadFile(path)
@@ -125,9 +126,13 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	if len(data) > MaxFile {
 		return fmt.Errorf("store: file %s would have %d bytes, more than %d", name, len(data), MaxFile)
 	}
+
 	d.filesMu.Lock() // concurrent writers of one name would share a temporary file
 	defer d.filesMu.Unlock()
 	defer d.watch.end(d.watch.begin(opFileWrite))
+
+	// A full disk affects only the temporary file, so the caller can go on with the old content. After any other
+	// error the state of the disk is unknown.
 	path := filepath.Join(d.path, filesDir, name)
 	err := d.disk.writeSynced(path+tempSuffix, seal(name, d.opts.Keys.encrypt(name, data)))
 	if IsDiskFull(err) {

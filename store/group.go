@@ -55,10 +55,12 @@ func (g *GroupLog) publish(c *change, segment, addr uint32, used usage) {
 		g.index.keep(1, 0, used)
 		return
 	}
+
 	g.index.keep(c.state.first, c.keep, used)
 	for _, e := range c.entries {
 		value := e.value
 		if e.moved {
+			// A relocated entry is old, and does not belong in the cache of the newest entries.
 			value = nil
 		}
 		at := location{segment: segment, addr: addr + uint32(e.at), size: uint32(len(e.value)), sum: e.sum}
@@ -102,19 +104,26 @@ func (g *GroupLog) current() (*state, error) {
 // GetLog reads an entry, or returns raft.ErrLogNotFound. A corrupt entry is fatal.
 func (g *GroupLog) GetLog(index uint64, l *raft.Log) error {
 	v, at, err := g.find(index)
+
+	// An entry that is not cached is read without a lock. Meanwhile compaction may move it, or Raft may delete it,
+	// and its segment may be dropped. A failed read is therefore corruption only if the index still has the same
+	// location. Otherwise the loop continues with what the index has now.
 	for v == nil && err == nil {
-		var corruption error
-		if v, corruption = g.read(index, at); corruption == nil {
+		var readErr error
+		if v, readErr = g.read(index, at); readErr == nil {
 			break
 		}
-		was := at
-		if v, at, err = g.find(index); v == nil && err == nil && at == was { // not moved or deleted concurrently
+
+		tried := at
+		v, at, err = g.find(index)
+		if unchanged := v == nil && err == nil && at == tried; unchanged {
 			if g.logs.isClosed() {
 				return errClosed
 			}
-			g.logs.dir.fail(fmt.Errorf("read the log of group %d: %w", g.group, corruption))
+			g.logs.dir.fail(fmt.Errorf("read the log of group %d: %w", g.group, readErr))
 		}
 	}
+
 	if err == nil {
 		openEntry(v, index, l)
 	}
@@ -162,6 +171,9 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
 	}
+
+	// All entries are validated and encoded first, so that an invalid one leaves the log unchanged. Their
+	// checksums depend on the end of the log, and are set during the commit.
 	first := logs[0].Index
 	values := make([][]byte, len(logs))
 	for i, l := range logs {
@@ -174,9 +186,13 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		}
 		values[i] = v
 	}
+
 	if err := g.truncateFor(first); err != nil {
 		return err
 	}
+
+	// The log is shared, and other groups wait while a commit is written. A large append is therefore divided into
+	// several commits, each with at least one entry.
 	for len(values) > 0 {
 		n := 0
 		bytes := 0
@@ -184,16 +200,18 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 			bytes += len(values[n])
 			n++
 		}
-		some := values[:n]
-		at := first
+
+		chunk := values[:n]
+		chunkFirst := first
 		err := g.logs.commit(&request{
-			apply:   func(t *txn) error { return t.append(g, at, some) },
+			apply:   func(t *txn) error { return t.append(g, chunkFirst, chunk) },
 			entries: n,
 			bytes:   bytes,
 		})
 		if err != nil {
 			return err
 		}
+
 		first += uint64(n)
 		values = values[n:]
 	}
@@ -209,21 +227,27 @@ func (g *GroupLog) truncateFor(first uint64) error {
 	case s.last == 0 || first == s.last+1:
 		return nil
 	case first > s.last:
+		// A gap: the replica has installed a snapshot that covers everything before first.
 		return g.DeleteRange(s.first, s.last)
 	default:
+		// An overlap: the new entries replace the end of the log.
 		return g.DeleteRange(first, s.last)
 	}
 }
 
+// append stages encoded entries, which must continue g's log, and chains each to its predecessor.
 func (t *txn) append(g *GroupLog, first uint64, values [][]byte) error {
 	c, err := t.edit(g)
 	if err != nil {
 		return err
 	}
+
+	// StoreLogs has made room for the entries, but in an earlier commit. Another append may have come in between.
 	s := c.state
 	if s.last != 0 && first != s.last+1 {
 		return fmt.Errorf("store: concurrent append: entry %d does not follow entry %d", first, s.last)
 	}
+
 	if s.first == 0 {
 		s.first = first
 	}
@@ -242,6 +266,8 @@ func (g *GroupLog) DeleteRange(lo, hi uint64) error {
 	if err != nil {
 		return err
 	}
+
+	// A deletion only changes the bounds in the record. The entries' bytes stay until their segment is dropped.
 	lo = max(lo, s.first)
 	hi = min(hi, s.last)
 	r := &request{}
@@ -264,9 +290,10 @@ func (t *txn) truncateFront(g *GroupLog, upTo uint64) error {
 	if err != nil || c.state.last == 0 {
 		return err
 	}
+
 	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index <= upTo })
 	c.state.first = max(c.state.first, upTo+1)
-	if c.state.first > c.state.last {
+	if c.state.first > c.state.last { // the log is now empty
 		c.state.first = 0
 		c.state.last = 0
 		c.state.tail = 0
@@ -284,6 +311,7 @@ func (t *txn) truncateBack(g *GroupLog, from uint64) error {
 	case from <= c.state.first:
 		return t.truncateFront(g, c.state.last)
 	}
+
 	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index >= from })
 	c.state.last = from - 1
 	c.keep = min(c.keep, from-1)

@@ -28,12 +28,14 @@ func (x *index) location(i uint64) (location, bool) {
 // put sets the location of an appended or relocated entry. entry is nil for a relocated one.
 func (x *index) put(i uint64, p location, entry []byte, used usage) {
 	used[p.segment] += int64(p.size)
-	if i-x.first < uint64(len(x.locations)) && i >= x.first {
+
+	if relocated := i >= x.first && i-x.first < uint64(len(x.locations)); relocated {
 		old := &x.locations[i-x.first]
 		used[old.segment] -= int64(old.size)
 		*old = p
 		return
 	}
+
 	if len(x.locations) == 0 {
 		x.first = i
 	}

@@ -50,6 +50,7 @@ func ReadKeyFile(path, dir string) (Keys, error) {
 	if path == "" {
 		return nil, nil
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the key file: %w", err)
@@ -61,6 +62,7 @@ func ReadKeyFile(path, dir string) (Keys, error) {
 			path,
 		)
 	}
+
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile+1))
 	if err != nil {
 		return nil, fmt.Errorf("read the key file: %w", err)
@@ -77,12 +79,14 @@ func ParseKeys(text []byte) (Keys, error) {
 	if len(text) > maxKeyFile {
 		return nil, fmt.Errorf("it has more than %d bytes", maxKeyFile)
 	}
+
 	var keys Keys
 	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.Trim(line, " \t\r")
 		if line == "" {
 			continue
 		}
+
 		// Rejecting spaces keeps a comment or a PEM header from becoming the key.
 		if len(line) < minKey || strings.ContainsFunc(line, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return nil, fmt.Errorf("line %d must have at least %d printable ASCII characters and no spaces",
@@ -94,6 +98,7 @@ func ParseKeys(text []byte) (Keys, error) {
 		}
 		keys = append(keys, key)
 	}
+
 	if len(keys) == 0 {
 		return nil, errors.New("it is empty")
 	}
@@ -125,6 +130,7 @@ func within(dir, path string) bool {
 	if path, err = filepath.EvalSymlinks(path); err != nil { // a pipe
 		return false
 	}
+
 	for path != filepath.Dir(path) {
 		path = filepath.Dir(path)
 		if info, err := os.Stat(path); err == nil && os.SameFile(info, root) {
@@ -178,6 +184,7 @@ func (k Keys) outdated(dir string) (map[string][]byte, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	files := map[string][]byte{}
 	for _, e := range entries {
 		if e.IsDir() || checkName(e.Name()) != nil {

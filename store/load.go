@@ -39,17 +39,20 @@ func decodeSegments(b []byte) ([]journal.Segment, error) {
 	var list []journal.Segment
 	for line := range strings.Lines(string(b)) {
 		number, size, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		n, err := strconv.ParseUint(number, 10, 32)
-		s, err2 := strconv.ParseInt(size, 10, 64)
-		if err := errors.Join(err, err2); err != nil {
+		n, numberErr := strconv.ParseUint(number, 10, 32)
+		bytes, sizeErr := strconv.ParseInt(size, 10, 64)
+		if numberErr != nil || sizeErr != nil {
 			return nil, fmt.Errorf("invalid line %q in the segment list", line)
 		}
-		newer := len(list) == 0 || uint32(n) > list[len(list)-1].Number
-		if n == 0 || !newer || s <= 0 || s > journal.MaxSegment || s%journal.SectorSize != 0 {
-			return nil, fmt.Errorf("invalid segment %d of %d bytes in the segment list", n, s)
+
+		ascending := len(list) == 0 || uint32(n) > list[len(list)-1].Number
+		validSize := bytes > 0 && bytes <= journal.MaxSegment && bytes%journal.SectorSize == 0
+		if n == 0 || !ascending || !validSize {
+			return nil, fmt.Errorf("invalid segment %d of %d bytes in the segment list", n, bytes)
 		}
-		list = append(list, journal.Segment{Number: uint32(n), Size: s})
+		list = append(list, journal.Segment{Number: uint32(n), Size: bytes})
 	}
+
 	if len(list) == 0 {
 		return nil, errors.New("the segment list is empty")
 	}
@@ -59,6 +62,7 @@ func decodeSegments(b []byte) ([]journal.Segment, error) {
 // load verifies the whole log, populates groups and starts a new segment. A returned error affects
 // all groups; corruption of a single group is recorded in its GroupLog.
 func (l *Logs) load(path string) error {
+	// The list says which segments must exist, so that the loss of a whole file is noticed.
 	data, err := readSealed(filepath.Join(path, segmentsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return corruptf("file "+segmentsFile, "it is missing")
@@ -70,10 +74,15 @@ func (l *Logs) load(path string) error {
 	if err != nil {
 		return corruptf("file "+segmentsFile, "%v", err)
 	}
+
+	// Replay every batch, to find each group's latest record and the last copy of each entry.
 	r := replay{newest: list[len(list)-1].Number, groups: map[uint32]*replayed{}}
 	if l.journal, err = l.dir.openJournal(path, list, r.visit); err != nil {
 		return err
 	}
+
+	// Verify the groups, and start a new segment, because the journal never appends to one of an earlier run. The
+	// roll drops the segments that no intact group needs, so what is readable of the others is saved before it.
 	err = l.adopt(&r)
 	if err == nil {
 		err = l.saveCorrupt(&r)
@@ -87,17 +96,18 @@ func (l *Logs) load(path string) error {
 	return nil
 }
 
-// replay reads the batches of all segments in order.
+// replay reads the batches of all segments in order. Corruption does not stop it, because a later batch may
+// replace what was lost. Whether a group is intact is decided at the end, by replayed.buildIndex.
 type replay struct {
-	newest uint32
+	newest uint32 // the number of the newest segment
 	groups map[uint32]*replayed
 }
 
 // replayed is the replay state of one group.
 type replayed struct {
-	state     *state // from the newest readable part
-	lost      bool   // a newer part was unreadable
-	locations map[uint64]link
+	state     *state          // from the newest readable part
+	lost      bool            // a newer part was unreadable
+	locations map[uint64]link // by index: the last copy of each entry, including deleted ones
 }
 
 // link is an entry's location and the checksum of its predecessor.
@@ -106,15 +116,20 @@ type link struct {
 	prev uint32
 }
 
+// visit replays one batch.
 func (r *replay) visit(b *journal.Batch) {
 	found, ok := parts(b)
 	if !ok {
+		// Without the header, it is unknown which groups wrote to this batch. Any of them may have lost a write.
 		r.lose(b.Segment, slices.Collect(maps.Keys(r.groups))...)
 		return
 	}
+
 	if b.First {
 		r.checkpoint(found)
 	}
+
+	// A corrupt sector affects only the groups whose parts it holds.
 	for _, p := range found {
 		if !b.Intact(p.from, p.to) {
 			r.partialPart(b, p)
@@ -146,7 +161,8 @@ func (r *replay) group(group uint32) *replayed {
 	return g
 }
 
-// checkpoint drops the groups that are absent from the first batch of a segment.
+// checkpoint drops the groups that are absent from the first batch of a segment. That batch lists every group
+// that was live, so the others had been dropped or were corrupt.
 func (r *replay) checkpoint(named []part) {
 	keep := map[uint32]bool{}
 	for _, p := range named {
@@ -168,6 +184,9 @@ func (r *replay) part(b *journal.Batch, p part) {
 		delete(r.groups, p.group)
 		return
 	}
+
+	// A part has the group's complete record, so it replaces any earlier one that was unreadable. If that part also
+	// had entries that are still live, they will be found missing.
 	g.state = s
 	g.lost = false
 	for _, e := range entries {
@@ -188,9 +207,12 @@ func (r *replay) partialPart(b *journal.Batch, p part) {
 	if s == nil {
 		return
 	}
-	if b.Intact(p.from, p.from+recordPrefix+int(binary.BigEndian.Uint16(b.Data[p.from:]))) {
+
+	recordEnd := p.from + recordPrefix + int(binary.BigEndian.Uint16(b.Data[p.from:]))
+	if b.Intact(p.from, recordEnd) {
 		r.group(p.group).state = s
 	}
+
 	for _, e := range entries {
 		from := p.from + e.at
 		if !b.Intact(from, from+len(e.value)) {
@@ -203,8 +225,10 @@ func (r *replay) partialPart(b *journal.Batch, p part) {
 	}
 }
 
-// index verifies the group's log and returns its index. Entries up to covered are in a snapshot,
-// so if one of them is missing, the log is truncated to start after it.
+// index verifies the group's log and returns its index. On success it adds the entries' sizes to used.
+//
+// Entries up to covered are also in a snapshot. If one of those is missing or stale, the log is truncated to
+// start after it, instead of being corrupt.
 func (g *replayed) index(used usage, covered uint64) (index, error) {
 	switch {
 	case g.lost:
@@ -212,36 +236,43 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 	case g.state == nil:
 		return index{}, errors.New("its record is missing")
 	}
+
+	// The record says which entries are live, but not where they are. Replay has found the last copy of each index.
+	// If the live copy was lost, that may be an older entry which Raft has since overwritten. Each entry therefore
+	// holds the checksum of its predecessor, and the record that of the last entry, and the whole chain must match.
 	x := index{}
 	s := g.state.clone()
 	var tail uint32
-	mine := usage{}
+	groupUsed := usage{}
 	for i := s.first; i <= s.last && i > 0; i++ {
-		at, ok := g.locations[i]
+		at, found := g.locations[i]
 		follows := i == s.first || at.prev == tail
 		switch {
-		case !ok && i > covered:
+		case !found && i > covered:
 			return index{}, fmt.Errorf("entry %d of %d..%d is missing", i, s.first, s.last)
-		case ok && !follows && i > covered+1:
+		case found && !follows && i > covered+1:
 			return index{}, fmt.Errorf("entry %d does not follow entry %d", i, i-1)
-		case !ok:
+		case !found:
+			// The snapshot covers this entry, so the log restarts after it.
 			x = index{}
-			mine = usage{}
+			groupUsed = usage{}
 			s.first = i + 1
 			continue
 		case !follows:
+			// The snapshot covers all earlier entries, so the log restarts with this one.
 			x = index{}
-			mine = usage{}
+			groupUsed = usage{}
 			s.first = i
 		}
 		tail = at.sum
-		x.put(i, at.location, nil, mine)
+		x.put(i, at.location, nil, groupUsed)
 	}
 	if tail != s.tail || s.first > s.last {
 		return index{}, fmt.Errorf("entry %d does not match the record's checksum", s.last)
 	}
+
 	g.state = s
-	for segment, n := range mine {
+	for segment, n := range groupUsed {
 		used[segment] += n
 	}
 	return x, nil
@@ -256,15 +287,17 @@ func (l *Logs) adopt(r *replay) error {
 		}
 		g := &GroupLog{logs: l, group: group}
 		l.groups[group] = g
-		was := r.groups[group]
-		if was == nil {
-			was = &replayed{}
+		found := r.groups[group]
+		if found == nil {
+			found = &replayed{} // has no record, and is therefore reported as corrupt
 		}
-		x, err := was.index(l.used, 0)
+
+		// Relying on a snapshot means verifying all of it, so that is tried only after corruption was found.
+		x, err := found.index(l.used, 0)
 		if err != nil {
 			if covered := l.dir.covered(group); covered > 0 {
 				l.dir.opts.Logger.Warn("corruption detected", "group", group, "error", err, "snapshot", covered)
-				x, err = was.index(l.used, covered)
+				x, err = found.index(l.used, covered)
 			}
 		}
 		if err != nil {
@@ -272,14 +305,18 @@ func (l *Logs) adopt(r *replay) error {
 			l.dir.opts.Logger.Error("corruption detected", "group", group, "error", err)
 			continue
 		}
-		if was.state.replica == info.was && info.was != "" { // see Rename; the checkpoint persists it
-			was.state.replica = info.Replica
+
+		// Rename writes the registry before the record, so a crash in between leaves the old ID in the record. The
+		// checkpoint at the end of load stores the new one.
+		if renameUnfinished := found.state.replica == info.was && info.was != ""; renameUnfinished {
+			found.state.replica = info.Replica
 		}
-		if was.state.replica != info.Replica {
+		if found.state.replica != info.Replica {
 			return corruptf("file "+registryFile, "it assigns group %d to replica %s, but the log has %s in %s",
-				group, info.Replica, was.state.replica, logsDir)
+				group, info.Replica, found.state.replica, logsDir)
 		}
-		g.state = was.state
+
+		g.state = found.state
 		g.index = x
 		l.live[group] = g
 	}

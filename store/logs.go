@@ -32,7 +32,7 @@ type Logs struct {
 	admin    sync.Mutex // serializes Create, Drop, Rename and Quarantine
 	registry registry   // guarded by admin
 
-	// Owned by the writer:
+	// Owned by the writer, which is the caller that is writing a batch; see commit.go.
 	live    map[uint32]*GroupLog // the groups with a record
 	used    usage
 	payload []byte // reused buffer for the encoded batch
@@ -77,9 +77,16 @@ func (d *Dir) openLogs() (*Logs, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Logs{dir: d, registry: registry, live: map[uint32]*GroupLog{}, used: usage{}, groups: map[uint32]*GroupLog{}}
-	l.evacuating = make(chan struct{}, 1)
-	l.purgeDue.Store(true) // the previous process may have stopped before one
+
+	l := &Logs{
+		dir:        d,
+		registry:   registry,
+		live:       map[uint32]*GroupLog{},
+		used:       usage{},
+		groups:     map[uint32]*GroupLog{},
+		evacuating: make(chan struct{}, 1),
+	}
+	l.purgeDue.Store(true) // a request is not durable, and the previous process may have stopped with one pending
 	if err := l.load(path); err != nil {
 		return nil, err
 	}
@@ -96,9 +103,10 @@ func (d *Dir) readyLogs(path string) (registry, error) {
 	if statErr != nil && !missing {
 		return nil, statErr
 	}
+
 	r, err := d.readRegistry()
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && missing:
+	case errors.Is(err, fs.ErrNotExist) && missing: // the first open
 		if err := d.writeRegistry(registry{}); err != nil {
 			return nil, err
 		}
@@ -110,6 +118,7 @@ func (d *Dir) readyLogs(path string) (registry, error) {
 	case missing && r.live() > 0:
 		return nil, corruptf("directory "+logsDir, "it is missing, but %s lists %d replicas", registryFile, r.live())
 	}
+
 	if missing {
 		return r, d.createJournal(path)
 	}
@@ -126,6 +135,7 @@ func (d *Dir) createJournal(path string) error {
 	if err := d.disk.Mkdir(temp, 0o700); err != nil {
 		return err
 	}
+
 	j, err := d.openJournal(temp, nil, func(*journal.Batch) {})
 	if err != nil {
 		return err
@@ -155,6 +165,7 @@ func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 	if err := checkReplica(replica); err != nil {
 		return nil, err
 	}
+
 	l.admin.Lock()
 	defer l.admin.Unlock()
 	if old, ok := l.registry[group]; ok {
@@ -170,6 +181,9 @@ func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 	if len(l.registry) >= maxReplicas {
 		return nil, fmt.Errorf("store: this node has %d replicas, which is the limit", maxReplicas)
 	}
+
+	// The record is written before the registry. After a crash in between, the next open ignores the record. In the
+	// other order it would find a registered replica without a log, which means corruption.
 	g := &GroupLog{logs: l, group: group}
 	err := l.commit(&request{apply: func(t *txn) error {
 		t.change(g).state = &state{replica: replica}
@@ -229,6 +243,7 @@ func (l *Logs) Quarantine(group uint32) error {
 			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
 		}
 	}
+
 	info.Quarantined = true
 	l.dir.opts.Logger.Warn("replica quarantined", "group", group, "replica", info.Replica)
 	return l.remove(group, l.registry.with(info))
@@ -241,6 +256,7 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 	if err := checkReplica(to); err != nil {
 		return err
 	}
+
 	l.admin.Lock()
 	defer l.admin.Unlock()
 	g := l.group(group)
@@ -248,6 +264,9 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 	if !ok || info.Replica != from || info.Quarantined || g == nil || g.corruption != nil {
 		return fmt.Errorf("store: no intact log for group %d and replica %s: %w", group, from, fs.ErrNotExist)
 	}
+
+	// The registry and the record cannot be written atomically, and a mismatch between them means corruption. The
+	// registry therefore holds both IDs while the record changes.
 	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to, was: from}))
 	err := l.commit(&request{apply: func(t *txn) error {
 		c, err := t.edit(g)

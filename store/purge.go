@@ -36,10 +36,14 @@ func (l *Logs) purge() error {
 	if l.isClosed() {
 		return errClosed
 	}
+
+	// A recycled file keeps its old sectors, which may hold the very bytes that are to be removed.
 	defer l.journal.ResumeRecycling()
 	if err := l.journal.SuspendRecycling(); err != nil {
 		return err
 	}
+
+	// The segment that starts here, and every later one, has no entry that was deleted before now.
 	var firstClean uint32
 	err := l.asWriter(func() error {
 		err := l.roll(0)
@@ -49,6 +53,7 @@ func (l *Logs) purge() error {
 	if err != nil {
 		return err
 	}
+
 	for _, s := range l.journal.Segments() {
 		if s.Number >= firstClean {
 			break
@@ -62,20 +67,26 @@ func (l *Logs) purge() error {
 
 // purgeSegment moves the live entries out of an old segment, and deletes it.
 func (l *Logs) purgeSegment(segment uint32) error {
-	var fits, emptied bool
+	// Moving the entries may fill the newest segment, and a roll that finds the disk full is fatal. The next file is
+	// therefore allocated here, where a full disk is only an error.
+	var fits bool
 	err := l.asWriter(func() error {
 		fits = l.journal.Fits(2 * int(l.used[segment])) // the factor covers the framing
 		return nil
 	})
 	if err == nil && !fits {
-		err = l.journal.Prepare() // a roll that finds no space is fatal
+		err = l.journal.Prepare()
 	}
 	if err != nil {
 		return err
 	}
+
 	if !l.evacuate(segment) {
 		return errClosed
 	}
+
+	// evacuate skips an entry that it cannot read, so the segment may still be in use.
+	var emptied bool
 	err = l.asWriter(func() error {
 		emptied = l.used[segment] == 0
 		if !emptied {
@@ -107,6 +118,8 @@ func (s *Snapshots) Purge() error {
 		return err
 	}
 	defer content.Close()
+
+	// Create first deletes all snapshots but the newest, so the old state is removed even if the copy fails.
 	sink, err := s.Create(raft.SnapshotVersionMax, meta.Index, meta.Term, meta.Configuration,
 		meta.ConfigurationIndex, nil)
 	if err == nil {
@@ -116,6 +129,7 @@ func (s *Snapshots) Purge() error {
 	if err == nil {
 		err = sink.Close()
 	}
+
 	if IsDiskFull(err) {
 		return s.dir.disk.SyncDir(s.path)
 	}
@@ -127,6 +141,7 @@ func (s *Snapshots) Purge() error {
 func (c *ControllerStore) Purge() error {
 	c.write.Lock()
 	defer c.write.Unlock()
+
 	path := filepath.Join(c.dir.path, controllerDir, controllerLog)
 	temp := path + tempSuffix
 	err := c.dir.ballast.retry(controllerPrealloc, func() error {
@@ -138,6 +153,8 @@ func (c *ControllerStore) Purge() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("copy the controller's log: %w", err), c.dir.disk.RemoveAll(temp))
 	}
+
+	// From here on the old database is closed, so an error is fatal.
 	c.replacing.Lock()
 	defer c.replacing.Unlock()
 	err = c.timed(func() error {
@@ -166,6 +183,7 @@ func (c *ControllerStore) copyTo(path string) error {
 		}
 		entries = append(entries, entry)
 	}
+
 	other := &ControllerStore{dir: c.dir}
 	if err := other.open(path); err != nil {
 		return err

@@ -40,6 +40,7 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r, err := d.readRegistry()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -52,6 +53,7 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	case err != nil:
 		return nil, err
 	}
+
 	for group, info := range r {
 		info.Quarantined = true
 		r[group] = info
@@ -59,6 +61,7 @@ func (d *Dir) quarantineLogs() ([]GroupInfo, error) {
 	if err := d.writeRegistry(r); err != nil {
 		return nil, err
 	}
+
 	if err := d.moveToQuarantine(logsDir, n); err != nil {
 		return nil, err
 	}
@@ -78,11 +81,13 @@ func (d *Dir) KeepSnapshots(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.snapshots, name)
+
 	from := filepath.Join(d.path, snapshotsDir, name)
 	to := filepath.Join(d.path, quarantineDir, name)
 	if inside, err := os.ReadDir(from); errors.Is(err, fs.ErrNotExist) || err == nil && len(inside) == 0 {
 		return nil
 	}
+
 	err := d.disk.RemoveAll(to)
 	if err == nil {
 		err = d.disk.Rename(from, to)

@@ -55,6 +55,7 @@ func appendState(b []byte, s *state) []byte {
 	b = binary.BigEndian.AppendUint64(b, s.first)
 	b = binary.BigEndian.AppendUint64(b, s.last)
 	b = binary.BigEndian.AppendUint32(b, s.tail)
+
 	b = append(b, byte(len(s.stable)))
 	keys := make([]string, 0, maxStable) // stays on the stack; this runs for every append
 	for key := range s.stable {
@@ -82,6 +83,7 @@ func decodeState(b []byte) (*state, error) {
 		key := string(r.take(int(r.uint8())))
 		s.stable[key] = slices.Clone(r.take(int(r.uint16())))
 	}
+
 	switch {
 	case r.short || len(r.b) > 0:
 		return nil, fmt.Errorf("malformed record of %d bytes", len(b))

@@ -82,7 +82,8 @@ func decodeRegistry(b []byte) (registry, error) {
 	for lines.Scan() {
 		field := strings.Split(lines.Text(), " ")
 		renamed := len(field) == 4 && field[2] == "was" && checkReplica(field[3]) == nil
-		if !renamed && (len(field) != 3 || (field[2] != "live" && field[2] != "quarantined")) {
+		plain := len(field) == 3 && (field[2] == "live" || field[2] == "quarantined")
+		if !renamed && !plain {
 			return nil, fmt.Errorf("invalid line %q in the registry", lines.Text())
 		}
 		group, err := strconv.ParseUint(field[0], 10, 32)
@@ -92,6 +93,7 @@ func decodeRegistry(b []byte) (registry, error) {
 		if err := checkReplica(field[1]); err != nil {
 			return nil, err
 		}
+
 		info := GroupInfo{Group: uint32(group), Replica: field[1], Quarantined: field[2] == "quarantined"}
 		if renamed {
 			info.was = field[3]

@@ -51,7 +51,7 @@ func (d disk) prepareRestore(path string, restore bool) error {
 		return ErrIncomplete
 	case !restore:
 		return nil
-	case !restoring:
+	case !restoring: // the first attempt
 		if err := CheckRestorable(path); err != nil {
 			return err
 		}
@@ -62,10 +62,11 @@ func (d disk) prepareRestore(path string, restore bool) error {
 	if err := d.SyncDir(path); err != nil {
 		return err
 	}
-	// Only known names are removed, because an operator may have put other files here since.
-	for _, name := range append([]string{
-		versionFile, registryFile, logsDir, controllerDir, blobsDir, blobCacheDir, reserveFile,
-	}, subdirectories...) {
+
+	// Discard what an earlier attempt has left. Only known names are removed, because an operator may have put
+	// other files here since.
+	known := []string{versionFile, registryFile, logsDir, controllerDir, blobsDir, blobCacheDir, reserveFile}
+	for _, name := range append(known, subdirectories...) {
 		if err := d.RemoveAll(filepath.Join(path, name)); err != nil {
 			return err
 		}

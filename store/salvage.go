@@ -33,6 +33,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	if d.opts.SnapshotsOf == nil || last == 0 {
 		return nil
 	}
+
 	dir := filepath.Join(d.path, snapshotsDir, d.opts.SnapshotsOf(group))
 	if err := d.disk.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -42,18 +43,19 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	if err := d.disk.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	f, err := d.disk.OpenFile(path+tempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	w := bufio.NewWriterSize(f, snapshotBuffer)
-	var n uint64
+	var saved uint64
 	for i := first; i <= last && err == nil; i++ {
 		v := read(i)
 		if v == nil {
 			continue
 		}
-		n++
+		saved++
 		if _, err = w.Write(appendHead(nil, i, len(v))); err == nil {
 			_, err = w.Write(v)
 		}
@@ -61,15 +63,18 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	if err == nil {
 		err = errors.Join(w.Flush(), f.Sync())
 	}
-	if err = errors.Join(err, f.Close()); err != nil || n == 0 {
-		removed := d.disk.Remove(path + tempSuffix)
-		if covered := d.covered(group); IsDiskFull(err) && removed == nil && first <= covered {
-			return d.saveEntries(group, covered+1, last, read) // a snapshot covers the rest
+
+	if err = errors.Join(err, f.Close()); err != nil || saved == 0 {
+		removeErr := d.disk.Remove(path + tempSuffix)
+		// If there is no space for all entries, those after the newest snapshot are enough.
+		if covered := d.covered(group); IsDiskFull(err) && removeErr == nil && first <= covered {
+			return d.saveEntries(group, covered+1, last, read)
 		}
-		return errors.Join(err, removed)
+		return errors.Join(err, removeErr)
 	}
-	d.opts.Logger.Warn("saved the readable entries of a corrupt replica", "group", group, "entries", n,
-		"missing", last-first+1-n)
+
+	d.opts.Logger.Warn("saved the readable entries of a corrupt replica", "group", group, "entries", saved,
+		"missing", last-first+1-saved)
 	return errors.Join(d.disk.renameSynced(path+tempSuffix, path), d.disk.SyncDir(filepath.Dir(dir)))
 }
 
@@ -82,12 +87,12 @@ func appendHead(b []byte, index uint64, size int) []byte {
 // saveCorrupt saves the entries of the corrupt groups, which the next checkpoint omits.
 func (l *Logs) saveCorrupt(r *replay) error {
 	for group, g := range l.groups {
-		was := r.groups[group]
-		if g.corruption == nil || was == nil || was.state == nil {
+		found := r.groups[group]
+		if g.corruption == nil || found == nil || found.state == nil {
 			continue
 		}
-		err := l.dir.saveEntries(group, was.state.first, was.state.last, func(i uint64) []byte {
-			return l.salvage(group, was, i)
+		err := l.dir.saveEntries(group, found.state.first, found.state.last, func(i uint64) []byte {
+			return l.salvage(group, found, i)
 		})
 		if err != nil {
 			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
@@ -98,17 +103,22 @@ func (l *Logs) saveCorrupt(r *replay) error {
 
 // salvage reads an entry of a corrupt log. It returns nil if the entry is unreadable or was
 // overwritten.
-func (l *Logs) salvage(group uint32, was *replayed, index uint64) []byte {
-	at, ok := was.locations[index]
-	next, followed := was.locations[index+1]
-	followed = followed && (index+1 != was.state.last || next.sum == was.state.tail) // otherwise the successor is stale
-	replaced := followed && next.prev != at.sum
-	if index == was.state.last {
-		replaced = at.sum != was.state.tail
+func (l *Logs) salvage(group uint32, log *replayed, index uint64) []byte {
+	at, found := log.locations[index]
+
+	// If the live copy of the entry was lost, replay may have found an older one that Raft has overwritten. The
+	// successor exposes that, because it holds the live copy's checksum. For the last entry the record does. A
+	// successor that is the last entry and does not match the record is stale itself, and proves nothing.
+	next, hasNext := log.locations[index+1]
+	nextUsable := hasNext && (index+1 != log.state.last || next.sum == log.state.tail)
+	overwritten := nextUsable && next.prev != at.sum
+	if index == log.state.last {
+		overwritten = at.sum != log.state.tail
 	}
-	if !ok || replaced {
+	if !found || overwritten {
 		return nil
 	}
+
 	v, err := l.journal.Read(at.segment, at.addr, int(at.size))
 	if err != nil {
 		return nil
@@ -164,6 +174,7 @@ func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &Salvage{Snapshots: s, group: group, entries: map[uint64]span{}}
 	r.f, err = osfs.Open(filepath.Join(s.path, entriesFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -187,8 +198,9 @@ func (r *Salvage) scan() {
 		index := binary.BigEndian.Uint64(head)
 		size := binary.BigEndian.Uint32(head[8:])
 		if !bytes.Equal(head, appendHead(nil, index, int(size))) {
-			return
+			return // a wrong checksum; without the size, the next entry cannot be found
 		}
+
 		r.entries[index] = span{at, size}
 		if r.first == 0 {
 			r.first = index
@@ -219,13 +231,14 @@ func (r *Salvage) List() ([]*raft.SnapshotMeta, error) {
 // QuarantineCorruptSnapshots moves the snapshots newer than the newest intact one to quarantine/.
 // The next snapshot created is then the newest, and creating it does not delete the intact one.
 func (r *Salvage) QuarantineCorruptSnapshots() error {
-	whole, err := r.List()
+	intact, err := r.List()
 	if err != nil {
 		return err
 	}
+
 	ids, err := r.ids()
 	for _, id := range ids {
-		if len(whole) > 0 && id == whole[0].ID {
+		if len(intact) > 0 && id == intact[0].ID {
 			break
 		}
 		to := filepath.Join(r.dir.path, quarantineDir, r.name+"-"+id+snapshotSuffix)

@@ -82,6 +82,7 @@ func (s *Snapshots) prepare() error {
 	if err != nil {
 		return err
 	}
+
 	ids, err := s.ids()
 	for _, id := range ids {
 		_, number, _ := parseSnapshotID(id + snapshotSuffix)
@@ -155,6 +156,9 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// The first pass only verifies the checksum, so that no corrupt data reaches a state machine. Hiding Discard's
+	// ReadFrom makes the copy use the large buffer.
 	content, err := s.content(f, meta, at)
 	if err == nil {
 		_, err = io.CopyBuffer(struct{ io.Writer }{io.Discard}, content, make([]byte, snapshotBuffer))
@@ -178,8 +182,12 @@ func (s *Snapshots) content(f *os.File, meta *raft.SnapshotMeta, at int64) (*con
 		return nil, err
 	}
 	return &contentReader{
-		watch: s.dir.watch, f: f, id: meta.ID,
-		left: meta.Size, size: meta.Size, sum: snapshotSum(meta.ID, head),
+		watch: s.dir.watch,
+		f:     f,
+		id:    meta.ID,
+		left:  meta.Size,
+		size:  meta.Size,
+		sum:   snapshotSum(meta.ID, head),
 	}, nil
 }
 
@@ -194,6 +202,7 @@ func (s *Snapshots) verify(first, last uint64) error {
 	if err != nil {
 		return err
 	}
+
 	var covered uint64
 	if len(metas) > 0 {
 		_, content, err := s.Open(metas[0].ID)
@@ -205,6 +214,7 @@ func (s *Snapshots) verify(first, last uint64) error {
 		}
 		covered = metas[0].Index
 	}
+
 	if last > 0 && first > covered+1 {
 		return corruptf("replica "+s.name, "its log begins at %d and its newest snapshot ends at %d", first, covered)
 	}
@@ -218,16 +228,22 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	if version != raft.SnapshotVersionMax {
 		return nil, fmt.Errorf("store: snapshots of version %d are not supported", version)
 	}
+
 	s.mu.Lock()
 	s.number++
 	id := snapshotID(index, term, s.number)
 	s.mu.Unlock()
 	head, err := encodeSnapshotHeader(&raft.SnapshotMeta{
-		ID: id, Index: index, Term: term, Configuration: configuration, ConfigurationIndex: configurationIndex,
+		ID:                 id,
+		Index:              index,
+		Term:               term,
+		Configuration:      configuration,
+		ConfigurationIndex: configurationIndex,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	// Raft uses only the newest snapshot, so free the space of the older ones first.
 	if err := s.reap("", 1); err != nil {
 		s.dir.fail(fmt.Errorf("delete old snapshots of %s: %w", s.name, err))
@@ -235,6 +251,7 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	if err := s.checkStartSpace(); err != nil {
 		return nil, err
 	}
+
 	k := &sink{store: s, id: id, path: filepath.Join(s.path, id+snapshotSuffix), sum: snapshotSum(id, head)}
 	err = k.try(func() (err error) {
 		if k.f, err = s.dir.disk.OpenFile(k.path+tempSuffix, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
@@ -289,6 +306,7 @@ func (k *sink) Write(b []byte) (int, error) {
 	case k.size+uint64(len(b)) > MaxSnapshot:
 		return 0, fmt.Errorf("store: snapshot exceeds %d bytes", int64(MaxSnapshot))
 	}
+
 	err := k.try(func() error {
 		_, err := k.w.Write(b)
 		k.since += uint64(len(b))
@@ -301,6 +319,7 @@ func (k *sink) Write(b []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	k.size += uint64(len(b))
 	k.sum = crc32.Update(k.sum, castagnoli, b)
 	return len(b), nil
@@ -313,6 +332,7 @@ func (k *sink) Close() error {
 	if k.done {
 		return nil
 	}
+
 	trailer := binary.BigEndian.AppendUint64(nil, k.size)
 	trailer = binary.BigEndian.AppendUint32(trailer, crc32.Update(k.sum, castagnoli, trailer))
 	err := k.try(func() error {
@@ -327,6 +347,7 @@ func (k *sink) Close() error {
 	if err != nil {
 		return errors.Join(err, k.Cancel())
 	}
+
 	k.done = true
 	err = k.try(func() error {
 		if err := k.f.Close(); err != nil {
@@ -337,6 +358,7 @@ func (k *sink) Close() error {
 	if err != nil { // the outcome of the rename is unknown
 		k.store.dir.fail(err)
 	}
+
 	return k.try(func() error { return k.store.reap(k.id, retain) })
 }
 
@@ -349,9 +371,9 @@ func (k *sink) Cancel() error {
 	return k.try(func() error { return errors.Join(k.f.Close(), k.store.dir.disk.Remove(k.path+tempSuffix)) })
 }
 
-// reap deletes all snapshots except the newest keep and the one with ID made, which Raft is about
+// reap deletes all snapshots except the newest keep and the one with the ID created, which Raft is about
 // to open.
-func (s *Snapshots) reap(made string, keep int) error {
+func (s *Snapshots) reap(created string, keep int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ids, err := s.ids()
@@ -359,7 +381,7 @@ func (s *Snapshots) reap(made string, keep int) error {
 		return err
 	}
 	for i, id := range ids {
-		if i < keep || id == made {
+		if i < keep || id == created {
 			continue
 		}
 		if err := s.dir.disk.Remove(filepath.Join(s.path, id+snapshotSuffix)); err != nil {

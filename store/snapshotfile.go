@@ -61,6 +61,7 @@ func encodeSnapshotHeader(meta *raft.SnapshotMeta) ([]byte, error) {
 	if n := len(meta.Configuration.Servers); n > maxServers {
 		return nil, fmt.Errorf("store: a snapshot with %d members, more than %d", n, maxServers)
 	}
+
 	b := append([]byte(snapshotMagic), 0, 0, 0, 0)
 	b = binary.BigEndian.AppendUint64(b, meta.Index)
 	b = binary.BigEndian.AppendUint64(b, meta.Term)
@@ -75,6 +76,7 @@ func encodeSnapshotHeader(meta *raft.SnapshotMeta) ([]byte, error) {
 		b = append(b, byte(len(s.Address)))
 		b = append(b, s.Address...)
 	}
+
 	n := len(b) - snapshotFixed
 	if n > maxSnapshotHeader {
 		return nil, fmt.Errorf("store: a snapshot's header of %d bytes, more than %d", n, maxSnapshotHeader)
@@ -98,6 +100,7 @@ func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMet
 	if string(b[:len(snapshotMagic)]) != snapshotMagic || n > maxSnapshotHeader {
 		return nil, 0, corruptf("snapshot "+id, "its magic or header length is invalid")
 	}
+
 	b = append(b, make([]byte, n+4)...)
 	if _, err := io.ReadFull(r, b[snapshotFixed:]); err != nil {
 		return nil, 0, err
@@ -107,10 +110,15 @@ func decodeSnapshotHeader(r io.Reader, id string, size int64) (*raft.SnapshotMet
 	if content < 0 || binary.BigEndian.Uint32(b[end:]) != snapshotSum(id, b[:end]) {
 		return nil, 0, corruptf("snapshot "+id, "its header's checksum or its size is wrong")
 	}
+
 	f := reader{b: b[snapshotFixed:end]}
 	meta := &raft.SnapshotMeta{
-		Version: raft.SnapshotVersionMax, ID: id, Size: content,
-		Index: f.uint64(), Term: f.uint64(), ConfigurationIndex: f.uint64(),
+		Version:            raft.SnapshotVersionMax,
+		ID:                 id,
+		Size:               content,
+		Index:              f.uint64(),
+		Term:               f.uint64(),
+		ConfigurationIndex: f.uint64(),
 	}
 	for n := f.uint16(); n > 0 && !f.short; n-- {
 		meta.Configuration.Servers = append(meta.Configuration.Servers, raft.Server{
@@ -135,6 +143,7 @@ func openSnapshot(dir, id string) (f *os.File, meta *raft.SnapshotMeta, content 
 	if err != nil {
 		return nil, nil, 0, err
 	}
+
 	info, err := f.Stat()
 	if err == nil {
 		meta, content, err = decodeSnapshotHeader(f, id, info.Size())
@@ -170,12 +179,15 @@ func (c *contentReader) Read(b []byte) (int, error) {
 		}
 		return 0, c.end
 	}
+
 	n, err := c.f.Read(b[:min(int64(len(b)), c.left)])
 	c.left -= int64(n)
 	c.sum = crc32.Update(c.sum, castagnoli, b[:n])
 	if err == io.EOF {
 		err = corruptf("snapshot "+c.id, "it is truncated")
 	}
+
+	// These are the last bytes. They are returned only if the checksum matches.
 	if err == nil && c.left == 0 {
 		c.end = c.finish()
 		if c.end != io.EOF {

@@ -48,7 +48,7 @@ func (d *Dir) writeCritical(path string, data []byte) error {
 	}
 	d.reserve.Lock()
 	defer d.reserve.Unlock()
-	if gone := d.disk.Remove(filepath.Join(d.path, reserveFile)); gone != nil {
+	if removeErr := d.disk.Remove(filepath.Join(d.path, reserveFile)); removeErr != nil {
 		return err
 	}
 	d.opts.Logger.Warn("disk full; deleted the reserve file", "file", filepath.Base(path))
@@ -87,6 +87,8 @@ func (s Space) String() string {
 // Space classifies the result of Free. It returns SpaceOK if that is unknown.
 func (d *Dir) Space() Space {
 	free, err := d.Free()
+
+	// If a snapshot has failed for lack of space, the disk counts as full until an eighth more is available.
 	short := d.short.Load()
 	switch {
 	case err != nil:

@@ -52,6 +52,7 @@ func checkStamp(path string, supported uint32) (s Stamp, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	var lines [3]string
 	copy(lines[:], strings.Split(string(text), "\n"))
 	format, formatErr := strconv.Atoi(lines[0])
@@ -73,9 +74,11 @@ func (d *Dir) RaiseStamp(level uint32, version string) error {
 	if old := d.Stamp(); old.Level >= level && old.Version == version {
 		return nil
 	}
+
 	d.filesMu.Lock()
 	defer d.filesMu.Unlock()
 	defer d.watch.end(d.watch.begin(opFileWrite))
+
 	stamp := d.Stamp()
 	stamp.Level = max(stamp.Level, level)
 	stamp.Version = version

@@ -54,6 +54,8 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 		defer close(w.stopped)
 		ticker := time.NewTicker(hungAfter / watchTicks)
 		defer ticker.Stop()
+
+		// Every call has a different mark, so a slot that holds the same one on consecutive ticks is one call.
 		var seen [watchSlots]uint64
 		var ticks [watchSlots]int
 		for {
@@ -62,16 +64,17 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 				return
 			case <-ticker.C:
 			}
+
 			for i := range w.slots {
-				now := w.slots[i].Load()
-				if now == 0 || now != seen[i] {
-					seen[i] = now
+				mark := w.slots[i].Load()
+				if mark == 0 || mark != seen[i] {
+					seen[i] = mark
 					ticks[i] = 0
 					continue
 				}
 				ticks[i]++
 				if ticks[i] >= watchTicks {
-					hung(fmt.Errorf("a %v has not returned for %v: the disk is hung", operation(now&0xff), hungAfter))
+					hung(fmt.Errorf("a %v has not returned for %v: the disk is hung", operation(mark&0xff), hungAfter))
 					return
 				}
 			}

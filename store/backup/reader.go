@@ -51,12 +51,15 @@ func (s *sourceReader) Read(p []byte) (int, error) {
 // if no identity fits, and store.ErrIncompatible for another format or a feature level above level.
 func NewReader(source io.Reader, level uint32, identities ...Identity) (*Reader, error) {
 	r := &Reader{
-		source: &sourceReader{r: source}, buf: make([]byte, frameHeader+maxPayload+crc32.Size), sectionErr: io.EOF,
+		source:     &sourceReader{r: source},
+		buf:        make([]byte, frameHeader+maxPayload+crc32.Size),
+		sectionErr: io.EOF, // there is no section to read before the first Next
 	}
 	r.in = bufio.NewReaderSize(r.source, 64<<10)
 	if err := r.decrypt(identities); err != nil {
 		return nil, err
 	}
+
 	start := r.buf[:len(magic)]
 	if err := r.read(start); err != nil {
 		return nil, err
@@ -66,6 +69,7 @@ func NewReader(source io.Reader, level uint32, identities ...Identity) (*Reader,
 	}
 	format := int(start[len(magicPrefix)] - '0')
 	r.crc = crc32.Checksum(start, castagnoli)
+
 	_, payload, err := r.frame(frameManifest)
 	if err != nil {
 		return nil, err
@@ -73,6 +77,7 @@ func NewReader(source io.Reader, level uint32, identities ...Identity) (*Reader,
 	if err := json.Unmarshal(payload, &r.Manifest); err != nil {
 		return nil, r.fail(fmt.Errorf("decode the manifest: %w", err))
 	}
+
 	// The manifest's checksum covers the magic string, so corruption is not mistaken for another format.
 	stamp := store.Stamp{Format: format, Level: r.Manifest.Level, Version: r.Manifest.Version}
 	if err := stamp.Check("the backup", Format, level); err != nil {
@@ -94,6 +99,7 @@ func (r *Reader) Next() (Section, error) {
 		r.sectionErr = r.fill()
 	}
 	r.unread = nil
+
 	typ, payload, err := r.frame(frameSection, frameEnd)
 	if err != nil {
 		return Section{}, err
@@ -101,6 +107,7 @@ func (r *Reader) Next() (Section, error) {
 	if typ == frameEnd {
 		return Section{}, r.end()
 	}
+
 	s, err := decodeSection(payload)
 	if err == nil {
 		err = r.valid.begin(s)
@@ -167,12 +174,14 @@ func (r *Reader) frame(types ...byte) (typ byte, payload []byte, err error) {
 	if err := r.read(r.buf[:frameHeader]); err != nil {
 		return 0, nil, err
 	}
+
 	typ = r.buf[0]
 	length := binary.BigEndian.Uint32(r.buf[1:])
 	hasPayload := typ == frameManifest || typ == frameSection || typ == frameData
 	if !slices.Contains(types, typ) || length > maxPayload || hasPayload != (length > 0) {
 		return 0, nil, r.fail(fmt.Errorf("the frame at byte %d has an invalid type or length", at))
 	}
+
 	end := frameHeader + length
 	if err := r.read(r.buf[frameHeader : end+crc32.Size]); err != nil {
 		return 0, nil, err

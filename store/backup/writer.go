@@ -32,6 +32,7 @@ func NewWriter(w io.Writer, m Manifest, recipients ...Recipient) (*Writer, error
 	if len(manifest) > maxPayload {
 		return nil, fmt.Errorf("the manifest exceeds %d bytes", maxPayload)
 	}
+
 	a := &Writer{pending: make([]byte, 0, maxPayload)}
 	if len(recipients) > 0 {
 		encrypted, err := age.Encrypt(w, recipients...)
@@ -41,6 +42,7 @@ func NewWriter(w io.Writer, m Manifest, recipients ...Recipient) (*Writer, error
 		w = encrypted
 		a.encrypter = encrypted
 	}
+
 	a.out = bufio.NewWriterSize(w, 64<<10)
 	a.write([]byte(magic))
 	a.frame(frameManifest, manifest)
@@ -60,17 +62,20 @@ func (w *Writer) Add(s Section, write func(io.Writer) error) error {
 		return err
 	}
 	w.frame(frameSection, s.encode())
+
 	content := &sectionWriter{w: w}
 	var err error
 	if write != nil {
 		err = write(content)
 	}
 	if err == nil {
-		err = content.err
+		err = content.err // write may have ignored it
 	}
 	if err == nil {
 		err = w.valid.complete()
 	}
+
+	// Part of the content may already be in the stream, and cannot be taken back. It is marked as abandoned instead.
 	if err != nil {
 		w.pending = w.pending[:0]
 		w.frame(frameAbandoned, nil)
@@ -79,6 +84,7 @@ func (w *Writer) Add(s Section, write func(io.Writer) error) error {
 		}
 		return fmt.Errorf("%v: %w: %w", s, ErrAbandoned, err)
 	}
+
 	w.flushPending()
 	w.frame(frameComplete, nil)
 	return w.err
@@ -92,11 +98,13 @@ func (w *Writer) Close() error {
 	if err := w.valid.end(); err != nil {
 		return err
 	}
+
 	w.frame(frameEnd, nil)
 	err := w.out.Flush()
 	if err == nil && w.encrypter != nil {
 		err = w.encrypter.Close()
 	}
+
 	w.err = err
 	if err == nil {
 		w.err = errors.New("the archive is closed")

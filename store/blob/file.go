@@ -64,7 +64,12 @@ func (s *Store) CreateWith(checkSpace func() error) (*Writer, error) {
 		return nil, err
 	}
 	return &Writer{
-		store: s, file: f, temp: temp, sum: sha256.New(), block: make([]byte, 0, frameSize), checkSpace: checkSpace,
+		store:      s,
+		file:       f,
+		temp:       temp,
+		sum:        sha256.New(),
+		block:      make([]byte, 0, frameSize),
+		checkSpace: checkSpace,
 	}, nil
 }
 
@@ -113,9 +118,11 @@ func (w *Writer) Commit() error {
 	if err := w.sync(); err != nil {
 		return err
 	}
+
+	// The store may already have a file with this hash, and the new one takes the same path. If the old entry were
+	// collected or evicted during the rename, the new file would be deleted, so the entry is held like an open one.
 	s := w.store
 	hash, size := w.Sum()
-	// Until it is indexed, an earlier entry must not be collected: that would remove the new file.
 	s.mu.Lock()
 	s.evict(size)
 	old := s.files[hash]
@@ -123,11 +130,13 @@ func (w *Writer) Commit() error {
 		old.readers++
 	}
 	s.mu.Unlock()
+
 	err := s.conf.FS.Rename(w.temp, s.path(hash))
 	if err == nil {
 		w.temp = ""
 		err = s.syncDir(s.conf.Path)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old != nil {
@@ -180,12 +189,14 @@ func (s *Store) Open(hash Hash, size int64) (*Reader, error) {
 	e.readers++
 	s.use(e)
 	s.mu.Unlock()
+
 	r := &Reader{store: s, entry: e, hash: hash}
 	var err error
 	if r.file, err = osfs.Open(s.path(hash)); err == nil {
 		return r, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
+		// The file is indexed but gone, so it must be reported and fetched again like a corrupt one.
 		_ = r.corrupt(err)
 	}
 	r.release()
@@ -214,15 +225,17 @@ func (r *Reader) load(block int64) error {
 	if r.content == nil {
 		r.content = make([]byte, 0, min(r.entry.size, blockSize)+crc32.Size)
 	}
+
 	size := min(r.entry.size-block*blockSize, blockSize)
 	frame := r.content[:size+crc32.Size]
-	r.content = frame[:0]
+	r.content = frame[:0] // the previous block is being overwritten, and must not be served after an error
 	if _, err := r.file.ReadAt(frame, block*frameSize); err != nil {
 		return err
 	}
 	if binary.BigEndian.Uint32(frame[size:]) != checksum(block, frame[:size]) {
 		return fmt.Errorf("block %d has a wrong checksum", block)
 	}
+
 	r.content = frame[:size]
 	r.block = block
 	return nil
@@ -231,10 +244,10 @@ func (r *Reader) load(block int64) error {
 // corrupt marks the file as corrupt. The result does not wrap cause, which may be io.EOF.
 func (r *Reader) corrupt(cause error) error {
 	r.store.mu.Lock()
-	known := r.entry.corrupt
+	reported := r.entry.corrupt
 	r.entry.corrupt = true
 	r.store.mu.Unlock()
-	if !known {
+	if !reported {
 		r.store.conf.Corrupt(r.hash, cause)
 	}
 	return fmt.Errorf("%w: %v", ErrCorrupt, cause)

@@ -89,6 +89,7 @@ func Open(conf Config) (*Store, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
+
 	for _, name := range names {
 		hash, _ := hex.DecodeString(name.Name())
 		if s.isCache() || strings.HasSuffix(name.Name(), tempSuffix) {
@@ -97,6 +98,7 @@ func Open(conf Config) (*Store, error) {
 			s.index(Hash(hash), contentSize(info.Size()))
 		}
 	}
+
 	// A killed process may have renamed a file without syncing the directory.
 	if err = errors.Join(err, s.syncDir(conf.Path)); err != nil {
 		return nil, fmt.Errorf("open %s: %w", conf.Path, err)
@@ -251,6 +253,7 @@ func (s *Store) evict(size int64) {
 	if !s.isCache() || s.bytes+size <= limit {
 		return
 	}
+
 	byAge := slices.SortedFunc(maps.Keys(s.files), func(a, b Hash) int {
 		return cmp.Compare(s.files[a].lastUse, s.files[b].lastUse)
 	})

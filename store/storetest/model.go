@@ -32,6 +32,7 @@ func RunModel(t *testing.T, newDisk func(testing.TB) Disk) {
 		s := d.Open(t)
 		w := &model{kv: map[string]string{}}
 		term := uint64(1)
+
 		rt.Repeat(map[string]func(*rapid.T){
 			"append": func(rt *rapid.T) {
 				first := uint64(1)
@@ -92,6 +93,7 @@ func compareModel(t *rapid.T, s Store, w *model) {
 	} else if first != w.first || last != w.last() {
 		t.Fatalf("the log is %d..%d, want %d..%d", first, last, w.first, w.last())
 	}
+
 	for _, want := range w.logs {
 		var got raft.Log
 		err := s.GetLog(want.Index, &got)
@@ -99,6 +101,7 @@ func compareModel(t *rapid.T, s Store, w *model) {
 			t.Fatalf("entry %d: %+v, %v, want %+v", want.Index, got, err, want)
 		}
 	}
+
 	for k, want := range w.kv {
 		if got, err := s.Get([]byte(k)); err != nil || string(got) != want {
 			t.Fatalf("key %s: %q, %v, want %q", k, got, err, want)

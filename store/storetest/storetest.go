@@ -53,6 +53,7 @@ func RunLogStore(t *testing.T, newDisk func(testing.TB) Disk, o Options) {
 		{"Stable", testStable},
 		{"Concurrency", testConcurrency},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(t, newDisk(t), o) })
 	}
@@ -91,9 +92,11 @@ func wantRange(t testing.TB, s Store, first, last, term uint64) {
 	if gotFirst != first || gotLast != last {
 		t.Fatalf("the log is %d..%d, want %d..%d", gotFirst, gotLast, first, last)
 	}
+
 	for i := first; i <= last && i > 0; i++ {
 		wantEntry(t, s, entry(i, term))
 	}
+
 	for _, i := range []uint64{0, first - 1, last + 1, last + 1000} {
 		if first <= i && i <= last && i != 0 {
 			continue
@@ -148,6 +151,7 @@ func testFields(t *testing.T, d Disk, o Options) {
 		{Index: 5, Term: 2, Data: []byte("x"), AppendedAt: time.Now().In(time.FixedZone("there", 3600))},
 	}
 	must(t, s.StoreLogs(logs))
+
 	reopened(t, d, s, o, func(s Store) {
 		for _, l := range logs {
 			wantEntry(t, s, l)
@@ -252,6 +256,7 @@ func testOwnsItsMemory(t *testing.T, d Disk, o Options) {
 	if o.Volatile {
 		t.Skip("this store shares memory with its caller")
 	}
+
 	s := d.Open(t)
 	l := entry(1, 1)
 	must(t, s.StoreLog(l))
@@ -259,6 +264,7 @@ func testOwnsItsMemory(t *testing.T, d Disk, o Options) {
 	value := []byte("value")
 	must(t, s.Set([]byte("key"), value))
 	copy(value, "wrong")
+
 	reopened(t, d, s, o, func(s Store) {
 		wantEntry(t, s, entry(1, 1))
 		got, err := s.Get([]byte("key"))
@@ -277,12 +283,14 @@ func testStable(t *testing.T, d Disk, o Options) {
 	if n, err := s.GetUint64([]byte("missing")); !o.ZeroForMissing && (err == nil || err.Error() != "not found") {
 		t.Fatalf("a missing number: %d, %v, want exactly \"not found\"", n, err)
 	}
+
 	must(t, s.Set([]byte("LastVoteCand"), []byte("a")))
 	must(t, s.Set([]byte("LastVoteCand"), []byte("node7.3")))
 	must(t, s.SetUint64([]byte("CurrentTerm"), 1<<60))
 	must(t, s.StoreLogs(entries(1, 10, 1)))
 	must(t, s.SetUint64([]byte("LastVoteTerm"), 9))
 	must(t, s.DeleteRange(1, 10))
+
 	reopened(t, d, s, o, func(s Store) {
 		got, err := s.Get([]byte("LastVoteCand"))
 		must(t, err)
@@ -302,6 +310,7 @@ func testConcurrency(t *testing.T, d Disk, o Options) {
 	const last, batch, keep = 600, 3, 50
 	s := d.Open(t)
 	var wg sync.WaitGroup
+
 	wg.Go(func() {
 		for i := uint64(1); i <= last; i += batch {
 			if err := s.StoreLogs(entries(i, i+batch-1, 1)); err != nil {
@@ -310,6 +319,7 @@ func testConcurrency(t *testing.T, d Disk, o Options) {
 			}
 		}
 	})
+
 	wg.Go(func() {
 		for i := range uint64(50) {
 			if err := s.SetUint64([]byte("CurrentTerm"), i); err != nil {
@@ -317,6 +327,7 @@ func testConcurrency(t *testing.T, d Disk, o Options) {
 			}
 		}
 	})
+
 	reachedEnd := func() bool {
 		l, err := s.LastIndex()
 		if err != nil {
@@ -334,6 +345,8 @@ func testConcurrency(t *testing.T, d Disk, o Options) {
 			}
 		}
 	})
+
+	// A reader may lose the race with compaction, but must never get wrong data.
 	for range 3 {
 		wg.Go(func() {
 			for !reachedEnd() {
@@ -351,6 +364,7 @@ func testConcurrency(t *testing.T, d Disk, o Options) {
 			}
 		})
 	}
+
 	wg.Wait()
 	reopened(t, d, s, o, func(s Store) {
 		first, err := s.FirstIndex()

@@ -46,12 +46,13 @@ func (c Config) Validate() error {
 func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 	rest, ok := strings.CutPrefix(c.URL, "s3://")
 	bucket, prefix, _ = strings.Cut(strings.TrimRight(rest, "/"), "/")
-	if !ok || len(c.URL) > maxURL || s3utils.CheckValidBucketNameStrict(bucket) != nil ||
-		prefix != "" && (!fs.ValidPath(prefix) || strings.ContainsAny(prefix, "?#")) {
+	validPrefix := prefix == "" || fs.ValidPath(prefix) && !strings.ContainsAny(prefix, "?#")
+	if !ok || len(c.URL) > maxURL || s3utils.CheckValidBucketNameStrict(bucket) != nil || !validPrefix {
 		return "", "", nil, errors.New(
 			"the store must be s3://BUCKET or s3://BUCKET/PREFIX, without credentials or parameters",
 		)
 	}
+
 	endpoint, err = url.Parse(cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"),
 		"https://s3.amazonaws.com"))
 	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || endpoint.Host == "" ||
@@ -76,6 +77,7 @@ func New(c Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	client, err := minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials.NewChainCredentials([]credentials.Provider{
 			&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{},
@@ -87,6 +89,7 @@ func New(c Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Store{client: client, bucket: bucket}
 	if prefix != "" {
 		s.prefix = prefix + "/"
@@ -126,10 +129,12 @@ func (s *Store) probe(ctx context.Context) error {
 	if exists, err := s.client.BucketExists(ctx, s.bucket); err == nil && !exists {
 		return errors.New("there is no such bucket")
 	}
+
 	key := probePrefix + rand.Text()
 	if err := s.Put(ctx, key, strings.NewReader(key), int64(len(key))); err != nil {
 		return fmt.Errorf("write an object: %w", err)
 	}
+
 	var content bytes.Buffer
 	err := s.Get(ctx, key, &content)
 	listed := false
@@ -142,6 +147,8 @@ func (s *Store) probe(ctx context.Context) error {
 	if err == nil && (!listed || content.String() != key) {
 		err = errors.New("an object that was just written is missing or differs")
 	}
+
+	// The object is deleted even if a check has failed.
 	if err = errors.Join(err, s.Delete(ctx, key)); err != nil {
 		return fmt.Errorf("read, list and delete an object: %w", err)
 	}

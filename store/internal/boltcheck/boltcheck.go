@@ -91,9 +91,10 @@ func check(r io.ReaderAt, size int64) error {
 	if err != nil {
 		return err
 	}
+
 	c.seen = make([]uint64, (m.highWater+63)/64)
 	c.highWater = m.highWater
-	c.use(0)
+	c.use(0) // the meta pages
 	c.use(1)
 	if err := c.bucket(m.root, 0); err != nil {
 		return err
@@ -124,27 +125,32 @@ func (c *checker) metas() (meta, error) {
 		return meta{}, err
 	}
 	c.pageSize = int64(binary.LittleEndian.Uint32(first[pageHeader+8:]))
-	if c.pageSize < minPageSize || c.pageSize > maxPageSize || c.pageSize&(c.pageSize-1) != 0 {
+	powerOfTwo := c.pageSize&(c.pageSize-1) == 0
+	if c.pageSize < minPageSize || c.pageSize > maxPageSize || !powerOfTwo {
 		return meta{}, found("meta page 0 has invalid page size %d", c.pageSize)
 	}
-	a, err := c.meta(0)
+
+	// bbolt writes the two meta pages in turn, so they must hold consecutive transactions.
+	newer, err := c.meta(0)
 	if err != nil {
 		return meta{}, err
 	}
-	b, err := c.meta(1)
+	older, err := c.meta(1)
 	if err != nil {
 		return meta{}, err
 	}
-	if b.txid > a.txid {
-		a, b = b, a
+	if older.txid > newer.txid {
+		newer, older = older, newer
 	}
-	if a.txid != b.txid+1 {
-		return meta{}, found("the meta pages have non-consecutive transactions %d and %d", a.txid, b.txid)
+	if newer.txid != older.txid+1 {
+		return meta{}, found("the meta pages have non-consecutive transactions %d and %d", newer.txid, older.txid)
 	}
-	if a.highWater < 4 || a.highWater > uint64(c.size/c.pageSize) {
-		return meta{}, found("the file has %d bytes and should have %d pages of %d", c.size, a.highWater, c.pageSize)
+
+	if newer.highWater < 4 || newer.highWater > uint64(c.size/c.pageSize) {
+		return meta{}, found("the file has %d bytes and should have %d pages of %d",
+			c.size, newer.highWater, c.pageSize)
 	}
-	return a, nil
+	return newer, nil
 }
 
 func (c *checker) meta(id uint64) (meta, error) {
@@ -203,9 +209,10 @@ func (c *checker) leaf(p page, from, to []byte, depth int) error {
 			return err
 		}
 		last = key
+
 		switch p.u32(at) {
-		case 0:
-		case 1:
+		case 0: // a plain value
+		case 1: // a bucket
 			if err := c.nested(p, value, depth+1); err != nil {
 				return err
 			}
@@ -235,6 +242,7 @@ func (c *checker) branch(p page, from, to []byte, depth int) error {
 	if p.count() == 0 {
 		return found("branch page %d is empty", p.id())
 	}
+
 	type child struct {
 		key  []byte
 		page uint64
@@ -253,6 +261,8 @@ func (c *checker) branch(p page, from, to []byte, depth int) error {
 		last = key
 		children[i] = child{key, p.u64(at + 8)}
 	}
+
+	// A child's keys lie between its own key and that of the next child.
 	for i, ch := range children {
 		below := to
 		if i+1 < len(children) {
@@ -288,15 +298,17 @@ func (c *checker) freelist(id uint64) error {
 	if p.flags() != freelistFlag {
 		return found("page %d has type %#x, want the free list", id, p.flags())
 	}
+
 	start := pageHeader
 	n := uint64(p.count())
-	if n == 0xffff {
+	if n == 0xffff { // the count does not fit the header
 		start = pageHeader + 8
 		n = p.u64(pageHeader)
 	}
 	if n > uint64(len(p.b)-start)/8 {
 		return found("the free list has %d pages in %d bytes", n, len(p.b))
 	}
+
 	for i := range int(n) {
 		if free := p.u64(start + 8*i); !c.use(free) {
 			return found("page %d is free and in use, or out of bounds", free)
@@ -313,6 +325,7 @@ func (c *checker) page(id uint64) (page, error) {
 	if id < 2 || id >= c.highWater {
 		return page{}, found("there is a reference to page %d of %d", id, c.highWater)
 	}
+
 	head := make([]byte, c.pageSize)
 	if err := c.readAt(head, int64(id)*c.pageSize); err != nil {
 		return page{}, err
@@ -321,19 +334,21 @@ func (c *checker) page(id uint64) (page, error) {
 	if p.id() != id {
 		return page{}, found("page %d has ID %d", id, p.id())
 	}
-	more := uint64(p.overflow())
-	if more >= c.highWater-id {
+
+	overflow := uint64(p.overflow())
+	if overflow >= c.highWater-id {
 		return page{}, found("page %d extends past the last page", id)
 	}
-	for i := range more + 1 {
+	for i := range overflow + 1 {
 		if !c.use(id + i) {
 			return page{}, found("page %d is in use twice", id+i)
 		}
 	}
-	if more == 0 {
+
+	if overflow == 0 {
 		return p, nil
 	}
-	p.b = append(head, make([]byte, int64(more)*c.pageSize)...)
+	p.b = append(head, make([]byte, int64(overflow)*c.pageSize)...)
 	return p, c.readAt(p.b[c.pageSize:], (int64(id)+1)*c.pageSize)
 }
 

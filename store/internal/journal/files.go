@@ -38,6 +38,7 @@ func (j *Journal) newFile(s Segment) (File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	flags := os.O_RDWR
 	if !j.o.NoSync {
 		flags |= writeThrough
@@ -86,6 +87,8 @@ func (j *Journal) Prepare() error {
 	}
 	j.preparing = true
 	j.mu.Unlock()
+
+	// Filling the file is slow, so it happens without the lock, and under a name that Roll does not take.
 	path := filepath.Join(j.dir, spareFile)
 	err := j.fill(path+temporary, j.o.Size)
 	if err == nil {
@@ -94,6 +97,7 @@ func (j *Journal) Prepare() error {
 	if err != nil { // a partial file would use up the remaining space
 		err = errors.Join(err, j.o.FS.Remove(path+temporary))
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.preparing = false
@@ -138,7 +142,9 @@ func (j *Journal) discard(s Segment) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	if j.spare || j.preparing || j.noRecycle || s.Size != j.o.Size {
+
+	needsSpare := !j.spare && !j.preparing && !j.noRecycle
+	if !needsSpare || s.Size != j.o.Size {
 		return j.o.FS.Remove(j.path(s.Number))
 	}
 	j.spare = true
@@ -152,10 +158,12 @@ func (j *Journal) removeLeftovers() error {
 	if err != nil {
 		return err
 	}
-	known := map[string]bool{}
+
+	listed := map[string]bool{}
 	for _, s := range j.list {
-		known[filepath.Base(j.path(s.Number))] = true
+		listed[filepath.Base(j.path(s.Number))] = true
 	}
+
 	for _, e := range entries {
 		name := e.Name()
 		if name == spareFile {
@@ -164,8 +172,10 @@ func (j *Journal) removeLeftovers() error {
 				continue
 			}
 		}
+
+		// A spare file gets here if it has the wrong size.
 		ours := name == spareFile || filepath.Ext(name) == suffix || filepath.Ext(name) == temporary
-		if !ours || known[name] {
+		if !ours || listed[name] {
 			continue
 		}
 		if err := j.o.FS.Remove(filepath.Join(j.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -216,31 +226,36 @@ func readWhole(f File, size int64, gaps *[]gap) ([]byte, error) {
 	return b[:n], nil
 }
 
+// readPages is the part of readWhole that follows an I/O error: it reads page by page, to lose as little as possible.
 func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
-	last := int64(-1)
-	for bad := 0; n < len(b); {
+	lastFailed := int64(-1)
+	for unreadable := 0; n < len(b); {
 		page := b[n:min(n+pageSize, len(b))]
-		some := 0
-		err := error(syscall.EIO)
-		if bad < maxUnreadable {
-			some, err = f.ReadAt(page, int64(n))
+		pageBytes := 0
+		err := error(syscall.EIO) // beyond maxUnreadable, a page counts as failed without an attempt
+		if unreadable < maxUnreadable {
+			pageBytes, err = f.ReadAt(page, int64(n))
 			if osfs.IsIOError(err) {
-				last = int64(n)
+				lastFailed = int64(n)
 			}
 		}
+
+		// Zeros would classify as unwritten, and an acknowledged batch could then be dropped as torn.
 		if osfs.IsIOError(err) {
 			copy(page, bytes.Repeat([]byte{0xff}, len(page)))
-			some = len(page)
+			pageBytes = len(page)
 			err = nil
-			bad++
+			unreadable++
 		}
-		n += some
+
+		n += pageBytes
 		if err != nil {
 			return n, err
 		}
 	}
-	if last >= 0 {
-		*gaps = append(*gaps, gap{f, last})
+
+	if lastFailed >= 0 {
+		*gaps = append(*gaps, gap{f, lastFailed})
 	}
 	return n, nil
 }

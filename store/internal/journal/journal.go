@@ -45,17 +45,18 @@ type Journal struct {
 	dir string
 	o   Options
 
-	end     int    // position of the next sector in the newest segment
-	batch   uint32 // number of the newest batch in it
-	buf     []byte
-	newest  File
-	current Segment
+	// Owned by the caller of Append and Roll:
+	end     int     // position of the next sector in the newest segment
+	batch   uint32  // number of the newest batch in it
+	buf     []byte  // reused for the sectors of a batch
+	newest  File    // the file of current
+	current Segment // the newest segment
 
-	mu        sync.RWMutex
-	list      []Segment // oldest first
+	mu        sync.RWMutex // guards the fields below
+	list      []Segment    // oldest first
 	files     map[uint32]File
 	spare     bool // a spare file exists
-	preparing bool
+	preparing bool // Prepare is writing one
 	noRecycle bool // see SuspendRecycling
 }
 
@@ -71,10 +72,14 @@ func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, 
 		o.Size = DefaultSize
 	}
 	o.Size = min((o.Size+SectorSize-1)/SectorSize*SectorSize, MaxSegment)
+
 	j := &Journal{dir: dir, o: o, list: slices.Clone(list), files: map[uint32]File{}}
 	err := j.load(visit)
+
+	// A killed process may have saved a new list without syncing the directory. If the files that it omits were
+	// removed now, a power loss could bring back the old list without them.
 	if err == nil {
-		err = j.syncDir() // the list may be newer than the durable directory entries
+		err = j.syncDir()
 	}
 	if err == nil {
 		err = j.removeLeftovers()
@@ -85,39 +90,47 @@ func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, 
 	return j, nil
 }
 
+// load opens the listed segments and visits their batches.
 func (j *Journal) load(visit func(*Batch)) error {
 	var gaps []gap
 	for i, s := range j.list {
 		f, err := j.o.FS.OpenFile(j.path(s.Number), os.O_RDWR, 0)
 		if errors.Is(err, fs.ErrNotExist) {
-			visit(&Batch{Segment: s.Number})
+			visit(lostBatch(s.Number))
 			continue
 		}
 		if err != nil {
 			return err
 		}
 		j.files[s.Number] = f
-		if i == len(j.list)-1 && !j.o.NoSync {
-			// A killed process may have left unsynced data in the page cache. It must be durable
-			// before the caller relies on it.
+
+		// A killed process may have left unsynced data in the page cache. It must be durable before the caller
+		// relies on it. Only the newest segment was being written.
+		mustSync := i == len(j.list)-1 && !j.o.NoSync
+		if mustSync {
 			if err := f.Sync(); err != nil {
 				return err
 			}
 		}
-		b, err := readWhole(f, s.Size, &gaps)
+
+		content, err := readWhole(f, s.Size, &gaps)
 		if err != nil {
 			return err
 		}
 		var last Batch
-		scan(s.Number, b[:len(b)/SectorSize*SectorSize], func(found *Batch) {
+		wholeSectors := content[:len(content)/SectorSize*SectorSize]
+		scan(s.Number, wholeSectors, func(found *Batch) {
 			last = *found
 			visit(found)
 		})
-		if int64(len(b)) < s.Size {
-			visit(&Batch{Segment: s.Number})
+
+		// A segment has its full size before it is listed, so a shorter file has been truncated.
+		if int64(len(content)) < s.Size {
+			visit(lostBatch(s.Number))
 		}
-		if i == len(j.list)-1 && !j.o.NoSync {
-			if err := rewriteLast(f, b, &last); err != nil {
+
+		if mustSync {
+			if err := rewriteLast(f, content, &last); err != nil {
 				return err
 			}
 		}
@@ -146,6 +159,9 @@ func (j *Journal) Append(data []byte) (addr uint32, err error) {
 	if len(data) > MaxBatch {
 		return 0, fmt.Errorf("a batch of %d bytes is larger than %d", len(data), MaxBatch)
 	}
+
+	// The file already has its full size, so the write changes no metadata. On Linux it is also the sync, because
+	// the file was opened with O_DSYNC, and syncData does nothing.
 	j.buf = appendBatch(j.buf[:0], j.current.Number, j.batch+1, j.end, data)
 	if _, err := j.newest.WriteAt(j.buf, int64(j.end)*SectorSize); err != nil {
 		return 0, err
@@ -155,6 +171,7 @@ func (j *Journal) Append(data []byte) (addr uint32, err error) {
 			return 0, err
 		}
 	}
+
 	addr = address(j.end)
 	j.end += len(j.buf) / SectorSize
 	j.batch++
@@ -188,6 +205,7 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	if err != nil {
 		return fmt.Errorf("create segment %d: %w", next.Number, err)
 	}
+
 	j.mu.Lock()
 	j.files[next.Number] = f
 	j.mu.Unlock()
@@ -195,6 +213,9 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	j.current = next
 	j.end = 0
 	j.batch = 0
+
+	// Saving the list is the commit point. After a crash before it, the new file is unlisted and Open removes it.
+	// After it, the first batch is durable, so the dropped segments are no longer needed.
 	if _, err := j.Append(first); err != nil {
 		return err
 	}
@@ -214,9 +235,11 @@ func (j *Journal) setList(list []Segment, drop []uint32) error {
 		}
 		return false
 	})
+
 	if err := j.o.Save(list); err != nil {
 		return fmt.Errorf("save the segment list: %w", err)
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.list = list
@@ -248,6 +271,7 @@ func (j *Journal) file(segment uint32) File {
 	return j.files[segment]
 }
 
+// read returns the n bytes at addr. An address counts only the content of sectors, without their headers.
 func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	first := int(addr) / Content
 	last := (int(addr) + n - 1) / Content
@@ -258,7 +282,9 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	}
-	out := b[:0] // compacts in place
+
+	// Verify each sector and strip its header. The output never overtakes the input, so they can share b.
+	out := b[:0]
 	for at := first; at <= last; at++ {
 		s := b[(at-first)*SectorSize:][:SectorSize]
 		if classify(s, segment, at).kind != written {
@@ -266,6 +292,7 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 		}
 		out = append(out, s[sectorHeader:]...)
 	}
+
 	from := int(addr) - first*Content
 	return out[from : from+n : from+n], nil
 }

@@ -16,6 +16,9 @@ type Batch struct {
 	Holes []Hole
 }
 
+// lostBatch returns the Batch that stands for one or more lost batches of a segment.
+func lostBatch(segment uint32) *Batch { return &Batch{Segment: segment} }
+
 // Hole is the byte range [From, To).
 type Hole struct{ From, To int }
 
@@ -39,7 +42,7 @@ type scanner struct {
 	sectors []sector
 	last    uint32 // highest batch number in any written sector
 	data    []byte // content of the current batch
-	holes   []Hole
+	holes   []Hole // of the current batch
 }
 
 // scan visits a segment's batches in order: intact ones, ones with holes, and a Batch without Data
@@ -48,6 +51,7 @@ type scanner struct {
 // past the end of the log are ignored.
 func scan(segment uint32, b []byte, visit func(*Batch)) {
 	s := &scanner{segment: segment, bytes: b, sectors: make([]sector, len(b)/SectorSize), data: []byte{}}
+	// An incomplete batch is harmless only if no later one was written, so all sectors are classified first.
 	for at := range s.sectors {
 		s.sectors[at] = classify(b[at*SectorSize:], segment, at)
 		if s.sectors[at].kind == written {
@@ -55,31 +59,41 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 		}
 	}
 	if len(s.sectors) == 0 {
-		visit(&Batch{Segment: segment})
+		visit(lostBatch(segment))
 	}
-	at := 0
-	next := uint32(1)
+
+	at := 0           // the sector at which the next batch should begin
+	next := uint32(1) // the number that it should have
 	for at < len(s.sectors) {
 		head := s.sectors[at]
-		if head.kind == written && head.part == 0 && head.batch >= next {
+		if head.beginsBatch(next) {
+			// Batch numbers are consecutive, so a jump means that batches are missing.
 			if head.batch > next {
-				visit(&Batch{Segment: segment})
+				visit(lostBatch(segment))
 			}
+
 			n, torn := s.collect(at)
 			switch {
 			case torn && head.batch == s.last && at > 0:
+				// A crash interrupted the last write, which was therefore never acknowledged.
 				return
 			case n > 0:
+				// The batch is intact, or it was acknowledged and has lost sectors since, which are its holes.
 				visit(&Batch{Segment: segment, Addr: address(at), First: at == 0, Data: s.data, Holes: s.holes})
 				at += n
 				next = head.batch + 1
 				continue
 			}
 		}
+
+		// No readable batch begins here. An unwritten sector is the end of the log, unless a later batch exists.
+		// Other sectors of the expected batch may exist, because a crash can preserve any subset of a write.
 		if head.kind == unwritten && s.last <= next && at > 0 {
-			return // the end, or a torn batch whose first sector is unwritten
+			return
 		}
-		visit(&Batch{Segment: segment})
+
+		// Anything else is corruption. The batches that follow it may be intact, so the scan continues with them.
+		visit(lostBatch(segment))
 		at, next = s.resume(at+1, next)
 	}
 }
@@ -96,6 +110,7 @@ func (s *scanner) collect(at int) (n int, torn bool) {
 		return 0, false
 	}
 	n = sectors(length)
+
 	s.data = s.data[:0]
 	s.holes = nil
 	for part := range n {
@@ -105,12 +120,15 @@ func (s *scanner) collect(at int) (n int, torn bool) {
 			from += lengthSize
 		}
 		to = min(to, from+length-len(s.data))
-		is := s.sectors[at+part]
-		if is.kind == written && is.batch == batch && int(is.part) == part {
+
+		header := s.sectors[at+part]
+		if header.kind == written && header.batch == batch && int(header.part) == part {
 			s.data = append(s.data, s.bytes[from:to]...)
 			continue
 		}
-		torn = torn || is.kind == unwritten
+
+		// The sector is lost. Zeros take its place, so that the rest of the data keeps its offsets.
+		torn = torn || header.kind == unwritten
 		start := len(s.data)
 		s.data = append(s.data, zeros[:to-from]...)
 		s.holes = append(s.holes, Hole{start, len(s.data)})
@@ -118,11 +136,11 @@ func (s *scanner) collect(at int) (n int, torn bool) {
 	return n, torn
 }
 
-// resume returns the next batch after an unreadable range, or the end of the segment.
+// resume returns the sector and the number of the next batch after an unreadable range, or the end of the segment.
 func (s *scanner) resume(at int, next uint32) (int, uint32) {
 	for ; at < len(s.sectors); at++ {
-		if is := s.sectors[at]; is.kind == written && is.part == 0 && is.batch >= next {
-			return at, is.batch
+		if head := s.sectors[at]; head.beginsBatch(next) {
+			return at, head.batch
 		}
 	}
 	return at, next

@@ -36,13 +36,15 @@ func sectors(n int) int { return (lengthSize + n + Content - 1) / Content }
 func appendBatch(dst []byte, segment, batch uint32, at int, data []byte) []byte {
 	var length [lengthSize]byte
 	binary.BigEndian.PutUint32(length[:], uint32(len(data)))
+
 	for part := range sectors(len(data)) {
 		start := len(dst)
-		dst = append(dst, 0, 0, 0, 0)
+		dst = append(dst, 0, 0, 0, 0) // the checksum, which is set last
 		dst = binary.BigEndian.AppendUint32(dst, segment)
 		dst = binary.BigEndian.AppendUint32(dst, batch)
 		dst = binary.BigEndian.AppendUint16(dst, uint16(part))
 		dst = append(dst, 0, 0)
+
 		room := Content
 		if part == 0 {
 			dst = append(dst, length[:]...)
@@ -51,6 +53,7 @@ func appendBatch(dst []byte, segment, batch uint32, at int, data []byte) []byte 
 		n := min(room, len(data))
 		dst = append(dst, data[:n]...)
 		data = data[n:]
+
 		dst = append(dst, zeros[:SectorSize-(len(dst)-start)]...)
 		binary.BigEndian.PutUint32(dst[start:], sectorSum(dst[start:], at+part))
 	}
@@ -81,6 +84,11 @@ type sector struct {
 	batch uint32
 }
 
+// beginsBatch reports whether s is the first sector of a batch whose number is at least lowest.
+func (s sector) beginsBatch(lowest uint32) bool {
+	return s.kind == written && s.part == 0 && s.batch >= lowest
+}
+
 // classify decodes and classifies the sector at position at of a segment.
 func classify(b []byte, segment uint32, at int) sector {
 	if binary.BigEndian.Uint32(b) != sectorSum(b, at) {
@@ -89,11 +97,12 @@ func classify(b []byte, segment uint32, at int) sector {
 		}
 		return sector{kind: corrupt}
 	}
-	switch of := binary.BigEndian.Uint32(b[4:]); {
-	case of < segment:
-		return sector{kind: unwritten}
-	case of > segment:
-		return sector{kind: corrupt}
+
+	switch writtenFor := binary.BigEndian.Uint32(b[4:]); {
+	case writtenFor < segment:
+		return sector{kind: unwritten} // the file was recycled, and this sector is not yet overwritten
+	case writtenFor > segment:
+		return sector{kind: corrupt} // no later segment has ever used this file
 	}
 	return sector{kind: written, batch: binary.BigEndian.Uint32(b[8:]), part: binary.BigEndian.Uint16(b[12:])}
 }

@@ -107,6 +107,9 @@ func MakePrivate(dir string) error {
 	if err != nil {
 		return err
 	}
+
+	// In the Security Descriptor Definition Language: a protected list (D:P) that allows (A) full access (FA),
+	// inherited by files and directories (OICI), to the user, the system (SY) and administrators (BA).
 	descriptor, err := windows.SecurityDescriptorFromString("D:P(A;OICI;FA;;;" + user.User.Sid.String() +
 		")(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)")
 	if err != nil {
@@ -116,6 +119,7 @@ func MakePrivate(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	const what = windows.DACL_SECURITY_INFORMATION | windows.PROTECTED_DACL_SECURITY_INFORMATION
 	if err := windows.SetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, what, nil, nil, list, nil); err != nil &&
 		!isAny(err, unsupported) {

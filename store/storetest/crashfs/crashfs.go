@@ -112,26 +112,29 @@ func (f *FS) Cut() {
 func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	names := 0
-	for _, n := range f.records {
-		if n.after {
+
+	dirOps := 0
+	for _, record := range f.records {
+		if record.after {
 			continue
 		}
 		unsynced++
-		if n.file == nil {
-			names++
+		if record.file == nil {
+			dirOps++
 		}
 	}
-	lost := names // number of the newest directory operations to undo
-	if tear && names > 0 {
-		lost = rng.IntN(names + 1)
+	lost := dirOps // number of the newest directory operations to undo
+	if tear && dirOps > 0 {
+		lost = rng.IntN(dirOps + 1)
 	}
+
+	// Undo from the newest change to the oldest. keep decides for each sector of a write whether it survives.
 	for i := len(f.records) - 1; i >= 0; i-- {
-		n := f.records[i]
+		record := f.records[i]
 		keep := func() bool { return false }
 		switch {
-		case n.after:
-		case n.file == nil:
+		case record.after: // the power was already off, so nothing of it survives
+		case record.file == nil:
 			if lost == 0 {
 				continue
 			}
@@ -139,8 +142,9 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 		case tear:
 			keep = func() bool { return rng.IntN(2) == 0 }
 		}
-		err = errors.Join(err, n.undo(keep))
+		err = errors.Join(err, record.undo(keep))
 	}
+
 	if f.cut {
 		f.cut = false
 		f.off = make(chan struct{})
@@ -187,7 +191,12 @@ func (f *FS) forget(durable func(*undoRecord) bool) {
 func (f *FS) record(file, dir *node, undo func(keep func() bool) error) {
 	f.seq++
 	f.records = append(f.records, &undoRecord{
-		seq: f.seq, at: time.Now(), after: f.cut, file: file, dir: dir, undo: undo,
+		seq:   f.seq,
+		at:    time.Now(),
+		after: f.cut,
+		file:  file,
+		dir:   dir,
+		undo:  undo,
 	})
 }
 
@@ -209,6 +218,7 @@ func (f *FS) move(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
+
 	moved := map[string]*node{}
 	for path, n := range f.nodes {
 		if rest, under := strings.CutPrefix(path, from+"/"); under {
@@ -249,6 +259,8 @@ func (f *FS) Rename(from, to string) error {
 	if _, err := os.Lstat(from); err != nil {
 		return err
 	}
+
+	// A replaced file goes to the trash, because undoing the rename must bring it back.
 	restore := func() error { return nil }
 	if _, err := os.Lstat(to); err == nil {
 		if restore, err = f.discard(to); err != nil {
@@ -258,6 +270,7 @@ func (f *FS) Rename(from, to string) error {
 	if err := f.move(from, to); err != nil {
 		return errors.Join(err, restore())
 	}
+
 	source := f.parent(from)
 	target := f.parent(to)
 	f.record(nil, target, func(func() bool) error {
@@ -329,6 +342,8 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, er
 	defer f.mu.Unlock()
 	name = filepath.Clean(name)
 	_, statErr := os.Lstat(name)
+
+	// Synchronous writes and truncation are simulated, so that they get their undo records.
 	through := throughOf(flag)
 	truncate := flag&os.O_TRUNC != 0
 	flag = flag&^(os.O_TRUNC|os.O_WRONLY|through) | os.O_RDWR // undo records need to read the old content
@@ -340,9 +355,13 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, er
 		delete(f.nodes, name) // an earlier file of this name is unrelated
 		f.made(name)
 	}
+
 	file := &file{
-		fs: f, f: o, node: f.node(name), through: through != 0,
-		log: strings.HasPrefix(filepath.Base(filepath.Dir(name)), "logs"),
+		fs:      f,
+		f:       o,
+		node:    f.node(name),
+		through: through != 0,
+		log:     strings.HasPrefix(filepath.Base(filepath.Dir(name)), "logs"),
 	}
 	if truncate {
 		err = file.truncate(0)

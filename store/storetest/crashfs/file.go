@@ -12,7 +12,7 @@ type file struct {
 	fs      *FS
 	f       *os.File
 	node    *node
-	through bool
+	through bool  // opened with O_DSYNC
 	log     bool  // part of the partition log; see Slow
 	at      int64 // offset for Write
 }
@@ -100,6 +100,7 @@ func revert(path string, at int64, n int, old []byte, size int64, keep func() bo
 	if err != nil {
 		return err
 	}
+
 	end := size // resulting file size
 	for from := at; from < at+int64(n) && err == nil; {
 		to := min((from/sector+1)*sector, at+int64(n))
@@ -114,6 +115,8 @@ func revert(path string, at int64, n int, old []byte, size int64, keep func() bo
 		}
 		from = to
 	}
+
+	// If the write extended the file, the file ends with the last sector that survived.
 	if err == nil {
 		var info os.FileInfo
 		if info, err = f.Stat(); err == nil && info.Size() > end {
@@ -135,6 +138,7 @@ func (o *file) truncate(size int64) error {
 	if err != nil || info.Size() == size {
 		return err
 	}
+
 	var old []byte
 	node := o.node
 	if size < info.Size() {
@@ -143,6 +147,7 @@ func (o *file) truncate(size int64) error {
 			return err
 		}
 	}
+
 	was := info.Size()
 	o.fs.record(node, nil, func(func() bool) error {
 		f, err := os.OpenFile(node.path, os.O_RDWR, 0)
@@ -155,6 +160,7 @@ func (o *file) truncate(size int64) error {
 		}
 		return errors.Join(err, f.Close())
 	})
+
 	return o.f.Truncate(size)
 }
 

@@ -192,11 +192,14 @@ func (f *file) crash(tear bool, rng *rand.Rand) (dropped, kept int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer f.backing.Close()
+
 	for p := range f.dirty {
 		if !tear || rng.IntN(2) == 0 {
 			dropped++
 			continue
 		}
+
+		// The page reached the disk: usually all of it, otherwise a random subset of its sectors.
 		whole := rng.IntN(3) > 0
 		for at := p * pageSize; at < (p+1)*pageSize; at += sectorSize {
 			if !whole && rng.IntN(2) == 0 {
@@ -217,11 +220,13 @@ func (l *FS) state(path string, open bool) (*file, syscall.Errno) {
 	if err := syscall.Stat(path, &st); err != nil {
 		return nil, fs.ToErrno(err)
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if f := l.files[st.Ino]; f != nil || !open {
 		return f, 0
 	}
+
 	backing, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, fs.ToErrno(err)
