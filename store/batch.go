@@ -29,11 +29,11 @@ type change struct {
 	state *state // the new record; nil drops the group
 	// keep is the highest index of the existing entries that are retained.
 	keep    uint64
-	entries []stored
+	entries []batchEntry
 }
 
-// stored is an entry in a batch, either new or relocated from an old segment.
-type stored struct {
+// batchEntry is an entry in a batch, either new or relocated from an old segment.
+type batchEntry struct {
 	index uint64
 	sum   uint32
 	moved bool   // relocated by compaction
@@ -78,8 +78,8 @@ type part struct {
 	from, to int // offsets in the batch
 }
 
-// parts returns the locations of a batch's parts, or false if the header is lost or malformed.
-func parts(b *journal.Batch) ([]part, bool) {
+// decodeParts returns the locations of a batch's parts, or false if the header is lost or malformed.
+func decodeParts(b *journal.Batch) ([]part, bool) {
 	if !b.Intact(0, batchFixed) {
 		return nil, false
 	}
@@ -101,9 +101,9 @@ func parts(b *journal.Batch) ([]part, bool) {
 	return found, at == len(b.Data)
 }
 
-// openPart decodes a part into its record (nil if the group was dropped) and its entries, whose
+// decodePart decodes a part into its record (nil if the group was dropped) and its entries, whose
 // values alias b. On error it also returns what it had decoded so far.
-func openPart(b []byte) (*state, []stored, error) {
+func decodePart(b []byte) (*state, []batchEntry, error) {
 	r := reader{b: b}
 	var s *state
 	if record := r.take(int(r.uint16())); len(record) > 0 {
@@ -113,9 +113,9 @@ func openPart(b []byte) (*state, []stored, error) {
 		}
 	}
 
-	var entries []stored
+	var entries []batchEntry
 	for len(r.b) > 0 {
-		e := stored{index: r.uint64()}
+		e := batchEntry{index: r.uint64()}
 		size := int(r.uint32())
 		e.at = len(b) - len(r.b)
 		e.value = r.take(size)

@@ -15,10 +15,10 @@ import (
 func TestParts(t *testing.T) {
 	s := &state{replica: "node.1", first: 1, last: 1}
 	whole := appendBatch(nil, []*change{
-		{group: &GroupLog{group: 7}, state: s, entries: []stored{{index: 1, value: []byte("entry")}}},
+		{group: &GroupLog{group: 7}, state: s, entries: []batchEntry{{index: 1, value: []byte("entry")}}},
 		{group: &GroupLog{group: 8}},
 	})
-	if found, ok := parts(&journal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 ||
+	if found, ok := decodeParts(&journal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 ||
 		found[1].group != 8 {
 		t.Fatalf("parts %+v, %v", found, ok)
 	}
@@ -35,11 +35,11 @@ func TestParts(t *testing.T) {
 		"a long part":     {Data: long},
 		"a hole in front": {Data: whole, Holes: []journal.Hole{{From: 6, To: 7}}},
 	} {
-		if found, ok := parts(b); ok {
+		if found, ok := decodeParts(b); ok {
 			t.Errorf("%s: parts %+v", name, found)
 		}
 	}
-	found, ok := parts(&journal.Batch{Data: whole, Holes: []journal.Hole{{From: 30, To: 31}}})
+	found, ok := decodeParts(&journal.Batch{Data: whole, Holes: []journal.Hole{{From: 30, To: 31}}})
 	if !ok || len(found) != 2 {
 		t.Errorf("a hole in a part hides the other: %+v", found)
 	}
@@ -91,7 +91,7 @@ func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *model) {
 		var values [][]byte
 		first := w.last() + 1
 		for range rapid.IntRange(1, 5).Draw(rt, "n") {
-			v, err := newEntry(logEntry(w.last()+1, w.term))
+			v, err := encodeEntry(logEntry(w.last()+1, w.term))
 			must(t, err)
 			values, w.terms = append(values, v), append(w.terms, w.term)
 		}
@@ -106,11 +106,11 @@ func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *model) {
 		w.terms = w.terms[:len(w.terms)-n]
 	case "move": // entries read from a segment before the commit began
 		segment := rapid.SampledFrom(w.log.logs.journal.Segments()).Draw(rt, "segment").Number
-		found, _ := w.log.index.in(segment, 1, 1<<20)
-		var entries []stored
+		found, _ := w.log.index.inSegment(segment, 1, 1<<20)
+		var entries []batchEntry
 		for _, i := range found {
 			v := w.log.copyOf(i, segment)
-			entries = append(entries, stored{index: i, sum: entrySumOf(v), moved: true, value: v})
+			entries = append(entries, batchEntry{index: i, sum: entrySumOf(v), moved: true, value: v})
 		}
 		txn.move(w.log, segment, entries)
 	}
@@ -129,12 +129,12 @@ func TestStaleMove(t *testing.T) {
 	must(t, g.StoreLogs(logEntries(1, 9, 2)))
 	must(t, gone.StoreLogs(logEntries(1, 9, 2)))
 	segment := l.journal.Newest().Number
-	var step []moving
+	var step []relocation
 	for _, g := range []*GroupLog{g, gone} {
-		m := moving{group: g}
+		m := relocation{group: g}
 		for i := uint64(1); i <= 9; i++ {
 			v := g.copyOf(i, segment)
-			m.entries = append(m.entries, stored{index: i, sum: entrySumOf(v), moved: true, value: v})
+			m.entries = append(m.entries, batchEntry{index: i, sum: entrySumOf(v), moved: true, value: v})
 		}
 		step = append(step, m)
 	}
@@ -164,8 +164,8 @@ func TestStaleMove(t *testing.T) {
 	if first, err := g.FirstIndex(); err != nil || first != 4 {
 		t.Errorf("the log begins at %d, %v", first, err)
 	}
-	if last, err := retryRead.LastIndex(); err != nil || last != 0 || l.used[segment] != 0 {
-		t.Errorf("the new log of group 2 ends at %d, %v; %d bytes are left", last, err, l.used[segment])
+	if last, err := retryRead.LastIndex(); err != nil || last != 0 || l.liveBytes[segment] != 0 {
+		t.Errorf("the new log of group 2 ends at %d, %v; %d bytes are left", last, err, l.liveBytes[segment])
 	}
 	if !l.move(segment, step) { // repeating it is a no-op
 		t.Fatal("the log is closed")

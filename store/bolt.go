@@ -25,8 +25,8 @@ func checkBolt(path string) error {
 	return unreadable("file "+path, err)
 }
 
-// guard runs fn and converts a bbolt panic, or a fault in its memory map, into an error.
-func guard(fn func() error) (err error) {
+// guardBolt runs fn and converts a bbolt panic, or a fault in its memory map, into an error.
+func guardBolt(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {

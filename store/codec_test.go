@@ -20,12 +20,12 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 
 // TestGolden pins the formats. Changing one requires a new Format and a reader for the old one.
 func TestGolden(t *testing.T) {
-	entry, err := newEntry(&raft.Log{
+	entry, err := encodeEntry(&raft.Log{
 		Index: 5, Term: 3, Type: raft.LogConfiguration, Data: []byte("data"), Extensions: []byte("ext"),
 		AppendedAt: time.Unix(1_700_000_000, 123_456_789),
 	})
 	must(t, err)
-	sealEntry(entry, 7, 5, 0xdecafbad)
+	chainEntry(entry, 7, 5, 0xdecafbad)
 	s := &state{replica: "node.1", first: 5, last: 5, tail: entrySumOf(entry), stable: map[string][]byte{
 		"CurrentTerm": {0, 0, 0, 0, 0, 0, 0, 3}, "LastVoteCand": []byte("node.2"),
 	}}
@@ -40,7 +40,7 @@ func TestGolden(t *testing.T) {
 		"entry":  entry,
 		"record": appendState(nil, s),
 		"batch": appendBatch(nil, []*change{
-			{group: &GroupLog{group: 7}, state: s, entries: []stored{{index: 5, value: entry}}},
+			{group: &GroupLog{group: 7}, state: s, entries: []batchEntry{{index: 5, value: entry}}},
 			{group: &GroupLog{group: 3}}, // dropped
 		}),
 		"segments":          encodeSegments([]journal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
@@ -67,7 +67,7 @@ func TestGolden(t *testing.T) {
 
 // FuzzEntry checks that an accepted entry re-encodes to the same bytes.
 func FuzzEntry(f *testing.F) {
-	v, err := newEntry(&raft.Log{Term: 3, Data: []byte("data"), Extensions: []byte("ext")})
+	v, err := encodeEntry(&raft.Log{Term: 3, Data: []byte("data"), Extensions: []byte("ext")})
 	must(f, err)
 	f.Add(v)
 	f.Add([]byte{})
@@ -79,7 +79,7 @@ func FuzzEntry(f *testing.F) {
 			return
 		}
 		v = bytes.Clone(v)
-		prev := sealEntry(v, 7, 5, 42)
+		prev := chainEntry(v, 7, 5, 42)
 		sum, link, err := checkEntry(v, 7, 5)
 		if err != nil {
 			return // a length out of bounds
@@ -88,8 +88,8 @@ func FuzzEntry(f *testing.F) {
 			t.Fatalf("sums %x, %x", sum, link)
 		}
 		var l raft.Log
-		openEntry(v, 5, &l)
-		retryRead, err := newEntry(&l)
+		decodeEntry(v, 5, &l)
+		retryRead, err := encodeEntry(&l)
 		if err != nil || !bytes.Equal(retryRead[8:], v[8:]) {
 			t.Fatalf("%x is encoded as %x, %v", v, retryRead, err)
 		}
@@ -125,7 +125,7 @@ func FuzzState(f *testing.F) {
 func FuzzBatch(f *testing.F) {
 	s := &state{replica: "node.1", first: 1, last: 2, stable: map[string][]byte{"k": []byte("v")}}
 	whole := appendBatch(nil, []*change{
-		{group: &GroupLog{group: 7}, state: s, entries: []stored{{index: 1, value: []byte("one")}, {index: 2}}},
+		{group: &GroupLog{group: 7}, state: s, entries: []batchEntry{{index: 1, value: []byte("one")}, {index: 2}}},
 		{group: &GroupLog{group: 8}},
 	})
 	f.Add(whole, 0, 0)
@@ -136,7 +136,7 @@ func FuzzBatch(f *testing.F) {
 		if 0 <= from && from < to && to <= len(b) {
 			batch.Holes = []journal.Hole{{From: from, To: to}}
 		}
-		found, ok := parts(batch)
+		found, ok := decodeParts(batch)
 		if !ok {
 			return
 		}
@@ -148,7 +148,7 @@ func FuzzBatch(f *testing.F) {
 			if !batch.Intact(p.from, p.to) {
 				return
 			}
-			s, entries, err := openPart(b[p.from:p.to])
+			s, entries, err := decodePart(b[p.from:p.to])
 			if err != nil {
 				return
 			}
@@ -160,12 +160,12 @@ func FuzzBatch(f *testing.F) {
 			changes = append(changes, &change{group: &GroupLog{group: p.group}, state: s, entries: entries})
 		}
 		retryRead := appendBatch(nil, changes)
-		found, ok = parts(&journal.Batch{Data: retryRead})
+		found, ok = decodeParts(&journal.Batch{Data: retryRead})
 		if !ok || len(found) != len(changes) {
 			t.Fatalf("%x was written as %x, which is rejected", b, retryRead)
 		}
 		for i, p := range found {
-			s, entries, err := openPart(retryRead[p.from:p.to])
+			s, entries, err := decodePart(retryRead[p.from:p.to])
 			if err != nil || p.group != changes[i].group.group || !reflect.DeepEqual(s, changes[i].state) ||
 				len(entries) != len(changes[i].entries) {
 				t.Fatalf("group %d became group %d with %+v, %v", changes[i].group.group, p.group, s, err)

@@ -36,11 +36,11 @@ type txn struct{ changes []*change }
 // commit writes r together with other queued requests, and returns r's own error.
 func (l *Logs) commit(r *request) error {
 	l.mu.Lock()
-	if closed := l.closed; closed || l.dir.dead.Load() {
+	if closed := l.closed; closed || l.dir.failed.Load() {
 		l.mu.Unlock()
 		// Another goroutine has had a fatal error, and is terminating the process.
 		if !closed {
-			l.dir.awaitEnd()
+			l.dir.awaitExit()
 		}
 		return errClosed
 	}
@@ -63,17 +63,17 @@ func (l *Logs) commit(r *request) error {
 	// worth sharing. If none is runnable, this returns immediately.
 	runtime.Gosched()
 	l.mu.Lock()
-	requests := l.take() // begins with r
+	requests := l.dequeue() // begins with r
 	l.mu.Unlock()
 
-	defer l.release(requests, r)
+	defer l.wakeCallers(requests, r)
 	l.write(requests)
 	return r.err
 }
 
-// take removes the requests for the next commit from the queue: at least one, however large it is. The caller
+// dequeue removes the requests for the next commit from the queue: at least one, however large it is. The caller
 // holds mu.
-func (l *Logs) take() []*request {
+func (l *Logs) dequeue() []*request {
 	n := 0
 	bytes := 0
 	for n < len(l.queue) && (n == 0 || bytes+l.queue[n].bytes <= maxCommitBytes) {
@@ -89,10 +89,10 @@ func (l *Logs) take() []*request {
 	return requests
 }
 
-// release wakes the callers of the written requests, and the next writer. It is deferred so that waiters do not
+// wakeCallers wakes the callers of the written requests, and the next writer. It is deferred so that waiters do not
 // hang in tests, where a fatal error ends only the writer's goroutine.
-func (l *Logs) release(requests []*request, writer *request) {
-	if l.dir.dead.Load() {
+func (l *Logs) wakeCallers(requests []*request, writer *request) {
+	if l.dir.failed.Load() {
 		failAll(requests)
 	}
 	for _, r := range requests {
@@ -122,8 +122,8 @@ func failAll(requests []*request) {
 func (l *Logs) write(requests []*request) {
 	// The previous writer may have failed while these requests were queued. The end of the log is then unknown,
 	// and nothing may be written after it.
-	if l.dir.dead.Load() {
-		l.dir.awaitEnd()
+	if l.dir.failed.Load() {
+		l.dir.awaitExit()
 		failAll(requests)
 		return
 	}
@@ -192,7 +192,7 @@ func (l *Logs) transact(requests []*request) (time.Duration, error) {
 	// Publish. Raft acts on whatever it can read, so the changes become visible only now that they are durable.
 	segment := l.journal.Newest().Number
 	for _, c := range t.changes {
-		c.group.publish(c, segment, addr, l.used)
+		c.group.publish(c, segment, addr, l.liveBytes)
 		if c.state == nil {
 			delete(l.live, c.group.group)
 		} else {
@@ -208,7 +208,7 @@ func (l *Logs) transact(requests []*request) (time.Duration, error) {
 
 // edit returns g's staged change, or errDropped.
 func (t *txn) edit(g *GroupLog) (*change, error) {
-	if g.staged == nil && g.snapshot() == nil {
+	if g.staged == nil && g.committed() == nil {
 		return nil, errDropped // stage nothing: another log may have this group number by now
 	}
 	if c := t.change(g); c.state != nil {
@@ -222,7 +222,7 @@ func (t *txn) edit(g *GroupLog) (*change, error) {
 func (t *txn) change(g *GroupLog) *change {
 	if g.staged == nil {
 		g.staged = &change{group: g}
-		if s := g.snapshot(); s != nil {
+		if s := g.committed(); s != nil {
 			g.staged.state = s.clone()
 			g.staged.keep = s.last
 		}

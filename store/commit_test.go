@@ -151,7 +151,7 @@ func TestTakeIsBounded(t *testing.T) {
 	}
 	var got []int
 	for len(l.queue) > 0 {
-		got = append(got, len(l.take()))
+		got = append(got, len(l.dequeue()))
 	}
 	want := []int{2, 1, 1, 2}
 	if len(got) != len(want) || got[0] != want[0] || got[1] != want[1] || got[2] != want[2] || got[3] != want[3] {
@@ -190,7 +190,7 @@ func TestRejectionIsIsolated(t *testing.T) {
 			t.Errorf("%s was accepted", name)
 		}
 	}
-	if d.dead.Load() {
+	if d.failed.Load() {
 		t.Fatal("a rejection was fatal")
 	}
 	must(t, g.StoreLog(logEntry(4, 1)))
@@ -258,17 +258,17 @@ func TestWriteErrorIsFatal(t *testing.T) {
 	for _, g := range groups {
 		wg.Go(func() {
 			for i := uint64(1); ; i++ {
-				before, published := d.dead.Load(), g.snapshot().last
+				before, published := d.failed.Load(), g.committed().last
 				err := g.StoreLog(logEntry(i, 1))
 				switch {
-				case err == nil && (before || g.snapshot().last != i):
+				case err == nil && (before || g.committed().last != i):
 					t.Errorf("entry %d of group %d was acknowledged by a store that has failed", i, g.group)
 					return
 				case err != nil:
 					if f.get() == nil {
 						t.Errorf("entry %d of group %d: %v, before the cause is known", i, g.group, err)
 					}
-					if last := g.snapshot().last; last != published {
+					if last := g.committed().last; last != published {
 						t.Errorf("entry %d of group %d was rejected, and is there", last, g.group)
 					}
 					return
@@ -280,7 +280,7 @@ func TestWriteErrorIsFatal(t *testing.T) {
 	if err := f.get(); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("OnFatal got %v", err)
 	}
-	if groups[0].StoreLog(logEntry(groups[0].snapshot().last+1, 1)) == nil {
+	if groups[0].StoreLog(logEntry(groups[0].committed().last+1, 1)) == nil {
 		t.Fatal("something was acknowledged by a store that has failed")
 	}
 }

@@ -28,7 +28,7 @@ const (
 func (l *Logs) roll(room int) error {
 	var drop []uint32
 	for _, s := range l.journal.Segments() {
-		if l.used[s.Number] == 0 {
+		if l.liveBytes[s.Number] == 0 {
 			drop = append(drop, s.Number)
 		}
 	}
@@ -37,11 +37,11 @@ func (l *Logs) roll(room int) error {
 		return err
 	}
 	for _, number := range drop {
-		delete(l.used, number)
+		delete(l.liveBytes, number)
 	}
 
 	// Compaction writes through the commit queue, which this writer is holding up, so it runs in a goroutine.
-	victims := l.victims(l.journal.Segments(), l.dir.Space())
+	victims := l.chooseVictims(l.journal.Segments(), l.dir.Space())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.compacting && !l.closed {
@@ -51,12 +51,12 @@ func (l *Logs) roll(room int) error {
 	return nil
 }
 
-// victims returns the segments to compact if there are too many: those with the fewest live bytes,
+// chooseVictims returns the segments to compact if there are too many: those with the fewest live bytes,
 // excluding the newest.
-func (l *Logs) victims(segments []journal.Segment, space Space) []uint32 {
+func (l *Logs) chooseVictims(segments []journal.Segment, space Space) []uint32 {
 	var live, size int64
 	for _, s := range segments {
-		live += l.used[s.Number]
+		live += l.liveBytes[s.Number]
 		size = max(size, s.Size)
 	}
 
@@ -70,7 +70,7 @@ func (l *Logs) victims(segments []journal.Segment, space Space) []uint32 {
 	}
 
 	byUse := slices.SortedStableFunc(slices.Values(old), func(a, b journal.Segment) int {
-		return int(l.used[a.Number] - l.used[b.Number])
+		return int(l.liveBytes[a.Number] - l.liveBytes[b.Number])
 	})
 	var victims []uint32
 	for _, s := range byUse[:min(len(byUse), compactVictims)] {
@@ -101,8 +101,8 @@ func (l *Logs) compact(victims []uint32) {
 	}
 }
 
-// all returns all groups.
-func (l *Logs) all() []*GroupLog {
+// allGroups returns all groups.
+func (l *Logs) allGroups() []*GroupLog {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Collect(maps.Values(l.groups))
@@ -111,19 +111,19 @@ func (l *Logs) all() []*GroupLog {
 // evacuate rewrites all live entries of a segment. It batches across groups, because a thousand
 // groups may have one entry each. It returns false if the log was closed.
 func (l *Logs) evacuate(segment uint32) bool {
-	var step []moving
+	var step []relocation
 	size := 0
-	for _, g := range l.all() {
+	for _, g := range l.allGroups() {
 		// next is the index at which the group's next step begins, and 0 once the group is done.
 		for next := uint64(1); next > 0; {
-			m := moving{group: g}
+			m := relocation{group: g}
 			g.mu.RLock()
-			found, after := g.index.in(segment, next, compactStep-size)
+			found, after := g.index.inSegment(segment, next, compactStep-size)
 			g.mu.RUnlock()
 
 			for _, index := range found {
 				if v := g.copyOf(index, segment); v != nil {
-					m.entries = append(m.entries, stored{index: index, sum: entrySumOf(v), moved: true, value: v})
+					m.entries = append(m.entries, batchEntry{index: index, sum: entrySumOf(v), moved: true, value: v})
 					size += len(v)
 				}
 			}
@@ -144,15 +144,15 @@ func (l *Logs) evacuate(segment uint32) bool {
 	return l.move(segment, step)
 }
 
-// moving holds the entries of one group to relocate.
-type moving struct {
+// relocation holds the entries of one group to relocate.
+type relocation struct {
 	group   *GroupLog
-	entries []stored
+	entries []batchEntry
 }
 
 // move rewrites entries of a segment, skipping groups that were dropped meanwhile. It returns
 // false if the log was closed.
-func (l *Logs) move(segment uint32, step []moving) bool {
+func (l *Logs) move(segment uint32, step []relocation) bool {
 	if len(step) == 0 {
 		return !l.isClosed()
 	}
@@ -181,7 +181,7 @@ func (g *GroupLog) copyOf(index uint64, segment uint32) []byte {
 }
 
 // move stages those entries that are still live and still in segment.
-func (t *txn) move(g *GroupLog, segment uint32, entries []stored) {
+func (t *txn) move(g *GroupLog, segment uint32, entries []batchEntry) {
 	c, err := t.edit(g)
 	if err != nil {
 		return // dropped

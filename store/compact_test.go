@@ -151,13 +151,13 @@ func TestVictims(t *testing.T) {
 		{"half in use", []int64{200, 200, 100, 200, 200, 200}, []uint32{3, 1}},
 		{"nothing in use", []int64{0, 0, 0, 0}, []uint32{1, 2}},
 	} {
-		l := &Logs{used: usage{}}
+		l := &Logs{liveBytes: usage{}}
 		var segments []journal.Segment
 		for i, n := range test.used {
 			segments = append(segments, journal.Segment{Number: uint32(i + 1), Size: 1000})
-			l.used[uint32(i+1)] = n
+			l.liveBytes[uint32(i+1)] = n
 		}
-		if got := l.victims(segments, SpaceOK); !slices.Equal(got, test.want) {
+		if got := l.chooseVictims(segments, SpaceOK); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}
 	}

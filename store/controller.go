@@ -28,9 +28,9 @@ const (
 	// controllerPrealloc is the space preallocated for the log in bytes, enough for a few thousand
 	// entries. All voters write the same entries, so on full disks they would all fail at once.
 	controllerPrealloc = 4 << 20
-	// frame is the size of the prefix of an entry's data: its checksum and that of the previous
+	// checksumPrefix is the size of the prefix of an entry's data: its checksum and that of the previous
 	// entry.
-	frame = 8
+	checksumPrefix = 8
 )
 
 // ControllerStore is the controller's Raft log and stable store. It adds checksums to raft-boltdb,
@@ -116,18 +116,18 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 
 	_ = preallocate(path, controllerPrealloc) // the disk may be full, or not support it
 	c := &ControllerStore{dir: d}
-	if err := guard(func() error { return c.open(path) }); err != nil {
+	if err := guardBolt(func() error { return c.open(path) }); err != nil {
 		return nil, err
 	}
 
-	err = guard(func() error { return c.load(replica) })
+	err = guardBolt(func() error { return c.load(replica) })
 	if err == nil {
-		err = guard(c.clean)
+		err = guardBolt(c.clean)
 	}
 	if err == nil {
 		// bbolt has now rewritten one of its two meta pages. Rewrite the other too: after a failed
 		// write it may exist only in the page cache.
-		err = guard(func() error { return c.bolt.StoreLog(encodeRecord(c.state.Load())) })
+		err = guardBolt(func() error { return c.bolt.StoreLog(encodeRecord(c.state.Load())) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.bolt.Close())
@@ -276,15 +276,15 @@ func decodeRecord(l *raft.Log) (*state, error) {
 	return decodeState(l.Data[:end])
 }
 
-// seal returns l in the form stored in raft-boltdb, and its checksum.
-func (c *ControllerStore) seal(l *raft.Log, prev uint32) (*raft.Log, uint32, error) {
-	v, err := newEntry(l)
+// chain returns l in the form stored in raft-boltdb, and its checksum.
+func (c *ControllerStore) chain(l *raft.Log, prev uint32) (*raft.Log, uint32, error) {
+	v, err := encodeEntry(l)
 	if err != nil {
 		return nil, 0, err
 	}
-	sum := sealEntry(v, controllerGroup, l.Index, prev)
+	sum := chainEntry(v, controllerGroup, l.Index, prev)
 	sealed := *l
-	sealed.Data = append(v[:frame:frame], l.Data...)
+	sealed.Data = append(v[:checksumPrefix:checksumPrefix], l.Data...)
 	return &sealed, sum, nil
 }
 
@@ -294,13 +294,13 @@ func (c *ControllerStore) read(index uint64) (v []byte, sum, prev uint32, err er
 	if err := c.bolt.GetLog(index, &l); err != nil {
 		return nil, 0, 0, fmt.Errorf("entry %d cannot be read: %w", index, err)
 	}
-	if len(l.Data) < frame || l.Index != index {
+	if len(l.Data) < checksumPrefix || l.Index != index {
 		return nil, 0, 0, fmt.Errorf("entry %d has %d bytes of data and index %d", index, len(l.Data), l.Index)
 	}
 
-	sums := l.Data[:frame]
-	l.Data = l.Data[frame:]
-	if v, err = newEntry(&l); err != nil {
+	sums := l.Data[:checksumPrefix]
+	l.Data = l.Data[checksumPrefix:]
+	if v, err = encodeEntry(&l); err != nil {
 		return nil, 0, 0, err
 	}
 	copy(v, sums)

@@ -32,7 +32,7 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 
 	defer c.dir.watch.end(c.dir.watch.begin(opControllerRead))
 	var v []byte
-	err := guard(func() (err error) {
+	err := guardBolt(func() (err error) {
 		c.replacing.RLock()
 		defer c.replacing.RUnlock()
 		v, _, _, err = c.read(index)
@@ -40,7 +40,7 @@ func (c *ControllerStore) GetLog(index uint64, l *raft.Log) error {
 	})
 	switch {
 	case err == nil:
-		openEntry(v, index, l)
+		decodeEntry(v, index, l)
 		return nil
 	case !inLog(): // deleted concurrently
 		return raft.ErrLogNotFound
@@ -84,7 +84,7 @@ func (c *ControllerStore) StoreLogs(logs []*raft.Log) error {
 	s := c.state.Load().clone()
 	sealed := make([]*raft.Log, 0, len(logs)+1)
 	for _, l := range logs {
-		out, sum, err := c.seal(l, s.tail)
+		out, sum, err := c.chain(l, s.tail)
 		if err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	case hi == s.last:
 		// The record holds the checksum of the last entry, which is now an earlier one.
 		var sum uint32
-		err := guard(func() (err error) {
+		err := guardBolt(func() (err error) {
 			_, sum, _, err = c.read(lo - 1)
 			return err
 		})
@@ -196,7 +196,7 @@ func (c *ControllerStore) GetUint64(key []byte) (uint64, error) {
 // timed runs a raft-boltdb call under the watchdog.
 func (c *ControllerStore) timed(call func() error) error {
 	defer c.dir.watch.end(c.dir.watch.begin(opControllerWrite))
-	return guard(call)
+	return guardBolt(call)
 }
 
 // fail reports a fatal error, unless the log was closed.

@@ -100,23 +100,23 @@ func (o Options) withDefaults() Options {
 
 // Dir is an open data directory. It is safe for concurrent use.
 type Dir struct {
-	path  string
-	opts  Options
-	disk  disk
-	lock  osfs.Lock
-	watch *watchdog
-	stamp atomic.Pointer[Stamp]
-	dead  atomic.Bool   // OnFatal was called
-	ended chan struct{} // closed when OnFatal returns or ends its goroutine (tests only)
-	end   sync.Once     // closes ended
+	path   string
+	opts   Options
+	disk   disk
+	lock   osfs.Lock
+	watch  *watchdog
+	stamp  atomic.Pointer[Stamp]
+	failed atomic.Bool   // OnFatal was called
+	ended  chan struct{} // closed when OnFatal returns or ends its goroutine (tests only)
+	end    sync.Once     // closes ended
 
 	commits, committing atomic.Int64 // see Commits
 	writing             atomic.Int64 // start of the current commit in Unix nanoseconds; 0 if idle
 
-	filesMu sync.Mutex    // serializes writes of small files
-	reserve sync.Mutex    // guards the reserve file
-	short   atomic.Uint64 // the free bytes that were last too few for a snapshot
-	ballast ballast
+	filesMu     sync.Mutex    // serializes writes of small files
+	reserve     sync.Mutex    // guards the reserve file
+	tooFewBytes atomic.Uint64 // the free bytes that were last too few for a snapshot
+	ballast     ballast
 
 	mu         sync.Mutex // guards the fields below
 	closed     bool
@@ -231,7 +231,7 @@ func (d disk) prepare(path string, level uint32) error {
 		}
 	}
 	for _, sub := range append([]string{"."}, subdirectories...) {
-		if err := d.settle(filepath.Join(path, sub)); err != nil {
+		if err := d.cleanAndSync(filepath.Join(path, sub)); err != nil {
 			return err
 		}
 	}
@@ -240,15 +240,15 @@ func (d disk) prepare(path string, level uint32) error {
 	groups, err := os.ReadDir(filepath.Join(path, snapshotsDir))
 	for _, g := range groups {
 		if g.IsDir() {
-			err = errors.Join(err, d.settle(filepath.Join(path, snapshotsDir, g.Name())))
+			err = errors.Join(err, d.cleanAndSync(filepath.Join(path, snapshotsDir, g.Name())))
 		}
 	}
 	return err
 }
 
-// settle removes temporary files from a directory and syncs it. A killed process may have left
+// cleanAndSync removes temporary files from a directory and syncs it. A killed process may have left
 // unsynced directory entries, which must be durable before this process relies on them.
-func (d disk) settle(dir string) error {
+func (d disk) cleanAndSync(dir string) error {
 	if err := d.removeTemporaries(dir); err != nil {
 		return err
 	}
@@ -318,7 +318,7 @@ func checkEmpty(path string, allowed ...string) error {
 
 // fail reports a fatal error. It does not return.
 func (d *Dir) fail(err error) {
-	d.dead.Store(true)
+	d.failed.Store(true)
 	defer d.end.Do(func() { close(d.ended) })
 	err = fmt.Errorf("store %s: %w", d.path, err)
 	d.opts.Logger.Error("fatal storage error", "error", err)
@@ -326,9 +326,9 @@ func (d *Dir) fail(err error) {
 	panic(err) // OnFatal returned
 }
 
-// awaitEnd blocks a writer while another goroutine is terminating the process. Otherwise the
+// awaitExit blocks a writer while another goroutine is terminating the process. Otherwise the
 // writer's own error might be reported first and be mistaken for the cause.
-func (d *Dir) awaitEnd() { <-d.ended }
+func (d *Dir) awaitExit() { <-d.ended }
 
 // Close closes everything opened through d and releases the lock. No calls may be in progress.
 func (d *Dir) Close() error {

@@ -31,9 +31,9 @@ const entryHeader = 29
 // noTime encodes the zero time.Time, which is outside the range of UnixNano.
 const noTime = math.MinInt64
 
-// newEntry encodes an entry except for sum and prev, which sealEntry sets. The result does not
+// encodeEntry encodes an entry except for sum and prev, which chainEntry sets. The result does not
 // alias l.
-func newEntry(l *raft.Log) ([]byte, error) {
+func encodeEntry(l *raft.Log) ([]byte, error) {
 	if n := len(l.Data) + len(l.Extensions); n > MaxEntry {
 		return nil, fmt.Errorf("store: entry %d has %d bytes, more than %d", l.Index, n, MaxEntry)
 	}
@@ -46,8 +46,8 @@ func newEntry(l *raft.Log) ([]byte, error) {
 	return append(v, l.Extensions...), nil
 }
 
-// sealEntry sets the checksums of an encoded entry and returns its sum.
-func sealEntry(v []byte, group uint32, index uint64, prev uint32) uint32 {
+// chainEntry sets the checksums of an encoded entry and returns its sum.
+func chainEntry(v []byte, group uint32, index uint64, prev uint32) uint32 {
 	binary.BigEndian.PutUint32(v[4:], prev)
 	sum := entrySum(v, group, index)
 	binary.BigEndian.PutUint32(v, sum)
@@ -76,9 +76,9 @@ func checkEntry(v []byte, group uint32, index uint64) (sum, prev uint32, err err
 	return sum, binary.BigEndian.Uint32(v[4:]), nil
 }
 
-// openEntry decodes an entry verified by checkEntry. l aliases v. Empty Data and Extensions are
+// decodeEntry decodes an entry verified by checkEntry. l aliases v. Empty Data and Extensions are
 // nil, and AppendedAt is in UTC.
-func openEntry(v []byte, index uint64, l *raft.Log) {
+func decodeEntry(v []byte, index uint64, l *raft.Log) {
 	end := entryHeader + int(binary.BigEndian.Uint32(v[25:]))
 	*l = raft.Log{
 		Index:      index,

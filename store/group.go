@@ -39,8 +39,8 @@ var (
 	_ raft.StableStore = (*GroupLog)(nil)
 )
 
-// snapshot returns the last committed state, or nil.
-func (g *GroupLog) snapshot() *state {
+// committed returns the last committed state, or nil.
+func (g *GroupLog) committed() *state {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	return g.state
@@ -70,7 +70,7 @@ func (g *GroupLog) publish(c *change, segment, addr uint32, used usage) {
 
 // Replica returns the ID of the replica that owns the log.
 func (g *GroupLog) Replica() string {
-	if s := g.snapshot(); s != nil {
+	if s := g.committed(); s != nil {
 		return s.replica
 	}
 	return ""
@@ -78,7 +78,7 @@ func (g *GroupLog) Replica() string {
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
 func (g *GroupLog) FirstIndex() (uint64, error) {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	if err != nil {
 		return 0, err
 	}
@@ -87,15 +87,15 @@ func (g *GroupLog) FirstIndex() (uint64, error) {
 
 // LastIndex returns the index of the last entry, 0 if there is none.
 func (g *GroupLog) LastIndex() (uint64, error) {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	if err != nil {
 		return 0, err
 	}
 	return s.last, nil
 }
 
-func (g *GroupLog) current() (*state, error) {
-	if s := g.snapshot(); s != nil {
+func (g *GroupLog) committedOrError() (*state, error) {
+	if s := g.committed(); s != nil {
 		return s, nil
 	}
 	return nil, errDropped
@@ -125,7 +125,7 @@ func (g *GroupLog) GetLog(index uint64, l *raft.Log) error {
 	}
 
 	if err == nil {
-		openEntry(v, index, l)
+		decodeEntry(v, index, l)
 	}
 	return err
 }
@@ -180,7 +180,7 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		if l.Index == 0 || l.Index != first+uint64(i) {
 			return fmt.Errorf("store: got entry %d, want %d", l.Index, first+uint64(i))
 		}
-		v, err := newEntry(l)
+		v, err := encodeEntry(l)
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 
 // truncateFor deletes the entries that conflict with an append at index first.
 func (g *GroupLog) truncateFor(first uint64) error {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	switch {
 	case err != nil:
 		return err
@@ -253,8 +253,8 @@ func (t *txn) append(g *GroupLog, first uint64, values [][]byte) error {
 	}
 	for i, v := range values {
 		s.last = first + uint64(i)
-		s.tail = sealEntry(v, g.group, s.last, s.tail)
-		c.entries = append(c.entries, stored{index: s.last, sum: s.tail, value: v})
+		s.tail = chainEntry(v, g.group, s.last, s.tail)
+		c.entries = append(c.entries, batchEntry{index: s.last, sum: s.tail, value: v})
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func (t *txn) append(g *GroupLog, first uint64, values [][]byte) error {
 // DeleteRange deletes the existing entries in [lo, hi]. The range must include the first or the
 // last entry of the log.
 func (g *GroupLog) DeleteRange(lo, hi uint64) error {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	if err != nil {
 		return err
 	}
@@ -291,7 +291,7 @@ func (t *txn) truncateFront(g *GroupLog, upTo uint64) error {
 		return err
 	}
 
-	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index <= upTo })
+	c.entries = slices.DeleteFunc(c.entries, func(e batchEntry) bool { return e.index <= upTo })
 	c.state.first = max(c.state.first, upTo+1)
 	if c.state.first > c.state.last { // the log is now empty
 		c.state.first = 0
@@ -312,7 +312,7 @@ func (t *txn) truncateBack(g *GroupLog, from uint64) error {
 		return t.truncateFront(g, c.state.last)
 	}
 
-	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index >= from })
+	c.entries = slices.DeleteFunc(c.entries, func(e batchEntry) bool { return e.index >= from })
 	c.state.last = from - 1
 	c.keep = min(c.keep, from-1)
 	c.state.tail = g.sumOf(c, from-1)
@@ -346,7 +346,7 @@ func (g *GroupLog) Set(key, value []byte) error {
 
 // Get returns the value of a key, or an error with the text "not found".
 func (g *GroupLog) Get(key []byte) ([]byte, error) {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	if err != nil {
 		return nil, err
 	}
@@ -360,7 +360,7 @@ func (g *GroupLog) SetUint64(key []byte, value uint64) error {
 
 // GetUint64 returns the number stored under a key, or an error with the text "not found".
 func (g *GroupLog) GetUint64(key []byte) (uint64, error) {
-	s, err := g.current()
+	s, err := g.committedOrError()
 	if err != nil {
 		return 0, err
 	}

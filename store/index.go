@@ -59,9 +59,9 @@ func (x *index) keep(first, last uint64, used usage) {
 	}
 }
 
-// in returns the indexes, starting at from, of the entries stored in segment, stopping once their
+// inSegment returns the indexes, starting at from, of the entries stored in segment, stopping once their
 // size reaches limit. next is the index to continue at, or 0 at the end.
-func (x *index) in(segment uint32, from uint64, limit int) (found []uint64, next uint64) {
+func (x *index) inSegment(segment uint32, from uint64, limit int) (found []uint64, next uint64) {
 	bytes := 0
 	for i := max(from, x.first); i < x.first+uint64(len(x.locations)); i++ {
 		p := x.locations[i-x.first]

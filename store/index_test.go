@@ -103,7 +103,7 @@ func wantIn(t *rapid.T, x *index, w *indexModel) {
 		}
 	}
 	for next := uint64(1); next > 0; {
-		found, after := x.in(segment, next, limit)
+		found, after := x.inSegment(segment, next, limit)
 		bytes := 0
 		for _, i := range found[:max(0, len(found)-1)] {
 			bytes += int(w.locations[i].size)

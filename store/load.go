@@ -83,7 +83,7 @@ func (l *Logs) load(path string) error {
 
 	// Verify the groups, and start a new segment, because the journal never appends to one of an earlier run. The
 	// roll drops the segments that no intact group needs, so what is readable of the others is saved before it.
-	err = l.adopt(&r)
+	err = l.openGroups(&r)
 	if err == nil {
 		err = l.saveCorrupt(&r)
 	}
@@ -118,32 +118,32 @@ type link struct {
 
 // visit replays one batch.
 func (r *replay) visit(b *journal.Batch) {
-	found, ok := parts(b)
+	found, ok := decodeParts(b)
 	if !ok {
 		// Without the header, it is unknown which groups wrote to this batch. Any of them may have lost a write.
-		r.lose(b.Segment, slices.Collect(maps.Keys(r.groups))...)
+		r.markLost(b.Segment, slices.Collect(maps.Keys(r.groups))...)
 		return
 	}
 
 	if b.First {
-		r.checkpoint(found)
+		r.dropAbsent(found)
 	}
 
 	// A corrupt sector affects only the groups whose parts it holds.
 	for _, p := range found {
 		if !b.Intact(p.from, p.to) {
-			r.partialPart(b, p)
-			r.lose(b.Segment, p.group)
+			r.replayCorruptPart(b, p)
+			r.markLost(b.Segment, p.group)
 			continue
 		}
-		r.part(b, p)
+		r.replayPart(b, p)
 	}
 }
 
-// lose records that parts of the given groups were unreadable. This matters only in the newest
+// markLost records that parts of the given groups were unreadable. This matters only in the newest
 // segment, which holds every group's latest record. A loss in an older segment is detected as a
 // missing entry, if the entry is still live.
-func (r *replay) lose(segment uint32, groups ...uint32) {
+func (r *replay) markLost(segment uint32, groups ...uint32) {
 	if segment != r.newest {
 		return
 	}
@@ -161,9 +161,9 @@ func (r *replay) group(group uint32) *replayed {
 	return g
 }
 
-// checkpoint drops the groups that are absent from the first batch of a segment. That batch lists every group
+// dropAbsent drops the groups that are absent from the first batch of a segment. That batch lists every group
 // that was live, so the others had been dropped or were corrupt.
-func (r *replay) checkpoint(named []part) {
+func (r *replay) dropAbsent(named []part) {
 	keep := map[uint32]bool{}
 	for _, p := range named {
 		keep[p.group] = true
@@ -171,13 +171,13 @@ func (r *replay) checkpoint(named []part) {
 	maps.DeleteFunc(r.groups, func(group uint32, _ *replayed) bool { return !keep[group] })
 }
 
-// part replays one group's part of a batch. Entries outside first..last are not removed here; the
+// replayPart replays one group's part of a batch. Entries outside first..last are not removed here; the
 // checksum chain later determines which entries are live.
-func (r *replay) part(b *journal.Batch, p part) {
+func (r *replay) replayPart(b *journal.Batch, p part) {
 	g := r.group(p.group)
-	s, entries, err := openPart(b.Data[p.from:p.to])
+	s, entries, err := decodePart(b.Data[p.from:p.to])
 	if err != nil {
-		r.lose(b.Segment, p.group)
+		r.markLost(b.Segment, p.group)
 		return
 	}
 	if s == nil {
@@ -199,11 +199,11 @@ func (r *replay) part(b *journal.Batch, p part) {
 	}
 }
 
-// partialPart recovers the record and entries from the intact ranges of a corrupt part. Lost
+// replayCorruptPart recovers the record and entries from the intact ranges of a corrupt part. Lost
 // ranges read as zeros, which might pass a checksum by chance but could not be read again, so they
 // are skipped.
-func (r *replay) partialPart(b *journal.Batch, p part) {
-	s, entries, _ := openPart(b.Data[p.from:p.to]) // on error, data after a hole is lost
+func (r *replay) replayCorruptPart(b *journal.Batch, p part) {
+	s, entries, _ := decodePart(b.Data[p.from:p.to]) // on error, data after a hole is lost
 	if s == nil {
 		return
 	}
@@ -225,11 +225,11 @@ func (r *replay) partialPart(b *journal.Batch, p part) {
 	}
 }
 
-// index verifies the group's log and returns its index. On success it adds the entries' sizes to used.
+// buildIndex verifies the group's log and returns its index. On success it adds the entries' sizes to used.
 //
 // Entries up to covered are also in a snapshot. If one of those is missing or stale, the log is truncated to
 // start after it, instead of being corrupt.
-func (g *replayed) index(used usage, covered uint64) (index, error) {
+func (g *replayed) buildIndex(used usage, covered uint64) (index, error) {
 	switch {
 	case g.lost:
 		return index{}, errors.New("its latest write is unreadable")
@@ -278,9 +278,9 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 	return x, nil
 }
 
-// adopt creates a GroupLog for each live group in the registry. It ignores other replayed groups,
+// openGroups creates a GroupLog for each live group in the registry. It ignores other replayed groups,
 // which are left by a crash in Create, Drop or Quarantine.
-func (l *Logs) adopt(r *replay) error {
+func (l *Logs) openGroups(r *replay) error {
 	for group, info := range l.registry {
 		if info.Quarantined {
 			continue
@@ -293,11 +293,11 @@ func (l *Logs) adopt(r *replay) error {
 		}
 
 		// Relying on a snapshot means verifying all of it, so that is tried only after corruption was found.
-		x, err := found.index(l.used, 0)
+		x, err := found.buildIndex(l.liveBytes, 0)
 		if err != nil {
-			if covered := l.dir.covered(group); covered > 0 {
+			if covered := l.dir.snapshotIndex(group); covered > 0 {
 				l.dir.opts.Logger.Warn("corruption detected", "group", group, "error", err, "snapshot", covered)
-				x, err = found.index(l.used, covered)
+				x, err = found.buildIndex(l.liveBytes, covered)
 			}
 		}
 		if err != nil {
@@ -308,7 +308,7 @@ func (l *Logs) adopt(r *replay) error {
 
 		// Rename writes the registry before the record, so a crash in between leaves the old ID in the record. The
 		// checkpoint at the end of load stores the new one.
-		if renameUnfinished := found.state.replica == info.was && info.was != ""; renameUnfinished {
+		if renameUnfinished := found.state.replica == info.renamedFrom && info.renamedFrom != ""; renameUnfinished {
 			found.state.replica = info.Replica
 		}
 		if found.state.replica != info.Replica {
@@ -323,8 +323,8 @@ func (l *Logs) adopt(r *replay) error {
 	return nil
 }
 
-// covered returns the index of a group's newest snapshot, or 0 if it is missing or corrupt.
-func (d *Dir) covered(group uint32) uint64 {
+// snapshotIndex returns the index of a group's newest snapshot, or 0 if it is missing or corrupt.
+func (d *Dir) snapshotIndex(group uint32) uint64 {
 	if d.opts.SnapshotsOf == nil {
 		return 0
 	}
@@ -342,7 +342,7 @@ func (l *Logs) checkpoint() []byte {
 	changes := make([]*change, 0, len(l.live))
 	for _, group := range slices.Sorted(maps.Keys(l.live)) {
 		g := l.live[group]
-		changes = append(changes, &change{group: g, state: g.snapshot()})
+		changes = append(changes, &change{group: g, state: g.committed()})
 	}
 	return appendBatch(nil, changes)
 }

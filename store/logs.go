@@ -33,9 +33,9 @@ type Logs struct {
 	registry registry   // guarded by admin
 
 	// Owned by the writer, which is the caller that is writing a batch; see commit.go.
-	live    map[uint32]*GroupLog // the groups with a record
-	used    usage
-	payload []byte // reused buffer for the encoded batch
+	live      map[uint32]*GroupLog // the groups with a record
+	liveBytes usage
+	payload   []byte // reused buffer for the encoded batch
 
 	compaction sync.WaitGroup
 	evacuating chan struct{} // a lock that compaction and Purge hold
@@ -73,7 +73,7 @@ func (d *Dir) Logs() (*Logs, error) {
 
 func (d *Dir) openLogs() (*Logs, error) {
 	path := filepath.Join(d.path, logsDir)
-	registry, err := d.readyLogs(path)
+	registry, err := d.prepareLogs(path)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (d *Dir) openLogs() (*Logs, error) {
 		dir:        d,
 		registry:   registry,
 		live:       map[uint32]*GroupLog{},
-		used:       usage{},
+		liveBytes:  usage{},
 		groups:     map[uint32]*GroupLog{},
 		evacuating: make(chan struct{}, 1),
 	}
@@ -94,10 +94,10 @@ func (d *Dir) openLogs() (*Logs, error) {
 	return l, nil
 }
 
-// readyLogs returns the registry and ensures that the journal exists. The first open writes an
+// prepareLogs returns the registry and ensures that the journal exists. The first open writes an
 // empty registry and then an empty journal, so live replicas without a journal, or a journal
 // without a registry, mean data loss.
-func (d *Dir) readyLogs(path string) (registry, error) {
+func (d *Dir) prepareLogs(path string) (registry, error) {
 	_, statErr := os.Stat(path)
 	missing := errors.Is(statErr, fs.ErrNotExist)
 	if statErr != nil && !missing {
@@ -267,7 +267,7 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 
 	// The registry and the record cannot be written atomically, and a mismatch between them means corruption. The
 	// registry therefore holds both IDs while the record changes.
-	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to, was: from}))
+	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to, renamedFrom: from}))
 	err := l.commit(&request{apply: func(t *txn) error {
 		c, err := t.edit(g)
 		if err != nil {
@@ -290,7 +290,7 @@ func (l *Logs) finishRenames() {
 	defer l.admin.Unlock()
 	done := l.registry
 	for _, info := range l.registry {
-		if info.was != "" {
+		if info.renamedFrom != "" {
 			done = done.with(GroupInfo{Group: info.Group, Replica: info.Replica})
 		}
 	}

@@ -79,7 +79,7 @@ func TestDropped(t *testing.T) {
 			t.Errorf("call %d: %v, want ErrClosed", i, err)
 		}
 	}
-	for segment, n := range l.used {
+	for segment, n := range l.liveBytes {
 		if n != 0 {
 			t.Errorf("segment %d has %d bytes of entries, and there are no groups", segment, n)
 		}
@@ -157,7 +157,7 @@ func TestRename(t *testing.T) {
 
 	// Crash after the first registry write, and before the second.
 	for _, was := range []string{"node.2", "node.3"} {
-		must(t, d.writeRegistry(registry{1: {Group: 1, Replica: "node.3", was: was}}))
+		must(t, d.writeRegistry(registry{1: {Group: 1, Replica: "node.3", renamedFrom: was}}))
 		for range 2 {
 			must(t, d.Close())
 			d, l = openLogs(t, path)

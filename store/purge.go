@@ -71,7 +71,7 @@ func (l *Logs) purgeSegment(segment uint32) error {
 	// therefore allocated here, where a full disk is only an error.
 	var fits bool
 	err := l.asWriter(func() error {
-		fits = l.journal.Fits(2 * int(l.used[segment])) // the factor covers the framing
+		fits = l.journal.Fits(2 * int(l.liveBytes[segment])) // the factor covers the framing
 		return nil
 	})
 	if err == nil && !fits {
@@ -88,11 +88,11 @@ func (l *Logs) purgeSegment(segment uint32) error {
 	// evacuate skips an entry that it cannot read, so the segment may still be in use.
 	var emptied bool
 	err = l.asWriter(func() error {
-		emptied = l.used[segment] == 0
+		emptied = l.liveBytes[segment] == 0
 		if !emptied {
 			return nil
 		}
-		delete(l.used, segment)
+		delete(l.liveBytes, segment)
 		return l.journal.Drop(segment)
 	})
 	if err == nil && !emptied {

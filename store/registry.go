@@ -20,8 +20,8 @@ type GroupInfo struct {
 	Quarantined bool
 	// Err is the ErrCorrupt found when the log was opened, or nil.
 	Err error
-	// was is the replica's ID before a Rename that may not have reached the log yet.
-	was string
+	// renamedFrom is the replica's ID before a Rename that may not have reached the log yet.
+	renamedFrom string
 }
 
 // maxReplicas is the maximum number of replicas per node.
@@ -68,8 +68,8 @@ func (r registry) encode() []byte {
 		status := "live"
 		if g.Quarantined {
 			status = "quarantined"
-		} else if g.was != "" {
-			status = "was " + g.was
+		} else if g.renamedFrom != "" {
+			status = "was " + g.renamedFrom
 		}
 		fmt.Fprintln(&b, g.Group, g.Replica, status)
 	}
@@ -96,7 +96,7 @@ func decodeRegistry(b []byte) (registry, error) {
 
 		info := GroupInfo{Group: uint32(group), Replica: field[1], Quarantined: field[2] == "quarantined"}
 		if renamed {
-			info.was = field[3]
+			info.renamedFrom = field[3]
 		}
 		r[uint32(group)] = info
 	}

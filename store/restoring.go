@@ -71,7 +71,7 @@ func (d disk) prepareRestore(path string, restore bool) error {
 			return err
 		}
 	}
-	return d.settle(path)
+	return d.cleanAndSync(path)
 }
 
 // FinishRestore marks a directory that was opened with Options.Restore as complete.

@@ -23,8 +23,8 @@ import (
 //	snapshots/NAME/entries    repeated: index uint64, size uint32, CRC32C of both uint32, stored entry
 
 const (
-	entriesFile = "entries"
-	entryHead   = 16
+	entriesFile      = "entries"
+	savedEntryHeader = 16
 )
 
 // saveEntries writes the entries first..last to the group's snapshot directory. read returns nil
@@ -56,7 +56,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 			continue
 		}
 		saved++
-		if _, err = w.Write(appendHead(nil, i, len(v))); err == nil {
+		if _, err = w.Write(appendSavedHeader(nil, i, len(v))); err == nil {
 			_, err = w.Write(v)
 		}
 	}
@@ -67,7 +67,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	if err = errors.Join(err, f.Close()); err != nil || saved == 0 {
 		removeErr := d.disk.Remove(path + tempSuffix)
 		// If there is no space for all entries, those after the newest snapshot are enough.
-		if covered := d.covered(group); IsDiskFull(err) && removeErr == nil && first <= covered {
+		if covered := d.snapshotIndex(group); IsDiskFull(err) && removeErr == nil && first <= covered {
 			return d.saveEntries(group, covered+1, last, read)
 		}
 		return errors.Join(err, removeErr)
@@ -78,7 +78,7 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 	return errors.Join(d.disk.renameSynced(path+tempSuffix, path), d.disk.SyncDir(filepath.Dir(dir)))
 }
 
-func appendHead(b []byte, index uint64, size int) []byte {
+func appendSavedHeader(b []byte, index uint64, size int) []byte {
 	b = binary.BigEndian.AppendUint64(b, index)
 	b = binary.BigEndian.AppendUint32(b, uint32(size))
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
@@ -92,7 +92,7 @@ func (l *Logs) saveCorrupt(r *replay) error {
 			continue
 		}
 		err := l.dir.saveEntries(group, found.state.first, found.state.last, func(i uint64) []byte {
-			return l.salvage(group, found, i)
+			return l.salvageEntry(group, found, i)
 		})
 		if err != nil {
 			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
@@ -101,9 +101,9 @@ func (l *Logs) saveCorrupt(r *replay) error {
 	return nil
 }
 
-// salvage reads an entry of a corrupt log. It returns nil if the entry is unreadable or was
+// salvageEntry reads an entry of a corrupt log. It returns nil if the entry is unreadable or was
 // overwritten.
-func (l *Logs) salvage(group uint32, log *replayed, index uint64) []byte {
+func (l *Logs) salvageEntry(group uint32, log *replayed, index uint64) []byte {
 	at, found := log.locations[index]
 
 	// If the live copy of the entry was lost, replay may have found an older one that Raft has overwritten. The
@@ -131,7 +131,7 @@ func (l *Logs) salvage(group uint32, log *replayed, index uint64) []byte {
 
 // saveIntact saves the entries of an intact log whose snapshot is corrupt.
 func (g *GroupLog) saveIntact() error {
-	s := g.snapshot()
+	s := g.committed()
 	if s == nil {
 		return nil
 	}
@@ -190,14 +190,14 @@ func (d *Dir) Salvage(group uint32) (*Salvage, error) {
 // scan indexes the entries up to the first unreadable header.
 func (r *Salvage) scan() {
 	b := bufio.NewReaderSize(r.f, snapshotBuffer)
-	head := make([]byte, entryHead)
-	for at := int64(entryHead); ; {
+	head := make([]byte, savedEntryHeader)
+	for at := int64(savedEntryHeader); ; {
 		if _, err := io.ReadFull(b, head); err != nil {
 			return
 		}
 		index := binary.BigEndian.Uint64(head)
 		size := binary.BigEndian.Uint32(head[8:])
-		if !bytes.Equal(head, appendHead(nil, index, int(size))) {
+		if !bytes.Equal(head, appendSavedHeader(nil, index, int(size))) {
 			return // a wrong checksum; without the size, the next entry cannot be found
 		}
 
@@ -209,7 +209,7 @@ func (r *Salvage) scan() {
 		if _, err := b.Discard(int(size)); err != nil {
 			return // the last entry is truncated; GetLog detects that
 		}
-		at += int64(size) + entryHead
+		at += int64(size) + savedEntryHeader
 	}
 }
 
@@ -265,7 +265,7 @@ func (r *Salvage) GetLog(index uint64, l *raft.Log) error {
 	if _, _, err := checkEntry(v, r.group, index); err != nil {
 		return raft.ErrLogNotFound
 	}
-	openEntry(v, index, l)
+	decodeEntry(v, index, l)
 	return nil
 }
 

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// retain is the number of snapshots kept per group. Raft sees only the newest; the previous
+	// retainedSnapshots is the number of snapshots kept per group. Raft sees only the newest; the previous
 	// one is for operators.
-	retain = 2
+	retainedSnapshots = 2
 	// MaxSnapshot is the maximum size of a snapshot in bytes.
 	MaxSnapshot = 16 << 30
 	// snapshotBuffer is the I/O buffer size for snapshots.
@@ -245,7 +245,7 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	}
 
 	// Raft uses only the newest snapshot, so free the space of the older ones first.
-	if err := s.reap("", 1); err != nil {
+	if err := s.deleteOld("", 1); err != nil {
 		s.dir.fail(fmt.Errorf("delete old snapshots of %s: %w", s.name, err))
 	}
 	if err := s.checkStartSpace(); err != nil {
@@ -359,7 +359,7 @@ func (k *sink) Close() error {
 		k.store.dir.fail(err)
 	}
 
-	return k.try(func() error { return k.store.reap(k.id, retain) })
+	return k.try(func() error { return k.store.deleteOld(k.id, retainedSnapshots) })
 }
 
 // Cancel discards the snapshot.
@@ -371,9 +371,9 @@ func (k *sink) Cancel() error {
 	return k.try(func() error { return errors.Join(k.f.Close(), k.store.dir.disk.Remove(k.path+tempSuffix)) })
 }
 
-// reap deletes all snapshots except the newest keep and the one with the ID created, which Raft is about
+// deleteOld deletes all snapshots except the newest keep and the one with the ID created, which Raft is about
 // to open.
-func (s *Snapshots) reap(created string, keep int) error {
+func (s *Snapshots) deleteOld(created string, keep int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ids, err := s.ids()

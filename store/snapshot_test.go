@@ -83,7 +83,7 @@ func TestSnapshots(t *testing.T) {
 	if !reflect.DeepEqual(metas[0], want) {
 		t.Fatalf("got %+v, want %+v", metas[0], want)
 	}
-	if ids, err := s.ids(); err != nil || len(ids) != retain {
+	if ids, err := s.ids(); err != nil || len(ids) != retainedSnapshots {
 		t.Fatalf("%v are kept, %v", ids, err)
 	}
 	must(t, s.dir.Close())

@@ -89,7 +89,7 @@ func (d *Dir) Space() Space {
 	free, err := d.Free()
 
 	// If a snapshot has failed for lack of space, the disk counts as full until an eighth more is available.
-	short := d.short.Load()
+	short := d.tooFewBytes.Load()
 	switch {
 	case err != nil:
 		return SpaceOK
@@ -129,6 +129,6 @@ func (s *Snapshots) requireFree(least, written uint64) error {
 	if err != nil || free >= least {
 		return err
 	}
-	s.dir.short.Store(free + written)
+	s.dir.tooFewBytes.Store(free + written)
 	return fmt.Errorf("the remaining %d MiB of disk space are reserved for the logs: %w", free>>20, syscall.ENOSPC)
 }

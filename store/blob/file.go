@@ -55,7 +55,7 @@ func (s *Store) Create() (*Writer, error) { return s.CreateWith(s.conf.CheckSpac
 
 // CreateWith is Create with a replacement for Config.CheckSpace.
 func (s *Store) CreateWith(checkSpace func() error) (*Writer, error) {
-	if err := errors.Join(checkSpace(), s.created()); err != nil {
+	if err := errors.Join(checkSpace(), s.ensureDir()); err != nil {
 		return nil, err
 	}
 	temp := filepath.Join(s.conf.Path, rand.Text()+tempSuffix)

@@ -62,8 +62,8 @@ const smallCache = 16 << 20 // bytes
 
 // Store is a directory of files. It is safe for concurrent use.
 type Store struct {
-	conf    Config
-	created func() error // creates the directory once
+	conf      Config
+	ensureDir func() error // creates the directory once
 
 	mu    sync.Mutex
 	files map[Hash]*entry
@@ -84,7 +84,7 @@ const tempSuffix = ".tmp"
 // Open opens a store and removes the temporary files of interrupted writes.
 func Open(conf Config) (*Store, error) {
 	s := &Store{conf: conf, files: map[Hash]*entry{}}
-	s.created = s.directoryCreator()
+	s.ensureDir = s.directoryCreator()
 	names, err := os.ReadDir(conf.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil

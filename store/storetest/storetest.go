@@ -169,7 +169,7 @@ func testDeleteFront(t *testing.T, d Disk, o Options) {
 	must(t, s.StoreLogs(entries(1, 2000, 1)))
 	must(t, s.DeleteRange(1, 1500))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 1501, 2000, 1) })
-	s = d2(t, d, s, o)
+	s = storeAfterReopen(t, d, s, o)
 	must(t, s.StoreLogs(entries(2001, 2010, 1)))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 1501, 2010, 1) })
 }
@@ -179,7 +179,7 @@ func testDeleteBack(t *testing.T, d Disk, o Options) {
 	must(t, s.StoreLogs(entries(1, 2000, 1)))
 	must(t, s.DeleteRange(101, 2000))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 1, 100, 1) })
-	s = d2(t, d, s, o)
+	s = storeAfterReopen(t, d, s, o)
 	must(t, s.StoreLogs(entries(101, 110, 2)))
 	reopened(t, d, s, o, func(s Store) {
 		wantEntry(t, s, entry(100, 1))
@@ -194,13 +194,13 @@ func testDeleteAll(t *testing.T, d Disk, o Options) {
 	must(t, s.StoreLogs(entries(5, 2000, 1)))
 	must(t, s.DeleteRange(5, 2000))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 0, 0, 0) })
-	s = d2(t, d, s, o)
+	s = storeAfterReopen(t, d, s, o)
 	must(t, s.StoreLogs(entries(7000, 7010, 2)))
 	reopened(t, d, s, o, func(s Store) { wantRange(t, s, 7000, 7010, 2) })
 }
 
-// d2 returns the store to use after a call to reopened.
-func d2(t testing.TB, d Disk, s Store, o Options) Store {
+// storeAfterReopen returns the store to use after a call to reopened.
+func storeAfterReopen(t testing.TB, d Disk, s Store, o Options) Store {
 	if o.Volatile {
 		return s
 	}

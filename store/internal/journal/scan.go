@@ -37,12 +37,12 @@ func (b *Batch) Intact(from, to int) bool {
 
 // scanner reads one segment.
 type scanner struct {
-	segment uint32
-	bytes   []byte
-	sectors []sector
-	last    uint32 // highest batch number in any written sector
-	data    []byte // content of the current batch
-	holes   []Hole // of the current batch
+	segment   uint32
+	bytes     []byte
+	sectors   []sector
+	lastBatch uint32 // highest batch number in any written sector
+	data      []byte // content of the current batch
+	holes     []Hole // of the current batch
 }
 
 // scan visits a segment's batches in order: intact ones, ones with holes, and a Batch without Data
@@ -55,7 +55,7 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 	for at := range s.sectors {
 		s.sectors[at] = classify(b[at*SectorSize:], segment, at)
 		if s.sectors[at].kind == written {
-			s.last = max(s.last, s.sectors[at].batch)
+			s.lastBatch = max(s.lastBatch, s.sectors[at].batch)
 		}
 	}
 	if len(s.sectors) == 0 {
@@ -74,7 +74,7 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 
 			n, torn := s.collect(at)
 			switch {
-			case torn && head.batch == s.last && at > 0:
+			case torn && head.batch == s.lastBatch && at > 0:
 				// A crash interrupted the last write, which was therefore never acknowledged.
 				return
 			case n > 0:
@@ -88,13 +88,13 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 
 		// No readable batch begins here. An unwritten sector is the end of the log, unless a later batch exists.
 		// Other sectors of the expected batch may exist, because a crash can preserve any subset of a write.
-		if head.kind == unwritten && s.last <= next && at > 0 {
+		if head.kind == unwritten && s.lastBatch <= next && at > 0 {
 			return
 		}
 
 		// Anything else is corruption. The batches that follow it may be intact, so the scan continues with them.
 		visit(lostBatch(segment))
-		at, next = s.resume(at+1, next)
+		at, next = s.findNextBatch(at+1, next)
 	}
 }
 
@@ -136,8 +136,9 @@ func (s *scanner) collect(at int) (n int, torn bool) {
 	return n, torn
 }
 
-// resume returns the sector and the number of the next batch after an unreadable range, or the end of the segment.
-func (s *scanner) resume(at int, next uint32) (int, uint32) {
+// findNextBatch returns the sector and the number of the next batch after an unreadable range, or the end of the
+// segment.
+func (s *scanner) findNextBatch(at int, next uint32) (int, uint32) {
 	for ; at < len(s.sectors); at++ {
 		if head := s.sectors[at]; head.beginsBatch(next) {
 			return at, head.batch

@@ -66,12 +66,12 @@ type node struct{ path string }
 
 // undoRecord describes a change that is not yet durable.
 type undoRecord struct {
-	seq   int
-	at    time.Time
-	after bool  // made after Cut
-	file  *node // the file written; nil for a directory operation
-	dir   *node // the directory modified
-	undo  func(keep func() bool) error
+	seq      int
+	at       time.Time
+	afterCut bool  // made after Cut
+	file     *node // the file written; nil for a directory operation
+	dir      *node // the directory modified
+	undo     func(keep func() bool) error
 }
 
 // New returns a simulated disk. trash is an empty directory on the same file system as the data.
@@ -115,7 +115,7 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 
 	dirOps := 0
 	for _, record := range f.records {
-		if record.after {
+		if record.afterCut {
 			continue
 		}
 		unsynced++
@@ -133,7 +133,7 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 		record := f.records[i]
 		keep := func() bool { return false }
 		switch {
-		case record.after: // the power was already off, so nothing of it survives
+		case record.afterCut: // the power was already off, so nothing of it survives
 		case record.file == nil:
 			if lost == 0 {
 				continue
@@ -191,12 +191,12 @@ func (f *FS) forget(durable func(*undoRecord) bool) {
 func (f *FS) record(file, dir *node, undo func(keep func() bool) error) {
 	f.seq++
 	f.records = append(f.records, &undoRecord{
-		seq:   f.seq,
-		at:    time.Now(),
-		after: f.cut,
-		file:  file,
-		dir:   dir,
-		undo:  undo,
+		seq:      f.seq,
+		at:       time.Now(),
+		afterCut: f.cut,
+		file:     file,
+		dir:      dir,
+		undo:     undo,
 	})
 }
 
@@ -313,12 +313,12 @@ func (f *FS) Mkdir(name string, perm fs.FileMode) error {
 	if err := os.Mkdir(name, perm); err != nil {
 		return err
 	}
-	f.made(name)
+	f.recordCreation(name)
 	return nil
 }
 
-// made records the creation of name. The caller holds mu.
-func (f *FS) made(name string) {
+// recordCreation records the creation of name. The caller holds mu.
+func (f *FS) recordCreation(name string) {
 	dir := f.parent(name)
 	base := filepath.Base(name)
 	f.record(nil, dir, func(func() bool) error { return os.RemoveAll(filepath.Join(dir.path, base)) })
@@ -353,7 +353,7 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, er
 	}
 	if errors.Is(statErr, fs.ErrNotExist) {
 		delete(f.nodes, name) // an earlier file of this name is unrelated
-		f.made(name)
+		f.recordCreation(name)
 	}
 
 	file := &file{

@@ -30,7 +30,7 @@ func (o *file) WriteAt(b []byte, at int64) (int, error) {
 	n, seq, err := o.write(b, at, slow > 0)
 	if o.through && slow > 0 {
 		wait(slow, off)
-		o.settle(seq)
+		o.makeDurable(seq)
 	}
 	return n, err
 }
@@ -41,7 +41,7 @@ func (o *file) write(b []byte, at int64, slow bool) (n, seq int, err error) {
 	o.fs.mu.Lock()
 	defer o.fs.mu.Unlock()
 	if !o.through || o.fs.cut || slow {
-		if err := o.remember(at, len(b)); err != nil {
+		if err := o.recordWrite(at, len(b)); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -70,15 +70,15 @@ func wait(slow time.Duration, off <-chan struct{}) {
 	}
 }
 
-// settle makes the file's changes up to seq durable.
-func (o *file) settle(seq int) {
+// makeDurable makes the file's changes up to seq durable.
+func (o *file) makeDurable(seq int) {
 	o.fs.mu.Lock()
 	defer o.fs.mu.Unlock()
 	o.fs.forget(func(n *undoRecord) bool { return n.file == o.node && n.seq <= seq })
 }
 
-// remember records the n bytes at offset at before they are overwritten. The caller holds fs.mu.
-func (o *file) remember(at int64, n int) error {
+// recordWrite records the n bytes at offset at before they are overwritten. The caller holds fs.mu.
+func (o *file) recordWrite(at int64, n int) error {
 	info, err := o.f.Stat()
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (o *file) Sync() error {
 	if slow > 0 {
 		wait(slow, off)
 	}
-	o.settle(seq)
+	o.makeDurable(seq)
 	return nil
 }
 
