@@ -9,7 +9,7 @@
 //
 // A partition's state is frozen after a read barrier, so it has every write that was acknowledged
 // before the backup began. Raft's own snapshots are not used: they are written to disk first, and a
-// restarted leader can refuse to take one.
+// restarted leader may be unable to take one.
 //
 // Invariants:
 //  1. The partitions of an archive cover every slot exactly once.
@@ -117,20 +117,24 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 	if _, err := format.ParseRecipients(req.Recipients); err != nil {
 		return controller.Backup{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
+
 	id := s.newID()
 	began := false
 	entry, err := s.receive(ctx, archiveRequest{id, req.Recipients}, func(archive io.Reader) error {
-		act := req.Act.Describe("backup.create", "backup/"+id, fmt.Sprintf("encrypted to %d recipients",
-			len(req.Recipients)))
+		detail := fmt.Sprintf("encrypted to %d recipients", len(req.Recipients))
+		act := req.Act.Describe("backup.create", "backup/"+id, detail)
 		switch len(req.Recipients) {
 		case 0:
 			act.Detail = "not encrypted"
 		case 1:
 			act.Detail = "encrypted to 1 recipient"
 		}
+
+		// The act is recorded first, so that no data leaves the cluster without a record.
 		if err := s.propose(ctx, &controller.Audited{Act: act}); err != nil {
 			return err
 		}
+
 		began = true
 		if req.Accepted != nil {
 			req.Accepted(id)
@@ -141,7 +145,9 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 	if err == nil {
 		return entry, s.propose(ctx, &controller.RecordBackup{Backup: entry})
 	}
-	if began && ctx.Err() == nil { // a response that has begun cannot carry the cause to the client
+
+	// A response that has begun cannot carry the cause to the client, so the catalog keeps it.
+	if began && ctx.Err() == nil {
 		s.recordFailure(ctx, id, err)
 	}
 	return entry, err
@@ -208,26 +214,38 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	if !s.conf.Meta.Raft().Leads() {
 		return s.conf.Meta.NotLeader()
 	}
+
 	select {
 	case s.writing <- struct{}{}:
 		defer func() { <-s.writing }()
 	case <-time.After(queueTimeout):
 		return &fsm.Error{
-			Kind: fsm.Overloaded, Msg: "another backup is in progress; try again when it has finished",
+			Kind:  fsm.Overloaded,
+			Msg:   "another backup is in progress; try again when it has finished",
 			After: time.Second,
 		}
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	j := &job{Service: s, files: fileSet{}, mu: newMutex(), entry: controller.Backup{
-		ID: req.ID, Started: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Encrypted: len(req.Recipients) > 0,
-	}}
+
+	j := &job{
+		Service: s,
+		files:   fileSet{},
+		mu:      newMutex(),
+		entry: controller.Backup{
+			ID:        req.ID,
+			Started:   s.conf.Clock.Time(),
+			Node:      s.conf.Router.Self(),
+			Encrypted: len(req.Recipients) > 0,
+		},
+	}
 	if err := s.conf.Meta.ReadIndex(ctx); err != nil {
 		return err
 	}
 	if err := out.send(struct{}{}); err != nil {
 		return err
 	}
+
 	hash := sha256.New()
 	err := out.sendWith(func(w io.Writer) error {
 		return j.write(ctx, io.MultiWriter(w, hash, &throttle{total: &j.entry.Size}), req.Recipients)
@@ -236,6 +254,7 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 		s.conf.Log.Warn("backup aborted", "backup", req.ID, "err", err)
 		return err
 	}
+
 	j.entry.Hash = [sha256.Size]byte(hash.Sum(nil))
 	j.entry.Finished = s.conf.Clock.Time()
 	s.conf.Log.Info("backup written", "backup", req.ID, "bytes", j.entry.Size, "files", j.entry.Files,

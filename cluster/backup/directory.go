@@ -55,6 +55,7 @@ func (d Directory) Upload(_ context.Context, name string, content io.Reader) err
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
+
 	if err := (store.OS{}).Rename(f.Name(), filepath.Join(string(d), name)); err != nil {
 		return err
 	}

@@ -50,10 +50,11 @@ func (j *job) addFiles(parent context.Context) error {
 			return nil
 		})
 	}
+
 	if err := workers.Wait(); err != nil {
 		return err
 	}
-	return parent.Err()
+	return parent.Err() // a cancellation can end the loop early although no worker has failed
 }
 
 // addFile adds the content of references with the same hash, which may name different locations.
@@ -66,13 +67,16 @@ func (j *job) addFile(ctx context.Context, refs []reference) error {
 			return err
 		}
 		defer content.Close()
+
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		err = j.archive.Add(format.Section{Kind: format.File, Hash: ref.Hash, Size: ref.Size}, func(w io.Writer) error {
 			_, err := io.Copy(w, io.NewSectionReader(content, 0, ref.Size))
 			return err
 		})
-		if errors.Is(err, format.ErrAbandoned) { // a corrupt copy is not opened again
+		if errors.Is(err, format.ErrAbandoned) {
+			// The copy failed while it was read. Unavailable makes the caller retry, and a copy that was found
+			// to be corrupt is not opened again.
 			return fsm.Errorf(fsm.Unavailable, "%v", err)
 		} else if err == nil {
 			j.entry.Files++
@@ -87,6 +91,7 @@ func (j *job) addFile(ctx context.Context, refs []reference) error {
 func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
+
 	ref := refs[0]
 	lost := false
 	for i := 0; i < len(refs) && !lost; i++ {
@@ -99,6 +104,7 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 		}
 		lost = resp.Exists
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if lost {

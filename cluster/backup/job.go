@@ -25,23 +25,32 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 	if err != nil {
 		return err
 	}
+
 	st := j.conf.Meta.State()
 	manifest := format.Manifest{
-		ID: j.entry.ID, Cluster: st.Cluster(), Version: j.conf.Version, Started: j.entry.Started.Std(),
-		Level: uint32(st.Level()),
+		ID:      j.entry.ID,
+		Cluster: st.Cluster(),
+		Version: j.conf.Version,
+		Level:   uint32(st.Level()),
+		Started: j.entry.Started.Std(),
 	}
 	if j.archive, err = format.NewWriter(w, manifest, recipients...); err != nil {
 		return err
 	}
+
 	if err := j.addPartitions(ctx); err != nil {
 		return err
 	}
 	if err := j.addController(ctx); err != nil {
 		return err
 	}
-	if j.conf.Meta.State().Level() != st.Level() { // the manifest would understate the level
+
+	// The manifest is already written. If the level has risen since, the states may use features that it does not
+	// declare, and an older build would accept an archive that it cannot read.
+	if j.conf.Meta.State().Level() != st.Level() {
 		return fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during the backup; try again")
 	}
+
 	if err := j.addFiles(ctx); err != nil {
 		return err
 	}
@@ -49,6 +58,7 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 }
 
 func (j *job) addController(ctx context.Context) error {
+	// The barrier makes the state later than that of every partition in the archive (invariant 2).
 	if err := retry(ctx, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
 		return err
 	}
@@ -59,6 +69,7 @@ func (j *job) addController(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	secrets, err := j.conf.Auth.Secrets(ctx)
 	if err != nil {
 		return err

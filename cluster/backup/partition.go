@@ -77,13 +77,17 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 		return err
 	}
 	defer in.close()
+
 	refs, err := receiveReferences(in)
 	if err != nil {
 		return err
 	}
+
 	section := format.Section{
-		Kind: format.Partition, Partition: uint16(row.ID), FirstSlot: uint16(header.Slots.First),
-		LastSlot: uint16(header.Slots.Last),
+		Kind:      format.Partition,
+		Partition: uint16(row.ID),
+		FirstSlot: uint16(header.Slots.First),
+		LastSlot:  uint16(header.Slots.Last),
 	}
 	err = j.archive.Add(section, func(w io.Writer) error {
 		return in.receiveWith(func(r io.Reader) error {
@@ -94,6 +98,8 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 	if err != nil {
 		return err
 	}
+
+	// A transfer that breaks is repeated, so the job records only a complete one.
 	for _, ref := range refs {
 		j.files[ref.Hash] = append(j.files[ref.Hash], ref)
 	}
@@ -106,6 +112,8 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 	if err != nil {
 		return err
 	}
+
+	// After the read barrier, the replica has applied every write that was acknowledged before the backup began.
 	position := controller.BackupPartition{ID: r.ID(), Term: r.Raft().Term()}
 	barrier, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
@@ -119,12 +127,16 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 	if r.Raft().Term() != position.Term {
 		return r.Raft().NotLeader()
 	}
-	state := r.Machine().Frozen().As(r.ID()) // an outgoing state may lack writes that the child has acknowledged
+
+	// During a split, the parent also holds an outgoing copy of the child's slots. As omits it, because it may lack
+	// writes that the child has acknowledged since. Those slots come from the child's own snapshot.
+	state := r.Machine().Frozen().As(r.ID())
 	info := state.Info()
 	if !info.Initialized || info.Range.First != req.First {
 		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table",
 			info.Range.First, info.Range.Last)
 	}
+
 	if err := out.send(partitionHeader{position, info.Range}); err != nil {
 		return err
 	}

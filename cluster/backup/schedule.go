@@ -62,6 +62,7 @@ func (s *Service) Run(ctx context.Context) {
 	if s.conf.Schedule.To == nil {
 		return
 	}
+
 	var delay time.Duration // after the last failure
 	var retryAt time.Time
 	for {
@@ -73,16 +74,19 @@ func (s *Service) Run(ctx context.Context) {
 		if !s.conf.Meta.Raft().Leads() {
 			s.failure.Store(nil)
 		}
-		// The second check sees what the previous leader has recorded.
+
+		// A new leader may not yet have applied the backup that its predecessor recorded last. due is therefore
+		// checked again after a read barrier.
 		if time.Now().Before(retryAt) || !s.due() || s.conf.Meta.ReadIndex(ctx) != nil || !s.due() {
 			continue
 		}
+
 		id := s.newID()
 		switch err := s.takeScheduled(ctx, s.conf.Schedule, id); {
 		case err == nil:
 			delay = 0
 			s.failure.Store(nil)
-		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded:
+		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded: // Overloaded: another backup is in progress
 			delay = min(max(2*delay, firstRetry), s.conf.Schedule.Every)
 			retryAt = time.Now().Add(delay)
 			s.conf.Log.Error("the scheduled backup failed", "to", s.conf.Schedule.To.URL(),
@@ -98,9 +102,11 @@ func (s *Service) due() bool {
 	if !s.conf.Meta.Raft().Leads() || !s.conf.Meta.Synced() || !st.Bootstrapped() {
 		return false
 	}
+
 	url := s.conf.Schedule.To.URL()
 	last, ok := st.Backups().Last(func(b *controller.Backup) bool { return b.Destination == url })
-	// The absolute value keeps an entry from a clock that was ahead from suspending the schedule.
+	// A clock that was ahead leaves an entry in the future. Without the absolute value, no backup would be due
+	// until that time.
 	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.conf.Schedule.Every
 }
 
@@ -120,6 +126,9 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	if err != nil {
 		return err
 	}
+
+	// The archive is recorded only once it has been read back, and older ones are deleted only after that
+	// (invariant 4).
 	if err := s.verifyStored(ctx, schedule.To, name, entry); err != nil {
 		return fmt.Errorf("read %s back: %w", name, err)
 	}
@@ -127,6 +136,7 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 	if err := s.propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
 	defer cancel()
 	if err := prune(ctx, schedule, s.conf.Meta.State().Cluster(), s.conf.Meta.State().Backups(), entry.ID); err != nil {
@@ -148,6 +158,7 @@ func (s *Service) verifyStored(ctx context.Context, to Destination, name string,
 	default:
 		s.unread = name
 	}
+
 	if obsolete != "" {
 		ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
 		defer cancel()
@@ -167,11 +178,13 @@ func readBack(ctx context.Context, from Destination, name string, written contro
 	defer cancel(nil)
 	timer := time.AfterFunc(destinationTimeout, func() { cancel(errors.New("the destination does not respond")) })
 	defer timer.Stop()
+
 	archive, err := from.Open(ctx, name)
 	if err != nil {
 		return err
 	}
 	defer archive.Close()
+
 	var size int64
 	hash := sha256.New()
 	out := io.MultiWriter(hash, &throttle{total: &size})
@@ -185,6 +198,7 @@ func readBack(ctx context.Context, from Destination, name string, written contro
 	if err != nil && err != io.EOF {
 		return err
 	}
+
 	if [sha256.Size]byte(hash.Sum(nil)) != written.Hash {
 		return fmt.Errorf("%w: its %d bytes differ from the %d that were written", errDamaged, size, written.Size)
 	}
@@ -247,6 +261,7 @@ func prune(ctx context.Context, schedule Schedule, cluster string, catalog contr
 	complete, _ := catalog.Last(func(b *controller.Backup) bool {
 		return b.Destination == schedule.To.URL() && b.Lost == 0
 	})
+
 	archives, err := List(ctx, schedule.To)
 	if err != nil {
 		return err
@@ -257,11 +272,15 @@ func prune(ctx context.Context, schedule Schedule, cluster string, catalog contr
 			older = append(older, a.Name)
 		}
 	}
-	// Archives that are dated after the newest one go first, or they would displace the recent ones.
+
+	// A clock that was ahead leaves archives that are dated after the one just written. They count as the oldest,
+	// or they would displace the recent ones.
 	future, _ := slices.BinarySearch(older, FileName(cluster, written, false))
 	older = slices.Concat(older[future:], older[:future])
+
+	excess := max(0, len(older)-(schedule.Keep-1)) // the archive just written counts toward Keep
 	var errs []error
-	for _, name := range older[:max(0, len(older)-(schedule.Keep-1))] {
+	for _, name := range older[:excess] {
 		if name != FileName(cluster, complete.ID, complete.Encrypted) {
 			errs = append(errs, schedule.To.Delete(ctx, name))
 		}

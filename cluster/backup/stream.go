@@ -59,17 +59,21 @@ func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 	defer running.Wait()
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
+
 	var req streamRequest
 	if newReceiver(conn).receive(&req) != nil {
 		return
 	}
-	running.Go(func() { // the caller sends nothing more, so this returns when it disconnects
+
+	// The caller sends nothing more, so this read returns when it disconnects, which cancels the work.
+	running.Go(func() {
 		defer cancel()
 		_ = conn.SetReadDeadline(time.Time{}) // on error, so does Read
 		_, _ = conn.Read(make([]byte, 1))
 	})
 	out := newSender(conn)
 	running.Go(func() { out.keepAlive(ctx) })
+
 	var err error
 	if kind == rpc.IDBackup {
 		err = s.serveArchive(ctx, out, req.Archive)
@@ -99,6 +103,7 @@ func (s *Service) openStream(
 		}
 		return err
 	}
+
 	search, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	err := s.conf.Router.Route(search, group, rpc.Call{
@@ -120,6 +125,8 @@ func (s *Service) openStream(
 	if err != nil {
 		return nil, rpc.ReadError(err)
 	}
+
+	// The stream outlives the search for a leader, so it is tied to ctx and not to the search's timeout.
 	in.detach = context.AfterFunc(ctx, func() { in.conn.Close() })
 	return in, nil
 }
@@ -279,6 +286,7 @@ func (r *receiver) nextFrame() error {
 	if _, err := io.ReadFull(r.in, header[:]); err != nil {
 		return broken(err)
 	}
+
 	typ := header[0]
 	length := binary.BigEndian.Uint32(header[1:])
 	switch {

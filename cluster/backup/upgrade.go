@@ -65,11 +65,16 @@ func (s *Service) ExpireUpgradeBackups(ctx context.Context) {
 		entries, _ := os.ReadDir(dir) // it rarely exists
 		for _, e := range entries {
 			info, err := e.Info()
-			if err == nil && (time.Since(info.ModTime()).Abs() > upgradeRetention || s.conf.Dir.Encrypted()) {
+			if err != nil {
+				continue
+			}
+			expired := time.Since(info.ModTime()).Abs() > upgradeRetention
+			if expired || s.conf.Dir.Encrypted() {
 				err = os.Remove(filepath.Join(dir, e.Name()))
 				s.conf.Log.Info("deleting the backup from before the upgrade", "file", e.Name(), "err", err)
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return

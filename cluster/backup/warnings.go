@@ -44,6 +44,7 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	scheduled := schedule.To != nil
 	last, found := st.Backups().Last(func(b *controller.Backup) bool { return (b.Destination != "") == scheduled })
 	age := s.conf.Clock.Now().Sub(last.Finished.Std())
+
 	switch {
 	case !s.conf.Meta.Synced(): // the catalog may be old
 	case !scheduled && !schedule.Declined && st.HuntCount() > 0 && (!found || age > manualInterval):
@@ -51,9 +52,11 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	case scheduled && found && age > 2*schedule.Every:
 		warnings = append(warnings, warnOverdue)
 	}
+
 	if cause := s.failure.Load(); cause != nil {
 		warnings = append(warnings, heartbeat.Warning{
-			Code: "backup_failed", Message: "The latest backup failed: " + strings.TrimSuffix(*cause, ".") + ".",
+			Code:    "backup_failed",
+			Message: "The latest backup failed: " + strings.TrimSuffix(*cause, ".") + ".",
 		})
 	}
 	if scheduled && len(schedule.Recipients) == 0 {
@@ -77,6 +80,7 @@ func (s *Service) LogWarnings(ctx context.Context) {
 			}
 		}
 		previous = current
+
 		select {
 		case <-ctx.Done():
 			return

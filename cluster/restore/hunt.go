@@ -19,13 +19,16 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 	if err != nil {
 		return nil, nil, err
 	}
+
 	entry, ok := c.controller.Hunt(id)
 	if !ok || entry.Restoring {
 		return nil, nil, fsm.Errorf(fsm.NotFound, "the backup of %s has no hunt %.64q: use one from before the "+
 			`deletion; "cairn backup inspect" lists its hunts`, c.manifest.Started.UTC().Format(time.RFC3339), id)
 	}
+
 	entry.Backup = c.manifest.ID
 	b := &engine.HuntBackup{Entry: entry, Controller: c.controller, Cipher: atrest.New(c.secrets.DocumentKey)}
+	// read has listed the files of all hunts. Only this hunt's are needed.
 	clear(c.needed)
 	for _, p := range c.partitions {
 		for _, h := range p.hunts {
@@ -41,6 +44,7 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 			}
 		}
 	}
+
 	b.ReadFiles = func(write func(blob.Hash, io.Reader) error) error { return c.readFiles(ctx, write) }
 	return b, c.summary(), nil
 }

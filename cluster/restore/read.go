@@ -109,9 +109,15 @@ func read(ctx context.Context, s Source, d depth) (*contents, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &contents{
-		source: s, depth: d, manifest: r.Manifest, encrypted: r.Encrypted,
-		present: map[blob.Hash]int64{}, missing: map[blob.Hash]bool{}, needed: map[blob.Hash]int64{},
+		source:    s,
+		depth:     d,
+		manifest:  r.Manifest,
+		encrypted: r.Encrypted,
+		present:   map[blob.Hash]int64{},
+		missing:   map[blob.Hash]bool{},
+		needed:    map[blob.Hash]int64{},
 	}
 	for d != describe || c.controller == nil {
 		section, err := r.Next()
@@ -125,6 +131,7 @@ func read(ctx context.Context, s Source, d depth) (*contents, error) {
 			return nil, err
 		}
 	}
+
 	if err := c.check(); err != nil {
 		return nil, fmt.Errorf("the backup cannot be restored: %w", err)
 	}
@@ -151,7 +158,10 @@ func (c contextReader) Read(p []byte) (int, error) {
 // readSection decodes a section and records it, unless it was abandoned.
 func (c *contents) readSection(s backup.Section, r io.Reader) error {
 	record, invalid := c.decode(s, r)
-	switch _, err := io.Copy(io.Discard, r); { // a decoder's error may be the result of this one
+
+	// Only the end of a section shows whether it is complete. If it was abandoned or is corrupt, that is also the
+	// cause of the decoder's error, so it is reported first.
+	switch _, err := io.Copy(io.Discard, r); {
 	case errors.Is(err, backup.ErrAbandoned):
 		return nil
 	case err != nil:
@@ -191,6 +201,7 @@ func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Rea
 	if slices.ContainsFunc(c.partitions, func(other archivedPartition) bool { return other.slots == slots }) {
 		return p, errors.New("an earlier section has the same slots")
 	}
+
 	m, err := partition.Restore(c.source.Game, r)
 	if err != nil {
 		return p, err
@@ -198,6 +209,7 @@ func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Rea
 	if info := m.Info(); !info.Initialized || info.Partition != id || info.Range != slots {
 		return p, errors.New("the snapshot is of another partition")
 	}
+
 	p.hunts = m.Contents()
 	if in, ok := m.Installed(c.source.hunt); ok {
 		p.hunt = m.Hunt(c.source.hunt, in.Incarnation)
@@ -227,6 +239,7 @@ func (c *contents) check() error {
 	if err := c.checkSlots(); err != nil {
 		return err
 	}
+
 	slices.SortFunc(c.partitions, func(a, b archivedPartition) int { return cmp.Compare(a.id, b.id) })
 	for _, p := range c.partitions {
 		for _, h := range p.hunts {
@@ -264,7 +277,9 @@ func (c *contents) checkFiles(h partition.HuntContents) error {
 	}
 	for _, b := range h.Blobs {
 		c.needed[b.Hash] = b.Size
-		if size, ok := c.present[b.Hash]; c.depth != describe && (ok && size != b.Size || !ok && !c.missing[b.Hash]) {
+		size, present := c.present[b.Hash]
+		accountedFor := present && size == b.Size || !present && c.missing[b.Hash]
+		if c.depth != describe && !accountedFor { // describe stops before the files
 			return fmt.Errorf("it lacks file %x of hunt %s", b.Hash, h.Hunt.ID)
 		}
 	}
@@ -274,9 +289,14 @@ func (c *contents) checkFiles(h partition.HuntContents) error {
 func (c *contents) summary() *Summary {
 	st := c.controller
 	s := &Summary{
-		Manifest: c.manifest, Encrypted: c.encrypted, Partitions: len(c.partitions),
-		Hunts: []Hunt{}, Webhooks: len(st.Webhooks()), Files: len(c.needed),
+		Manifest:   c.manifest,
+		Encrypted:  c.encrypted,
+		Partitions: len(c.partitions),
+		Hunts:      []Hunt{},
+		Webhooks:   len(st.Webhooks()),
+		Files:      len(c.needed),
 	}
+
 	hunts := map[fsm.HuntRef]*Hunt{}
 	for _, h := range st.Hunts() {
 		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
@@ -298,11 +318,13 @@ func (c *contents) summary() *Summary {
 		s.Hunts = append(s.Hunts, *h)
 	}
 	slices.SortFunc(s.Hunts, func(a, b Hunt) int { return cmp.Compare(a.ID, b.ID) })
+
 	for _, t := range st.Tokens() {
 		if t.Role != auth.RoleJoin {
 			s.Tokens++
 		}
 	}
+
 	for hash, size := range c.needed {
 		s.FileBytes += size
 		if _, ok := c.present[hash]; !ok && c.depth != describe {

@@ -75,6 +75,7 @@ func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
 	if err := store.CheckRestorable(t.Path); err != nil { // early, because verification is slow
 		return nil, err
 	}
+
 	c, err := read(ctx, s, load)
 	if err != nil {
 		return nil, err
@@ -82,6 +83,7 @@ func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
 	if t.Verified != nil {
 		t.Verified()
 	}
+
 	t.Store.Restore = true
 	dir, err := store.Open(t.Path, t.Store)
 	if err != nil {
@@ -101,6 +103,7 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	if err != nil {
 		return "", err
 	}
+
 	now := fsm.TimeOf(t.Now)
 	act := auth.NewAct(now, audit.Actor{Role: audit.RoleOffline, Node: id.Node})
 	var ranges []fsm.Range
@@ -108,23 +111,34 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 		ranges = append(ranges, p.slots)
 	}
 	st, err := controller.FromBackup(c.controller, controller.NewCluster{
-		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
-		Ranges: ranges,
+		Cluster:      id.Cluster,
+		Keys:         id.Keys.Load().Public,
+		Skip:         admin.SkipAt(t.Now),
+		KeepWebhooks: t.KeepWebhooks,
+		Ranges:       ranges,
 		Member: controller.Member{
-			ID: id.Node, Name: placeholder, Address: placeholder, Level: feature.Latest,
+			ID:        id.Node,
+			Name:      placeholder,
+			Address:   placeholder,
+			Level:     feature.Latest,
 			PublicKey: id.PublicKey(),
 		},
 		Origin: controller.Origin{
-			Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: now,
+			Cluster:  c.manifest.Cluster,
+			Backup:   c.manifest.ID,
+			Started:  fsm.TimeOf(c.manifest.Started),
+			Restored: now,
 		},
 		Act: act.Describe("backup.restore", "backup/"+c.manifest.ID, "from cluster "+c.manifest.Cluster),
 	})
 	if err != nil {
 		return "", err
 	}
+
 	self, _ := st.Member(id.Node)
 	id.Incarnation = self.Incarnation
 	id.Bootstrapping = true // the first start delivers a join token
+
 	if err := dir.RaiseStamp(uint32(st.Level()), c.manifest.Version); err != nil {
 		return "", err
 	}
@@ -137,6 +151,7 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	if err := c.writeFiles(ctx, dir); err != nil {
 		return "", fmt.Errorf("restore the files: %w", err)
 	}
+
 	if err := id.Save(dir); err != nil {
 		return "", err
 	}
@@ -156,7 +171,8 @@ func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *cont
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := replica.Seed(dir, row, c.partitions[row.ID].state.As(row.ID).ForNewCluster(c.current)); err != nil {
+		state := c.partitions[row.ID].state.As(row.ID).ForNewCluster(c.current)
+		if err := replica.Seed(dir, row, state); err != nil {
 			return fmt.Errorf("write partition %d: %w", row.ID, err)
 		}
 	}
@@ -182,6 +198,7 @@ func (c *contents) readFiles(ctx context.Context, write func(blob.Hash, io.Reade
 	if len(pending) == 0 {
 		return nil
 	}
+
 	if _, err := c.source.Archive.(io.Seeker).Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -195,9 +212,10 @@ func (c *contents) readFiles(ctx context.Context, write func(blob.Hash, io.Reade
 		if err = write(s.Hash, r); err == nil {
 			delete(pending, s.Hash)
 		} else if errors.Is(err, backup.ErrAbandoned) {
-			err = nil
+			err = nil // the backup has retried this file, so a complete section of it follows
 		}
 	}
+
 	if errors.Is(err, io.EOF) {
 		return errors.New("the archive has changed since it was verified")
 	}

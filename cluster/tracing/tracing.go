@@ -64,9 +64,13 @@ func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name strin
 	if m == nil {
 		return ctx, noop.Span{}
 	}
+
 	parent := trace.NewSpanContext(trace.SpanContextConfig{
-		TraceID: m.Trace, SpanID: m.Span, TraceFlags: trace.FlagsSampled, Remote: true,
+		TraceID:    m.Trace,
+		SpanID:     m.Span,
+		TraceFlags: trace.FlagsSampled,
+		Remote:     true,
 	})
-	return p.Tracer(Scope).Start(trace.ContextWithRemoteSpanContext(ctx, parent), name,
-		trace.WithSpanKind(trace.SpanKindServer))
+	ctx = trace.ContextWithRemoteSpanContext(ctx, parent)
+	return p.Tracer(Scope).Start(ctx, name, trace.WithSpanKind(trace.SpanKindServer))
 }

@@ -6,7 +6,7 @@
 //
 //  1. Before the level rises, the running process of every member has stamped its data directory with
 //     it. The level that a member announced is not enough: it may have been stopped and rolled back
-//     since. An older build refuses a stamped directory, so it never starts below the cluster's level.
+//     since. An older build rejects a stamped directory, so it never starts below the cluster's level.
 //  2. No directory is stamped until every member has responded that it supports the level.
 //  3. A leader whose stamp is above the cluster's level finalizes without delay. An earlier attempt was
 //     interrupted, or an unsafe recovery has lost its entry.
@@ -118,6 +118,9 @@ func (s *Service) Finalize(ctx context.Context, act audit.Act) (feature.Level, e
 func (s *Service) finalize(ctx context.Context, st *controller.State, act audit.Act, reason string) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+
+	// A stamp prevents a node's rollback, so the first round only checks that every member supports the level
+	// (invariant 2). The second round stamps their directories, and only then may the level rise (invariant 1).
 	level := st.Upgrade().Level
 	if err := s.callMembers(ctx, st, levelRequest{Level: level}); err != nil {
 		return fsm.Errorf(fsm.Conflict, "every member must run the new version, or be removed: %v", err)
@@ -125,6 +128,7 @@ func (s *Service) finalize(ctx context.Context, st *controller.State, act audit.
 	if err := s.callMembers(ctx, st, levelRequest{Level: level, Stamp: true}); err != nil {
 		return fsm.Errorf(fsm.Conflict, "finalizing was interrupted; roll no node back, and repeat it: %v", err)
 	}
+
 	_, err := s.conf.Controller.Propose(ctx, &controller.Audited{
 		Act:     act.Describe("upgrade.finalize", "cluster", fmt.Sprintf("feature level %d, %s", level, reason)),
 		Command: &controller.SetFeatureLevel{Level: level},
@@ -169,11 +173,12 @@ func (s *Service) Run(ctx context.Context) {
 			return
 		case <-s.conf.Clock.Tick(checkInterval):
 		}
+
 		var err error
 		switch st := s.conf.Controller.State(); {
 		case !s.conf.Leads() || !st.Upgrade().Ready():
 			since = time.Time{}
-		case since.IsZero():
+		case since.IsZero(): // the upgrade has just become ready, or this node has just become the leader
 			err = s.finalizeAlone(ctx, st)
 			since = time.Now()
 		case time.Since(since) >= recordInterval:
@@ -197,6 +202,7 @@ func (s *Service) finalizeAlone(ctx context.Context, st *controller.State) error
 		return fmt.Errorf("save a backup for the previous version: %w", err)
 	}
 	s.conf.Log.Info("saved a backup that the previous version can restore", "location", location)
+
 	st = s.conf.Controller.State()
 	if len(currentMembers(st)) > 1 || !st.Upgrade().Ready() {
 		return nil // a node has joined, or an operator has finalized
@@ -213,6 +219,7 @@ func (s *Service) advance(ctx context.Context, st *controller.State) error {
 	case u.Waited >= controller.FinalizeAfter:
 		return s.finalize(ctx, st, s.ownAct(), "a day after the upgrade")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	_, err := s.conf.Controller.Propose(ctx, &controller.RecordUpgradeWait{

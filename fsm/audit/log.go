@@ -56,7 +56,7 @@ type stream struct {
 	dropped fsm.Time // the time of the latest record that it lost
 }
 
-// position is the place of a record in its stream.
+// position orders records by stream, so that the oldest record of a stream can be found.
 type position struct {
 	stream streamID
 	key    Key
@@ -123,6 +123,7 @@ func (l *Log) AddCount(a Act, n uint64, now fsm.Time) {
 		l.records.Set(&Record{Act: old.Act, Count: old.Count + n, Last: max(old.Last, now)})
 		return
 	}
+
 	s := l.insert(&Record{Act: a, Count: n, Last: max(a.At, now)})
 	switch {
 	case s.len > MaxStream:
@@ -137,11 +138,13 @@ func (l *Log) insert(rec *Record) stream {
 	if l.records == nil {
 		l.init()
 	}
+
 	id := rec.stream()
 	s, _ := l.streams.Get(stream{streamID: id})
 	s.streamID = id
 	s.len++
 	l.streams.Set(s)
+
 	l.records.Set(rec)
 	l.positions.Set(position{id, rec.Key})
 	l.pools[id.pool()]++
@@ -159,8 +162,10 @@ func (l *Log) oldest(s stream) (first position) {
 // longest returns the longest stream of a pool, and of several the one with the oldest record.
 func (l *Log) longest(pool int) (best stream) {
 	l.streams.Scan(func(s stream) bool {
-		if s.pool() == pool &&
-			(s.len > best.len || s.len == best.len && l.oldest(s).key.Compare(l.oldest(best).key) < 0) {
+		if s.pool() != pool {
+			return true
+		}
+		if s.len > best.len || s.len == best.len && l.oldest(s).key.Compare(l.oldest(best).key) < 0 {
 			best = s
 		}
 		return true
@@ -174,12 +179,15 @@ func (l *Log) dropOldest(s stream) {
 	l.positions.Delete(p)
 	l.records.Delete(rec)
 	l.pools[s.pool()]--
+
 	s.len--
 	s.dropped = max(s.dropped, rec.At)
 	if s.len > 0 {
 		l.streams.Set(s)
 		return
 	}
+
+	// An empty stream is not kept, so the log itself must remember that its records were dropped.
 	l.streams.Delete(s)
 	l.dropped = max(l.dropped, s.dropped)
 }
@@ -208,8 +216,9 @@ func ReadLog(r *wire.Reader) (l Log) {
 	for i := range r.Count(2 * MaxPool) {
 		var rec Record
 		r.Tagged(&rec)
-		if rec.ID == "" || rec.Act != rec.truncated() || rec.Count == 0 || rec.Last < rec.At ||
-			i > 0 && rec.Compare(last) <= 0 {
+		valid := rec.ID != "" && rec.Act == rec.truncated() && rec.Count != 0 && rec.Last >= rec.At
+		ascending := i == 0 || rec.Compare(last) > 0
+		if !valid || !ascending {
 			r.Fail("audit record %d is invalid or out of order", i)
 			return Log{}
 		}
@@ -218,6 +227,7 @@ func ReadLog(r *wire.Reader) (l Log) {
 		}
 		last = rec.Key
 	}
+
 	if l.Len() == 0 {
 		return l
 	}

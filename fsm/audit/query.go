@@ -48,6 +48,7 @@ func (l *Log) List(q *Query) (p Page) {
 	if l.records == nil {
 		return p
 	}
+
 	from := Record{Act: Act{Key: q.Before}}
 	if q.Before == (Key{}) {
 		from.At = math.MaxInt64
@@ -61,6 +62,8 @@ func (l *Log) List(q *Query) (p Page) {
 		}
 		return len(p.Records) < q.Limit
 	})
+
+	// The log is bounded, so the reader must learn from which time on the result is complete.
 	p.Dropped = l.dropped
 	l.streams.Scan(func(s stream) bool {
 		if q.covers(s.hunt) {
@@ -82,6 +85,8 @@ func Merge(pages []Page, limit int) (out Page) {
 		all = append(all, p.Records...)
 		out.Dropped = max(out.Dropped, p.Dropped)
 	}
+
+	// Sorting makes the records of one act adjacent. A full page still takes those of its last act.
 	slices.SortStableFunc(all, func(a, b Record) int { return b.Compare(a.Key) })
 	for _, rec := range all {
 		if n := len(out.Records); n > 0 && out.Records[n-1].Key == rec.Key {

@@ -42,6 +42,7 @@ func findAbove(v reflect.Value, limit Level) (name string, needed Level) {
 	if name, needed := declared(v); needed > limit {
 		return name, needed
 	}
+
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		return findAbove(v.Elem(), limit)
@@ -78,6 +79,7 @@ func declared(v reflect.Value) (name string, needed Level) {
 	case v.Kind() == reflect.String:
 		c.Elem().SetString(v.String())
 	}
+
 	name = v.Type().Name()
 	if v.Kind() != reflect.Struct {
 		name = fmt.Sprint(name, " ", c.Elem())
@@ -114,7 +116,8 @@ func nameOf(t reflect.Type, f reflect.StructField) string {
 	return t.Name() + "." + f.Name
 }
 
-var bounds sync.Map // of boundOf, by reflect.Type
+// bounds caches the results of boundOf by reflect.Type.
+var bounds sync.Map
 
 // boundOf returns an upper bound on the level of a type's values, so that most need not be visited.
 func boundOf(t reflect.Type) Level {
@@ -132,6 +135,7 @@ func computeBound(t reflect.Type, seen map[reflect.Type]bool) (bound Level) {
 	}
 	seen[t] = true
 	if t.Kind() == reflect.Interface || isLeveled(t) {
+		// The level depends on the value, so every value must be visited.
 		return math.MaxUint8
 	}
 	switch t.Kind() {

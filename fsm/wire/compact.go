@@ -93,6 +93,7 @@ func AddedList[T any](c *Codec, number uint8, vs *[]T, limit int, elem func(*Cod
 // a record can have added fields.
 func (c *Codec) Frame(fields func()) {
 	if !c.decoding {
+		// The length is known only afterward, and its own size varies, so it is inserted in front.
 		start := len(c.w.B)
 		fields()
 		var length [binary.MaxVarintLen64]byte
@@ -100,6 +101,8 @@ func (c *Codec) Frame(fields func()) {
 		c.w.B = slices.Insert(c.w.B, start, length[:n]...)
 		return
 	}
+
+	// The reader is limited to the frame, so that the added fields end where it ends.
 	frame := c.r.Bytes(math.MaxInt32)
 	rest := c.r.B
 	c.r.B = frame

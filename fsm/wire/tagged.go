@@ -103,6 +103,7 @@ func checkTags(t reflect.Type, seen map[reflect.Type]bool) error {
 		return nil
 	}
 	seen[t] = true
+
 	switch t.Kind() {
 	case reflect.Interface:
 		return fmt.Errorf("the interface %v cannot be decoded", t)
@@ -129,6 +130,7 @@ func checkFields(t reflect.Type, seen map[reflect.Type]bool) error {
 		if !f.IsExported() {
 			return fmt.Errorf(`%v.%s is not exported: export it, or tag it cbor:"-"`, t, f.Name)
 		}
+
 		want := "keyasint,omitempty"
 		if neverEmpty(f.Type) {
 			want = "keyasint,omitzero"
@@ -139,6 +141,7 @@ func checkFields(t reflect.Type, seen map[reflect.Type]bool) error {
 			return fmt.Errorf(`%v.%s needs the tag cbor:"KEY,%s" with an unused key`, t, f.Name, want)
 		}
 		used[key] = true
+
 		if err := checkTags(f.Type, seen); err != nil {
 			return err
 		}
