@@ -23,6 +23,7 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	if c == nil {
 		return nil, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", clue)
 	}
+
 	if answer.NewMatcher(d.Guessable(c)).Match(answer.Guess{Text: text}).Match == game.Correct {
 		return nil, nil
 	}
@@ -34,13 +35,18 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 		return nil, fsm.Errorf(fsm.Invalid,
 			"clue %s needs several answers; edit the hunt to add this one to the right part, then rejudge", clue)
 	}
+
 	added := answer.Answer{Kind: answer.Text, Value: text, Normalize: d.Normalize.DefaultFor(text)}
 	if d.Guessable(c).Has(answer.Text) {
 		added.Normalize = answer.DigestNormalization(c.Answers)
 	}
 	c.Answers = append(c.Answers, added)
+
+	// Answers are tried before nudges, so a nudge that the new answer matches would be invalid. Translations are
+	// stored by path, and removing a nudge changes the paths of the later ones. The nudges are therefore removed
+	// from the tree, in which each one holds its own translations.
 	accepts := answer.NewMatcher(&answer.Clue{Answers: []answer.Answer{added}})
-	root := d.tree(writer{}) // in which the remaining nudges move together with their translations
+	root := d.tree(writer{})
 	nudges := root.child("clues").elems[d.index[clue]].child("nudges")
 	for i, nudge := range slices.Backward(c.Nudges) {
 		if shadows(accepts, &nudge) {
@@ -50,10 +56,10 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	return ParseContext(ctx, writeJSON(root, nil))
 }
 
-// shadows reports whether the answers of m leave no guess to a nudge.
+// shadows reports whether the answers of m accept the guess that a nudge is meant for, so that it never applies.
 func shadows(m *answer.Matcher, nudge *answer.Answer) bool {
 	isRange := nudge.Tolerance != "" || nudge.Center != nil // it may surround an answer
-	g, ok := nudge.Example()
-	r := m.Match(g)
-	return ok && !isRange && r.Match == game.Correct && !r.Lenient
+	guess, hasExample := nudge.Example()
+	result := m.Match(guess)
+	return hasExample && !isRange && result.Match == game.Correct && !result.Lenient
 }

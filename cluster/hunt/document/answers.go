@@ -118,6 +118,7 @@ func readAnswer(in inputValue, a *answer.Answer) {
 		readTextAnswer(in, in.path, a)
 		return
 	}
+
 	if in.kind != objectNode {
 		in.problem("is %v; it must be a quoted string or an object with a value", in.kind)
 		return
@@ -131,10 +132,12 @@ func readAnswer(in inputValue, a *answer.Answer) {
 		}
 		a.Kind = answer.Kind(i)
 	}
+
 	in.variant(a, a.Kind.String())
 	a.Explicit = in.has("normalize")
 }
 
+// defaultNormalization gives the hunt's normalization to the text answers that set none.
 func (d *Document) defaultNormalization(answers []answer.Answer) {
 	for i := range answers {
 		if a := &answers[i]; a.Kind == answer.Text && !a.Explicit {
@@ -143,11 +146,13 @@ func (d *Document) defaultNormalization(answers []answer.Answer) {
 	}
 }
 
+// writeAnswer writes the shortest form from which readAnswer returns the same answer.
 func writeAnswer(w *writer, from *answer.Answer) node {
 	a := *from
 	if a.Kind == answer.Text && (a.Explicit || a.Normalize != w.normalize.DefaultFor(a.Value)) {
 		return w.object(&a, "normalize")
 	}
+
 	a.Normalize = 0 // inherited
 	out := w.object(&a)
 	switch {
@@ -228,65 +233,71 @@ func writeRequire(w *writer, n *int) node {
 	return writeInteger(w, n)
 }
 
-// answers checks a clue's answers, nudges and choices against each other. Each step bounds the cost
+// checkAnswers checks a clue's answers, nudges and choices against each other. Each step bounds the cost
 // of the next.
-func (v *validator) answers(path string, c *Clue) {
+func (v *validator) checkAnswers(path string, c *Clue) {
 	if len(c.Answers) > maxAnswers || len(c.Nudges) > maxAnswers || len(c.Choices) > maxChoices {
 		return // reported for the field
 	}
+
 	guessable := v.doc.Guessable(c)
 	if len(c.Choices) > 0 && !guessable.Has(answer.Choice) {
 		v.problem(under(path, "choices"), "need a multiple-choice answer that marks the right one")
 	}
+
 	answers := under(path, "answers")
 	nudges := under(path, "nudges")
-	if !v.regexClasses(answers, c) {
+	if !v.countRegexClasses(answers, c) {
 		return
 	}
+
 	for i := range c.Answers {
-		v.answer(at(answers, i), &c.Answers[i], guessable)
+		v.checkAnswer(at(answers, i), &c.Answers[i], guessable)
 	}
 	for i := range c.Nudges {
-		v.answer(at(nudges, i), &c.Nudges[i], guessable)
-		v.nudge(at(nudges, i), &c.Nudges[i], guessable)
+		v.checkAnswer(at(nudges, i), &c.Nudges[i], guessable)
+		v.checkNudge(at(nudges, i), &c.Nudges[i], guessable)
 	}
-	v.require(path, c)
+	v.checkParts(path, c)
+
 	if v.failed(answers) || v.failed(nudges) || v.failed(under(path, "require")) {
 		return // a matcher needs valid answers
 	}
-	if v.regexSize(path, c) && !v.accepted {
-		v.shadowed(path, c, *guessable)
+	if v.countRegexSize(path, c) && !v.stored {
+		v.checkShadowed(path, c, *guessable)
 	}
 }
 
-func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
+// checkAnswer checks one answer or nudge of c, and its translations.
+func (v *validator) checkAnswer(path string, a *answer.Answer, c *answer.Clue) {
 	value := under(path, "value")
 	if problem := input.LineProblem(a.Value, 0, MaxAnswerChars, input.PastedControls); problem != "" {
 		v.problem(value, "%s", problem)
-	} else if !v.accepted && a.Value != "" && answer.Blank(a.Value) {
+	} else if !v.stored && a.Value != "" && answer.Blank(a.Value) {
 		v.problem(value, "is blank, and a blank guess is invalid")
 	} else if len(a.Tolerance) > MaxAnswerChars {
 		v.problem(under(path, "tolerance"), "has more than %d characters", MaxAnswerChars)
 	} else {
 		a.Check(c, v.problems.reporter(path))
 	}
+
 	for _, translation := range a.Translated() {
-		v.answer(path, &translation, c)
+		v.checkAnswer(path, &translation, c)
 	}
-	if a.Kind == answer.Code && a.Value != "" && !v.accepted {
-		v.uniqueCode(path, "value", a.Value)
+	if a.Kind == answer.Code && a.Value != "" && !v.stored {
+		v.checkUniqueCode(path, "value", a.Value)
 	}
 }
 
-// uniqueCode checks the code in a field of the answer or station at path.
-func (v *validator) uniqueCode(path, field, code string) {
-	key := answer.CodeKey(code)
-	if first, twice := v.codes[key]; twice {
+// checkUniqueCode checks the code in a field of the answer or station at path.
+func (v *validator) checkUniqueCode(path, field, code string) {
+	normalized := answer.CodeKey(code)
+	if first, twice := v.codes[normalized]; twice {
 		v.problem(under(path, field), "is the same code as %s; codes ignore case, punctuation, O for 0, and I or L "+
 			"for 1. To use one code for several clues, make it a shared station", inWords(first))
 		return
 	}
-	v.codes[key] = path
+	v.codes[normalized] = path
 }
 
 // reporter returns a function that adds problems at path or below it.
@@ -300,7 +311,8 @@ func (p *Problems) reporter(path string) answer.Report {
 	}
 }
 
-func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
+// checkNudge rejects the kinds and fields that only an answer may have.
+func (v *validator) checkNudge(path string, a *answer.Answer, c *answer.Clue) {
 	switch {
 	case a.Kind.Judged() || a.Kind == answer.Staff:
 		v.problem(under(path, "kind"), "a near miss cannot be an answer that staff judge")
@@ -319,7 +331,8 @@ func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 	}
 }
 
-func (v *validator) require(path string, c *Clue) {
+// checkParts checks a clue that needs several answers.
+func (v *validator) checkParts(path string, c *Clue) {
 	parts, needed := c.parts()
 	switch {
 	case needed > len(parts):
@@ -327,6 +340,7 @@ func (v *validator) require(path string, c *Clue) {
 	case len(parts) > rules.MaxParts:
 		v.problem(under(path, "require"), "applies to %d parts; at most %d are allowed", len(parts), rules.MaxParts)
 	}
+
 	for i, a := range c.Answers {
 		switch where := at(under(path, "answers"), i); {
 		case needed > 0 && a.Kind == answer.Staff:
@@ -338,8 +352,9 @@ func (v *validator) require(path string, c *Clue) {
 	}
 }
 
-// regexClasses reports whether the regular expressions so far may be parsed.
-func (v *validator) regexClasses(path string, c *Clue) bool {
+// countRegexClasses adds the clue's character classes to the hunt's total, and reports whether that is within its
+// limit. A large class is expensive to parse, so this precedes every check that parses a regular expression.
+func (v *validator) countRegexClasses(path string, c *Clue) bool {
 	if v.classTotal > maxHuntClasses {
 		return false // reported for an earlier clue
 	}
@@ -363,8 +378,9 @@ func (d *Document) RegexSize() (instructions int) {
 	return instructions
 }
 
-// regexSize reports whether the regular expressions so far are within their limits.
-func (v *validator) regexSize(path string, c *Clue) bool {
+// countRegexSize adds the clue's regular expressions to the hunt's total, and reports whether both the clue and the
+// hunt are within their limits.
+func (v *validator) countRegexSize(path string, c *Clue) bool {
 	size := 0
 	for _, a := range slices.Concat(c.Answers, c.Nudges) {
 		if v.regexTotal > MaxHuntRegex {
@@ -383,12 +399,13 @@ func (v *validator) regexSize(path string, c *Clue) bool {
 	return true
 }
 
-// shadowed reports nudges and parts that no guess can reach, because an earlier answer accepts it.
-func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
+// checkShadowed reports nudges and parts that no guess can reach, because an earlier answer accepts it.
+func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Clue) {
 	parts, _ := c.parts()
 	if len(c.Nudges) == 0 && parts == nil {
 		return
 	}
+
 	guessable.Nudges = nil
 	accepts := answer.NewMatcher(&guessable)
 	for i, nudge := range c.Nudges {
@@ -400,15 +417,17 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 				quote(nudge.Value))
 		}
 	}
+
 	for _, part := range parts {
 		for _, i := range part.Answers {
 			if v.ctx.Err() != nil {
 				return
 			}
-			g, ok := c.Answers[i].Example()
-			if r := accepts.Match(g); ok && r.Match == game.Correct && !slices.Contains(part.Answers, r.Index) {
+			guess, hasExample := c.Answers[i].Example()
+			result := accepts.Match(guess)
+			if hasExample && result.Match == game.Correct && !slices.Contains(part.Answers, result.Index) {
 				v.problem(at(under(path, "answers"), i), "a guess of it counts as answer %d, which is another part; "+
-					"make them differ, or give both the same part", r.Index+1)
+					"make them differ, or give both the same part", result.Index+1)
 			}
 		}
 	}
@@ -423,6 +442,7 @@ func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c 
 		if ctx.Err() != nil {
 			return
 		}
+
 		a := &c.Answers[i]
 		where := at(under(path, "answers"), i)
 		a.Warn(guessable, w.reporter(where))
@@ -434,6 +454,7 @@ func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c 
 			w.add(0, under(where, "part"),
 				"has no effect, because any answer solves the clue; require all of the answers")
 		}
+
 		other := a.OtherSpelling()
 		if other != "" && accepts == nil {
 			accepts = answer.NewMatcher(guessable)

@@ -38,8 +38,9 @@ func (c *Clue) ArrivalStation() string {
 	return c.Arrive.Station
 }
 
-// arrival ensures that no submission is both an arrival and a guess, since matching does not know the team.
-func (v *validator) arrival(path string, c *Clue) {
+// checkArrival checks a clue's arrival. A submission is matched without the team's state, so the matcher does not know
+// whether the team has arrived. No submission may therefore be both an arrival and a guess.
+func (v *validator) checkArrival(path string, c *Clue) {
 	path = under(path, "arrive")
 	switch a := c.Arrive; {
 	case a == nil:
@@ -75,6 +76,7 @@ func (c *Clue) ArrivalForm() content.Form {
 	if c.Arrive.rule() != rules.ArriveByPosition {
 		return f
 	}
+
 	f.Kinds = []answer.Kind{answer.Geo}
 	f.MaxAccuracyM = c.Arrive.maxAccuracyM()
 	f.ArriveWithinM = c.Arrive.WithinM
@@ -88,6 +90,7 @@ func (d *Document) matchableArrival(c *Clue) match.Arrival {
 	if c.Arrive == nil {
 		return match.Arrival{}
 	}
+
 	m := match.Arrival{WithinM: c.Arrive.WithinM, MaxAccuracyM: c.Arrive.maxAccuracyM()}
 	if s := d.Station(c.Arrive.Station); s != nil {
 		m.Code = answer.CodeKey(s.Code)

@@ -33,7 +33,8 @@ func (d *Document) WrongAnswer(c *Clue) rules.WrongAnswer {
 		Penalty:  *cmp.Or(c.Attempts.Penalty, d.Attempts.Penalty, new(time.Duration)),
 		IfSolved: *cmp.Or(c.Attempts.OnlyIfSolved, d.Attempts.OnlyIfSolved, new(bool)),
 	}
-	if c.ID == d.FinishClue && price.Cost > 0 { // a team would otherwise gain by not finishing
+	// If wrong answers to the finish clue cost points only once it is solved, a team would gain by not finishing.
+	if c.ID == d.FinishClue && price.Cost > 0 {
 		price.IfSolved = false
 	}
 	return price
@@ -56,20 +57,23 @@ type Cooldown struct {
 // DefaultCooldown applies unless a hunt or a clue overrides it.
 var DefaultCooldown = Cooldown{After: 10, Base: 5 * time.Second, FactorPercent: 200, Max: 5 * time.Minute}
 
-// over fills the zero fields of c from base. An inherited Max never shortens an explicit Base.
-func (c Cooldown) over(base Cooldown) Cooldown {
+// withDefaults fills the zero fields of c from base. An inherited Max never shortens an explicit Base.
+func (c Cooldown) withDefaults(base Cooldown) Cooldown {
 	return Cooldown{
-		After: cmp.Or(c.After, base.After), Base: cmp.Or(c.Base, base.Base),
-		Max: cmp.Or(c.Max, max(base.Max, c.Base)), FactorPercent: cmp.Or(c.FactorPercent, base.FactorPercent),
+		After:         cmp.Or(c.After, base.After),
+		Base:          cmp.Or(c.Base, base.Base),
+		Max:           cmp.Or(c.Max, max(base.Max, c.Base)),
+		FactorPercent: cmp.Or(c.FactorPercent, base.FactorPercent),
 	}
 }
 
 // cooldown returns the effective cooldown of a clue, given the hunt's settings.
 func (a Attempts) cooldown(hunt Attempts) rules.Cooldown {
-	if a.Cooldown.None || hunt.Cooldown.None && a.Cooldown.Value == (Cooldown{}) {
+	inheritsNone := hunt.Cooldown.None && a.Cooldown.Value == (Cooldown{})
+	if a.Cooldown.None || inheritsNone {
 		return rules.Cooldown{}
 	}
-	c := a.Cooldown.Value.over(hunt.Cooldown.Value.over(DefaultCooldown))
+	c := a.Cooldown.Value.withDefaults(hunt.Cooldown.Value.withDefaults(DefaultCooldown))
 	return rules.Cooldown{After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent)}
 }
 

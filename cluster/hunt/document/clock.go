@@ -90,11 +90,12 @@ func readLatePenalty(in inputValue, p *LatePenalty) {
 
 func (d *Document) warnClock(w *Problems) {
 	c := &d.Clock
-	if c.Limit != 0 && !c.TeamStart && d.StartsAt == 0 && d.State == states[rules.Open] {
-		w.add(0,
-			"clock.limit", "counts from the moment that each team is added; "+
-				"set a start time, let teams start their own clocks, or keep the hunt a draft")
+	startsOnCreation := !c.TeamStart && d.StartsAt == 0 && d.State == states[rules.Open]
+	if c.Limit != 0 && startsOnCreation {
+		w.add(0, "clock.limit", "counts from the moment that each team is added; "+
+			"set a start time, let teams start their own clocks, or keep the hunt a draft")
 	}
+
 	if c.Limit != 0 && d.StartsAt != 0 && d.EndsAt != 0 {
 		switch window := d.EndsAt.Std().Sub(d.StartsAt.Std()); {
 		case c.Limit > window:

@@ -76,6 +76,7 @@ type Clue struct {
 // StartTag is the tag of a clue that is the start of a course, and so has no split time in a result list.
 const StartTag = "start"
 
+// rule compiles the clue.
 func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 	rule := rules.Clue{
 		ID:       c.ID,
@@ -124,26 +125,30 @@ func (h *Hint) rule() rules.Hint {
 	return rules.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After, At: h.At, Requires: h.Requires}
 }
 
-// hints checks that each hint of a clue can be reached.
-func (v *validator) hints(path string, hints []Hint) {
+// checkHints checks that each hint of a clue can be reached.
+func (v *validator) checkHints(path string, hints []Hint) {
 	if len(hints) > rules.MaxHints {
 		return // reported for the field
 	}
+
 	requires := map[string]string{}
 	for _, h := range hints {
 		requires[h.ID] = h.Requires
 	}
+
 	for i, h := range hints {
-		where := under(at(under(path, "hints"), i), "requires")
-		first := h.Requires
+		// A chain without a cycle has ended after as many steps as there are hints.
+		ancestor := h.Requires
 		for range hints {
-			if first != "" {
-				first = requires[first]
+			if ancestor != "" {
+				ancestor = requires[ancestor]
 			}
 		}
+
+		where := under(at(under(path, "hints"), i), "requires")
 		if _, exists := requires[h.Requires]; h.Requires != "" && !exists {
 			v.problem(where, "the clue has no hint %s", quote(h.Requires))
-		} else if first != "" {
+		} else if ancestor != "" {
 			v.problem(where, "leads to hints that require each other, so no team could take this one")
 		}
 	}
@@ -168,7 +173,7 @@ func (s *Skip) rule() *rules.Skip {
 
 func init() {
 	define(format[Clue]{read: readClue, write: writeClue, check: checkClue})
-	define(format[string]{name: "hint", schema: idSchema}) // see validator.hints
+	define(format[string]{name: "hint", schema: idSchema}) // see validator.checkHints
 	define(format[fsm.ClueID]{name: "clue", check: checkClueReference, schema: idSchema})
 }
 
@@ -187,7 +192,8 @@ func writeClue(w *writer, c *Clue) node {
 	out := w.object(c)
 	switch station := w.doc.StationPoint(c); {
 	case c.Location == nil:
-	case station != nil && c.defaultPoint() == nil: // also when it is stored, so that the pin follows the station
+	case station != nil && c.defaultPoint() == nil:
+		// The stored form omits a station's coordinates too, so that the pin moves when the station is edited.
 		out.set("location", w.shortLocation(*c.Location, station))
 	case w.short:
 		out.set("location", w.shortLocation(*c.Location, c.defaultPoint()))
@@ -196,11 +202,11 @@ func writeClue(w *writer, c *Clue) node {
 }
 
 func checkClue(v *validator, path string, c *Clue) {
-	v.scoring(path, c)
-	v.answers(path, c)
-	v.perTeam(path, c)
-	v.hints(path, c.Hints)
-	v.arrival(path, c)
+	v.checkScoring(path, c)
+	v.checkAnswers(path, c)
+	v.checkPerTeam(path, c)
+	v.checkHints(path, c.Hints)
+	v.checkArrival(path, c)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {
 		v.problem(under(path, "skip"), "is not allowed on the finish clue, because a team finishes by solving it")
 	}

@@ -14,11 +14,13 @@ func (d *Draft) WithCodeFiles(ctx context.Context, read func(path string) ([]str
 		if field == nil || field.kind != textNode {
 			continue
 		}
+
 		codes, err := read(field.text)
 		if err != nil {
 			detail := fmt.Sprintf("%q %v", field.text, err)
 			return nil, Problems{{Path: at("prizes", i) + ".codes", Line: field.line, Detail: detail}}.err()
 		}
+
 		*field = node{kind: listNode, line: field.line}
 		for _, code := range codes {
 			field.elems = append(field.elems, node{kind: textNode, line: field.line, text: code})

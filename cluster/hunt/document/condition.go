@@ -78,7 +78,7 @@ func init() {
 	define(format[Condition]{
 		read:  readCondition,
 		write: writeCondition,
-		check: func(v *validator, path string, c *Condition) { v.condition(path, c, 1) },
+		check: func(v *validator, path string, c *Condition) { v.checkCondition(path, c, 1) },
 		schema: `
 description: The id of a clue that the team must have solved, or a condition.
 anyOf: [{$ref: "#/$defs/ID"}]`,
@@ -94,6 +94,7 @@ func readCondition(in inputValue, c *Condition) {
 		in.problem("is %v; it must be a clue's id or a condition", in.kind)
 		return
 	}
+
 	op, ok := operators[strings.Join(slices.Sorted(slices.Values(in.keys)), " ")]
 	if !ok {
 		in.problem(`must be a clue's id or one of {"solved":CLUE}, {"all":[…]}, {"any":[…]}, ` +
@@ -101,6 +102,7 @@ func readCondition(in inputValue, c *Condition) {
 			`{"after":DURATION}, {"after":DURATION,"since":CLUE}, {"after":DURATION,"since_unlock":CLUE}`)
 		return
 	}
+
 	var f conditionFields
 	in.object(&f)
 	*c = Condition{
@@ -136,32 +138,33 @@ func writeCondition(w *writer, c *Condition) node {
 	return w.object(&f)
 }
 
-// condition checks a condition recursively. Reachability is checked separately, for the whole
+// checkCondition checks a condition recursively. Reachability is checked separately, for the whole
 // document.
-func (v *validator) condition(path string, c *Condition, depth int) {
+func (v *validator) checkCondition(path string, c *Condition, depth int) {
 	if depth > MaxConditionDepth {
 		v.problem(path, "is nested too deeply; at most %d levels are allowed", MaxConditionDepth)
 		return
 	}
-	v.duration(under(path, "after"), c.Delay)
+
+	v.checkDuration(under(path, "after"), c.Delay)
 	switch c.Op {
 	case rules.Always:
 		v.problem(path, "is empty")
 	case rules.Solved:
 		checkClueReference(v, path, &c.Clue)
 	case rules.All:
-		v.operands(under(path, "all"), c.Of, depth)
+		v.checkOperands(under(path, "all"), c.Of, depth)
 	case rules.Any:
-		v.operands(under(path, "any"), c.Of, depth)
+		v.checkOperands(under(path, "any"), c.Of, depth)
 	case rules.AtLeast:
 		if c.Round == "" {
-			v.atLeast(path, c.K, len(c.Of), "there are")
-			v.operands(under(path, "of"), c.Of, depth)
+			v.checkAtLeast(path, c.K, len(c.Of), "there are")
+			v.checkOperands(under(path, "of"), c.Of, depth)
 			return
 		}
 		checkRoundReference(v, under(path, "round"), &c.Round)
 		if n, ok := v.rounds[c.Round]; ok {
-			v.atLeast(path, c.K, n, "round "+c.Round+" has")
+			v.checkAtLeast(path, c.K, n, "round "+c.Round+" has")
 		}
 	case rules.SinceSolve:
 		checkClueReference(v, under(path, "since"), &c.Clue)
@@ -177,18 +180,20 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 			v.problem(under(path, "score"), "must be from 1 to %d", rules.MaxScore)
 		}
 	case rules.MinSolves:
-		v.atLeast(path, c.K, len(v.doc.Clues)-1, "the other clues are")
+		v.checkAtLeast(path, c.K, len(v.doc.Clues)-1, "the other clues are")
 	}
 }
 
-func (v *validator) operands(path string, operands []Condition, depth int) {
+// checkOperands checks the list of an all, any or at_least.
+func (v *validator) checkOperands(path string, operands []Condition, depth int) {
 	if len(operands) == 0 {
 		v.problem(path, "is empty")
 	}
+
 	named := map[fsm.ClueID]bool{}
 	for i := range operands {
 		c := &operands[i]
-		v.condition(at(path, i), c, depth+1)
+		v.checkCondition(at(path, i), c, depth+1)
 		if c.Op != rules.Solved {
 			continue
 		}
@@ -199,11 +204,13 @@ func (v *validator) operands(path string, operands []Condition, depth int) {
 	}
 }
 
-func (v *validator) atLeast(path string, k, n int, there string) {
+// checkAtLeast checks that k of n things can be required. subject begins the message's clause about n, as in
+// "there are".
+func (v *validator) checkAtLeast(path string, k, n int, subject string) {
 	if k < 1 {
 		v.problem(under(path, "at_least"), "must be at least 1; leave the condition out if nothing is needed")
 	} else if k > n {
-		v.problem(under(path, "at_least"), "is %d, but %s only %d", k, there, n)
+		v.problem(under(path, "at_least"), "is %d, but %s only %d", k, subject, n)
 	}
 }
 
@@ -212,47 +219,50 @@ func (v *validator) expandedConditions() int {
 	rounds := map[string]int{}
 	total := 0
 	for i := range v.doc.Rounds {
-		n := v.count(&v.doc.Rounds[i].Unlock)
+		n := v.countConditions(&v.doc.Rounds[i].Unlock)
 		rounds[v.doc.Rounds[i].ID] = n
 		total += n // validateReach also visits rounds that have no clues
 	}
+
 	for i := range v.doc.Clues {
 		c := &v.doc.Clues[i]
-		total += 1 + rounds[c.Round] + v.count(&c.Unlock)
+		total += 1 + rounds[c.Round] + v.countConditions(&c.Unlock)
 	}
 	return total
 }
 
-func (v *validator) count(c *Condition) int {
+func (v *validator) countConditions(c *Condition) int {
 	n := 1
 	if c.Round != "" {
 		n += v.rounds[c.Round]
 	}
 	for i := range c.Of {
-		n += v.count(&c.Of[i])
+		n += v.countConditions(&c.Of[i])
 	}
 	return n
 }
 
 // conditionCompiler turns ids into the indexes that compiled conditions use, and expands "k of a round".
 type conditionCompiler struct {
-	clues  map[fsm.ClueID]uint16
-	rounds map[string]rules.Cond   // condition of each round
-	inside map[string][]rules.Cond // "solved" for each clue of a round
+	clues      map[fsm.ClueID]uint16
+	rounds     map[string]rules.Cond   // condition of each round
+	roundClues map[string][]rules.Cond // "solved" for each clue of a round
 }
 
 func newConditionCompiler(d *Document) *conditionCompiler {
 	c := &conditionCompiler{
-		clues:  make(map[fsm.ClueID]uint16, len(d.Clues)),
-		rounds: make(map[string]rules.Cond, len(d.Rounds)),
-		inside: map[string][]rules.Cond{},
+		clues:      make(map[fsm.ClueID]uint16, len(d.Clues)),
+		rounds:     make(map[string]rules.Cond, len(d.Rounds)),
+		roundClues: map[string][]rules.Cond{},
 	}
 	for i, clue := range d.Clues {
 		c.clues[clue.ID] = uint16(i)
 		if clue.Round != "" {
-			c.inside[clue.Round] = append(c.inside[clue.Round], c.solved(clue.ID))
+			c.roundClues[clue.Round] = append(c.roundClues[clue.Round], c.solved(clue.ID))
 		}
 	}
+
+	// A round's condition may refer to any clue, so all clues are indexed first.
 	for _, round := range d.Rounds {
 		c.rounds[round.ID] = c.cond(round.Unlock)
 	}
@@ -279,7 +289,7 @@ func (c *conditionCompiler) cond(in Condition) rules.Cond {
 	case in.Op == rules.Solved:
 		return c.solved(in.Clue)
 	case in.Round != "":
-		return rules.Cond{Op: rules.AtLeast, K: in.K, Of: c.inside[in.Round]}
+		return rules.Cond{Op: rules.AtLeast, K: in.K, Of: c.roundClues[in.Round]}
 	}
 	out := rules.Cond{Op: in.Op, Clue: c.clues[in.Clue], K: in.K, Delay: in.Delay, At: in.At}
 	for _, of := range in.Of {
@@ -303,9 +313,11 @@ func (d *Document) RestrictedSince(before *Document) (ids []fsm.ClueID) {
 		if old == nil {
 			continue
 		}
+
 		was := before.roundOf(old)
 		is := d.roundOf(c)
-		rerouted := is.Open != 0 && (was.Open == 0 || is.Open < was.Open || is.Spread != was.Spread || is.ID != was.ID)
+		onRoute := is.Open != 0
+		rerouted := onRoute && (was.Open == 0 || is.Open < was.Open || is.Spread != was.Spread || is.ID != was.ID)
 		if changed(old.Unlock, c.Unlock) || changed(was.Unlock, is.Unlock) || rerouted {
 			ids = append(ids, c.ID)
 		}

@@ -7,13 +7,18 @@ import (
 // Content returns the texts around the clues. It leaves Closed unset.
 func (d *Document) Content() *content.Hunt {
 	h := &content.Hunt{
-		Story: content.Story{Intro: d.Intro, Ending: d.Ending}, Solutions: d.Solutions, Timed: d.Clock.Enabled,
-		Rounds: make([]content.Round, len(d.Rounds)),
+		Story:     content.Story{Intro: d.Intro, Ending: d.Ending},
+		Solutions: d.Solutions,
+		Timed:     d.Clock.Enabled,
+		Rounds:    make([]content.Round, len(d.Rounds)),
 	}
 	for i := range d.Rounds {
 		r := &d.Rounds[i]
 		h.Rounds[i] = content.Round{
-			ID: r.ID, Title: r.DisplayTitle(), Description: r.Description, Size: d.RoundSize(r.ID),
+			ID:          r.ID,
+			Title:       r.DisplayTitle(),
+			Description: r.Description,
+			Size:        d.RoundSize(r.ID),
 		}
 	}
 	return h
@@ -23,18 +28,29 @@ func (d *Document) Content() *content.Hunt {
 func (d *Document) ClueContent(c *Clue) content.Clue {
 	out := content.Clue{
 		Heading: content.Heading{
-			Round: c.Round, Title: c.DisplayTitle(), Directions: c.Directions,
-			Points: c.Points, FirstSolves: c.FirstSolves, Finish: d.Clock.Enabled && c.ID == d.FinishClue,
-			ArrivalForm: c.ArrivalForm(), AutoArrive: d.AllowsAutoCheckIn(c, true),
+			Round:       c.Round,
+			Title:       c.DisplayTitle(),
+			Directions:  c.Directions,
+			Points:      c.Points,
+			FirstSolves: c.FirstSolves,
+			Finish:      d.Clock.Enabled && c.ID == d.FinishClue,
+			ArrivalForm: c.ArrivalForm(),
+			AutoArrive:  d.AllowsAutoCheckIn(c, true),
 		},
 		Task: content.Task{
-			Prompt: c.Prompt, Form: c.Form(), AutoCheckIn: d.AllowsAutoCheckIn(c, false), Wrong: d.WrongAnswer(c),
-			Tags: c.Tags, Meta: c.Meta, Page: c.Page,
+			Prompt:      c.Prompt,
+			Form:        c.Form(),
+			AutoCheckIn: d.AllowsAutoCheckIn(c, false),
+			Wrong:       d.WrongAnswer(c),
+			Tags:        c.Tags,
+			Meta:        c.Meta,
+			Page:        c.Page,
 		},
 		Worth:    content.Worth{Value: c.Points},
 		After:    c.After,
 		Solution: c.Solution,
 	}
+
 	for i := range d.Prizes {
 		if d.Prizes[i].Clue == c.ID {
 			out.Prizes = append(out.Prizes, d.Prizes[i].ID)

@@ -171,12 +171,14 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 
 		FinishRequired: d.FinishRequired(),
 	}
+
 	for _, id := range d.RevokedClues {
 		compiled.Revoked = append(compiled.Revoked, fsm.ClueID(id))
 	}
 	for _, word := range d.Ranking {
 		compiled.Ranking = append(compiled.Ranking, rules.Criterion(slices.Index(criteria, word)))
 	}
+
 	conditions := newConditionCompiler(d)
 	for i := range d.Clues {
 		compiled.Clues[i] = d.Clues[i].rule(d, conditions)
@@ -184,10 +186,13 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 	return compiled
 }
 
-// FinishRequired reports whether a team needs the finish for a place. By default it does if it could
+// FinishRequired reports whether a team needs the finish to be ranked. By default it does if it could
 // otherwise avoid a late penalty by not finishing.
 func (d *Document) FinishRequired() bool {
-	return d.PlaceRequires == "finish" || d.PlaceRequires == "" && d.Clock.Late.Per != 0 && d.FinishClue != ""
+	if d.PlaceRequires != "" {
+		return d.PlaceRequires == "finish"
+	}
+	return d.Clock.Late.Per != 0 && d.FinishClue != ""
 }
 
 // Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
@@ -257,7 +262,11 @@ func readDocument(root *node) (*Document, Problems) {
 	d := &Document{explicitRanking: in.has("ranking")}
 	in.object(d)
 	d.translations = in.texts.translations
-	d.Clock.noGrace = d.Clock.noGrace && d.Offline != "" // otherwise zero is the default, and is not stored
+
+	// Only an offline hunt has a default grace period to turn off. Elsewhere zero is the default, and is not stored.
+	d.Clock.noGrace = d.Clock.noGrace && d.Offline != ""
+
+	// These defaults come from other parts of the document, which may follow the clue in the source.
 	for i := range d.Clues {
 		d.defaultNormalization(d.Clues[i].Answers)
 		d.defaultNormalization(d.Clues[i].Nudges)
@@ -277,10 +286,12 @@ func (d *Document) JSON() []byte { return writeJSON(d.tree(writer{}), nil) }
 // For a valid document, ParseYAML returns an equal one.
 func (d *Document) YAML() []byte { return writeYAML(d.tree(writer{short: true})) }
 
+// tree is the inverse of readDocument. It includes all languages.
 func (d *Document) tree(w writer) *node {
 	d = d.original()
 	w.normalize = d.Normalize
 	w.doc = d
+
 	var keep []string
 	if d.explicitRanking {
 		keep = append(keep, "ranking")
@@ -304,22 +315,26 @@ func checkDocument(v *validator, d *Document) {
 	case d.PlaceRequires == "finish":
 		v.problem("finish_clue", "is missing, but only teams that reach the finish get a place")
 	}
-	v.bonuses(d)
-	v.visitors(d)
+	v.checkBonuses(d)
+	v.checkVisitors(d)
 	if v.stopped() {
 		return
 	}
-	v.stations(d)
-	v.prizes(d)
-	routesFit := v.routes()
-	if !v.accepted {
-		v.markdown()
+
+	v.checkStationUses(d)
+	v.checkPrizes(d)
+	routesFit := v.checkRoutes()
+	if !v.stored {
+		v.checkMarkdown()
 	}
+
+	// The cost of searching for unreachable clues grows with the conditions and the routes, so the search runs only
+	// if both are within their limits.
 	if n := v.expandedConditions(); n > MaxConditions {
 		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
 	} else if routesFit {
 		d.validateReach(&v.problems)
-		v.keys(d)
+		v.checkKeyCosts(d)
 	}
 }
 
@@ -331,6 +346,8 @@ func checkRanking(v *validator, path string, ranking *[]string) {
 	if len(words) > rules.MaxCriteria {
 		v.problem(path, "has %d elements; at most %d are allowed", len(words), rules.MaxCriteria)
 	}
+
+	// A list that is longer than the criteria must have a problem by the first extra element.
 	for i, word := range words[:min(len(words), len(criteria)+1)] {
 		switch {
 		case !slices.Contains(criteria, word):

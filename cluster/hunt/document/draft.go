@@ -35,6 +35,7 @@ func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Proble
 	if err == nil {
 		err = doc.checkStorable()
 	}
+
 	if bad, ok := errors.AsType[*Error](err); ok {
 		for i, p := range bad.Problems {
 			bad.Problems[i].Line = cmp.Or(p.Line, d.root.lineOf(p.Path))
@@ -88,9 +89,12 @@ func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	root := d.root.only(matcherFields[Document]()...)
 	root.set("clues", node{kind: listNode, elems: []node{clue.only(matcherFields[Clue]()...)}})
 	doc, err := decode(ctx, &root, false)
+
+	// The clue is the first of the reduced document, but may have another index in the draft.
 	if bad, ok := errors.AsType[*Error](err); ok {
 		for i := range bad.Problems {
 			p := &bad.Problems[i]

@@ -93,6 +93,7 @@ func fieldsOf(t reflect.Type) []*field {
 	if cached, ok := fieldCache.Load(t); ok {
 		return cached.([]*field)
 	}
+
 	var fields []*field
 	for declared := range t.Fields() {
 		switch declared.Tag.Get("field") {
@@ -100,13 +101,16 @@ func fieldsOf(t reflect.Type) []*field {
 		case ",inline":
 			for inner := range declared.Type.Elem().Fields() {
 				inner.Index = slices.Concat(declared.Index, inner.Index)
-				inner.Tag += " " + declared.Tag // the first of equal keys counts
+				// The inner field inherits the outer one's tags, such as level. Its own take precedence, because
+				// StructTag.Get returns the first match.
+				inner.Tag += " " + declared.Tag
 				fields = append(fields, newField(inner))
 			}
 		default:
 			fields = append(fields, newField(declared))
 		}
 	}
+
 	fieldCache.Store(t, fields)
 	return fields
 }
@@ -124,6 +128,7 @@ func newField(declared reflect.StructField) *field {
 		with:     tag.Get("with"),
 		kinds:    strings.Fields(tag.Get("kinds")),
 	}
+
 	if text := tag.Get("default"); text != "" {
 		f.initial = reflect.New(declared.Type).Elem()
 		var problems Problems
@@ -175,7 +180,10 @@ func isUnset(value reflect.Value) bool {
 	case value.Kind() != reflect.Struct:
 		return false
 	}
-	rest := reflect.New(value.Type()).Elem() // keeps the members that are not fields, such as Clock.Enabled
+
+	// Some members are not fields of the document, such as Clock.Enabled, but still make the struct count as set. So
+	// the fields that have their defaults are cleared in a copy, which must then be zero as a whole.
+	rest := reflect.New(value.Type()).Elem()
 	rest.Set(value)
 	for _, f := range fieldsOf(value.Type()) {
 		if len(f.index) == 1 && f.isDefault(f.get(rest)) {
@@ -214,10 +222,12 @@ func (in inputValue) variant(to any, kind string) {
 	if !in.expect(objectNode) {
 		return
 	}
+
 	fields := fieldsOf(object.Type())
 	known := slices.DeleteFunc(slices.Clone(fields), func(f *field) bool {
 		return len(f.kinds) > 0 && !slices.Contains(f.kinds, kind)
 	})
+
 	seen := make([]bool, len(known))
 	for i, key := range in.keys {
 		value := inputValue{
@@ -237,6 +247,7 @@ func (in inputValue) variant(to any, kind string) {
 			known[j].codec.read(value, known[j].allocate(object))
 		}
 	}
+
 	for _, f := range fields {
 		if f.with != "" && in.has(f.name) != in.has(f.with) {
 			in.problem("needs both %s and %s", f.name, f.with)
@@ -244,7 +255,8 @@ func (in inputValue) variant(to any, kind string) {
 	}
 }
 
-// fieldNames prints the sorted names of fields, at no cost to a problem that is over the limit.
+// fieldNames formats as the sorted names of the fields. As a Stringer, it does no work for a problem that is
+// discarded because there are too many.
 type fieldNames []*field
 
 func (fields fieldNames) String() string {
@@ -272,8 +284,8 @@ func (w *writer) object(from any, keep ...string) node {
 	return out
 }
 
-// object checks each field of a struct by itself.
-func (v *validator) object(path string, object reflect.Value) {
+// checkFields checks each field of a struct by itself.
+func (v *validator) checkFields(path string, object reflect.Value) {
 	for _, f := range fieldsOf(object.Type()) {
 		switch value := f.get(object); {
 		case f.required && isUnset(value):
@@ -293,6 +305,7 @@ func each[T any](root any, format string, visit func(path string, value *T)) {
 		root = d.original()
 		translations = d.original().translations
 	}
+
 	walk(root, []string{format}, func(path, _ string, value, _ reflect.Value) {
 		visit(path, pointerTo[T](value))
 		others := translations[path].others
@@ -326,6 +339,7 @@ func walk(root any, formats []string, visit func(path, format string, value, own
 			}
 		}
 	}
+
 	object := reflect.ValueOf(root).Elem()
 	descend(&codec{fields: fieldsOf(object.Type())}, "", object, object)
 }

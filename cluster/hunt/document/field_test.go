@@ -219,7 +219,7 @@ func TestTags(t *testing.T) {
 		var s settings
 		v := &validator{ctx: t.Context(), doc: New()}
 		inputValue{node: literalTree(source), problems: &v.problems}.object(&s)
-		v.object("", reflect.ValueOf(&s).Elem())
+		v.checkFields("", reflect.ValueOf(&s).Elem())
 		each(&s, "markdown", func(path string, text *string) { *text = path })
 		got := string(writeJSON(new(new(writer).object(&s)), nil))
 		for _, p := range v.problems {

@@ -54,12 +54,14 @@ func define[T any](f format[T]) {
 	definitions = append(definitions, definition{f.name, reflect.TypeFor[T](), f.apply})
 }
 
+// apply overrides the parts of a codec that the format has. Its check runs after the codec's, and does not replace it.
 func (f format[T]) apply(c *codec) {
 	c.schema = f.schema
 	if f.name != "" {
 		c.format = f.name
 		c.contains = append(slices.Clip(c.contains), f.name)
 	}
+
 	if f.read != nil {
 		c.read = func(in inputValue, to reflect.Value) { f.read(in, pointerTo[T](to)) }
 	}
@@ -107,6 +109,8 @@ func newCodec(t reflect.Type, tag reflect.StructTag) *codec {
 	case kind == reflect.String:
 		stringFormat("", strings.Fields(tag.Get("enum"))).apply(c)
 	}
+
+	// A registered format overrides these defaults. It is selected by the type, or by the tag "as".
 	for _, d := range definitions {
 		byType := d.name == "" && d.typ == t
 		byName := d.name != "" && d.name == tag.Get("as") &&
@@ -115,6 +119,7 @@ func newCodec(t reflect.Type, tag reflect.StructTag) *codec {
 			d.apply(c)
 		}
 	}
+
 	if c.read == nil || c.write == nil {
 		panic(fmt.Sprintf("document: no format for the %v in %s", t, tag))
 	}
@@ -128,7 +133,7 @@ func (c *codec) initStruct() {
 	}
 	c.read = func(in inputValue, to reflect.Value) { in.object(to.Addr().Interface()) }
 	c.write = func(w *writer, from reflect.Value) node { return w.object(from.Addr().Interface()) }
-	c.check = (*validator).object
+	c.check = (*validator).checkFields
 }
 
 // initPointer distinguishes an absent field from one that is zero or {}.
@@ -158,6 +163,7 @@ func (c *codec) initOrNone(tag reflect.StructTag) {
 	const value, none = 0, 1 // the fields of OrNone
 	c.elem = newCodec(c.typ.Field(value).Type, tag)
 	c.contains = c.elem.contains
+
 	c.read = func(in inputValue, to reflect.Value) {
 		if in.text == "none" {
 			to.Field(none).SetBool(true)
@@ -182,6 +188,7 @@ func (c *codec) initOrNone(tag reflect.StructTag) {
 func (c *codec) initList(tag reflect.StructTag) {
 	c.elem = newCodec(c.typ.Elem(), tag)
 	c.contains = c.elem.contains
+
 	c.read = func(in inputValue, to reflect.Value) {
 		if !in.expect(listNode) {
 			return
@@ -191,6 +198,7 @@ func (c *codec) initList(tag reflect.StructTag) {
 			c.elem.read(in.element(i), to.Index(i))
 		}
 	}
+
 	c.write = func(w *writer, from reflect.Value) node {
 		list := node{kind: listNode, elems: make([]node, from.Len())}
 		for i := range list.elems {
@@ -198,6 +206,7 @@ func (c *codec) initList(tag reflect.StructTag) {
 		}
 		return list
 	}
+
 	most := int(limit(tag, "items"))
 	noun := "elements"
 	if c.elem.typ.Kind() == reflect.Int64 {

@@ -24,15 +24,20 @@ import (
 // same bytes. level is the cluster's. It returns Unavailable if ctx ends first.
 func (d *Document) Generate(ctx context.Context, before *Document, secret []byte, level feature.Level) error {
 	g := generator{
-		secret: secret, codes: map[string]bool{},
-		checked: level >= 2 || d.Offline != "" || d.ReplaceOldCodes, replaceOld: d.ReplaceOldCodes,
+		secret:     secret,
+		codes:      map[string]bool{},
+		checksum:   level >= 2 || d.Offline != "" || d.ReplaceOldCodes,
+		replaceOld: d.ReplaceOldCodes,
 	}
 	g.fillRegistrationCode(d, before)
+
+	// The codes that the author wrote are reserved first, so that no generated code equals one of them.
 	for _, code := range d.codes() {
 		g.codes[answer.CodeKey(code)] = true
 	}
 	g.fillStations(d, before)
 	g.fillSecrets(d, before)
+
 	for i := range d.Clues {
 		if ctx.Err() != nil {
 			return errInterrupted
@@ -63,19 +68,20 @@ func codesOf(list []answer.Answer) (codes []*answer.Answer) {
 	return codes
 }
 
+// generator is the state of one call of Generate.
 type generator struct {
 	secret []byte
-	codes  map[string]bool // the keys of the codes in use
+	codes  map[string]bool // the codes in use, as answer.CodeKey returns them
 
-	checked    bool // every node recognizes codes with a checksum
-	replaceOld bool // the others are not kept
+	checksum   bool // new codes have a checksum; a node below feature level 2 does not recognize that form
+	replaceOld bool // earlier codes without a checksum are not kept
 }
 
-// newCode returns the code of a station or an answer. The two forms share no characters, since one may replace
-// the other.
+// newCode derives the code of a station or an answer. A code with a checksum may replace one without, which must
+// reveal nothing about it. The two forms therefore use different bytes of the hash.
 func (g *generator) newCode(format string, args ...any) string {
 	random := g.derive(format, args...)
-	if g.checked {
+	if g.checksum {
 		return answer.NewCheckedCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
 	}
 	return answer.NewCode([answer.CodeBytes]byte(random))
@@ -86,6 +92,7 @@ func (g *generator) keeps(code string) bool {
 	return answer.IsGenerated(code) || !g.replaceOld && answer.LooksGenerated(code)
 }
 
+// derive returns 32 bytes that depend only on the secret and the formatted label.
 func (g *generator) derive(format string, args ...any) []byte {
 	mac := hmac.New(sha256.New, g.secret)
 	fmt.Fprintf(mac, format, args...)
@@ -94,19 +101,22 @@ func (g *generator) derive(format string, args ...any) []byte {
 
 // assign gives a code to an answer without one, unless the code is in use.
 func (g *generator) assign(a *answer.Answer, code string) {
-	if key := answer.CodeKey(code); a.Value == "" && !g.codes[key] {
+	if normalized := answer.CodeKey(code); a.Value == "" && !g.codes[normalized] {
 		a.Value = code
-		g.codes[key] = true
+		g.codes[normalized] = true
 	}
 }
 
+// fillCodes gives a code to each of the clue's code answers and nudges that has none. earlier is the clue's previous
+// version.
 func (g *generator) fillCodes(c, earlier *Clue) {
 	g.keepCodes(codesOf(c.Answers), codesOf(earlier.Answers))
 	g.keepCodes(codesOf(c.Nudges), codesOf(earlier.Nudges))
+
 	n := 0
 	for _, a := range c.codes() {
 		for ; a.Value == ""; n++ {
-			// The sheet of a code that this edit removes may still be around.
+			// The printed sheet of a code that this edit removes may still exist, so that code is not used again.
 			code := g.newCode("code %s %d", c.ID, n)
 			if !slices.ContainsFunc(earlier.codes(), func(old *answer.Answer) bool { return old.Value == code }) {
 				g.assign(a, code)
@@ -118,17 +128,19 @@ func (g *generator) fillCodes(c, earlier *Clue) {
 // keepCodes copies the generated codes of a clue. If it has several, they are told apart by their
 // parts, then by their replies, and then by their order.
 func (g *generator) keepCodes(codes, earlier []*answer.Answer) {
-	// A new value in the place of a generated code revokes it, so it must not move to another answer.
+	// An author revokes a generated code by writing a new value in its place. The revoked code must not be
+	// given to another answer, so it is removed from the candidates.
 	if len(codes) == len(earlier) {
 		earlier = slices.Clone(earlier)
 		for i, a := range slices.Backward(codes) {
 			known := func(old *answer.Answer) bool { return answer.CodeKey(old.Value) == answer.CodeKey(a.Value) }
-			if a.Value != "" && a.Part == earlier[i].Part && a.Reply == earlier[i].Reply &&
-				!slices.ContainsFunc(earlier, known) {
+			sameAnswer := a.Part == earlier[i].Part && a.Reply == earlier[i].Reply
+			if a.Value != "" && sameAnswer && !slices.ContainsFunc(earlier, known) {
 				earlier = slices.Delete(earlier, i, i+1)
 			}
 		}
 	}
+
 	for _, same := range []func(a, b *answer.Answer) bool{
 		func(a, b *answer.Answer) bool { return a.Part != "" && a.Part == b.Part },
 		func(a, b *answer.Answer) bool { return a.Reply == b.Reply },
@@ -158,6 +170,7 @@ func (g *generator) fillArea(c *Clue, earlier *Location) {
 	if l == nil || l.Show != ShowArea || l.Center != nil {
 		return
 	}
+
 	radius := l.areaRadius()
 	if earlier != nil && earlier.Center != nil {
 		if d := geo.Distance(*earlier.Center, *l.Point); d >= minAreaOffset/2*radius && d <= radius {
@@ -165,6 +178,8 @@ func (g *generator) fillArea(c *Clue, earlier *Location) {
 			return
 		}
 	}
+
+	// The area of a ring grows with the square of its radius, so the square is what must be uniform.
 	random := g.derive("area %s %v %v", c.ID, *l.Point, radius)
 	uniform := func(i int) float64 { return float64(binary.BigEndian.Uint32(random[4*i:])) / (1 << 32) }
 	offset := math.Sqrt(

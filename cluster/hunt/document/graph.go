@@ -11,27 +11,30 @@ import (
 )
 
 // unlockGraph computes the earliest time at which a team can unlock each clue, by solving every
-// clue as soon as it is unlocked. Each condition is a gate that opens when need of its inputs are
-// open: "all" needs all of them, "any" needs one, "solved" is the clue's own gate, and a clue needs
-// its own condition, its round's and its route's. Gates never close, so opening them in the order
-// of their times, as in Dijkstra's algorithm, visits each once.
+// clue as soon as it is unlocked.
+//
+// Each condition is a threshold gate, which opens when a given number of its inputs are open: "all" needs all of
+// them, "any" needs one, and "solved" is the clue's own gate. A clue's gate needs the clue's condition, its round's
+// and its route's. Gates never close, so opening them in the order of their times, as in Dijkstra's algorithm, visits
+// each once.
 //
 // The first gates are those of the clues, in document order. References to unknown clues or rounds
 // count as open, because they are reported separately. A spread route holds back only the finish
 // clue, because any other station can be a team's first.
 type unlockGraph struct {
-	doc    *Document
-	gates  []gate
-	feeds  [][]int // the gates that each gate is an input of
-	own    []int   // the gate of each clue's own condition
-	index  map[fsm.ClueID]int
-	inside map[string][]int // clues of a round
+	doc        *Document
+	gates      []gate
+	feeds      [][]int // the gates that each gate is an input of
+	own        []int   // the gate of each clue's own condition
+	index      map[fsm.ClueID]int
+	roundClues map[string][]int // clues of a round
 
 	scores, solves []int // the gates of MinScore and MinSolves, by rising need
 }
 
+// gate is a vertex of an unlockGraph.
 type gate struct {
-	need   int
+	need   int // how many inputs must be open
 	inputs []int
 	op     rules.CondOp  // for MinScore and MinSolves, need counts points or clues, and there are no inputs
 	delay  time.Duration // after the inputs are open
@@ -44,16 +47,20 @@ const alwaysOpen = -1
 
 func newUnlockGraph(d *Document) *unlockGraph {
 	g := &unlockGraph{
-		doc: d, gates: make([]gate, len(d.Clues)), own: make([]int, len(d.Clues)),
-		index: make(map[fsm.ClueID]int, len(d.Clues)), inside: map[string][]int{},
+		doc:        d,
+		gates:      make([]gate, len(d.Clues)),
+		own:        make([]int, len(d.Clues)),
+		index:      make(map[fsm.ClueID]int, len(d.Clues)),
+		roundClues: map[string][]int{},
 	}
 	for i := range d.Clues {
 		clue := &d.Clues[i]
 		if _, twice := g.index[clue.ID]; !twice {
 			g.index[clue.ID] = i
 		}
-		g.inside[clue.Round] = append(g.inside[clue.Round], i)
+		g.roundClues[clue.Round] = append(g.roundClues[clue.Round], i)
 	}
+
 	for i := range d.Clues {
 		g.own[i] = g.addCondition(&d.Clues[i].Unlock)
 		g.require(i, g.own[i])
@@ -61,26 +68,29 @@ func newUnlockGraph(d *Document) *unlockGraph {
 	for i := range d.Rounds {
 		if r := &d.Rounds[i]; r.ID != "" {
 			round := g.addCondition(&r.Unlock)
-			for _, clue := range g.inside[r.ID] {
+			for _, clue := range g.roundClues[r.ID] {
 				g.require(clue, round)
 			}
 			g.addRoute(r)
 		}
 	}
+
 	g.feeds = make([][]int, len(g.gates))
 	for i, gate := range g.gates {
 		for _, input := range gate.inputs {
 			g.feeds[input] = append(g.feeds[input], i)
 		}
 	}
+
 	byNeed := func(a, b int) int { return cmp.Compare(g.gates[a].need, g.gates[b].need) }
 	slices.SortFunc(g.scores, byNeed)
 	slices.SortFunc(g.solves, byNeed)
 	return g
 }
 
-func (g *unlockGraph) add(made gate) int {
-	g.gates = append(g.gates, made)
+// add appends a gate and returns its index.
+func (g *unlockGraph) add(added gate) int {
+	g.gates = append(g.gates, added)
 	return len(g.gates) - 1
 }
 
@@ -109,27 +119,29 @@ func (g *unlockGraph) addCondition(c *Condition) int {
 		g.solves = append(g.solves, len(g.gates))
 		return g.add(gate{op: c.Op, need: min(c.K, len(g.doc.Clues)-1)}) // a larger k is reported separately
 	case c.Round != "":
-		return g.add(gate{need: min(c.K, len(g.inside[c.Round])), inputs: g.inside[c.Round]})
+		return g.add(gate{need: min(c.K, len(g.roundClues[c.Round])), inputs: g.roundClues[c.Round]})
 	}
-	made := gate{need: len(c.Of), delay: c.Delay, date: c.At}
+
+	// What remains combines a list of conditions, or has no inputs and only waits for a time.
+	combined := gate{need: len(c.Of), delay: c.Delay, date: c.At}
 	if c.Op == rules.Any {
-		made.need = min(1, made.need)
+		combined.need = min(1, combined.need)
 	} else if c.Op == rules.AtLeast {
-		made.need = min(c.K, made.need)
+		combined.need = min(c.K, combined.need)
 	}
 	for i := range c.Of {
 		if input := g.addCondition(&c.Of[i]); input == alwaysOpen {
-			made.need--
+			combined.need--
 		} else {
-			made.inputs = append(made.inputs, input)
+			combined.inputs = append(combined.inputs, input)
 		}
 	}
-	return g.add(made)
+	return g.add(combined)
 }
 
 // stations returns the clues of a round other than the finish clue.
 func (g *unlockGraph) stations(r *Round) []int {
-	return slices.DeleteFunc(slices.Clone(g.inside[r.ID]), func(i int) bool {
+	return slices.DeleteFunc(slices.Clone(g.roundClues[r.ID]), func(i int) bool {
 		return g.doc.Clues[i].ID == g.doc.FinishClue
 	})
 }
@@ -139,22 +151,26 @@ func (g *unlockGraph) addRoute(r *Round) {
 	if r.Open <= 0 {
 		return
 	}
-	var passed []int // opens when a station is solved or closed
-	for n, i := range g.stations(r) {
-		if n >= r.Open && !r.Spread {
-			g.require(i, g.add(gate{need: n - r.Open + 1, inputs: passed, route: r.ID}))
+
+	var passed []int // for each station so far, a gate that opens when it is solved or closed
+	for position, clue := range g.stations(r) {
+		if position >= r.Open && !r.Spread {
+			g.require(clue, g.add(gate{need: position - r.Open + 1, inputs: passed, route: r.ID}))
 		}
-		if closes := g.doc.Clues[i].ClosesAt; closes != 0 {
-			i = g.add(gate{need: 1, inputs: []int{i, g.add(gate{date: closes})}})
+		done := clue
+		if closes := g.doc.Clues[clue].ClosesAt; closes != 0 {
+			closed := g.add(gate{date: closes})
+			done = g.add(gate{need: 1, inputs: []int{clue, closed}})
 		}
-		passed = append(passed, i)
+		passed = append(passed, done)
 	}
+
 	if finish, ok := g.index[g.doc.FinishClue]; ok && g.doc.Clues[finish].Round == r.ID {
 		g.require(finish, g.add(gate{need: len(passed), inputs: passed, route: r.ID}))
 	}
 }
 
-// scenario is what unlockGraph.solve assumes.
+// scenario is what unlockGraph.traverse assumes.
 type scenario struct {
 	start   fsm.Time        // of the team
 	undated bool            // every date has passed, so times are relative to the start
@@ -162,16 +178,17 @@ type scenario struct {
 	keys    *keyBudget      // nil if clues cost nothing
 }
 
-// reach is the result of unlockGraph.solve.
+// reach is the result of unlockGraph.traverse.
 type reach struct {
 	opens  []fsm.Time // of each gate, or fsm.Never
 	score  int64      // of all reachable clues
 	solves int64
 }
 
-func (r *reach) open(gate int) bool { return gate == alwaysOpen || r.opens[gate] != fsm.Never }
+func (r *reach) isOpen(gate int) bool { return gate == alwaysOpen || r.opens[gate] != fsm.Never }
 
-func (g *unlockGraph) solve(s scenario) *reach {
+// traverse opens every gate that can open in the scenario, in the order of their times.
+func (g *unlockGraph) traverse(s scenario) *reach {
 	r := &reach{opens: slices.Repeat([]fsm.Time{fsm.Never}, len(g.gates))}
 	var queue gateQueue
 	schedule := func(i int, at fsm.Time) {
@@ -188,6 +205,8 @@ func (g *unlockGraph) solve(s scenario) *reach {
 		}
 		return gates
 	}
+
+	// Begin with the gates that need nothing. missing counts the inputs that each of the others still waits for.
 	missing := make([]int, len(g.gates))
 	for i, gate := range g.gates {
 		missing[i] = gate.need
@@ -197,11 +216,15 @@ func (g *unlockGraph) solve(s scenario) *reach {
 	}
 	scores := scheduleMet(g.scores, 0, s.start)
 	solves := scheduleMet(g.solves, 0, s.start)
+
 	for queue.Len() > 0 {
 		next := heap.Pop(&queue).(gateAt)
+		// A clue that the team cannot afford yet is scheduled again when it has gained enough keys.
 		if s.keys != nil && !s.keys.open(next.gate, func(clue int) { schedule(clue, next.at) }) {
 			continue
 		}
+
+		// An unlocked clue is solved at once, which may meet a threshold of score or solves.
 		if next.gate < len(g.doc.Clues) {
 			clue := &g.doc.Clues[next.gate]
 			if s.stuck[clue.Round] {
@@ -212,6 +235,7 @@ func (g *unlockGraph) solve(s scenario) *reach {
 			scores = scheduleMet(scores, r.score, next.at)
 			solves = scheduleMet(solves, r.solves, next.at)
 		}
+
 		r.opens[next.gate] = next.at
 		for _, fed := range g.feeds[next.gate] {
 			missing[fed]--

@@ -17,6 +17,7 @@ func readJSON(_ context.Context, data []byte) (*node, *Problem) {
 	if err := json.Unmarshal(data, &whole); err != nil {
 		return nil, jsonProblem(data, err)
 	}
+
 	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), line: 1}
 	b.dec.UseNumber()
 	var root node
@@ -54,14 +55,17 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 	if err != nil {
 		return &Problem{Detail: "is not JSON: " + err.Error(), Line: b.line}
 	}
+
 	end := int(b.dec.InputOffset())
 	b.line += bytes.Count(b.data[b.off:end], []byte("\n"))
 	b.off = end
 	n.line = b.line
+
 	b.values++
 	if p := checkTreeSize(b.values, depth, b.line); p != nil {
 		return p
 	}
+
 	switch v := token.(type) {
 	case bool:
 		n.kind = boolNode
@@ -72,7 +76,8 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 	case string:
 		n.kind = textNode
 		n.text = v
-		if strings.ContainsAny(v, "\uFDD0\uFDD1\uFDD2\uFDD3") { // YAML could not express the document
+		// The YAML parser reserves these characters (see yamlMask), so such a document could not be exported.
+		if strings.ContainsAny(v, "\uFDD0\uFDD1\uFDD2\uFDD3") {
 			return &Problem{Detail: "the noncharacters U+FDD0 to U+FDD3 are not allowed", Line: b.line}
 		}
 	case json.Delim:
@@ -80,13 +85,13 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 		if v == '{' {
 			n.kind = objectNode
 		}
-		return b.inside(n, depth)
+		return b.elements(n, depth)
 	}
 	return nil
 }
 
-// inside reads the rest of a list or object whose opening token was read.
-func (b *jsonBuilder) inside(n *node, depth int) *Problem {
+// elements reads the rest of a list or object whose opening token was read.
+func (b *jsonBuilder) elements(n *node, depth int) *Problem {
 	for b.dec.More() {
 		if n.kind == objectNode {
 			var key node

@@ -49,7 +49,7 @@ func canonicalLanguage(code string) string {
 }
 
 func checkLanguage(v *validator, path string, code *string) {
-	if v.accepted { // the registry of languages changes between releases
+	if v.stored { // the registry of languages changes between releases
 		return
 	}
 	switch canonical := canonicalLanguage(*code); {
@@ -98,6 +98,8 @@ func readTextAt(in inputValue, path string, to *string) {
 		in.problem("must be a single text, because the hunt lists no languages")
 		return
 	}
+
+	// The texts are collected in the order of the hunt's languages, whatever their order in the source.
 	texts := make([]translation, len(languages))
 	for i, code := range in.keys {
 		value := inputValue{node: &in.elems[i], path: under(in.path, code), problems: in.problems}
@@ -115,6 +117,8 @@ func readTextAt(in inputValue, path string, to *string) {
 	if len(texts) == 0 {
 		return
 	}
+
+	// The field gets the first text. If that is the only one and is in the default language, it is an ordinary string.
 	*to = texts[0].text
 	if len(texts) == 1 && texts[0].language == languages[0] {
 		return
@@ -122,7 +126,7 @@ func readTextAt(in inputValue, path string, to *string) {
 	if in.texts.translations == nil {
 		in.texts.translations = map[string]translated{}
 	}
-	in.texts.translations[path] = translated{texts[0].language, slices.Clone(texts[1:])}
+	in.texts.translations[path] = translated{language: texts[0].language, others: slices.Clone(texts[1:])}
 }
 
 // readTextAnswer reads the value of the text answer at path.
@@ -203,6 +207,8 @@ func (d *Document) In(code string) *Document {
 	if slices.Index(d.Languages, code) <= 0 {
 		return d
 	}
+
+	// Only the exported fields are copied, because the others include caches and their sync.Once.
 	out := &Document{source: d, language: code}
 	root := reflect.ValueOf(out).Elem()
 	for f, value := range reflect.ValueOf(d).Elem().Fields() {
@@ -210,6 +216,7 @@ func (d *Document) In(code string) *Document {
 			root.FieldByIndex(f.Index).Set(value)
 		}
 	}
+
 	copied := map[string]bool{}
 	for path, t := range d.translations {
 		if text := t.in(code); text != "" && !isOfAnswer(path) {
@@ -248,6 +255,7 @@ func unshare(value reflect.Value, path string, copied map[string]bool) reflect.V
 				value.Set(clone)
 			}
 		}
+
 		value = reflect.Indirect(value)
 		var step string
 		step, rest = cutStep(rest)
@@ -272,6 +280,7 @@ type Reply struct {
 func (d *Document) Replies() map[Reply]string {
 	replies := map[Reply]string{}
 	add := func(path string, list []answer.Answer, key Reply) {
+		// The loop runs backward, so that the first of equal replies overwrites the others.
 		for i := len(list) - 1; i >= 0; i-- {
 			key.Text = list[i].Reply
 			if key.Text == "" {
@@ -282,6 +291,7 @@ func (d *Document) Replies() map[Reply]string {
 			}
 		}
 	}
+
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		add(under(at("clues", i), "answers"), c.Answers, Reply{Clue: c.ID})
@@ -296,6 +306,7 @@ func (d *Document) warnLanguages(w *Problems) {
 	if len(d.Languages) < 2 {
 		return
 	}
+
 	texts := d.texts()
 	for _, code := range d.Languages {
 		var missing []string

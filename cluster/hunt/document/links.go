@@ -54,6 +54,7 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 			*media = id
 		}
 	})
+
 	each(d, "markdown", func(path string, markdown *string) {
 		*markdown = ReplaceLinks(*markdown, func(file string, use Use) string {
 			id, err := resolve(file, use)
@@ -87,6 +88,7 @@ func (d *Document) ReplacePictures(ctx context.Context, replace func(id string) 
 			*media, err = replace(*media)
 		}
 	})
+
 	each(d, "markdown", func(_ string, markdown *string) {
 		if ctx.Err() != nil || !mediaLink.MatchString(*markdown) {
 			return
@@ -100,6 +102,7 @@ func (d *Document) ReplacePictures(ctx context.Context, replace func(id string) 
 			return "media:" + id
 		})
 	})
+
 	if err != nil {
 		return err
 	}
@@ -134,6 +137,7 @@ func ReplaceLinks(markdown string, replace func(file string, use Use) string) st
 			targets[l.destination] = target + l.fragment
 		}
 	}
+
 	return destination.ReplaceAllStringFunc(markdown, func(match string) string {
 		m := destination.FindStringSubmatch(match)
 		return m[1] + cmp.Or(targets[strings.Trim(m[2], "<>")], m[2])
@@ -161,6 +165,7 @@ func linksIn(markdown string) (links []link) {
 	if CheckMarkdown(markdown) != nil {
 		return nil
 	}
+
 	add := func(destination []byte, use Use) {
 		l := link{destination: string(destination), use: use}
 		target := string(util.ResolveEntityNames(util.UnescapePunctuations(destination)))
@@ -172,20 +177,22 @@ func linksIn(markdown string) (links []link) {
 				l.fragment = "#" + u.EscapedFragment()
 			}
 		}
+
 		if playerFragment(l.file) != "" {
 			l.use = UseDownload // it is no picture, even if it is written like one
 		}
 		links = append(links, l)
 	}
-	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown))),
-		func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-			if image, ok := n.(*ast.Image); ok && entering {
-				add(image.Destination, UseImage)
-			} else if link, ok := n.(*ast.Link); ok && entering {
-				add(link.Destination, UseDownload)
-			}
-			return ast.WalkContinue, nil
-		})
+
+	root := goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown)))
+	_ = ast.Walk(root, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if image, ok := n.(*ast.Image); ok && entering {
+			add(image.Destination, UseImage)
+		} else if link, ok := n.(*ast.Link); ok && entering {
+			add(link.Destination, UseDownload)
+		}
+		return ast.WalkContinue, nil
+	})
 	return links
 }
 
@@ -204,19 +211,20 @@ func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 					"rename the file", quote(m[1]))
 		}
 		for _, l := range linksIn(*markdown) {
+			isExternal := !strings.HasPrefix(l.destination, "media:") && !strings.HasPrefix(l.destination, "data:")
 			switch {
 			case l.file != "":
 				w.add(0, path,
 					"%s is a relative path; upload the file, or give a full web address",
 					quote(l.destination))
-			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") &&
-				!strings.HasPrefix(l.destination, "data:"):
+			case l.use == UseImage && isExternal:
 				w.add(0, path,
 					"the player app does not load the image %s from another site; add the picture "+
 						"to the hunt instead", quote(l.destination))
 			}
 		}
 	})
+
 	each(d, "reply", func(path string, markdown *string) {
 		if ctx.Err() != nil {
 			return

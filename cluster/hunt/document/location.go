@@ -121,7 +121,7 @@ func checkLocation(v *validator, path string, l *Location) {
 			"has a radius or a center, which only an area to search has; a check-in is a kind of answer")
 	case l.areaRadius() < MinAreaM:
 		v.problem(under(path, "radius_m"), "must be at least %d", MinAreaM)
-	case l.Center != nil && !v.accepted: // another CPU may round differently
+	case l.Center != nil && !v.stored: // another CPU may round differently, and must still accept a stored document
 		if d := geo.Distance(*l.Center, *l.Point); d > l.areaRadius() || d < 1 {
 			v.problem(under(path, "center"),
 				"is %.0f m from the location, which must be in the area but not at its center; "+
@@ -151,6 +151,8 @@ func (c *Clue) Form() content.Form {
 	if l == nil {
 		return f
 	}
+
+	// The coordinates of a search area or a hidden location are secret, so only a pin includes them.
 	f.Location = &content.Location{Show: l.Show.String(), RequiredWithinM: l.RequiredWithinM}
 	switch l.Show {
 	case ShowExact:
@@ -175,8 +177,10 @@ func (c *Clue) maxAccuracyM() float64 {
 }
 
 // AllowsAutoCheckIn reports whether a phone may check in to a clue without a tap. away means that its team has yet
-// to arrive, which costs nothing. A check-in within the pin's radius is correct, unless the pin was moved while it
-// waited for a connection, so a wrong one must be free too.
+// to arrive, and a failed arrival costs nothing.
+//
+// Otherwise the check-in is a guess. One within the pin's radius is normally correct, but the pin may be moved while
+// the check-in waits for a connection. A wrong guess must therefore be free too.
 func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
 	if !d.AutoCheckIn || c.ID == d.FinishClue || c.Location == nil || c.Location.Show != ShowExact {
 		return false
@@ -184,6 +188,7 @@ func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
 	if away {
 		return c.Arrive != nil && c.Arrive.WithinM > 0
 	}
+
 	price := d.WrongAnswer(c)
 	free := d.attemptLimit(c) == 0 && price.Cost == 0 && price.Penalty == 0
 	return free && c.Require == 0 && c.Form().Location.RadiusM > 0

@@ -50,20 +50,20 @@ func readDegrees(in inputValue, to *float64) {
 }
 
 func checkMap(v *validator, path string, m *Map) {
-	if m.Tiles != "" && m.PMTiles+m.Image != "" || m.PMTiles != "" && m.Image != "" {
+	hasFile := m.PMTiles != "" || m.Image != ""
+	if m.Tiles != "" && hasFile || m.PMTiles != "" && m.Image != "" {
 		v.problem(path, "must have only one background")
 	}
 	if m.Tiles != "" && !validTileURL(m.Tiles) {
 		v.problem(under(path, "tiles"),
 			"must be an http or https URL with {z}, {x} and {y} after the host, as in https://tiles.example.org/{z}/{x}/{y}.png")
 	}
-	bounds := under(path, "bounds")
-	switch b := m.Bounds; {
-	case b == nil:
-	case len(b) != 4 || !(-180 <= b[0] && b[0] < b[2] && b[2] <= 180 && -90 <= b[1] && b[1] < b[3] && b[3] <= 90):
-		v.problem(bounds,
+
+	if m.Bounds != nil && !validBounds(m.Bounds) {
+		v.problem(under(path, "bounds"),
 			"must be the west, south, east and north edges in degrees, with west < east and south < north")
 	}
+
 	corners := under(path, "corners")
 	switch {
 	case len(m.Corners) == 0:
@@ -71,9 +71,20 @@ func checkMap(v *validator, path string, m *Map) {
 		v.problem(corners, "are only for a picture that has no bounds")
 	case len(m.Corners) != len(geo.Frame{}):
 		v.problem(corners, "must be three places: the picture's top left, top right and bottom left corner")
-	case !v.accepted && !geo.Frame(m.Corners).Valid(): // another CPU may round differently
+	case !v.stored && !geo.Frame(m.Corners).Valid(): // another CPU may round differently
 		v.problem(corners, "would mirror or flatten the picture; their order is top left, top right, bottom left")
 	}
+}
+
+func validBounds(bounds []float64) bool {
+	if len(bounds) != 4 {
+		return false
+	}
+	west := bounds[0]
+	south := bounds[1]
+	east := bounds[2]
+	north := bounds[3]
+	return -180 <= west && west < east && east <= 180 && -90 <= south && south < north && north <= 90
 }
 
 // tileHost matches the hosts that can be named in a Content-Security-Policy.
@@ -81,7 +92,11 @@ var tileHost = regexp.MustCompile(`^[A-Za-z0-9.-]+(:\d+)?$`)
 
 func validTileURL(s string) bool {
 	u, err := url.Parse(s)
-	return err == nil && len(s) <= maxTileURL && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil &&
-		tileHost.MatchString(u.Host) &&
-		strings.Contains(s, "{z}") && strings.Contains(s, "{x}") && strings.Contains(s, "{y}")
+	if err != nil || len(s) > maxTileURL {
+		return false
+	}
+	isWeb := u.Scheme == "https" || u.Scheme == "http"
+	hasPlainHost := u.User == nil && tileHost.MatchString(u.Host)
+	hasPlaceholders := strings.Contains(s, "{z}") && strings.Contains(s, "{x}") && strings.Contains(s, "{y}")
+	return isWeb && hasPlainHost && hasPlaceholders
 }

@@ -47,6 +47,7 @@ func measureMarkdown(text string) (complexity int64, err error) {
 			complexity += p.complexity()
 			p = paragraph{}
 		}
+		// CommonMark also ends a line at a lone carriage return.
 		for part := range strings.SplitSeq(strings.TrimRight(line, "\r\n"), "\r") {
 			if err := p.addLine(part); err != nil {
 				return 0, err
@@ -56,6 +57,8 @@ func measureMarkdown(text string) (complexity int64, err error) {
 			definitionSize = max(definitionSize, p.size)
 		}
 	}
+
+	// At worst, each opening bracket is a reference that expands to the largest definition.
 	complexity += p.complexity() + definitionSize*int64(strings.Count(text, "["))
 	if complexity > maxTextComplexity {
 		return 0, errComplex
@@ -91,8 +94,8 @@ func (p *paragraph) complexity() int64 {
 	return elements*elementComplexity + p.formatting*p.size
 }
 
-// markdown checks the complexity of each text, and of all together.
-func (v *validator) markdown() {
+// checkMarkdown checks the complexity of each text, and of all together.
+func (v *validator) checkMarkdown() {
 	var total int64
 	check := func(path string, text *string) {
 		complexity, err := measureMarkdown(*text)

@@ -21,14 +21,18 @@ func (d *Document) Matchable() (match.Hunt, []*match.Clue) {
 
 func (d *Document) matchableClue(c *Clue) *match.Clue {
 	m := &match.Clue{
-		Clue: *d.Guessable(c), Open: c.HasKind(answer.Open), Arrival: d.matchableArrival(c),
-		UsesPosition: c.UsesPosition(), MaxAccuracyM: c.maxAccuracyM(),
+		Clue:         *d.Guessable(c),
+		Open:         c.HasKind(answer.Open),
+		Arrival:      d.matchableArrival(c),
+		UsesPosition: c.UsesPosition(),
+		MaxAccuracyM: c.maxAccuracyM(),
 	}
 	if l := c.Location; l != nil {
 		m.Place = l.Point
 		m.Pinned = l.Show == ShowExact
 		m.RequiredWithinM = l.RequiredWithinM
 	}
+
 	if parts, _ := c.parts(); parts != nil {
 		m.Parts = make([]uint32, len(c.Answers))
 		for _, p := range parts {
@@ -37,6 +41,7 @@ func (d *Document) matchableClue(c *Clue) *match.Clue {
 			}
 		}
 	}
+
 	for _, a := range c.codes() {
 		if a.Value == "" {
 			continue

@@ -19,17 +19,20 @@ func activeElementIn(markdown string) string {
 	if !activeElement.MatchString(markdown) || CheckMarkdown(markdown) != nil {
 		return ""
 	}
+
+	// The element may be only an example in a code block, which takes the parser to find out.
 	source := []byte(markdown)
+	root := goldmark.DefaultParser().Parse(gtext.NewReader(source))
 	var html []byte
-	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader(source)),
-		func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-			if block, ok := n.(*ast.HTMLBlock); ok && entering {
-				html = append(html, block.Lines().Value(source)...)
-			} else if inline, ok := n.(*ast.RawHTML); ok && entering {
-				html = append(html, inline.Segments.Value(source)...)
-			}
-			return ast.WalkContinue, nil
-		})
+	_ = ast.Walk(root, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if block, ok := n.(*ast.HTMLBlock); ok && entering {
+			html = append(html, block.Lines().Value(source)...)
+		} else if inline, ok := n.(*ast.RawHTML); ok && entering {
+			html = append(html, inline.Segments.Value(source)...)
+		}
+		return ast.WalkContinue, nil
+	})
+
 	if m := activeElement.FindSubmatch(html); m != nil {
 		return strings.ToLower(string(m[1]))
 	}
@@ -49,6 +52,7 @@ func (d *Document) warnPages(ctx context.Context, w *Problems) {
 	}
 	each(d, "markdown", check)
 	each(d, "reply", check)
+
 	if i := slices.IndexFunc(d.Clues, func(c Clue) bool { return c.Page != "" }); i >= 0 && d.Offline != "" {
 		w.add(0, under(at("clues", i), "page"), "needs a signal, because phones do not store interactive pages")
 	}

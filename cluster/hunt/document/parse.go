@@ -90,15 +90,17 @@ var errInterrupted = fsm.Errorf(fsm.Unavailable,
 // treeReader returns either a tree or a syntax error.
 type treeReader func(context.Context, []byte) (*node, *Problem)
 
-// parse decodes and validates a document. For accepted, see Document.validate.
-func parse(ctx context.Context, data []byte, syntax treeReader, accepted bool) (*Document, error) {
+// parse decodes and validates a document. For stored, see Document.validate.
+func parse(ctx context.Context, data []byte, syntax treeReader, stored bool) (*Document, error) {
 	root, err := parseTree(ctx, data, syntax)
 	if err != nil {
 		return nil, err
 	}
-	return decode(ctx, root, accepted)
+	return decode(ctx, root, stored)
 }
 
+// parseTree parses the syntax of a document. It charges the caller's account for all the work that the document
+// will cause, even if it has a syntax error.
 func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
@@ -130,16 +132,20 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	return root, nil
 }
 
-func decode(ctx context.Context, root *node, accepted bool) (*Document, error) {
+// decode reads a tree and validates the result. The error lists the problems of both steps.
+func decode(ctx context.Context, root *node, stored bool) (*Document, error) {
 	d, problems := readDocument(root)
 	if root.kind == objectNode {
-		for _, p := range d.validate(ctx, accepted) {
-			// An invalid part of a condition counts as satisfied, so it is not the cause of a cycle.
-			if !problems.explain(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
+		for _, p := range d.validate(ctx, stored) {
+			// A value that could not be read is left zero, so a second problem with it is only a consequence. A cycle
+			// is the exception: an invalid part of a condition counts as satisfied, and so cannot cause one.
+			if !problems.hasRelated(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
 				problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
 			}
 		}
 	}
+
+	// The validation stops early if ctx ends, so a lack of problems would prove nothing.
 	if ctx.Err() != nil {
 		return nil, errInterrupted
 	}

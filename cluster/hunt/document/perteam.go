@@ -98,6 +98,7 @@ func (d *Document) PersonalizedMedia() (ids []string) {
 			paths[at("clues", i)] = true
 		}
 	}
+
 	if len(paths) == 0 {
 		return nil
 	}
@@ -127,6 +128,7 @@ func (g *generator) fillSecrets(d, before *Document) {
 			missing = append(missing, c)
 		}
 	}
+
 	for _, c := range missing {
 		for n := 0; c.Secret == "" || used[c.Secret]; n++ {
 			c.Secret = hex.EncodeToString(g.derive("secret %s %d", c.ID, n)[:secretBytes])
@@ -134,16 +136,16 @@ func (g *generator) fillSecrets(d, before *Document) {
 	}
 }
 
-// perTeam rejects offline play, because all teams' packs have the same texts and files.
-func (v *validator) perTeam(path string, c *Clue) {
+// checkPerTeam rejects offline play, because all teams' packs have the same texts and files.
+func (v *validator) checkPerTeam(path string, c *Clue) {
 	if v.doc.Offline != "" && c.HasKind(answer.PerTeam) {
 		v.problem(under(path, "answers"), "an answer that differs by team needs a connection; "+
 			"use another kind of answer, or turn off play without a signal")
 	}
 }
 
-// placeholders counts those of all languages together.
-func (v *validator) placeholders(d *Document) {
+// checkPlaceholders limits the number of placeholders, in all languages together.
+func (v *validator) checkPlaceholders(d *Document) {
 	if v.stopped() || !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.HasKind(answer.PerTeam) }) {
 		return
 	}

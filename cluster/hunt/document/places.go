@@ -21,19 +21,21 @@ const (
 // place is a location, a station or a geo answer: somewhere that teams must go.
 type place struct {
 	path   string
-	clue   *Clue          // a station has one of its own
+	clue   *Clue          // a station has an empty one of its own, so that it differs from all others
 	point  geo.Point      // for a polygon, its first corner
 	answer *answer.Answer // nil for a location
 }
 
+// places returns the first maxComparedPlaces places of the hunt.
 func (d *Document) places() (list []place) {
 	visited := map[*Station]bool{} // the clues of a station share its check-in, and do not overlap
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
 		if c.Location != nil && c.Location.Point != d.StationPoint(c) {
-			list = append(list, place{under(path, "location"), c, *c.Location.Point, nil})
+			list = append(list, place{path: under(path, "location"), clue: c, point: *c.Location.Point})
 		}
+
 		for j := range c.Answers {
 			a := &c.Answers[j]
 			if s := d.stationAt(c, a.Center); s != nil && visited[s] {
@@ -41,16 +43,18 @@ func (d *Document) places() (list []place) {
 			} else if s != nil {
 				visited[s] = true
 			}
+			where := at(under(path, "answers"), j)
 			if a.Kind == answer.Geo && a.Center != nil {
-				list = append(list, place{at(under(path, "answers"), j), c, *a.Center, a})
+				list = append(list, place{path: where, clue: c, point: *a.Center, answer: a})
 			} else if a.Kind == answer.Geo {
-				list = append(list, place{at(under(path, "answers"), j), c, a.Polygon[0][0], a})
+				list = append(list, place{path: where, clue: c, point: a.Polygon[0][0], answer: a})
 			}
 		}
 	}
+
 	for i, s := range d.Stations {
 		if s.Point != nil {
-			list = append(list, place{at("stations", i), new(Clue), *s.Point, nil})
+			list = append(list, place{path: at("stations", i), clue: new(Clue), point: *s.Point})
 		}
 	}
 	return list[:min(len(list), maxComparedPlaces)]
@@ -69,6 +73,7 @@ func (d *Document) stationAt(c *Clue, point *geo.Point) *Station {
 // warnPlaces reports places that are probably not where their author meant them to be.
 func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 	d.warnPlan(w)
+
 	places := d.places()
 	gaps := make([]float64, len(places))
 	for i, p := range places {
@@ -78,12 +83,15 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 		gaps[i] = p.gap(p.point, places)
 	}
 	sorted := slices.Sorted(slices.Values(gaps))
+
 	for i, p := range places {
 		if ctx.Err() != nil {
 			return
 		}
+
 		swapped := geo.Point{Lat: p.point.Lon, Lon: p.point.Lat}
-		far := gaps[i] > outlierM && !math.IsInf(gaps[i], 1)
+		far := gaps[i] > outlierM && !math.IsInf(gaps[i], 1) // the gap is infinite if no other clue has a place
+		median := sorted[(len(sorted)-1)/2]
 		switch {
 		case p.point == geo.Point{}:
 			w.add(0, p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
@@ -91,12 +99,13 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 			w.add(0, p.path,
 				"has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not",
 				swapped, p.point)
-		case far && gaps[i] > outlierFactor*sorted[(len(sorted)-1)/2]:
+		case far && gaps[i] > outlierFactor*median:
 			w.add(0, p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v",
 				gaps[i]/1000, p.point)
 		case d.offMap(p.point):
 			w.add(0, p.path, "is outside the bounds of the map")
 		}
+
 		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
 			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
 				inWords(places[j].path))
@@ -123,6 +132,7 @@ func (p place) gap(from geo.Point, places []place) float64 {
 	const minMetersPerDegree = 110_000 // of latitude
 	nearest := math.Inf(1)
 	for _, q := range places {
+		// The difference in latitude is a cheap lower bound of the distance.
 		if q.clue != p.clue && math.Abs(from.Lat-q.point.Lat)*minMetersPerDegree < nearest {
 			nearest = min(nearest, geo.Distance(from, q.point))
 		}
@@ -135,8 +145,13 @@ func (p place) gap(from geo.Point, places []place) float64 {
 func (p place) overlaps(q place) bool {
 	a := p.answer
 	b := q.answer
+	if a == nil || b == nil {
+		return false
+	}
+
+	alternatives := p.clue == q.clue && (p.clue.Require == 0 || a.Part != "" && a.Part == b.Part)
 	switch {
-	case a == nil || b == nil, p.clue == q.clue && (p.clue.Require == 0 || a.Part != "" && a.Part == b.Part):
+	case alternatives:
 		return false
 	case a.Center != nil && b.Center != nil:
 		return geo.Distance(p.point, q.point) < a.Radius()+b.Radius()
@@ -152,6 +167,7 @@ func (d *Document) offMap(p geo.Point) bool {
 	if d.Map == nil || len(d.Map.Bounds) != 4 {
 		return false
 	}
+
 	west := d.Map.Bounds[0]
 	south := d.Map.Bounds[1]
 	east := d.Map.Bounds[2]
@@ -171,6 +187,7 @@ func warnLocation(w *Problems, path string, c *Clue) {
 			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
 			l.RequiredWithinM, answer.TypicalAccuracyM)
 	}
+
 	for i := range c.Answers {
 		a := &c.Answers[i]
 		where := at(under(path, "answers"), i)

@@ -61,7 +61,8 @@ func (d *Document) RemovePrizeCodes() {
 	}
 }
 
-// prizes leaves out those that await their codes, so that no team misses them.
+// prizes compiles the prizes. It leaves out those that have neither a count nor codes yet, so that no team's solve is
+// passed over before they get them.
 func (d *Document) prizes() (list []rules.Prize) {
 	for i := range d.Prizes {
 		if p := d.Prizes[i].Rule(); p.Count > 0 {
@@ -71,8 +72,8 @@ func (d *Document) prizes() (list []rules.Prize) {
 	return list
 }
 
-// prizes checks that no code could go to two teams. Its problems quote no code.
-func (v *validator) prizes(d *Document) {
+// checkPrizes checks that no code could go to two teams. Its problems quote no code.
+func (v *validator) checkPrizes(d *Document) {
 	type position struct{ prize, code int }
 	seen := map[string]position{}
 	for i, p := range d.Prizes {
@@ -80,6 +81,7 @@ func (v *validator) prizes(d *Document) {
 		if p.Count != 0 && len(p.Codes) > 0 {
 			v.problem(under(path, "count"), "cannot be combined with codes; there is one winner for each code")
 		}
+
 		for j, code := range p.Codes {
 			first, repeated := seen[code]
 			if code == "" {

@@ -45,9 +45,9 @@ func (p *Problems) add(line int, path, format string, args ...any) {
 	}
 }
 
-// explain reports whether there is a problem at, above or below path. If so, another problem at
+// hasRelated reports whether there is a problem at, above or below path. If so, another problem at
 // path is most likely a consequence of it.
-func (p Problems) explain(path string) bool {
+func (p Problems) hasRelated(path string) bool {
 	return slices.ContainsFunc(p, func(q Problem) bool { return within(q.Path, path) || within(path, q.Path) })
 }
 
@@ -73,6 +73,7 @@ func (e *Error) Error() string {
 	} else {
 		fmt.Fprintf(&b, "the hunt has %d problems or more: ", n)
 	}
+
 	for i, p := range e.Problems {
 		if i == shownProblems {
 			fmt.Fprintf(&b, "; and %d more", len(e.Problems)-i)

@@ -17,10 +17,11 @@ type blocker struct {
 	route string // the round whose route leads to it, if any
 }
 
+// blocker follows the closed inputs of a locked clue until it reaches another clue, or a gate without inputs.
 func (g *unlockGraph) blocker(r *reach, clue int) (b blocker) {
 	for b.gate = clue; len(g.gates[b.gate].inputs) > 0; {
 		inputs := g.gates[b.gate].inputs
-		b.gate = inputs[slices.IndexFunc(inputs, func(in int) bool { return !r.open(in) })]
+		b.gate = inputs[slices.IndexFunc(inputs, func(in int) bool { return !r.isOpen(in) })]
 		if b.gate < len(g.doc.Clues) {
 			break
 		}
@@ -35,17 +36,19 @@ func (g *unlockGraph) blocker(r *reach, clue int) (b blocker) {
 // other clue that no team can ever unlock, and spread routes on which some teams would be stuck.
 func (d *Document) validateReach(p *Problems) {
 	g := newUnlockGraph(d)
-	r := g.solve(scenario{})
+	r := g.traverse(scenario{})
 	if r.solves == int64(len(d.Clues)) {
 		g.validateSpread(p)
 		return
 	}
+
 	blockers := map[int]blocker{} // of the locked clues
 	for i := range d.Clues {
-		if !r.open(i) {
+		if !r.isOpen(i) {
 			blockers[i] = g.blocker(r, i)
 		}
 	}
+
 	inCycle := d.reportCycles(blockers, p)
 	for i := range d.Clues {
 		b, locked := blockers[i]
@@ -75,6 +78,8 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 	inCycle := map[int]bool{}
 	seenFrom := map[int]int{} // 1-based number of the walk that visited each clue
 	for start := range d.Clues {
+		// Each locked clue has one blocker, so the walk from start either ends, joins an earlier walk, or returns to
+		// a clue that it has visited itself. Only the last is a new cycle, and i is then on it.
 		i := start
 		for _, locked := blockers[i]; locked && seenFrom[i] == 0; _, locked = blockers[i] {
 			seenFrom[i] = start + 1
@@ -83,6 +88,7 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 		if seenFrom[i] != start+1 {
 			continue
 		}
+
 		first := i
 		route := ""
 		for ; !inCycle[i]; i = blockers[i].gate {
@@ -90,6 +96,7 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 			first = min(first, i)
 			route = max(route, blockers[i].route)
 		}
+
 		var ids []string
 		for i := first; len(ids) == 0 || i != first; i = blockers[i].gate {
 			ids = append(ids, string(d.Clues[i].ID))
@@ -117,22 +124,26 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 			stuck[rounds[i].ID] = true
 		}
 	}
+
+	// Assume that all spread routes are stuck, and release each one that makes progress even so. Its solves may
+	// unlock stations of other routes, so this repeats until no more are released.
 	waiting := map[string][]int{}
 	for before := 0; len(stuck) > 0 && len(stuck) != before; {
 		before = len(stuck)
-		r := g.solve(scenario{stuck: stuck})
+		r := g.traverse(scenario{stuck: stuck})
 		for i := range rounds {
 			id := rounds[i].ID
 			stations := g.stations(&rounds[i])
 			allOpen := len(stations) <= rounds[i].Open
 			waiting[id] = slices.DeleteFunc(stations, func(n int) bool {
-				return r.open(g.own[n]) || g.doc.Clues[n].ClosesAt != 0
+				return r.isOpen(g.own[n]) || g.doc.Clues[n].ClosesAt != 0
 			})
 			if allOpen || len(waiting[id]) < rounds[i].Open {
 				delete(stuck, id)
 			}
 		}
 	}
+
 	for i := range rounds {
 		if id := rounds[i].ID; stuck[id] {
 			p.add(0, under(at("rounds", i), "order"),
@@ -155,26 +166,31 @@ type deadline struct {
 // too late. They are not errors, because an organizer may end a hunt early or give a team more time.
 func (d *Document) warnLate(w *Problems) {
 	g := newUnlockGraph(d)
-	dated := g.solve(scenario{start: d.StartsAt})
+	dated := g.traverse(scenario{start: d.StartsAt})
 	limit := fsm.Time(d.Clock.Limit.Microseconds())
 	if slices.ContainsFunc(d.Divisions, func(division Division) bool { return division.Limit > d.Clock.Limit }) {
 		limit = 0 // some teams have more time
 	}
+
+	// If all teams start at a known time, the time limit is a date. Otherwise it is relative to a team's start, and
+	// the best case is a team that starts after all the dates in conditions.
 	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
+	sinceStart := func(t fsm.Time) string {
+		return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
+	}
 	common := []deadline{{d.EndsAt, "the hunt's end", dated, date}}
 	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
 		common = append(common, deadline{d.StartsAt + limit, "the time limit", dated, date})
 	} else if limit != 0 {
-		common = append(common, deadline{
-			limit, "the time limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
-				return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
-			},
-		})
+		undated := g.traverse(scenario{undated: true})
+		common = append(common, deadline{limit, "the time limit", undated, sinceStart})
 	}
+
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
 		deadlines := append([]deadline{{c.ClosesAt, "the clue's closing time", dated, date}}, common...)
+		// late warns, and returns true, if the time that long after the clue's unlock is past a deadline.
 		late := func(path, problem string, after time.Duration) bool {
 			for _, end := range deadlines {
 				if at := end.reach.opens[i] + fsm.Time(after.Microseconds()); end.at != 0 && at >= end.at {
@@ -185,6 +201,7 @@ func (d *Document) warnLate(w *Problems) {
 			}
 			return false
 		}
+
 		if late(path, "no team can unlock it in time", 0) {
 			continue
 		}

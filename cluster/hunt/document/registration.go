@@ -39,8 +39,8 @@ func (d *Document) OpenRegistration() bool {
 // HasVisitors reports whether the hunt is a self-guided trail.
 func (d *Document) HasVisitors() bool { return d.Registration == RegistrationVisitors }
 
-// visitors rejects the settings that need input from a visitor, or that deleting one would change.
-func (v *validator) visitors(d *Document) {
+// checkVisitors rejects the settings that need input from a visitor, or that deleting one would change.
+func (v *validator) checkVisitors(d *Document) {
 	if !d.HasVisitors() {
 		return
 	}
@@ -91,6 +91,7 @@ func (g *generator) fillRegistrationCode(d, before *Document) {
 		d.RegistrationCode = before.RegistrationCode
 		return
 	}
+
 	random := g.derive("registration %s", before.RegistrationCode)
 	first := answer.NewCode([answer.CodeBytes]byte(random))
 	second := answer.NewCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
@@ -98,7 +99,9 @@ func (g *generator) fillRegistrationCode(d, before *Document) {
 }
 
 func (d *Document) warnRegistrationCode(w *Problems) {
-	if code := d.RegistrationCode; code != "" && len(code) < minRegistrationCode || code == "change-me" {
+	code := d.RegistrationCode
+	isShort := code != "" && len(code) < minRegistrationCode
+	if isShort || code == "change-me" {
 		w.add(0, "registration_code", "the code is easy to guess; write %q to get a random one", generateCode)
 	}
 }

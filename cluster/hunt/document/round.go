@@ -52,8 +52,8 @@ func checkRoundReference(v *validator, path string, id *string) {
 	}
 }
 
-// routes reports whether the rounds' routes are within their limits.
-func (v *validator) routes() bool {
+// checkRoutes reports whether the rounds' routes are within their limits.
+func (v *validator) checkRoutes() bool {
 	fit := true
 	routes := 0
 	for i, r := range v.doc.Rounds {
@@ -70,6 +70,7 @@ func (v *validator) routes() bool {
 			fit = false
 		}
 	}
+
 	if routes > rules.MaxRoutes {
 		v.problem("rounds", "has more than %d rounds with an order", rules.MaxRoutes)
 		return false
@@ -91,11 +92,12 @@ func (d *Document) roundOf(c *Clue) Round {
 // InitialRounds returns the rounds that every team has from the start: those
 // without a condition, unless each of their clues has one.
 func (d *Document) InitialRounds() []Round {
-	unlocked := map[string]bool{} // has an entry for each round with a clue
+	unlocked := map[string]bool{} // for each round with clues: whether one of them has no condition
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == rules.Always
 	}
+
 	var rounds []Round
 	for _, r := range d.Rounds {
 		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == rules.Always && (open || !hasClues) {
@@ -119,6 +121,7 @@ func (d *Document) RoundSize(id string) content.RoundSize {
 				collect(&c.Of[i])
 			}
 		}
+
 		for i := range d.Clues {
 			clues[d.Clues[i].Round]++
 			collect(&d.Clues[i].Unlock)
@@ -126,6 +129,7 @@ func (d *Document) RoundSize(id string) content.RoundSize {
 		for i := range d.Rounds {
 			collect(&d.Rounds[i].Unlock)
 		}
+
 		d.sizes = make(map[string]content.RoundSize, len(d.Rounds))
 		for _, r := range d.Rounds {
 			d.sizes[r.ID] = content.RoundSize{

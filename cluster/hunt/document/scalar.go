@@ -120,6 +120,7 @@ func boolFormat(words []string) format[bool] {
 			write: func(_ *writer, b *bool) node { return node{kind: boolNode, boolean: *b} },
 		}
 	}
+
 	return format[bool]{
 		read: func(in inputValue, to *bool) {
 			if !slices.Contains(words, in.text) {
@@ -137,10 +138,12 @@ func boolFormat(words []string) format[bool] {
 	}
 }
 
+// integerFormat accepts the range that the tags min and max give.
 func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
 	least := limit(tag, "min")
 	most := limit(tag, "max")
 	advice := cmp.Or(tag.Get("advice"), "leave it out for the default")
+
 	read := func(in inputValue, to *T) {
 		if !in.expect(numberNode) {
 			return
@@ -150,11 +153,13 @@ func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
 			in.problem("is %s; it must be a whole number in plain digits", quote(in.text))
 			n = 0
 		}
-		if n >= 0 && n < least { // only the source distinguishes zero from an absent field
+		// In the struct, zero also means an absent field, so the minimum can be checked only while reading.
+		if n >= 0 && n < least {
 			in.problem("must be from %d to %d; %s", least, most, advice)
 		}
 		*to = T(n)
 	}
+
 	f := format[T]{read: read, write: writeInteger[T]}
 	if most != 0 {
 		f.schema = fmt.Sprintf("{minimum: %d, maximum: %d}", least, most)
@@ -200,9 +205,11 @@ func writeFloat(_ *writer, f *float64) node { return numberOf(formatFloat(*f)) }
 
 func formatFloat(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
+// durationFormat accepts the range that the tags min and max give.
 func durationFormat(tag reflect.StructTag) format[time.Duration] {
 	least := time.Duration(limit(tag, "min"))
 	most := time.Duration(limit(tag, "max"))
+
 	return format[time.Duration]{
 		read: func(in inputValue, to *time.Duration) {
 			d, err := time.ParseDuration(in.text)
@@ -221,7 +228,7 @@ func durationFormat(tag reflect.StructTag) format[time.Duration] {
 				v.problem(path, "must be at most %s: %s", formatDuration(most), cmp.Or(tag.Get("advice"), "shorten it"))
 				return
 			}
-			v.duration(path, *d)
+			v.checkDuration(path, *d)
 		},
 		schema: `
 $def: Duration
@@ -232,7 +239,7 @@ examples: [1h30m]`,
 	}
 }
 
-func (v *validator) duration(path string, d time.Duration) {
+func (v *validator) checkDuration(path string, d time.Duration) {
 	if d < 0 || d > rules.MaxDuration || d%time.Millisecond != 0 {
 		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
 			d, formatDuration(rules.MaxDuration))

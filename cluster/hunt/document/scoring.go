@@ -85,8 +85,8 @@ func writeScoring(w *writer, s *Scoring) node {
 	return w.object(s, "curve", "minimum", "decay")
 }
 
-// scoring checks a clue's scoring against its points.
-func (v *validator) scoring(path string, c *Clue) {
+// checkScoring checks a clue's scoring against its points.
+func (v *validator) checkScoring(path string, c *Clue) {
 	switch s := c.Scoring; {
 	case s == nil:
 	case len(s.Values) > 0 && s.Values[0] != c.Points:
@@ -98,7 +98,7 @@ func (v *validator) scoring(path string, c *Clue) {
 	}
 }
 
-func (v *validator) bonuses(d *Document) {
+func (v *validator) checkBonuses(d *Document) {
 	total := 0
 	for i := range d.Clues {
 		total += len(d.Clues[i].FirstSolves)

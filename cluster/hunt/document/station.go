@@ -64,7 +64,7 @@ func init() {
 }
 
 func checkStation(v *validator, path string, s *Station) {
-	if s.Code == "" || v.accepted || v.failed(under(path, "code")) {
+	if s.Code == "" || v.stored || v.failed(under(path, "code")) {
 		return
 	}
 	if len(s.Code) > maxStationCode {
@@ -76,7 +76,7 @@ func checkStation(v *validator, path string, s *Station) {
 			"must have letters or digits, and not be a link; leave it out to have one generated")
 		return
 	}
-	v.uniqueCode(path, "code", s.Code)
+	v.checkUniqueCode(path, "code", s.Code)
 }
 
 func checkStationReference(v *validator, path string, id *string) {
@@ -85,8 +85,8 @@ func checkStationReference(v *validator, path string, id *string) {
 	}
 }
 
-// stations checks how much the clues ask of each station.
-func (v *validator) stations(d *Document) {
+// checkStationUses checks how much the clues ask of each station.
+func (v *validator) checkStationUses(d *Document) {
 	uses := map[string]int{}
 	replies := map[string]int{}
 	lastClue := map[string]*Clue{}
@@ -103,6 +103,7 @@ func (v *validator) stations(d *Document) {
 			replies[a.Station] += len(a.Reply)
 		}
 	}
+
 	for i, s := range d.Stations {
 		if uses[s.ID] > rules.MaxTargets || replies[s.ID] > maxStationReplies {
 			v.problem(at("stations", i), "is named by too many answers: at most %d, with %d KiB of replies",
@@ -167,6 +168,7 @@ func (g *generator) fillStations(d, before *Document) {
 		if before != nil && before.Station(s.ID) != nil {
 			earlier = before.Station(s.ID).Code
 		}
+
 		if g.keeps(earlier) {
 			g.assign(&code, earlier)
 		}

@@ -44,7 +44,7 @@ func (d *Document) texts() (texts []huntText) {
 		if !ok {
 			rest.language = d.Languages[0]
 		}
-		texts = append(texts, huntText{path, format, value.String(), rest})
+		texts = append(texts, huntText{path: path, format: format, value: value.String(), rest: rest})
 	})
 	return texts
 }
@@ -58,7 +58,8 @@ func textKey(n *node, path string) string {
 		n = n.child(step)
 		if i, err := strconv.Atoi(strings.Trim(step, "[]")); err == nil {
 			step = "#" + strconv.Itoa(i+1)
-			if id := n.child("id"); id != nil && rest != "" { // in a text, id is Indonesian
+			// If the element is itself the text, a field "id" is its translation into Indonesian.
+			if id := n.child("id"); id != nil && rest != "" {
 				step = id.text
 			}
 		}
@@ -90,11 +91,13 @@ func (d *Document) ExportTexts() ([]byte, error) {
 	if len(d.Languages) == 0 {
 		return nil, errNoLanguages
 	}
+
 	root := d.tree(writer{})
 	out := bytes.NewBufferString(byteOrderMark)
 	w := csv.NewWriter(out)
 	w.UseCRLF = true
 	_ = w.Write(append([]string{keyColumn}, d.Languages...)) // w.Error reports a failure
+
 	for _, t := range d.texts() {
 		row := []string{textKey(root, t.path)}
 		for _, code := range d.Languages {
@@ -134,16 +137,19 @@ func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, e
 	if err != nil {
 		return nil, err
 	}
+
 	im := textImporter{root: d.tree(writer{}), source: d.Languages[0], columns: columns, texts: map[string]huntText{}}
 	for _, t := range d.texts() {
 		im.texts[textKey(im.root, t.path)] = t
 	}
+
 	languages := im.root.child("languages")
 	for _, code := range columns {
 		if !slices.Contains(d.Languages, code) {
 			languages.elems = append(languages.elems, textOf(code))
 		}
 	}
+
 	for number := 2; ctx.Err() == nil; number++ {
 		row, err := rows.Read()
 		if errors.Is(err, io.EOF) {
@@ -163,6 +169,9 @@ func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
 	if !utf8.Valid(file) {
 		return nil, nil, fsm.Errorf(fsm.Invalid, `the file is in another format; save it as "CSV UTF-8"`)
 	}
+
+	// Spreadsheets separate cells by commas, semicolons or tabs. The first of these in the file follows the heading
+	// of the first column.
 	file = bytes.TrimPrefix(file, []byte(byteOrderMark))
 	rows = csv.NewReader(bytes.NewReader(file))
 	if i := bytes.IndexAny(file, ",;\t"); i >= 0 {
@@ -171,6 +180,7 @@ func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
 	if bytes.Count(file, []byte{byte(rows.Comma)}) > MaxValues { // bounds the reader's memory
 		return nil, nil, fsm.Errorf(fsm.Invalid, "the file has too many cells; import it in parts")
 	}
+
 	header, err := rows.Read()
 	if err != nil || header[0] != keyColumn || len(header) < 2 || len(header) > 1+MaxLanguages {
 		return nil, nil, fsm.Errorf(fsm.Invalid,
@@ -196,12 +206,14 @@ type textImporter struct {
 	result  TextImport
 }
 
+// addRow writes the changed translations of one row into the tree.
 func (im *textImporter) addRow(number int, key string, cells []string) {
 	warn := func(skipped bool, detail string) {
 		if len(im.result.Warnings) < maxProblems {
-			im.result.Warnings = append(im.result.Warnings, TextWarning{number, skipped, detail})
+			im.result.Warnings = append(im.result.Warnings, TextWarning{Row: number, Skipped: skipped, Detail: detail})
 		}
 	}
+
 	t, ok := im.texts[key]
 	if !ok {
 		if strings.Join(cells, "") != "" {
@@ -209,6 +221,7 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 		}
 		return
 	}
+
 	changes := map[string]string{}
 	for i, code := range im.columns {
 		cell := escapedFormula.ReplaceAllString(cells[i], "$1$2")
@@ -216,14 +229,18 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 			changes[code] = cell
 		}
 	}
+
+	// The original may have been edited since the export. If the row's key has an id, it is still the same text. If
+	// it has a position (#), the list may have been rearranged, and the row may be that of another answer.
 	if changes[im.source] != "" && t.in(im.source) != "" {
-		if strings.Contains(key, "#") { // the row may be that of another answer
+		if strings.Contains(key, "#") {
 			warn(true, "the original differs from the hunt's, so the row was skipped")
 			return
 		}
 		warn(false, "the original differs from the hunt's, which was kept; check the translations")
 		delete(changes, im.source)
 	}
+
 	for _, code := range im.columns {
 		if changes[code] == "" {
 			continue

@@ -128,10 +128,10 @@ func TestReachAgainstModel(t *testing.T) {
 		for _, p := range problems {
 			reported += fmt.Sprintf(" %s %s ", d.Clues[pathIndex(t, p.Path)].ID, p.Detail)
 		}
-		r := newUnlockGraph(d).solve(scenario{})
+		r := newUnlockGraph(d).traverse(scenario{})
 		for i, clue := range d.Clues {
-			if r.open(i) != solved[clue.ID] {
-				t.Fatalf("clue %s: reached %v, want %v", clue.ID, r.open(i), solved[clue.ID])
+			if r.isOpen(i) != solved[clue.ID] {
+				t.Fatalf("clue %s: reached %v, want %v", clue.ID, r.isOpen(i), solved[clue.ID])
 			}
 			if mentioned := strings.Contains(reported, " "+string(clue.ID)+" "); !solved[clue.ID] && !mentioned {
 				t.Fatalf("clue %s stays locked, and the problems do not say so:%s", clue.ID, reported)

@@ -9,19 +9,23 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// validate returns the problems of a document's values, without lines. If accepted is set, it skips
-// the checks that depend on normalization; see ParseStored. If ctx ends, the result is incomplete.
-func (d *Document) validate(ctx context.Context, accepted bool) Problems {
+// validate returns the problems of a document's values, without lines. If ctx ends, the result is incomplete.
+//
+// stored means that the cluster has accepted the document before. It must then remain valid, so validate skips the
+// checks whose result may differ between releases or CPUs; see ParseStored.
+func (d *Document) validate(ctx context.Context, stored bool) Problems {
 	v := &validator{
-		ctx:      ctx,
-		doc:      d,
-		accepted: accepted,
-		rounds:   map[string]int{},
-		clues:    map[fsm.ClueID]bool{},
-		ids:      map[listedID]string{},
-		anchors:  map[fsm.ClueID]bool{},
-		codes:    map[string]string{},
+		ctx:     ctx,
+		doc:     d,
+		stored:  stored,
+		rounds:  map[string]int{},
+		clues:   map[fsm.ClueID]bool{},
+		ids:     map[listedID]string{},
+		anchors: map[fsm.ClueID]bool{},
+		codes:   map[string]string{},
 	}
+
+	// A reference may precede its target, so the targets are collected first.
 	for _, round := range d.Rounds {
 		v.rounds[round.ID] = 0
 	}
@@ -31,9 +35,10 @@ func (d *Document) validate(ctx context.Context, accepted bool) Problems {
 			v.rounds[d.Clues[i].Round]++
 		}
 	}
-	v.object("", reflect.ValueOf(d).Elem())
+
+	v.checkFields("", reflect.ValueOf(d).Elem())
 	checkDocument(v, d)
-	v.placeholders(d)
+	v.checkPlaceholders(d)
 	return v.problems
 }
 
@@ -41,7 +46,7 @@ func (d *Document) validate(ctx context.Context, accepted bool) Problems {
 type validator struct {
 	ctx      context.Context
 	doc      *Document
-	accepted bool
+	stored   bool // see Document.validate
 	problems Problems
 	rounds   map[string]int // clues in each round
 	clues    map[fsm.ClueID]bool
@@ -49,7 +54,7 @@ type validator struct {
 	// What the checks have seen so far.
 	ids        map[listedID]string // the path of each id
 	anchors    map[fsm.ClueID]bool // the clues that since_unlock names
-	codes      map[string]string   // the path of each code, by its key
+	codes      map[string]string   // the path of each code, by its answer.CodeKey
 	regexTotal int                 // see MaxHuntRegex
 	classTotal int                 // see maxHuntClasses
 }

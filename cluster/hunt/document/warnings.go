@@ -27,6 +27,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnClock(&w)
 	d.warnFreeze(&w)
 	d.warnOffline(&w)
+
 	for i := 0; i < len(d.Clues) && len(w) < maxProblems && ctx.Err() == nil; i++ {
 		c := &d.Clues[i]
 		path := at("clues", i)
@@ -38,6 +39,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 		warnLocation(&w, path, c)
 		warnArrival(&w, path, c)
 	}
+
 	d.warnRegistrationCode(&w)
 	d.warnStations(&w)
 	d.warnPerTeam(&w)
@@ -49,12 +51,11 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
 	d.warnPages(ctx, &w)
-	anyone := d.Registration == RegistrationOpen && d.RegistrationCode == ""
-	if anyone && slices.ContainsFunc(d.Clues, func(c Clue) bool {
-		return d.attemptLimit(&c) > 0
-	}) {
-		w.add(0,
-			"registration",
+
+	anyoneRegisters := d.Registration == RegistrationOpen && d.RegistrationCode == ""
+	hasAttemptLimit := func(c Clue) bool { return d.attemptLimit(&c) > 0 }
+	if anyoneRegisters && slices.ContainsFunc(d.Clues, hasAttemptLimit) {
+		w.add(0, "registration",
 			"anyone can register up to %d teams, each with attempts of its own; set a registration code or "+
 				"allow fewer teams", d.TeamLimit())
 	}
@@ -79,6 +80,7 @@ func (d *Document) warnOffline(w *Problems) {
 		}
 		return
 	}
+
 	if d.Map != nil && d.Map.Tiles != "" {
 		w.add(0, "map", "comes from a tile server, so it is blank without a signal; "+
 			"upload a picture of the map or a PMTiles archive")
@@ -93,7 +95,8 @@ func (d *Document) warnOffline(w *Problems) {
 	}
 }
 
-// OldCodeWarnings is for a stored document, because a file need not contain the codes that it keeps.
+// OldCodeWarnings reports the codes of the older form, which a sealed hunt cannot check offline. It needs the stored
+// document, because a hunt file may omit the generated codes that it keeps.
 func (d *Document) OldCodeWarnings() (w Problems) {
 	isOld := func(code string) bool { return answer.LooksGenerated(code) && !answer.IsGenerated(code) }
 	if d.Offline == OfflineSealed && slices.ContainsFunc(d.codes(), isOld) {

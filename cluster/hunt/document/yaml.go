@@ -24,6 +24,7 @@ func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
 	case len(docs) > 1:
 		return nil, &Problem{Detail: "is more than one YAML document", Line: docs[1].Line}
 	}
+
 	var b yamlBuilder
 	for line := range strings.Lines(strings.TrimPrefix(string(data), "\ufeff")) {
 		b.lines = append(b.lines, []rune(line))
@@ -60,6 +61,7 @@ func (b *yamlBuilder) value(n *node, from *yaml.Node, depth int) *Problem {
 			Detail: fmt.Sprintf("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line,
 		}
 	}
+
 	switch from.Kind {
 	case yaml.SequenceNode:
 		n.kind = listNode
@@ -86,13 +88,13 @@ func (b *yamlBuilder) unsupported(n *yaml.Node) string {
 		return "*"
 	case n.Tag == "!!merge":
 		return "<<"
-	case n.Style&yaml.TaggedStyle != 0, first(b.source(n.Line, n.Column)) == '!': // a lone ! leaves no trace in n
+	case n.Style&yaml.TaggedStyle != 0, firstRune(b.source(n.Line, n.Column)) == '!': // a lone ! leaves no trace in n
 		return "!"
 	}
 	return ""
 }
 
-// fields reads alternating keys and values. Duplicate keys are reported by reader.
+// fields reads alternating keys and values. Duplicate keys are kept, and reported by inputValue.variant.
 func (b *yamlBuilder) fields(n *node, from []*yaml.Node, depth int) *Problem {
 	n.kind = objectNode
 	n.keys = make([]string, len(from)/2)
@@ -130,20 +132,23 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 		if from.Style == 0 && json.Valid([]byte(n.text)) { // a number beyond the range of float64
 			n.kind = numberNode
 		} else if from.Style == 0 {
-			return b.misread(from)
+			return b.checkUnquoted(from)
 		}
 	}
 	return nil
 }
 
-// misread detects two common mistakes in unquoted strings: a number sign that starts a comment
+// checkUnquoted detects two common mistakes in unquoted strings: a number sign that starts a comment
 // ("Room #5"), and a string that absorbs the next list element because that element's dash is
 // indented too far.
-func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
+func (b *yamlBuilder) checkUnquoted(n *yaml.Node) *Problem {
 	text := []rune(n.Value)
 	line := n.Line
 	source := b.source(n.Line, n.Column)
-	for len(text) > len(source) || !slices.Equal(text, source[:len(text)]) { // it continues on the next line
+
+	// The value of a string that spans lines has lost its line breaks. Consume it line by line, until what remains of
+	// it is at the start of source.
+	for len(text) > len(source) || !slices.Equal(text, source[:len(text)]) {
 		consumed := len([]rune(strings.TrimRight(string(source), " \t\r\n")))
 		line++
 		if consumed > len(text) || line > len(b.lines) {
@@ -151,13 +156,16 @@ func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
 		}
 		text = skipSpace(text[consumed:])
 		source = skipSpace(b.source(line, 1))
-		if first(source) == '-' && first(source[1:]) == ' ' {
+		if firstRune(source) == '-' && firstRune(source[1:]) == ' ' {
 			return &Problem{
 				Detail: "this text continues on a line that starts with a dash; align the dash with the others, or " +
-					"quote the text", Line: line,
+					"quote the text",
+				Line: line,
 			}
 		}
 	}
+
+	// A comment usually has a space after its number sign. Without one, it is probably the rest of the text.
 	rest := skipSpace(source[len(text):])
 	if len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
 		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML treats as a comment; "+
@@ -173,8 +181,8 @@ func skipSpace(text []rune) []rune {
 	return text
 }
 
-// first returns the first character of text, or 0.
-func first(text []rune) rune {
+// firstRune returns the first character of text, or 0.
+func firstRune(text []rune) rune {
 	if len(text) == 0 {
 		return 0
 	}

@@ -47,6 +47,7 @@ func ParseYAMLNodesContext(ctx context.Context, data []byte) ([]*yaml.Node, *YAM
 			Msg:  "the noncharacters U+FDD0 to U+FDD3 are not allowed",
 		}
 	}
+
 	text = yamlMask.Replace(text)
 	roots, err := decodeYAML(text)
 	if err != nil {
@@ -92,6 +93,7 @@ func locateYAMLError(ctx context.Context, text string, err error) *YAMLSyntaxErr
 		_, prefixErr := decodeYAML(text[:min(i+len(rest)+1, len(text))])
 		return prefixErr != nil && prefixErr.Error() == err.Error()
 	})
+
 	e := &YAMLSyntaxError{
 		Line: 1 + strings.Count(text[:end], "\n"),
 		Msg:  yamlErrorPrefix.ReplaceAllString(err.Error(), ""),

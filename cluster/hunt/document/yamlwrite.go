@@ -107,6 +107,7 @@ func appendFlow(b []byte, n *node) []byte {
 	case textNode:
 		return append(b, yamlScalar(n.text, true)...)
 	}
+
 	brackets := "[]"
 	if n.kind == objectNode {
 		brackets = "{}"
@@ -134,11 +135,15 @@ func (w *yamlWriter) text(s string, indent, width int) {
 		header = ">"
 		lines = fold(body, yamlWidth-indent)
 	}
-	if len(lines) == 1 && !final || body == "" || strings.TrimLeft(body, " \t\n") != body ||
-		strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
+
+	// A block takes its indentation from its first line, keeps at most one final line break, and has no escapes.
+	isOneLine := len(lines) == 1 && !final
+	startsWithSpace := strings.TrimLeft(body, " \t\n") != body
+	if isOneLine || body == "" || startsWithSpace || strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
 		w.WriteString(" " + yamlScalar(s, false) + "\n")
 		return
 	}
+
 	if !final {
 		header += "-"
 	}
@@ -187,6 +192,7 @@ func yamlScalar(s string, inFlow bool) string {
 			quoted := strconv.Quote(parts[i])
 			parts[i] = quoted[1 : len(quoted)-1]
 		}
+		// A text such as \uFDD0 would be rejected even with its backslash doubled, so that is written in hexadecimal.
 		backslash := `\\`
 		if maskEscape.MatchString(s) {
 			backslash = `\x5c`

@@ -17,7 +17,7 @@ func init() {
 }
 
 func checkZone(v *validator, path string, name *string) {
-	if v.accepted { // another release may know other zones
+	if v.stored { // another release may know other zones
 		return
 	}
 	if _, err := time.LoadLocation(*name); err != nil || *name == "Local" || len(*name) > maxZoneName {

@@ -1,4 +1,4 @@
-/** Makes the upload of an interactive page, as the Go package bundle does. */
+/** Makes the upload of an interactive page, as zipfs.LoadBundle does in Go. */
 
 import { unzipSync, zipSync, type Zippable } from 'fflate';
 import { editor as catalog } from '../../i18n/console';
