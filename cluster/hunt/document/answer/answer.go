@@ -46,7 +46,7 @@ func (k Kind) FeatureLevel() feature.Level {
 // kind is a row of the registry.
 type kind struct {
 	name  string
-	takes form
+	takes guessForm // the guesses that it examines
 	// check reports invalid fields. It must not depend on the Unicode tables, which may change
 	// after a document is stored.
 	check func(a *Answer, c *Clue, report Report)
@@ -68,10 +68,10 @@ func init() {
 		Geo:         {"geo", checkIn, checkGeo, warnGeo, newGeoMatcher},
 		Coordinates: {"coordinates", typed, checkCircle, nil, newCoordinatesMatcher},
 		Code:        {"code", typed, checkCode, warnCode, newCodeMatcher},
-		Photo:       {"photo", upload, checkJudged, nil, newJudgedMatcher},
-		Staff:       {"staff", nothing, checkStaff, nil, nil},
+		Photo:       {"photo", photoUpload, checkJudged, nil, newJudgedMatcher},
+		Staff:       {"staff", noGuess, checkStaff, nil, nil},
 		Continue:    {"continue", typed, checkContinue, nil, newContinueMatcher},
-		Video:       {"video", clip, checkJudged, nil, newJudgedMatcher},
+		Video:       {"video", videoUpload, checkJudged, nil, newJudgedMatcher},
 		Open:        {"open", typed, checkOpen, nil, newJudgedMatcher},
 		PerTeam:     {"per_team", typed, checkPerTeam, nil, newPerTeamMatcher},
 	}

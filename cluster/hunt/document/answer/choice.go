@@ -27,6 +27,7 @@ func checkChoice(a *Answer, c *Clue, report Report) {
 		report("value", "is missing; mark the right choice")
 		return
 	}
+
 	ids := []string{a.Value}
 	if a.Multiple {
 		ids = strings.Split(a.Value, ",")
@@ -55,17 +56,18 @@ func newChoiceMatcher(c *Clue) matcher {
 	return &choiceMatcher{choices: c.Choices, multiple: c.Multiple()}
 }
 
-func (m *choiceMatcher) add(rank int, a *Answer) { m.append(rank, selection(a.Value)) }
+func (m *choiceMatcher) add(index int, a *Answer) { m.append(index, selection(a.Value)) }
 
 func (m *choiceMatcher) match(g Guess) (int, uint64, error) {
 	ids := selection(g.Text)
 	for _, id := range ids {
 		if !slices.Contains(m.choices, id) {
-			return none, 0, fmt.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
+			return noMatch, 0, fmt.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
 		}
 	}
 	if len(ids) > 1 && !m.multiple {
-		return none, 0, errors.New("select only one choice")
+		return noMatch, 0, errors.New("select only one choice")
 	}
+
 	return m.first(func(want []string) bool { return slices.Equal(want, ids) }), digestf("choice %v", ids), nil
 }

@@ -36,7 +36,7 @@ func checksum(random string) string {
 	return string([]byte{crockford[sum[0]%32], crockford[sum[1]%32]})
 }
 
-// HasChecksum reports whether a CodeKey ends in the checksum of NewCheckedCode.
+// HasChecksum reports whether a result of CodeKey ends in the checksum of NewCheckedCode.
 func HasChecksum(key string) bool {
 	key = strings.ToUpper(key)
 	return len(key) > generatedLength && key[generatedLength:] == checksum(key[:generatedLength])
@@ -92,6 +92,7 @@ func ReadCode(hunt, series, guess string) (code string, digest uint64, err error
 		if !strings.EqualFold(link[1], hunt) && !strings.EqualFold(link[1], series) {
 			return "", 0, errors.New("this code belongs to another hunt; look for a station of this one")
 		}
+		// A browser may percent-encode the fragment. One that is not validly encoded is taken as it is.
 		if code, err = url.PathUnescape(link[2]); err != nil {
 			code = link[2]
 		}
@@ -126,6 +127,7 @@ func warnCode(a *Answer, _ *Clue, report Report) {
 	}
 }
 
+// codeMatcher compares codes by their CodeKey. A short code also matches in the form of QualifyCode.
 type codeMatcher struct {
 	entries[string]
 	hunt, series, clue string
@@ -133,20 +135,20 @@ type codeMatcher struct {
 
 func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt, series: c.Series, clue: c.ID} }
 
-func (m *codeMatcher) add(rank int, a *Answer) {
+func (m *codeMatcher) add(index int, a *Answer) {
 	if a.Value == "" {
 		return
 	}
-	m.append(rank, CodeKey(a.Value))
+	m.append(index, CodeKey(a.Value))
 	if IsShortCode(a.Value) {
-		m.append(rank, CodeKey(QualifyCode(m.clue, a.Value)))
+		m.append(index, CodeKey(QualifyCode(m.clue, a.Value)))
 	}
 }
 
 func (m *codeMatcher) match(g Guess) (int, uint64, error) {
 	code, digest, err := ReadCode(m.hunt, m.series, g.Text)
 	if err != nil {
-		return none, 0, err
+		return noMatch, 0, err
 	}
 	key := CodeKey(code)
 	return m.first(func(want string) bool { return want == key }), digest, nil

@@ -14,7 +14,7 @@ func newCoordinatesMatcher(*Clue) matcher { return &coordinatesMatcher{} }
 func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
 	p, err := geo.Parse(trim(g.Text), m.values[0].Center)
 	if err != nil {
-		return none, 0, fmt.Errorf("the answer must be coordinates: %w", err)
+		return noMatch, 0, fmt.Errorf("the answer must be coordinates: %w", err)
 	}
 	return m.locate(p)
 }

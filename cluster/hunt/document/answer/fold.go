@@ -15,6 +15,7 @@ func appendFolded(dst []rune, s string) []rune {
 	if !isASCII(s) {
 		s = variants.Replace(foldCase(foldMarksAndDigits(norm.NFKD.String(beforeDecomposition(s)))))
 	}
+
 	for _, c := range s {
 		switch {
 		case 'A' <= c && c <= 'Z':
@@ -40,14 +41,14 @@ func beforeDecomposition(s string) string {
 	for _, c := range s {
 		prev := last(out)
 		switch {
-		case isTag(c) && (prev == blackFlag || isTag(prev)):
+		case isTag(c) && (prev == blackFlag || isTag(prev)): // invisible, but part of a flag
 		case isInvisible(c):
 			continue
 		case (c == 'º' || c == '˚') && !afterLetter: // 90º, but not Nº
 			c = '°'
 		case c == '´':
 			c = '\''
-		case !unicode.IsDigit(prev):
+		case !unicode.IsDigit(prev): // the remaining cases apply only after a digit
 		case strings.ContainsRune("⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻", c): // 10² is not 102
 			out = append(out, '^')
 		case '₀' <= c && c <= '₉':
@@ -55,6 +56,7 @@ func beforeDecomposition(s string) string {
 		case '¼' <= c && c <= '¾', '⅐' <= c && c <= '⅟': // 1½ is not 11/2
 			out = append(out, ' ')
 		}
+
 		if !unicode.IsMark(c) {
 			afterLetter = unicode.IsLetter(c)
 		}

@@ -114,11 +114,13 @@ func warnGeo(a *Answer, _ *Clue, report Report) {
 // places matches points against circles and polygons.
 type places struct{ entries[*Answer] }
 
-func (m *places) add(rank int, a *Answer) { m.append(rank, a) }
+func (m *places) add(index int, a *Answer) { m.append(index, a) }
 
-// locate makes points duplicates if they agree to 5 decimal places, which is about a meter.
+// locate returns the first entry that contains p. Two wrong guesses are duplicates if they agree to 5 decimal
+// places, which is about a meter.
 func (m *places) locate(p geo.Point) (int, uint64, error) {
-	return m.first(func(a *Answer) bool { return a.Contains(p) }), digestf("point %v", p.Round(5)), nil
+	index := m.first(func(a *Answer) bool { return a.Contains(p) })
+	return index, digestf("point %v", p.Round(5)), nil
 }
 
 type geoMatcher struct {
@@ -130,7 +132,7 @@ func newGeoMatcher(c *Clue) matcher { return &geoMatcher{maxAccuracyM: c.MaxAccu
 
 func (m *geoMatcher) match(g Guess) (int, uint64, error) {
 	if err := CheckAccuracy(g.AccuracyM, m.maxAccuracyM); err != nil {
-		return none, 0, err
+		return noMatch, 0, err
 	}
 	return m.locate(g.Position)
 }

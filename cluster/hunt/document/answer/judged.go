@@ -23,15 +23,15 @@ func checkOpen(a *Answer, c *Clue, report Report) {
 }
 
 // judgedMatcher accepts any guess of its form. The service has checked that a file is the team's own upload.
-type judgedMatcher struct{ rank int }
+type judgedMatcher struct{ index int }
 
-func newJudgedMatcher(*Clue) matcher { return &judgedMatcher{rank: none} }
+func newJudgedMatcher(*Clue) matcher { return &judgedMatcher{index: noMatch} }
 
-func (m *judgedMatcher) add(rank int, _ *Answer) { m.rank = min(m.rank, rank) }
+func (m *judgedMatcher) add(index int, _ *Answer) { m.index = min(m.index, index) }
 
 func (m *judgedMatcher) match(g Guess) (int, uint64, error) {
 	if g.Media == "" {
-		return m.rank, digestf("open %s", strings.TrimSpace(g.Text)), nil
+		return m.index, digestf("open %s", strings.TrimSpace(g.Text)), nil
 	}
-	return m.rank, digestf("photo %s", g.Media), nil
+	return m.index, digestf("photo %s", g.Media), nil
 }

@@ -29,6 +29,7 @@ func checkLenient(a *Answer, c *Clue, report Report) {
 	if !a.isLenient() {
 		return
 	}
+
 	if a.Typos > 0 && len(c.Choices) > 0 {
 		report("typos", "cannot be forgiven in a clue with choices")
 	}
@@ -37,13 +38,14 @@ func checkLenient(a *Answer, c *Clue, report Report) {
 			report("ignore", "has %s, which is not one word; list each word by itself", quote(word))
 		}
 	}
-	n := 0
-	for rank := range len(c.Answers) + len(c.Nudges) {
-		if entry := c.entry(rank); entry.isLenient() {
-			n += 1 + len(entry.Translations)
+
+	lenient := 0
+	for index := range len(c.Answers) + len(c.Nudges) {
+		if entry := c.entry(index); entry.isLenient() {
+			lenient += 1 + len(entry.Translations)
 		}
 	}
-	if n > maxLenient {
+	if lenient > maxLenient {
 		report("", "at most %d answers of a clue can forgive typos or ignore words; each translation counts as one",
 			maxLenient)
 	}
@@ -51,32 +53,32 @@ func checkLenient(a *Answer, c *Clue, report Report) {
 
 // lenientText is a text answer or nudge with Typos or Ignore.
 type lenientText struct {
-	rank      int
+	index     int
 	normalize Normalization
 	ignored   []string // in their Loose forms
-	key       string   // of the value without the ignored words
-	words     []span   // of key, in which a typo is forgiven
+	key       string   // the match key of the value without the ignored words
+	words     []span   // the parts of key in which a typo is forgiven
 }
 
 // span is a range of bytes.
 type span struct{ start, end int }
 
 func lenientTexts(c *Clue) (list []lenientText) {
-	for rank := range len(c.Answers) + len(c.Nudges) {
-		a := c.entry(rank)
+	for index := range len(c.Answers) + len(c.Nudges) {
+		a := c.entry(index)
 		if !a.isLenient() {
 			continue
 		}
-		list = append(list, newLenientText(rank, a))
+		list = append(list, newLenientText(index, a))
 		for _, translation := range a.Translated() {
-			list = append(list, newLenientText(rank, &translation))
+			list = append(list, newLenientText(index, &translation))
 		}
 	}
 	return list
 }
 
-func newLenientText(rank int, a *Answer) lenientText {
-	t := lenientText{rank: rank, normalize: a.Normalize}
+func newLenientText(index int, a *Answer) lenientText {
+	t := lenientText{index: index, normalize: a.Normalize}
 	for _, word := range a.Ignore {
 		t.ignored = append(t.ignored, Loose.Apply(word))
 	}
@@ -132,7 +134,10 @@ func (t *lenientText) findWords(value string) {
 			continue
 		}
 		end += i + len(form)
-		if len([]rune(norm.NFC.String(word))) >= minTypoLetters && onlyLetters(word) && !romanNumber.MatchString(word) {
+
+		// One changed character in a number, Roman or not, makes it another number.
+		isLong := len([]rune(norm.NFC.String(word))) >= minTypoLetters
+		if isLong && onlyLetters(word) && !romanNumber.MatchString(word) {
 			t.words = append(t.words, span{end - len(form), end})
 		}
 	}
@@ -165,33 +170,35 @@ func withinOneEdit(a, b []rune) bool {
 	return swapped || len(a) <= 1 && len(b) <= 1
 }
 
-// matchLenient returns the rank for a guess that matches no entry as it was typed, or none. Typos come last, so
-// that a guess which spells another answer or a nudge is never taken for one.
+// matchLenient matches a guess that no entry accepts as it was typed, and returns the entry's index or noMatch. Typos
+// are tried last, so that a guess which spells another answer or a nudge is never taken for a typo.
 func (m *Matcher) matchLenient(guess string) int {
 	split := splitWords(guess)
-	typo := none
+	typo := noMatch
 	var mistyped string
 	for i := range m.lenient {
 		t := &m.lenient[i]
 		stripped := t.strip(split)
 		key := t.keyOf(stripped)
 		if key == t.key {
-			return t.rank
+			return t.index
 		}
-		if typo == none && t.forgives(key) {
-			typo = t.rank
+		if typo == noMatch && t.forgives(key) {
+			typo = t.index
 			mistyped = stripped
 		}
 	}
-	if typo == none {
-		return none
+	if typo == noMatch {
+		return noMatch
 	}
+
+	// Without its ignored words, the guess may spell an entry that is not lenient.
 	for _, k := range m.kinds {
 		if k.takes != typed {
 			continue
 		}
-		if rank, _, _ := k.match(Guess{Text: mistyped}); rank != none {
-			return rank
+		if index, _, _ := k.match(Guess{Text: mistyped}); index != noMatch {
+			return index
 		}
 	}
 	return typo

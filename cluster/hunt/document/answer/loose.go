@@ -18,12 +18,14 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 		}
 	}
 	formula := isFormula(text)
+
 	for i := 0; i < len(text); {
 		if !isGap(text[i]) {
 			dst = utf8.AppendRune(dst, text[i])
 			i++
 			continue
 		}
+
 		end := i + 1
 		for end < len(text) && isGap(text[end]) {
 			end++
@@ -31,6 +33,7 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 		before := text[:i]
 		gap := text[i:end]
 		after := text[end:]
+
 		switch next := first(after); {
 		case unicode.IsDigit(last(before)) && unicode.IsDigit(next):
 			dst = appendSeparator(dst, gap, after, list)
@@ -99,8 +102,8 @@ func isGap(c rune) bool {
 
 // appendSeparator appends the punctuation of a gap between two digits: 3.5, 10:05, 3-2.
 func appendSeparator(dst []byte, gap, after []rune, list bool) []byte {
-	if slices.ContainsFunc(gap, isSpace) &&
-		(list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)) {
+	spaceCounts := list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)
+	if spaceCounts && slices.ContainsFunc(gap, isSpace) {
 		dst = append(dst, ' ')
 	}
 	for i, c := range gap {
@@ -129,6 +132,7 @@ func appendNumberPrefix(dst []byte, before, gap []rune, next rune) []byte {
 			gap = gap[1:]
 		}
 	}
+
 	point := unicode.IsDigit(next) && last(gap) == '.' && last(gap[:len(gap)-1]) != '.' // not an ellipsis
 	if point {
 		gap = gap[:len(gap)-1]
@@ -136,6 +140,7 @@ func appendNumberPrefix(dst []byte, before, gap []rune, next rune) []byte {
 	for !afterWord && isSpace(last(gap)) { // "- 40" is negative, "Apollo - 13" is not
 		gap = gap[:len(gap)-1]
 	}
+
 	if last(gap) == '-' {
 		dst = append(dst, '-')
 	}

@@ -25,23 +25,23 @@ type Guess struct {
 	AccuracyM float64
 }
 
-// form is the part of a guess that a kind examines.
-type form uint8
+// guessForm is the part of a guess that a kind examines.
+type guessForm uint8
 
 const (
-	typed form = iota
+	typed guessForm = iota
 	checkIn
-	upload
-	clip
-	nothing
+	photoUpload
+	videoUpload
+	noGuess
 )
 
-func (g Guess) form() form {
+func (g Guess) form() guessForm {
 	switch {
 	case g.Video:
-		return clip
+		return videoUpload
 	case g.Media != "":
-		return upload
+		return photoUpload
 	case g.Text == "" && g.Located:
 		return checkIn
 	}
@@ -52,17 +52,20 @@ func (g Guess) form() form {
 func (g Guess) IsCheckIn() bool { return g.form() == checkIn }
 
 // matcher holds the answers and nudges of one kind in one clue.
+//
+// An entry is an answer or a nudge. Its index counts through the clue's answers and then its nudges, so of several
+// entries that match a guess, the one with the lowest index wins.
 type matcher interface {
-	// add adds a valid entry. It is called in the order of the ranks, and never after match.
-	add(rank int, a *Answer)
-	// match returns the lowest rank that matches, or none, and a digest of the parsed guess. The
+	// add adds a valid entry. It is called in the order of the indexes, and never after match.
+	add(index int, a *Answer)
+	// match returns the lowest index that matches, or noMatch, and a digest of the parsed guess. The
 	// error says how to correct a guess that cannot be parsed, and must not depend on the entries'
 	// values. It is safe for concurrent use.
-	match(g Guess) (rank int, digest uint64, err error)
+	match(g Guess) (index int, digest uint64, err error)
 }
 
-// none is greater than any rank.
-const none = 1 << 30
+// noMatch means that no entry matches. It is greater than any index, so min finds the best of several results.
+const noMatch = 1 << 30
 
 // digestOf returns the first 8 bytes (big-endian) of the SHA-256 of key.
 func digestOf(key []byte) uint64 {
@@ -95,9 +98,10 @@ type Matcher struct {
 	lenient []lenientText
 }
 
+// kindMatcher is the matcher of one kind, with what Match needs to know about it.
 type kindMatcher struct {
 	matcher
-	takes   form
+	takes   guessForm
 	accepts bool // it has an accepted answer, not only nudges
 }
 
@@ -108,34 +112,35 @@ var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, PerTeam, Code, G
 // NewMatcher prepares a clue whose answers are valid. It retains c.
 func NewMatcher(c *Clue) *Matcher {
 	var byKind [len(kinds)]matcher
-	for rank := range len(c.Answers) + len(c.Nudges) {
-		a := c.entry(rank)
-		if !slices.Contains(bySyntax, a.Kind) {
+	for index := range len(c.Answers) + len(c.Nudges) {
+		a := c.entry(index)
+		if !slices.Contains(bySyntax, a.Kind) { // a Staff answer has no matcher
 			continue
 		}
 		if byKind[a.Kind] == nil {
 			byKind[a.Kind] = kinds[a.Kind].matcher(c)
 		}
-		byKind[a.Kind].add(rank, a)
+		byKind[a.Kind].add(index, a)
 		for _, translation := range a.Translated() {
-			byKind[a.Kind].add(rank, &translation)
+			byKind[a.Kind].add(index, &translation)
 		}
 	}
+
 	m := &Matcher{clue: c, lenient: lenientTexts(c)}
 	for _, k := range bySyntax {
 		if byKind[k] != nil {
-			m.kinds = append(m.kinds, kindMatcher{byKind[k], kinds[k].takes, c.Has(k)})
+			m.kinds = append(m.kinds, kindMatcher{matcher: byKind[k], takes: kinds[k].takes, accepts: c.Has(k)})
 		}
 	}
 	return m
 }
 
-// entry returns the answer or nudge with a rank. Answers rank first.
-func (c *Clue) entry(rank int) *Answer {
-	if rank < len(c.Answers) {
-		return &c.Answers[rank]
+// entry returns the answer or nudge at an index. Answers come first.
+func (c *Clue) entry(index int) *Answer {
+	if index < len(c.Answers) {
+		return &c.Answers[index]
 	}
-	return &c.Nudges[rank-len(c.Answers)]
+	return &c.Nudges[index-len(c.Answers)]
 }
 
 // Match judges a guess. Answers take precedence over nudges, and earlier entries over later ones.
@@ -144,13 +149,16 @@ func (c *Clue) entry(rank int) *Answer {
 func (m *Matcher) Match(g Guess) Result {
 	var r Result
 	var problem error
-	best := none
+	best := noMatch
 	parsed := false
+
+	// Ask each kind that examines this form of guess. A kind that has only nudges may match, but has no say in
+	// whether the guess is well formed: that depends on the answers alone.
 	for _, k := range m.kinds {
 		if k.takes != g.form() {
 			continue
 		}
-		rank, digest, err := k.match(g)
+		index, digest, err := k.match(g)
 		switch {
 		case err == nil && k.accepts && !parsed:
 			r.Digest = digest
@@ -158,12 +166,14 @@ func (m *Matcher) Match(g Guess) Result {
 		case err != nil && k.accepts && problem == nil:
 			problem = err
 		}
-		best = min(best, rank)
+		best = min(best, index)
 	}
-	if best == none && m.lenient != nil && g.form() == typed {
+
+	if best == noMatch && m.lenient != nil && g.form() == typed {
 		best = m.matchLenient(g.Text)
-		r.Lenient = best != none
+		r.Lenient = best != noMatch
 	}
+
 	switch {
 	case best < len(m.clue.Answers):
 		a := &m.clue.Answers[best]
@@ -173,10 +183,11 @@ func (m *Matcher) Match(g Guess) Result {
 		if a.Kind.Judged() && !a.ReviewAfter {
 			r.Match = game.Pending
 		}
-	case best != none:
+	case best != noMatch:
 		r.Match = game.Nudged
 		r.Reply = m.clue.entry(best).Reply
 	case parsed && g.IsCheckIn() && m.clue.WithinAccuracy(g):
+		// The position is outside, but so inaccurate that the team may be at the place.
 		r.Match = game.NearMiss
 		r.Reply = NearMissReply(g.AccuracyM)
 	case parsed:
@@ -198,39 +209,40 @@ func (m *Matcher) Match(g Guess) Result {
 func (m *Matcher) usage() string {
 	var forms []string
 	descriptions := [...]string{
-		typed:   "an answer",
-		checkIn: "a check-in (a position without an answer)",
-		upload:  "a photo (the media id of an upload)",
-		clip:    "a video (the media id of an upload)",
+		typed:       "an answer",
+		checkIn:     "a check-in (a position without an answer)",
+		photoUpload: "a photo (the media id of an upload)",
+		videoUpload: "a video (the media id of an upload)",
 	}
 	for f, text := range descriptions {
-		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == form(f) }) {
+		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == guessForm(f) }) {
 			forms = append(forms, text)
 		}
 	}
+
 	if forms == nil {
 		return "this clue takes no guesses; ask the staff to mark it as solved"
 	}
 	return "this clue takes only " + strings.Join(forms, " or ")
 }
 
-// entries is a matcher's list of parsed values, in the order of their ranks.
+// entries is a matcher's list of parsed values, in the order of their indexes.
 type entries[T any] struct {
-	ranks  []int
-	values []T
+	indexes []int
+	values  []T
 }
 
-func (e *entries[T]) append(rank int, value T) {
-	e.ranks = append(e.ranks, rank)
+func (e *entries[T]) append(index int, value T) {
+	e.indexes = append(e.indexes, index)
 	e.values = append(e.values, value)
 }
 
-// first returns the lowest rank whose value matches, or none.
+// first returns the lowest index whose value matches, or noMatch.
 func (e *entries[T]) first(matches func(T) bool) int {
 	if i := slices.IndexFunc(e.values, matches); i >= 0 {
-		return e.ranks[i]
+		return e.indexes[i]
 	}
-	return none
+	return noMatch
 }
 
 // Example returns a guess that the answer accepts, if its fields spell one out.

@@ -71,8 +71,8 @@ func (n Normalization) DefaultFor(value string) Normalization {
 // if n ignores all of s. It is a key for comparison, not a text for display.
 func (n Normalization) Apply(s string) string { return string(n.append(nil, s)) }
 
-// appendKey appends what is compared: the normal form of s or, if that is empty,
-// the trimmed text, so that "?!" and "..." remain different.
+// appendKey appends the match key of s, which is what matching compares. It is the normal form of s or, if that is
+// empty, the trimmed text, so that "?!" and "..." remain different.
 func (n Normalization) appendKey(dst []byte, s string) []byte {
 	if key := n.append(dst, s); len(key) > len(dst) {
 		return key
@@ -93,7 +93,8 @@ func (n Normalization) append(dst []byte, s string) []byte {
 		return append(dst, norm.NFC.String(foldCase(norm.NFD.String(trim(s))))...)
 	case Letters, Alnum:
 		for _, c := range appendFolded(buf[:0], s) {
-			if unicode.IsLetter(c) || unicode.IsMark(c) && !isSymbolMark(c) || n == Alnum && unicode.IsNumber(c) {
+			isWordPart := unicode.IsLetter(c) || unicode.IsMark(c) && !isSymbolMark(c)
+			if isWordPart || n == Alnum && unicode.IsNumber(c) {
 				dst = utf8.AppendRune(dst, c)
 			}
 		}

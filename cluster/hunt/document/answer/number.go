@@ -74,18 +74,19 @@ type interval struct{ low, high *big.Rat }
 
 func newNumberMatcher(*Clue) matcher { return &numberMatcher{} }
 
-func (m *numberMatcher) add(rank int, a *Answer) {
+func (m *numberMatcher) add(index int, a *Answer) {
 	value := parseDecimal(a.Value)
 	tolerance := parseDecimal(cmp.Or(a.Tolerance, "0"))
-	m.append(rank, interval{new(big.Rat).Sub(value, tolerance), new(big.Rat).Add(value, tolerance)})
+	m.append(index, interval{new(big.Rat).Sub(value, tolerance), new(big.Rat).Add(value, tolerance)})
 }
 
 func (m *numberMatcher) match(g Guess) (int, uint64, error) {
 	readings := readNumber(g.Text)
 	if readings == nil {
-		return none, 0, errNotNumber
+		return noMatch, 0, errNotNumber
 	}
-	best := none
+
+	best := noMatch
 	for _, r := range readings {
 		best = min(best, m.first(func(i interval) bool { return i.low.Cmp(r) <= 0 && r.Cmp(i.high) <= 0 }))
 	}

@@ -18,6 +18,8 @@ func Parts(answers []Answer) []Part {
 	var parts []Part
 	named := map[string]int{}
 	taken := map[uint32]bool{0: true}
+
+	// Group the answers. A part takes the first PartID among its answers that no other part has.
 	for i := range answers {
 		a := &answers[i]
 		n, exists := named[a.Part]
@@ -32,6 +34,8 @@ func Parts(answers []Answer) []Part {
 			taken[a.PartID] = true
 		}
 	}
+
+	// The other parts get derived IDs. That comes second, so that a derived ID never displaces a stored one.
 	for n := range parts {
 		if parts[n].ID != 0 {
 			continue
@@ -58,19 +62,26 @@ func (a *Answer) fingerprint() uint32 {
 func KeepParts(answers, earlier []Answer) {
 	parts := Parts(answers)
 	old := Parts(earlier)
-	kept := make([]uint32, len(parts))
+	kept := make([]uint32, len(parts)) // the ID of each part; 0 until it is paired
+
+	// pair gives each unpaired part the ID of the first unpaired earlier one with which it has a same answer.
 	pair := func(same func(a, b *Answer) bool) {
+		shareAnswer := func(p, o Part) bool {
+			return slices.ContainsFunc(p.Answers, func(i int) bool {
+				return slices.ContainsFunc(o.Answers, func(j int) bool { return same(&answers[i], &earlier[j]) })
+			})
+		}
 		for n, p := range parts {
 			i := slices.IndexFunc(old, func(o Part) bool {
-				return kept[n] == 0 && !slices.Contains(kept, o.ID) && slices.ContainsFunc(p.Answers, func(i int) bool {
-					return slices.ContainsFunc(o.Answers, func(j int) bool { return same(&answers[i], &earlier[j]) })
-				})
+				return kept[n] == 0 && !slices.Contains(kept, o.ID) && shareAnswer(p, o)
 			})
 			if i >= 0 {
 				kept[n] = old[i].ID
 			}
 		}
 	}
+
+	// A PartID that the document already has takes precedence.
 	for n, p := range parts {
 		for _, i := range p.Answers {
 			kept[n] = cmp.Or(kept[n], answers[i].PartID)
@@ -82,7 +93,9 @@ func KeepParts(answers, earlier []Answer) {
 	for n, p := range parts {
 		answers[p.Answers[0]].PartID = kept[n]
 	}
-	for _, p := range Parts(answers) { // also pins a new part whose default ID is taken
+
+	// Store an ID only where it differs from the derived one. That includes a new part whose derived ID is taken.
+	for _, p := range Parts(answers) {
 		first := &answers[p.Answers[0]]
 		first.PartID = p.ID
 		if p.ID == first.fingerprint() {

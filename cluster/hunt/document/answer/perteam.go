@@ -75,25 +75,26 @@ func checkPerTeam(a *Answer, c *Clue, report Report) {
 // perTeamMatcher holds a clue's only PerTeam answer. A guess costs one HMAC.
 type perTeamMatcher struct {
 	secret string
-	rank   int
+	index  int
 	answer *Answer
 }
 
 func newPerTeamMatcher(c *Clue) matcher { return &perTeamMatcher{secret: c.Secret} }
 
-func (m *perTeamMatcher) add(rank int, a *Answer) {
-	m.rank = rank
+func (m *perTeamMatcher) add(index int, a *Answer) {
+	m.index = index
 	m.answer = a
 }
 
 func (m *perTeamMatcher) match(g Guess) (int, uint64, error) {
 	got := Trim.append(nil, g.Text)
 	if m.secret == "" || g.Team == "" {
-		return none, digestOf(got), nil
+		return noMatch, digestOf(got), nil
 	}
+
 	want := Trim.append(nil, m.answer.ForTeam(m.secret, g.Team))
 	if subtle.ConstantTimeCompare(got, want) == 0 {
-		return none, digestOf(got), nil
+		return noMatch, digestOf(got), nil
 	}
-	return m.rank, digestOf(got), nil
+	return m.index, digestOf(got), nil
 }

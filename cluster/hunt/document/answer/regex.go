@@ -86,10 +86,10 @@ func newRegexMatcher(c *Clue) matcher {
 	return &regexMatcher{digestBy: Trim}
 }
 
-func (m *regexMatcher) add(rank int, a *Answer) { m.append(rank, regexp.MustCompile(a.pattern())) }
+func (m *regexMatcher) add(index int, a *Answer) { m.append(index, regexp.MustCompile(a.pattern())) }
 
 func (m *regexMatcher) match(g Guess) (int, uint64, error) {
 	text := Trim.Apply(g.Text)
-	rank := m.first(func(re *regexp.Regexp) bool { return re.MatchString(text) })
-	return rank, digestOf(m.digestBy.appendKey(nil, text)), nil
+	index := m.first(func(re *regexp.Regexp) bool { return re.MatchString(text) })
+	return index, digestOf(m.digestBy.appendKey(nil, text)), nil
 }

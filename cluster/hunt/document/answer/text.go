@@ -18,7 +18,7 @@ func checkText(a *Answer, c *Clue, report Report) {
 // take the same work: one lookup per normalization that the clue uses, and one hash.
 type textMatcher struct {
 	digestBy Normalization
-	ranks    [looseList + 1]map[string]int // nil where the clue does not use it
+	indexes  [looseList + 1]map[string]int // nil where the clue does not use it
 }
 
 func newTextMatcher(c *Clue) matcher { return &textMatcher{digestBy: DigestNormalization(c.Answers)} }
@@ -33,6 +33,8 @@ func DigestNormalization(answers []Answer) Normalization {
 			n = a.Normalize
 		}
 	}
+
+	// Tighten n until it keeps what each stricter answer depends on: signs and separators, or else digits.
 	for i := range answers {
 		a := &answers[i]
 		if a.Kind != Text || n.strictness() >= min(a.Normalize.strictness(), Loose.strictness()) {
@@ -47,40 +49,42 @@ func DigestNormalization(answers []Answer) Normalization {
 	return n
 }
 
-func (m *textMatcher) add(rank int, a *Answer) {
-	m.index(a.Normalize, string(a.Normalize.appendKey(nil, a.Value)), rank)
+func (m *textMatcher) add(index int, a *Answer) {
+	m.put(a.Normalize, string(a.Normalize.appendKey(nil, a.Value)), index)
 	if a.Normalize == Loose {
 		if form := looseList.Apply(a.Value); strings.Contains(form, " ") {
-			m.index(looseList, form, rank)
+			m.put(looseList, form, index)
 		}
 	}
 }
 
-// index keeps the first of equal keys.
-func (m *textMatcher) index(n Normalization, key string, rank int) {
-	if m.ranks[n] == nil {
-		m.ranks[n] = map[string]int{}
+// put adds an entry to the table of a normalization. It keeps the first of equal match keys.
+func (m *textMatcher) put(n Normalization, key string, index int) {
+	if m.indexes[n] == nil {
+		m.indexes[n] = map[string]int{}
 	}
-	if _, taken := m.ranks[n][key]; !taken {
-		m.ranks[n][key] = rank
+	if _, taken := m.indexes[n][key]; !taken {
+		m.indexes[n][key] = index
 	}
 }
 
 func (m *textMatcher) match(g Guess) (int, uint64, error) {
 	var buf [256]byte // most guesses are matched without an allocation
 	key := m.digestBy.appendKey(buf[:0], g.Text)
-	best := none
+
+	best := noMatch
 	digest := digestOf(key)
-	for n, table := range m.ranks {
+	for n, table := range m.indexes {
 		if table == nil {
 			continue
 		}
 		form := key
 		if n := Normalization(n); n != m.digestBy {
+			// This writes to the unused rest of the buffer, so that key stays intact.
 			form = n.appendKey(key[len(key):], g.Text)
 		}
-		if rank, ok := table[string(form)]; ok {
-			best = min(best, rank)
+		if index, ok := table[string(form)]; ok {
+			best = min(best, index)
 		}
 	}
 	return best, digest, nil

@@ -46,11 +46,14 @@ func (c *Clue) View(progress view.Clue) ClueView {
 	v.FirstSolves = c.FirstSolves
 	v.Finish = c.Finish
 	v.Prizes = c.Prizes
+
+	// A team that has yet to arrive sees how to do that, and nothing of the task.
 	if progress.Away {
 		v.Form = c.ArrivalForm
 		v.AutoCheckIn = c.AutoArrive
 		return v
 	}
+
 	v.Prompt = c.Prompt
 	v.Hints = hintViews(c, progress.Hints)
 	v.Wrong = c.Wrong
@@ -98,6 +101,7 @@ func (h *Hunt) List(t *view.Team, find func(*view.Clue) (Clue, bool)) *ClueList 
 		}
 		clues = append(clues, v)
 	}
+
 	list := &ClueList{Story: h.story(t), Clues: clues, Rounds: h.roundProgress(clues), NextChange: t.NextChange}
 	if t.Keys != nil {
 		list.Keys = &t.Keys.Balance
@@ -157,12 +161,17 @@ func (h *Hunt) roundProgress(clues []ClueView) (rounds []RoundProgress) {
 		}
 		solved[clues[i].Round] = n
 	}
+
 	for i := range h.Rounds {
 		r := &h.Rounds[i]
 		if n, unlocked := solved[r.ID]; unlocked {
 			rounds = append(rounds, RoundProgress{
-				ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Size.Clues,
-				Solved: n, Needed: r.Size.Needed(n),
+				ID:          r.ID,
+				Title:       r.Title,
+				Description: r.Description,
+				Total:       r.Size.Clues,
+				Solved:      n,
+				Needed:      r.Size.Needed(n),
 			})
 		}
 	}

@@ -47,6 +47,7 @@ var (
 func Parse(text string, near *Point) (Point, error) {
 	text = strings.Join(strings.Fields(strings.ToUpper(width.Fold.String(marks.Replace(text)))), " ")
 	text = strings.Trim(text, "()[] ")
+
 	var p Point
 	var err error
 	switch code := plusCode.FindStringSubmatch(text); {
@@ -96,6 +97,7 @@ func parseDelimited(text string) (Point, error) {
 	if err != nil {
 		return Point{}, err
 	}
+
 	switch firstAxis + secondAxis {
 	case "", "latlon":
 		return Point{first, second}, nil
@@ -111,14 +113,15 @@ func split(text string) (left, right string) {
 	if i := strings.IndexAny(text, ",;/"); i >= 0 {
 		return text[:i], text[i+1:]
 	}
+
 	i := 0
 	letters := hemisphere.FindAllStringIndex(text, 3)
 	signs := degrees.FindAllStringIndex(text, 3)
 	numbers := signedNumber.FindAllStringIndex(text, 7)
 	switch {
-	case len(letters) == 2 && letters[0][0] == 0:
+	case len(letters) == 2 && letters[0][0] == 0: // N 47 E 8
 		i = letters[1][0]
-	case len(letters) == 2:
+	case len(letters) == 2: // 47 N 8 E
 		i = letters[0][1]
 	case len(signs) == 2:
 		i = signs[1][0]
@@ -134,16 +137,21 @@ func parseCoordinate(text string) (value float64, axis string, err error) {
 	if m == nil {
 		return 0, "", errFormat
 	}
+
 	side := m[1] + m[5]
 	deg := m[2]
 	minutes := m[3]
 	seconds := m[4]
+
+	// Only the last of the numbers may have a fraction.
+	earlyFraction := minutes != "" && strings.Contains(deg, ".") || seconds != "" && strings.Contains(minutes, ".")
 	switch {
-	case len(side) > 1, minutes != "" && strings.Contains(deg, "."), seconds != "" && strings.Contains(minutes, "."):
+	case len(side) > 1, earlyFraction:
 		return 0, "", errFormat
 	case number(minutes) >= 60 || number(seconds) >= 60:
 		return 0, "", errSixty
 	}
+
 	value = number(deg) + number(minutes)/60 + number(seconds)/3600
 	if strings.ContainsAny(side, "-SW") { // not the sign of the degrees, which -0 would lose
 		value = -value

@@ -29,10 +29,13 @@ func decodePlusCode(before, after string, near *Point) (Point, error) {
 	digits := strings.TrimRight(before, "0")
 	missing := plusPrefix - len(before)
 	padded := digits != before
-	if len(digits)%2 != 0 || missing != 0 && (padded || after == "" || missing != 2 && missing != 4) ||
-		len(after) == 1 || padded && after != "" {
+	invalidShort := missing != 0 && (padded || after == "" || missing != 2 && missing != 4)
+	invalidSuffix := len(after) == 1 || padded && after != ""
+	if len(digits)%2 != 0 || invalidShort || invalidSuffix {
 		return Point{}, errPlusCode
 	}
+
+	// Each digit selects a part of the current cell, whose southwest corner is p. Missing digits count as zero for now.
 	digits = strings.Repeat(plusDigits[:1], missing) + digits + after
 	p := Point{Lat: -90, Lon: -180}
 	cell := Point{Lat: 400, Lon: 400}
@@ -53,6 +56,8 @@ func decodePlusCode(before, after string, near *Point) (Point, error) {
 	if missing == 0 {
 		return p, nil
 	}
+
+	// A short code repeats at a regular distance. Take the repetition that is closest to near, but not beyond a pole.
 	if near == nil {
 		return Point{}, errors.New("a short Plus Code is ambiguous; give all 8 characters before the plus sign")
 	}

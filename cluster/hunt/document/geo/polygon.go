@@ -16,6 +16,7 @@ func (poly Polygon) Validate() error {
 	if len(poly) == 0 {
 		return errors.New("has no ring")
 	}
+
 	for _, ring := range poly {
 		if slices.ContainsFunc(ring, func(p Point) bool { return !p.Valid() }) {
 			return errors.New("has a position that is out of range; each is [longitude, latitude]")
@@ -23,6 +24,7 @@ func (poly Polygon) Validate() error {
 		if len(ring) < 3 {
 			return errors.New("has a ring with fewer than 3 positions")
 		}
+
 		var west, east, area float64
 		for i := range ring {
 			a := ring[i].from(ring[0])
@@ -62,6 +64,7 @@ func (poly Polygon) EdgeDistance(p Point) float64 {
 		q = q.from(p)
 		return q.Lon * degree * meanRadius * math.Cos(p.Lat*degree), q.Lat * degree * meanRadius
 	}
+
 	nearest := math.Inf(1)
 	for _, ring := range poly {
 		for i := range ring {
@@ -69,6 +72,8 @@ func (poly Polygon) EdgeDistance(p Point) float64 {
 			bx, by := project(ring[(i+1)%len(ring)])
 			dx := bx - ax
 			dy := by - ay
+
+			// p is the origin. along is the fraction of the edge at which its closest point lies.
 			along := 0.0
 			if length := dx*dx + dy*dy; length > 0 {
 				along = min(max(-(ax*dx+ay*dy)/length, 0), 1)
@@ -79,7 +84,8 @@ func (poly Polygon) EdgeDistance(p Point) float64 {
 	return nearest
 }
 
-// locate counts the edges that a ray from p to the east crosses.
+// locate tests p against a ring by ray casting: p is inside if a ray from it to the east crosses an odd number of
+// edges.
 func locate(ring []Point, p Point) (inside, onEdge bool) {
 	p = p.from(ring[0])
 	for i := range ring {
@@ -91,7 +97,9 @@ func locate(ring []Point, p Point) (inside, onEdge bool) {
 		if side == 0 && a.Lat*b.Lat <= 0 && a.Lon*b.Lon <= 0 {
 			return false, true
 		}
-		if (a.Lat > 0) != (b.Lat > 0) && (side > 0) == (b.Lat > a.Lat) {
+		spansLatitude := (a.Lat > 0) != (b.Lat > 0)
+		isEast := (side > 0) == (b.Lat > a.Lat)
+		if spansLatitude && isEast {
 			inside = !inside
 		}
 	}

@@ -67,13 +67,17 @@ type clueMatcher struct {
 
 // New prepares valid clues, which are in the hunt's order, for lookup. It retains them.
 func New(hunt Hunt, clues []*Clue) *Matcher {
-	m := &Matcher{hunt: hunt, clues: make(map[fsm.ClueID]*clueMatcher, len(clues)), codes: map[string][]fsm.ClueID{}}
+	m := &Matcher{
+		hunt:  hunt,
+		clues: make(map[fsm.ClueID]*clueMatcher, len(clues)),
+		codes: map[string][]fsm.ClueID{},
+	}
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
 		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Clue)}
-		for _, key := range c.Codes {
-			if !slices.Contains(m.codes[key], id) {
-				m.codes[key] = append(m.codes[key], id)
+		for _, code := range c.Codes {
+			if !slices.Contains(m.codes[code], id) {
+				m.codes[code] = append(m.codes[code], id)
 			}
 		}
 	}
@@ -87,6 +91,7 @@ func New(hunt Hunt, clues []*Clue) *Matcher {
 // not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
 // for a clue that does not exist is Wrong.
 func (m *Matcher) Match(s *game.Submit) {
+	// s may have been matched before, against another version of the hunt.
 	s.Match = game.Wrong
 	s.Digest = 0
 	s.Reply = ""
@@ -97,10 +102,13 @@ func (m *Matcher) Match(s *game.Submit) {
 	if s.Media == "" {
 		s.Form = 0
 	}
+
 	if s.Clue != "" {
 		m.clues[s.Clue].match(s)
 		return
 	}
+
+	// A guess without a clue must be a code, which identifies its clues.
 	code, digest, err := answer.ReadCode(m.hunt.ID, m.hunt.Series, s.Answer)
 	switch {
 	case !m.hunt.HasCodes:
@@ -111,10 +119,14 @@ func (m *Matcher) Match(s *game.Submit) {
 		s.Reply = err.Error()
 	default:
 		m.matchTargets(s, m.targets(code))
-		s.Digest = digest // the same for a locked clue as for none
+
+		// The digest depends on the code alone, so a locked clue's code cannot be told from an unknown one.
+		s.Digest = digest
 	}
 }
 
+// matchTargets matches a code against each of its clues. Several clues may share a station, and only the state
+// machine knows which of them the team has open, so s carries the outcomes of all.
 func (m *Matcher) matchTargets(s *game.Submit, clues []fsm.ClueID) {
 	if len(clues) == 0 {
 		return
@@ -160,11 +172,12 @@ func (m *Matcher) IgnoresPosition(s *game.Submit) bool {
 	})
 }
 
-// match does nothing if c is nil.
+// match sets the outcome of s for this clue. It does nothing if c is nil.
 func (c *clueMatcher) match(s *game.Submit) {
 	if c == nil {
 		return
 	}
+
 	if c.Open && s.Answer != "" {
 		s.Form = view.FormText
 	}
@@ -174,24 +187,27 @@ func (c *clueMatcher) match(s *game.Submit) {
 		g.AccuracyM = float64(p.Accuracy) / 1000
 		g.Position = geo.Point{Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree}
 	}
+
 	if c.matchArrival(s, g) {
 		return
 	}
 	r := c.answers.Match(g)
 
-	// A guess that cannot be judged is rejected without a record, so it must be wherever it comes from.
-	// Otherwise that rejection would tell a team, without a trace, that it has found the place.
+	// A clue may take guesses only at its place. A guess that cannot be judged is rejected without a record. If that
+	// happened only at the place, a team could search for the place without a trace, so such a guess skips the check.
 	if r.Match != game.Malformed && r.Match != game.PoorFix {
 		if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
 			return
 		}
 	}
+
 	s.Match = r.Match
 	s.Digest = r.Digest
 	s.Reply = r.Reply
 	if r.Match == game.Correct && c.Parts != nil {
 		s.Part = c.Parts[r.Index]
 	}
+
 	// Three distances to a hidden point would locate it, so only a visible pin is measured.
 	missed := r.Match == game.Wrong || r.Match == game.NearMiss
 	if missed && g.IsCheckIn() && c.Place != nil && c.Pinned {
@@ -240,6 +256,7 @@ func (c *clueMatcher) matchArrival(s *game.Submit, g answer.Guess) bool {
 		}
 		return true
 	}
+
 	if a.Code == "" || s.Clue != "" && !a.WithClue {
 		return false
 	}
