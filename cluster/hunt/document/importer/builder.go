@@ -55,10 +55,19 @@ func (c *clue) note(format string, args ...any) { c.notes.add(c.item, format, ar
 
 func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
 	return &builder{
-		ctx: ctx, options: o, notes: notes{index: map[subject]*group{}}, doc: emptyDocument(answer.Loose),
-		clueIDs: ids{}, roundIDs: ids{}, stationIDs: ids{}, rounds: map[string]string{},
+		ctx:        ctx,
+		options:    o,
+		notes:      notes{index: map[subject]*group{}},
+		doc:        emptyDocument(answer.Loose),
+		clueIDs:    ids{},
+		roundIDs:   ids{},
+		stationIDs: ids{},
+		rounds:     map[string]string{},
 		attachments: attachments{
-			source: tree, parsed: map[string]bool{}, attached: map[string]string{}, paths: ids{},
+			source:   tree,
+			parsed:   map[string]bool{},
+			attached: map[string]string{},
+			paths:    ids{},
 		},
 	}
 }
@@ -106,7 +115,7 @@ func (b *builder) newRound(title string) *document.Round {
 // title returns a text as a valid title.
 func (b *builder) title(item, s string) string {
 	s = oneLine(s)
-	if short := clip(s, document.MaxNameChars); short != s {
+	if short := truncate(s, document.MaxNameChars); short != s {
 		b.notes.add(item, "the title was shortened to %d characters", document.MaxNameChars)
 		return short
 	}
@@ -122,9 +131,10 @@ func number(s string) (float64, bool) {
 // integer parses the whole number in a field, or returns 0 if it is blank or, with a note, malformed.
 func (c *clue) integer(field, s string) int64 {
 	f, ok := number(s)
+	ambiguousComma := strings.Contains(s, ",") && len(s)-strings.Index(s, ",") > 3 // as in 1,000
 	switch {
 	case s == "":
-	case !ok || strings.Contains(s, ",") && len(s)-strings.Index(s, ",") > 3: // 1,000 is ambiguous
+	case !ok || ambiguousComma:
 		c.note("%s was left out, because %s is not a plain number", field, quote(s))
 		return 0
 	case f != math.Round(f):
@@ -133,11 +143,11 @@ func (c *clue) integer(field, s string) int64 {
 	return int64(math.Round(f))
 }
 
-// hint adds a hint unless its text is blank, and reports whether it did. key is its id in the source, if any.
+// addHint adds a hint unless its text is blank, and reports whether it did. key is its id in the source, if any.
 //
 // Teams keep the hints that they took by id, so an id must never pass to another hint when the source is edited
 // and imported again. It is a hash, because teams see it before they take the hint.
-func (c *clue) hint(key, text string, cost int64) bool {
+func (c *clue) addHint(key, text string, cost int64) bool {
 	if strings.TrimSpace(text) == "" {
 		return false
 	}
@@ -161,21 +171,25 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	if b.options.Course != "" && format != "iof" {
 		return nil, invalid("a course can be selected only in IOF course data, but the format is %s", format)
 	}
+
+	// The first notes usually say why nothing could be imported.
 	if len(b.clues) == 0 {
 		detail := ""
 		list := b.notes.list()
 		for _, n := range list[:min(len(list), 3)] {
-			detail += " (" + clip(n.String(), 200) + ")"
+			detail += " (" + truncate(n.String(), 200) + ")"
 		}
 		return nil, invalid("the source was read as %s, but has nothing that can become a clue%s", format, detail)
 	}
+
 	name := path.Base(strings.ReplaceAll(cmp.Or(b.options.Name, "hunt"), `\`, "/"))
 	b.doc.Title = b.title("", cmp.Or(b.doc.Title, strings.TrimSuffix(name, path.Ext(name))))
 	b.doc.ID = fsm.HuntID(slug(cmp.Or(b.doc.Title, "hunt"), "hunt"))
 	if format != "iof" {
-		b.pointCourse()
+		b.detectRace()
 	}
 	b.resolveRequirements()
+
 	doc, err := b.validDocument()
 	if err != nil {
 		return nil, err
@@ -183,19 +197,26 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	if _, err := doc.Rules(rules.Open); err != nil {
 		return nil, err
 	}
+
 	return &Result{
-		Format: format, Document: doc, Files: b.attachments.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses,
+		Format:   format,
+		Document: doc,
+		Files:    b.attachments.usedFiles(doc),
+		Notes:    b.notes.list(),
+		Courses:  b.courses,
 	}, nil
 }
 
 // resolveRequirements turns the requirements of each clue into its unlock condition.
 func (b *builder) resolveRequirements() {
+	// If several clues have the same key or title, the first counts.
 	byKey := map[string]fsm.ClueID{}
 	byTitle := map[string]fsm.ClueID{}
 	for _, c := range b.clues {
 		byKey[c.key] = cmp.Or(byKey[c.key], c.ID)
 		byTitle[c.item] = cmp.Or(byTitle[c.item], c.ID)
 	}
+
 	for _, c := range b.clues {
 		var all []document.Condition
 		if c.Unlock.Op != rules.Always {
@@ -239,6 +260,9 @@ func slug(text, kind string) string {
 	if fsm.ValidID(text) && len(text) <= maxSlug {
 		return text
 	}
+
+	// Decomposition separates accents from their letters, so that only the accents are dropped.
+	decomposed := latin.Replace(strings.ToLower(norm.NFKD.String(text)))
 	lost := false
 	words := strings.Fields(strings.Map(func(c rune) rune {
 		switch {
@@ -249,7 +273,7 @@ func slug(text, kind string) string {
 		}
 		lost = lost || unicode.IsLetter(c)
 		return ' '
-	}, latin.Replace(strings.ToLower(norm.NFKD.String(text)))))
+	}, decomposed))
 	id := strings.Join(words, "-")
 	if id == "" || lost || len(id) > maxSlug {
 		sum := sha256.Sum256([]byte(text))

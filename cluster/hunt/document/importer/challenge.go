@@ -20,7 +20,8 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 	c.Round = b.round(n.str("category"))
 	c.Prompt = paragraphs(n.raw("description"), connectionInfo(n.str("connection_info")), n.str("attribution"))
 	c.Attempts.Limit.Value = int(c.integer("attempts", cmp.Or(n.str("attempts"), n.str("max_attempts"))))
-	c.value(n, dynamic)
+	c.setValue(n, dynamic)
+
 	switch logic := n.str("logic"); logic {
 	case "", "any":
 	case "all":
@@ -28,11 +29,13 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 	default:
 		c.note("the logic %s is not supported, so any one flag solves it", quote(logic))
 	}
+
 	if state := n.str("state"); state != "" && state != "visible" {
 		b.doc.State = "draft"
 		c.note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first",
-			clip(state, 20))
+			truncate(state, 20))
 	}
+
 	if at := c.time("scheduled_at", n.str("scheduled_at")); at != 0 {
 		c.Unlock = document.Condition{Op: rules.AtTime, At: at}
 	}
@@ -61,9 +64,9 @@ func (c *clue) time(field, s string) fsm.Time {
 	return 0
 }
 
-// value sets the points and the curve. Since CTFd 3.8.1, the columns of a dynamic challenge have a
+// setValue sets the points and the curve. Since CTFd 3.8.1, the columns of a dynamic challenge have a
 // prefix, and a standard challenge is dynamic if it has a function.
-func (c *clue) value(n, dynamic *node) {
+func (c *clue) setValue(n, dynamic *node) {
 	field := func(name string) string {
 		return cmp.Or(dynamic.str("dynamic_"+name), dynamic.str(name), n.str(name))
 	}
@@ -75,6 +78,7 @@ func (c *clue) value(n, dynamic *node) {
 	if kind == "dynamic" && function == "static" && dynamic != nil { // the default of the other table's column
 		function = ""
 	}
+
 	if function == "static" || kind == "standard" && function == "" || field("decay") == "" {
 		c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial")))
 		if kind == "dynamic" {
@@ -82,10 +86,12 @@ func (c *clue) value(n, dynamic *node) {
 		}
 		return
 	}
+
 	// In an export, value is what the challenge was worth after its last solve.
 	c.Points = c.integer("initial", cmp.Or(field("initial"), n.str("value")))
 	scoring := &document.Scoring{
-		Minimum: c.integer("minimum", field("minimum")), Decay: c.integer("decay", field("decay")),
+		Minimum: c.integer("minimum", field("minimum")),
+		Decay:   c.integer("decay", field("decay")),
 	}
 	switch function {
 	case "", "logarithmic":
@@ -97,18 +103,21 @@ func (c *clue) value(n, dynamic *node) {
 			quote(function))
 		return
 	}
+
+	// A value that can never fall needs no curve.
 	if scoring.Decay != 0 && scoring.Minimum != c.Points {
 		c.Scoring = scoring
 	}
 }
 
-// flag adds a flag, which is a string or has a type, content and data.
-func (b *builder) flag(c *clue, n *node) {
+// addFlag adds a flag, which is a string or has a type, content and data.
+func (b *builder) addFlag(c *clue, n *node) {
 	a := answer.Answer{Value: cmp.Or(n.text, n.raw("content")), Normalize: answer.Trim}
 	ignoreCase := n.str("data") == "case_insensitive"
 	if data := n.str("data"); !ignoreCase && data != "" && data != "case_sensitive" {
 		c.note("a flag is case-sensitive, because its data is %s and not \"case_insensitive\"", quote(data))
 	}
+
 	switch kind := n.str("type"); kind {
 	case "", "static":
 		if ignoreCase {
@@ -137,11 +146,13 @@ func (c *clue) challengeHints(hints []*node, keyField string) {
 			text = paragraphs("**"+escape(oneLine(title))+"**", text)
 		}
 		key := n.str(keyField)
-		if c.hint(key, text, c.integer("the hint's cost", n.str("cost"))) {
+		if c.addHint(key, text, c.integer("the hint's cost", n.str("cost"))) {
 			byKey[key] = len(requirements)
 			requirements = append(requirements, prerequisites(n.get("requirements")))
 		}
 	}
+
+	// A hint may require a later one, so requirements are resolved once all hints are known.
 	required := make([][]int, min(len(requirements), rules.MaxHints))
 	for i := range required {
 		for _, key := range requirements[i] {
@@ -167,6 +178,8 @@ func (c *clue) requireHints(required [][]int) {
 			c.Hints[i].Requires = c.Hints[direct[i]].ID
 		}
 	}
+
+	// Report each hint whose chain of single requirements misses one of those that it should have.
 	for i, all := range required {
 		implied := map[int]bool{}
 		for j, ok := direct[i]; ok && !implied[j]; j, ok = direct[j] {

@@ -12,15 +12,17 @@ import (
 // headerRows is the number of rows in which the header is looked for. Spreadsheets often have a title above it.
 const headerRows = 10
 
-// csv converts a table with a header and one clue per row (RFC 4180, with any usual delimiter).
-func (b *builder) csv(text string) error {
+// convertCSV converts a table with a header and one clue per row (RFC 4180, with any usual delimiter).
+func (b *builder) convertCSV(text string) error {
+	// encoding/csv does not accept a lone carriage return as the end of a line.
 	if !strings.Contains(text, "\n") {
 		text = strings.ReplaceAll(text, "\r", "\n")
 	}
-	delimiter, skipped := findHeader(text)
+	delimiter, headerRow := findHeader(text)
 	if delimiter == 0 {
 		return invalid("the file has no header with a column such as title, prompt, answer, lat or lon; %s", supported)
 	}
+
 	in := newCSVReader(text, delimiter)
 	var header []string
 	for i := 0; ; i++ {
@@ -30,24 +32,27 @@ func (b *builder) csv(text string) error {
 		} else if err != nil {
 			return asInvalid(err)
 		}
+
 		line, _ := in.FieldPos(0)
 		item := fmt.Sprintf("line %d", line)
-		switch blank := !slices.ContainsFunc(cells, func(s string) bool { return strings.TrimSpace(s) != "" }); {
-		case i == skipped:
+		blank := !slices.ContainsFunc(cells, func(s string) bool { return strings.TrimSpace(s) != "" })
+		switch {
+		case i == headerRow:
 			header = cells
 		case blank, i == 0 && strings.HasPrefix(cells[0], "sep="): // Excel's declaration of the delimiter
-		case i < skipped:
+		case i < headerRow:
 			b.notes.add(item, "not imported, because it is above the header")
 		default:
-			if err := b.csvRow(header, cells, item); err != nil {
+			if err := b.addCSVRow(header, cells, item); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// newCSVReader accepts a quote inside a cell, as in 5" nail, only if the text is otherwise unreadable.
-// A quote that is never closed then remains an error, and does not swallow the rows after it.
+// newCSVReader returns a reader of text. A cell may contain a bare quote, as in 5" nail, which only a lazy reader
+// accepts. But a lazy reader also lets a quote that is never closed swallow the rows after it. The reader is therefore
+// lazy only if a trial finds bare quotes and no other error.
 func newCSVReader(text string, delimiter rune) *csv.Reader {
 	open := func() *csv.Reader {
 		in := csv.NewReader(strings.NewReader(text))
@@ -55,6 +60,7 @@ func newCSVReader(text string, delimiter rune) *csv.Reader {
 		in.FieldsPerRecord = -1
 		return in
 	}
+
 	in := open()
 	bare := false
 	for {
@@ -77,6 +83,7 @@ func findHeader(text string) (delimiter rune, row int) {
 		in.Comma = d
 		in.FieldsPerRecord = -1
 		in.LazyQuotes = true
+
 		for i := range headerRows {
 			cells, _ := in.Read() // the caller reports errors
 			known := len(slices.DeleteFunc(cells, func(s string) bool { return columnOf(s) == "" }))
@@ -93,7 +100,7 @@ func findHeader(text string) (delimiter rune, row int) {
 	return delimiter, row
 }
 
-func (b *builder) csvRow(header, cells []string, item string) error {
+func (b *builder) addCSVRow(header, cells []string, item string) error {
 	row := &node{}
 	for i := range max(len(cells), len(header)) {
 		cell, err := b.budget.add(row, fmt.Sprintf("column %d", i+1), 1)
@@ -101,16 +108,17 @@ func (b *builder) csvRow(header, cells []string, item string) error {
 			return err
 		}
 		if i < len(header) {
-			cell.name = cmp.Or(clip(strings.TrimSpace(header[i]), 60), cell.name)
+			cell.name = cmp.Or(truncate(strings.TrimSpace(header[i]), 60), cell.name)
 		}
 		if i < len(cells) {
 			cell.text = cells[i]
 		}
 	}
-	r := newRecord(row.children)
+
+	r := newFieldSet(row.children)
 	p := place{}
 	c := b.newClue(row, r.one("id"), r.title(), item)
-	b.applyRecord(c, &p, r)
+	b.applyFields(c, &p, r)
 	b.addPlace(c, p)
 	b.notes.unread(row, "")
 	return b.ctx.Err()

@@ -14,15 +14,18 @@ func isChallengeFile(name string) bool {
 	return path.Base(name) == "challenge.yml" || path.Base(name) == "challenge.yaml"
 }
 
-var challengeName, challengeField = regexp.MustCompile(`(?m)^name *:`), regexp.MustCompile(`(?m)^(category|flags|value) *:`)
+var (
+	challengeName  = regexp.MustCompile(`(?m)^name *:`)
+	challengeField = regexp.MustCompile(`(?m)^(category|flags|value) *:`)
+)
 
 func looksLikeChallenge(text string) bool {
 	return challengeName.MatchString(text) && challengeField.MatchString(text)
 }
 
-// ctfcli converts challenge.yml files (github.com/CTFd/ctfcli, spec/challenge-example.yml). A file
+// convertCtfcli converts challenge.yml files (github.com/CTFd/ctfcli, spec/challenge-example.yml). A file
 // that cannot be read is reported, and does not stop the others.
-func (b *builder) ctfcli(names []string) error {
+func (b *builder) convertCtfcli(names []string) error {
 	for _, name := range names {
 		data, err := b.readFile(name)
 		if err == nil {
@@ -49,11 +52,12 @@ func (b *builder) challengeFile(text, name string) error {
 	if n.str("name") == "" {
 		return invalid("the challenge has no name")
 	}
+
 	n.ignore("version")
 	c := b.newClue(n, "", n.str("name"), name)
 	b.challenge(c, n, n.get("extra"))
 	for _, flag := range n.get("flags").values() {
-		b.flag(c, flag)
+		b.addFlag(c, flag)
 	}
 	c.challengeHints(n.get("hints").values(), "key")
 	for _, tag := range n.get("tags").values() {
@@ -63,11 +67,12 @@ func (b *builder) challengeFile(text, name string) error {
 	}
 	for _, file := range n.get("files").values() {
 		if file.str() != "" {
-			b.download(c, b.fromAncestor(file.str()))
+			b.addDownload(c, b.fromAncestor(file.str()))
 		}
 	}
 	c.requires = prerequisites(n.get("requirements"))
 	b.solutionFile(c, cmp.Or(n.str("solution"), n.str("solution", "path")))
+
 	b.addChallenge(c)
 	b.notes.unread(n, "")
 	return nil
@@ -76,7 +81,8 @@ func (b *builder) challengeFile(text, name string) error {
 // fromAncestor corrects a path that is relative to a directory above the challenge, as other
 // deployment tools expect.
 func (b *builder) fromAncestor(file string) string {
-	for up := ""; !path.IsAbs(file) && strings.Count(up, "/") <= strings.Count(b.attachments.dir, "/")+1; up += "../" {
+	levels := strings.Count(b.attachments.dir, "/") + 1
+	for up := ""; !path.IsAbs(file) && strings.Count(up, "/") <= levels; up += "../" {
 		if _, err := b.attachments.stat(b.attachments.resolve(up + file)); err == nil {
 			return up + file
 		}

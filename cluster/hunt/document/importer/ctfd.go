@@ -40,15 +40,20 @@ func (b ctfdReader) read(root string, names []string) error {
 			return err
 		}
 	}
+
 	// Confining the source keeps a crafted location or link from attaching a table.
 	b.attachments.source, _ = fs.Sub(b.attachments.source, path.Join(root, "uploads")) // the path is valid
 	b.attachments.dir = "."
 	b.ctfdConfig(tables["config"])
 	b.ctfdChallenges(tables)
+
+	// Report what was not read of the tables that refer to challenges. A row that a challenge has claimed has an item.
 	for _, table := range ctfdTables[2:] {
 		for _, row := range tables[table] {
 			if row.item != "" {
-				b.notes.unread(&node{children: []*node{{name: table, read: true, children: row.children}}}, row.item)
+				// Wrapping the row puts the table's name in front of each field that is reported.
+				named := &node{name: table, read: true, children: row.children}
+				b.notes.unread(&node{children: []*node{named}}, row.item)
 			} else if location := row.str("location"); b.attachments.attached[location] == "" {
 				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")),
 					"not imported, because it belongs to no challenge")
@@ -77,8 +82,11 @@ func (b ctfdReader) ctfdConfig(rows []*node) {
 		config.children = append(config.children, &node{name: row.str("key"), text: row.raw("value")})
 	}
 	config.ignore("ctf_version", "setup", "version_latest", "next_update_check", "dynamic_challenges_alembic_version")
+
 	b.doc.Title = config.str("ctf_name")
 	b.doc.Description = b.linkFiles("", "", b.uploadLinks(config.raw("ctf_description")))
+
+	// A time is marked as read only if it is used, so that a malformed one is reported.
 	at := func(key string) fsm.Time {
 		seconds, err := strconv.ParseUint(config.peek(key).str(), 10, 33)
 		if err != nil || seconds == 0 {
@@ -92,6 +100,7 @@ func (b ctfdReader) ctfdConfig(rows []*node) {
 	b.doc.StartsAt = at("start")
 	b.doc.EndsAt = at("end")
 	b.doc.FreezeAt = at("freeze")
+
 	b.notes.unread(config, "")
 }
 
@@ -119,14 +128,16 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 	tags := rows("tags", "challenge_id")
 	files := rows("files", "challenge_id")
 	solutions := rows("solutions", "challenge_id")
+
 	for _, n := range inDisplayOrder(tables["challenges"]) {
 		c := b.newClue(n, "", n.str("name"), "challenge "+n.str("id"))
 		c.key = n.str("id")
 		b.challenge(c, n, cmp.Or(dynamic(c, c.key)...))
 		c.Prompt = b.uploadLinks(c.Prompt)
 		for _, row := range flags(c, c.key) {
-			b.flag(c, row)
+			b.addFlag(c, row)
 		}
+
 		hintRows := hints(c, c.key)
 		for _, row := range hintRows {
 			row.ignore("type")
@@ -136,17 +147,19 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 		for i := range c.Hints {
 			c.Hints[i].Text = b.uploadLinks(c.Hints[i].Text)
 		}
+
 		for _, row := range tags(c, c.key) {
 			c.Tags = append(c.Tags, oneLine(row.str("value")))
 		}
 		for _, row := range files(c, c.key) {
 			row.ignore("type", "sha1sum")
-			b.download(c, row.str("location"))
+			b.addDownload(c, row.str("location"))
 		}
 		for _, row := range solutions(c, c.key) {
 			row.ignore("state")
 			c.Solution = paragraphs(c.Solution, b.linkFiles(c.item, c.ID, b.uploadLinks(row.raw("content"))))
 		}
+
 		b.decodeColumn(n, "requirements")
 		c.requires = prerequisites(n.get("requirements"))
 		b.addChallenge(c)
@@ -159,7 +172,7 @@ func inDisplayOrder(challenges []*node) []*node {
 	positions := map[*node]uint64{}
 	for _, n := range challenges {
 		position, _ := strconv.ParseUint(n.str("position"), 10, 32)
-		positions[n] = position - 1 // 0 is last
+		positions[n] = position - 1 // 0 means no position, and wraps around to the end
 	}
 	slices.SortStableFunc(challenges, func(x, y *node) int { return cmp.Compare(positions[x], positions[y]) })
 	return challenges

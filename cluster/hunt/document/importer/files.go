@@ -114,12 +114,15 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (s
 		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt",
 			MaxFile>>20, MaxFiles, MaxFileBytes>>30)
 	}
+
 	a.bytes += size // a rejected file counts too, because it has been read
 	if err := secrets.CheckFile(a.source, name); err != nil {
 		return "", err
 	}
-	base := unsafeInName.ReplaceAllString(clip(path.Base(name), 60), "_")
-	to := a.paths.unique(path.Join("files", string(owner), strings.TrimSuffix(base, path.Ext(base))), path.Ext(base))
+
+	base := unsafeInName.ReplaceAllString(truncate(path.Base(name), 60), "_")
+	ext := path.Ext(base)
+	to := a.paths.unique(path.Join("files", string(owner), strings.TrimSuffix(base, ext)), ext)
 	a.attached[name] = to
 	a.files = append(a.files, File{Path: to, Size: size, tree: a.source, name: name})
 	return to, nil
@@ -135,8 +138,8 @@ func (a *attachments) isPicture(name string) bool {
 	return picture.CanClean(picture.Type(head))
 }
 
-// download adds a file of the source to a clue's files. A web address becomes a link in its prompt.
-func (b *builder) download(c *clue, file string) {
+// addDownload adds a file of the source to a clue's files. A web address becomes a link in its prompt.
+func (b *builder) addDownload(c *clue, file string) {
 	if isWebAddress(file) {
 		c.Prompt = paragraphs(c.Prompt, markdownLink(path.Base(file), file))
 	} else if to, err := b.attachments.attach(c.ID, file, document.UseDownload); err != nil {
@@ -148,7 +151,7 @@ func (b *builder) download(c *clue, file string) {
 
 // fileOf names a file of an item in a note.
 func fileOf(item, file string) string {
-	return strings.TrimSpace(clip(item, 40) + " (" + clip(path.Base(file), 50) + ")")
+	return strings.TrimSpace(truncate(item, 40) + " (" + truncate(path.Base(file), 50) + ")")
 }
 
 func isWebAddress(s string) bool {
@@ -167,7 +170,8 @@ func (b *builder) linkFiles(item string, owner fsm.ClueID, markdown string) stri
 	if b.ctx.Err() != nil {
 		return ""
 	}
-	return document.ReplaceLinks(b.cut(item, markdown), func(file string, use document.Use) string {
+
+	return document.ReplaceLinks(b.cutMarkdown(item, markdown), func(file string, use document.Use) string {
 		if strings.HasPrefix(file, "www.") {
 			return "https://" + unsafeInLink.Replace(file)
 		}
@@ -214,12 +218,14 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		use  document.Use
 	}
 	files := map[string]File{}
-	resolved := map[reference]string{}
-	listed := map[string]bool{}
-	left := limit
 	for _, f := range r.Files {
 		files[f.Path] = f
 	}
+	resolved := map[reference]string{} // a file has another id as a picture, because it loses its metadata
+	listed := map[string]bool{}        // the ids in uploads
+	left := limit
+
+	// ResolveMedia turns every error into a problem of the document, which is Invalid. failure keeps the kind TooLarge.
 	var failure error
 	err := r.Document.ResolveMedia(func(name string, use document.Use) (string, error) {
 		if id, ok := resolved[reference{name, use}]; ok || failure != nil {
@@ -229,6 +235,7 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		if !known {
 			return "", fmt.Errorf("the file %s is not part of the source", quote(name))
 		}
+
 		left -= f.Size
 		if left < 0 {
 			failure = fsm.Errorf(fsm.TooLarge,
@@ -239,12 +246,13 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		if err != nil {
 			return "", fmt.Errorf("the file %s cannot be used: %w", quote(f.name), err)
 		}
+
 		sum := sha256.Sum256(data)
 		id := hex.EncodeToString(sum[:])
 		resolved[reference{name, use}] = id
 		if !listed[id] {
 			listed[id] = true
-			uploads = append(uploads, Upload{name, id, data})
+			uploads = append(uploads, Upload{Path: name, ID: id, Data: data})
 		}
 		return id, nil
 	})

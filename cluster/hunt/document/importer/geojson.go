@@ -13,8 +13,8 @@ import (
 // wgs84 matches the names of the only coordinate system of RFC 7946. Older files may name another.
 var wgs84 = regexp.MustCompile(`(?i)(CRS:?84|\D4326)$`)
 
-// geoJSON converts a FeatureCollection, a Feature or a geometry (RFC 7946). Features become clues.
-func (b *builder) geoJSON(text string) error {
+// convertGeoJSON converts a FeatureCollection, a Feature or a geometry (RFC 7946). Features become clues.
+func (b *builder) convertGeoJSON(text string) error {
 	root, err := b.budget.decodeJSON(text)
 	if err != nil {
 		return err
@@ -23,6 +23,7 @@ func (b *builder) geoJSON(text string) error {
 		return invalid("the coordinates are in %s; export them in WGS84 (EPSG:4326)", quote(crs))
 	}
 	root.ignore("crs", "bbox")
+
 	features := []*node{root}
 	switch kind := root.str("type"); {
 	case kind == "FeatureCollection":
@@ -35,32 +36,36 @@ func (b *builder) geoJSON(text string) error {
 	case kind != "Feature" && root.peek("coordinates") == nil && root.peek("geometries") == nil:
 		return invalid("the file is JSON, but not GeoJSON; %s", supported)
 	}
+
 	for i, n := range features {
-		b.feature(n, fmt.Sprintf("feature %d", i+1))
+		b.addFeature(n, fmt.Sprintf("feature %d", i+1))
 	}
 	b.notes.unread(root, "")
 	return nil
 }
 
-func (b *builder) feature(n *node, fallback string) {
+func (b *builder) addFeature(n *node, fallback string) {
 	n.ignore("bbox")
 	properties := cmp.Or(n.get("properties"), &node{})
-	r := newRecord(properties.children)
+	r := newFieldSet(properties.children)
 	key := n.str("id")
 	if key == "" {
 		key = r.one("id")
 	}
 	c := b.newClue(n, key, r.title(), fallback)
+
 	var p place
 	if n.str("type") == "Feature" {
 		p.addGeoJSON(c, n.get("geometry"))
 	} else {
 		p.addGeoJSON(c, n)
 	}
-	b.applyRecord(c, &p, r)
+	b.applyFields(c, &p, r)
 	if p.radiusM != 0 && properties.peek("radius_units").str() == "km" { // a Circle of Tile38
 		p.radiusM *= 1000
 	}
+
+	// Properties without a known meaning are kept as the clue's meta.
 	meta := map[string]any{}
 	for _, f := range properties.children {
 		if !f.read && !f.empty() && meta[f.name] == nil {
@@ -73,6 +78,7 @@ func (b *builder) feature(n *node, fallback string) {
 		data, _ := json.Marshal(meta) // its values came from JSON
 		c.Meta = string(data)
 	}
+
 	b.addPlace(c, p)
 }
 
@@ -83,6 +89,7 @@ func (p *place) addGeoJSON(c *clue, geometry *node) {
 	if multi {
 		parts = parts[0].values()
 	}
+
 	for _, part := range parts {
 		switch kind {
 		case "Point":
@@ -115,7 +122,7 @@ func geoJSONPosition(c *clue, n *node) (position [2]string) {
 		if i < len(position) {
 			position[i] = v.str()
 		} else {
-			c.altitude(v.str())
+			c.noteAltitude(v.str())
 		}
 	}
 	return position

@@ -32,6 +32,7 @@ func (b gpxReader) read(root *node) {
 			b.waypoint(point, "", fmt.Sprintf("waypoint %d", i+1))
 		}
 	}
+
 	for i, route := range root.all("rte") {
 		route.item = cmp.Or(route.str("name"), fmt.Sprintf("Route %d", i+1))
 		round := b.newRound(route.item)
@@ -43,9 +44,10 @@ func (b gpxReader) read(root *node) {
 				point.item = point.str("name")
 				point = listed
 			}
-			b.waypoint(point, round.ID, fmt.Sprintf("%s, point %d", clip(route.item, 60), j+1))
+			b.waypoint(point, round.ID, fmt.Sprintf("%s, point %d", truncate(route.item, 60), j+1))
 		}
 	}
+
 	for i, track := range root.all("trk") {
 		track.ignored = true
 		b.notes.add(cmp.Or(track.str("name"), fmt.Sprintf("track %d", i+1)),
@@ -58,6 +60,7 @@ func (b gpxReader) waypoint(n *node, round, fallback string) {
 	cache := cmp.Or(n.get("cache"), n.get("extensions", "cache"))
 	c := b.newClue(n, n.str("name"), cmp.Or(cache.str("name"), n.str("name")), fallback)
 	c.Round = round
+
 	if cache != nil {
 		b.geocache(c, cache)
 	}
@@ -72,6 +75,7 @@ func (b gpxReader) waypoint(n *node, round, fallback string) {
 			c.Prompt = paragraphs(c.Prompt, markdownLink(cmp.Or(link.str("text"), n.str("urlname"), target), target))
 		}
 	}
+
 	var p place
 	p.addPoint(c, n.str("lat"), n.str("lon"))
 	// Garmin's alarm radius.
@@ -90,12 +94,16 @@ func (b gpxReader) geocache(c *clue, cache *node) {
 			c.Prompt = paragraphs(c.Prompt, b.markdown(c.item, text.text))
 		}
 	}
+
 	cache.get("encoded_hints").ignore("html")
-	c.hint("", b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
-	tags := [][2]string{{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"}}
+	c.addHint("", b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
+
+	tags := []struct{ prefix, field string }{
+		{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"},
+	}
 	for _, tag := range tags {
-		if value := oneLine(cache.str(tag[1])); value != "" {
-			c.Tags = append(c.Tags, tag[0]+value)
+		if value := oneLine(cache.str(tag.field)); value != "" {
+			c.Tags = append(c.Tags, tag.prefix+value)
 		}
 	}
 	if kind := cache.str("type"); kind != "" && !strings.HasPrefix(strings.ToLower(kind), "traditional") {

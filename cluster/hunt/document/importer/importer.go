@@ -66,12 +66,13 @@ func Read(ctx context.Context, r io.ReaderAt, size int64, o Options) (*Result, e
 		}
 		return ReadTree(ctx, archive, o)
 	}
+
 	b := newBuilder(ctx, nil, o)
 	data, err := b.budget.read(io.NewSectionReader(r, 0, size))
 	if err != nil {
 		return nil, err
 	}
-	return b.finish(b.file(data, "."))
+	return b.finish(b.convertFile(data, "."))
 }
 
 // ReadTree imports a directory: a CTFd export, ctfcli challenges, or one file of another format with
@@ -83,7 +84,7 @@ func ReadTree(ctx context.Context, tree fs.FS, o Options) (*Result, error) {
 		return nil, err
 	}
 	b := newBuilder(ctx, tree, o)
-	return b.finish(b.tree(names))
+	return b.finish(b.convertTree(names))
 }
 
 // listFiles returns the paths of a tree's files in lexical order, without those of hidden directories.
@@ -109,11 +110,11 @@ func listFiles(tree fs.FS) (names []string, _ error) {
 // extensions are those of the files that may be the main file of a tree, in order of preference.
 var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xml", ".json"}
 
-// tree detects the format of a tree and converts it.
-func (b *builder) tree(names []string) (format string, _ error) {
+// convertTree detects the format of a tree and converts it.
+func (b *builder) convertTree(names []string) (format string, _ error) {
 	challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isChallengeFile(name) })
 	if len(challenges) > 0 {
-		return "ctfcli", b.ctfcli(challenges)
+		return "ctfcli", b.convertCtfcli(challenges)
 	}
 	i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") })
 	if i >= 0 {
@@ -122,24 +123,28 @@ func (b *builder) tree(names []string) (format string, _ error) {
 	if slices.Contains(names, "xl/workbook.xml") || slices.Contains(names, "content.xml") {
 		return "", invalid("the file is a spreadsheet or another office document; save it as CSV, and import that")
 	}
-	// An unknown extension has the index -1, and ranks last.
-	rank := func(name string) uint { return uint(slices.Index(extensions, strings.ToLower(path.Ext(name)))) }
+
+	// Otherwise one file is the source, and the others are its attachments. An unknown extension has the index -1,
+	// which as a uint sorts last.
+	preference := func(name string) uint { return uint(slices.Index(extensions, strings.ToLower(path.Ext(name)))) }
 	var main string
 	if len(names) > 0 { // the shortest name is a KMZ's doc.kml, or a pocket query's file of caches
 		main = slices.MinFunc(names, func(x, y string) int {
-			return cmp.Or(cmp.Compare(rank(x), rank(y)), len(x)-len(y))
+			return cmp.Or(cmp.Compare(preference(x), preference(y)), len(x)-len(y))
 		})
 	}
-	if rank(main) >= uint(len(extensions)) {
+	if preference(main) >= uint(len(extensions)) {
 		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
 			strings.Join(extensions, ", "))
 	}
+
 	b.attachments.parsed[main] = true
 	data, err := b.readFile(main)
 	if err != nil {
 		return "", err
 	}
-	format, err = b.file(data, path.Dir(main))
+	format, err = b.convertFile(data, path.Dir(main))
+
 	for _, name := range names {
 		if !b.attachments.parsed[name] && b.attachments.attached[name] == "" {
 			b.notes.add(name, "the file was not imported, because %s does not refer to it", main)
@@ -148,15 +153,15 @@ func (b *builder) tree(names []string) (format string, _ error) {
 	return format, err
 }
 
-// file detects the format of one file and converts it. dir is its directory in the tree.
-func (b *builder) file(data []byte, dir string) (format string, _ error) {
+// convertFile detects the format of one file and converts it. dir is its directory in the tree.
+func (b *builder) convertFile(data []byte, dir string) (format string, _ error) {
 	text := b.decodeText(data)
 	b.attachments.dir = dir
 	switch start := strings.TrimSpace(text); {
 	case strings.HasPrefix(start, "<"):
-		return b.xmlFile(text)
+		return b.convertXML(text)
 	case strings.HasPrefix(start, "{"), strings.HasPrefix(start, "[") && strings.HasSuffix(start, "]"):
-		return "geojson", b.geoJSON(text)
+		return "geojson", b.convertGeoJSON(text)
 	case strings.Contains(text, "\nclues:"):
 		return "", errHunt
 	case looksLikeChallenge(text):
@@ -166,7 +171,7 @@ func (b *builder) file(data []byte, dir string) (format string, _ error) {
 	case strings.ContainsRune(text, 0):
 		return "", invalid("the file's format is unknown; %s", supported)
 	}
-	return "csv", b.csv(text)
+	return "csv", b.convertCSV(text)
 }
 
 var errHunt = invalid("the file is a hunt already, and needs no import")
@@ -174,13 +179,14 @@ var errHunt = invalid("the file is a hunt already, and needs no import")
 const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, ctfcli challenges " +
 	"and CTFd exports"
 
-func (b *builder) xmlFile(text string) (format string, _ error) {
+func (b *builder) convertXML(text string) (format string, _ error) {
 	root, err := b.decodeXML(text)
 	if err != nil {
 		return "", err
 	}
 	defer b.notes.unread(root, "")
 	root.ignore("version", "creator")
+
 	switch root.name {
 	case "gpx":
 		gpxReader{b}.read(root)

@@ -63,6 +63,7 @@ func (b iofReader) read(root *node) error {
 	}
 	root.ignore("createTime")
 	b.doc.Title = root.str("Event", "Name")
+
 	courses, controls := iofCourses(root)
 	for i := 0; len(courses) > 1 && i < min(len(courses), document.MaxRounds); i++ {
 		b.courses = append(b.courses, courses[i].item)
@@ -73,20 +74,24 @@ func (b iofReader) read(root *node) error {
 			return err
 		}
 	}
-	b.race(b.fitting(courses, strings.Contains(root.str("creator"), "Purple Pen")))
+
+	b.addRace(b.fittingCourses(courses, strings.Contains(root.str("creator"), "Purple Pen")))
+
+	// A file without courses is a plain list of controls, each of which becomes a clue.
 	for _, c := range controls {
 		switch {
 		case len(courses) == 0 && len(b.clues) == rules.MaxClues:
 			c.ignored = true
 			b.notes.add("Control "+c.code, "not imported, because a hunt has at most %d clues", rules.MaxClues)
 		case len(courses) == 0:
-			made := b.newClue(c.node, c.code, "Control "+c.code, "")
-			b.addVisit(made, visit{kind: "Control", controls: []*control{c}})
+			controlClue := b.newClue(c.node, c.code, "Control "+c.code, "")
+			b.addVisit(controlClue, visit{kind: "Control", controls: []*control{c}})
 		case c.station == "":
 			c.ignored = true
 			b.notes.add("Control "+c.code, "not imported, because no imported course visits it")
 		}
 	}
+
 	if slices.ContainsFunc(b.doc.Stations, func(s document.Station) bool { return s.Point != nil }) {
 		b.notes.add("", "a control with a position counts by its printed code or by a check-in within %d m; "+
 			"to require the code, remove the check-in from the clue's answers", answer.DefaultRadiusM)
@@ -94,6 +99,7 @@ func (b iofReader) read(root *node) error {
 	return nil
 }
 
+// iofCourses returns the courses and the controls of all races, and gives each course its name in notes.
 func iofCourses(root *node) (courses []*course, controls []*control) {
 	names := map[string]int{}
 	for _, data := range root.all("RaceCourseData") {
@@ -105,7 +111,7 @@ func iofCourses(root *node) (courses []*course, controls []*control) {
 		}
 		for _, n := range data.all("ClassCourseAssignment") {
 			name := oneLine(n.str("ClassName"))
-			r.classes = append(r.classes, class{name, n.str("CourseName"), n.str("CourseFamily")})
+			r.classes = append(r.classes, class{name: name, course: n.str("CourseName"), family: n.str("CourseFamily")})
 		}
 		for _, n := range data.all("Course") {
 			c := &course{node: n, race: r, name: n.str("Name"), family: n.str("CourseFamily")}
@@ -113,6 +119,7 @@ func iofCourses(root *node) (courses []*course, controls []*control) {
 			courses = append(courses, c)
 		}
 	}
+
 	for i, c := range courses {
 		c.item = cmp.Or(c.name, fmt.Sprintf("Course %d", i+1))
 		if names[c.name] > 1 { // the forks of two families
@@ -143,11 +150,13 @@ func (b iofReader) selectCourse(courses []*course) ([]*course, error) {
 // readVisits sets the start, the controls and the finish of a course, and whether it is a score course.
 func (b iofReader) readVisits(c *course, purplePen bool) {
 	all := c.all("CourseControl")
-	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
-	c.score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool {
+	hasScore := func(n *node) bool {
 		points, _ := number(n.str("Score"))
 		return points != 0
-	})
+	}
+	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
+	c.score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, hasScore)
+
 	scored := map[*control]bool{}
 	for _, n := range all {
 		v := visit{node: n}
@@ -160,12 +169,15 @@ func (b iofReader) readVisits(c *course, purplePen bool) {
 		if len(v.controls) == 0 {
 			v.controls = []*control{{}}
 		}
+
 		// Most writers give the type only here, and not in the Control.
 		v.kind = cmp.Or(n.str("type"), v.controls[0].peek("type").str(), "Control")
 		random := n.str("randomOrder")
 		v.anyOrder = v.kind == "Control" && (c.score || random == "true" || random == "1")
+
+		isFirstStart := v.kind == "Start" && len(c.visits) == 0
 		switch {
-		case v.kind != "Control" && v.kind != "Finish" && (v.kind != "Start" || len(c.visits) > 0):
+		case v.kind != "Control" && v.kind != "Finish" && !isFirstStart:
 			n.ignored = true
 			b.notes.add(c.item, "crossing points, marked routes and map exchanges were not imported")
 		case c.score && v.anyOrder && scored[v.controls[0]]:
@@ -176,6 +188,7 @@ func (b iofReader) readVisits(c *course, purplePen bool) {
 			c.visits = append(c.visits, v)
 		}
 	}
+
 	if last := len(c.visits) - 1; last >= 0 && c.visits[last].kind == "Finish" {
 		c.finish = &c.visits[last]
 		c.visits = c.visits[:last]
@@ -185,9 +198,9 @@ func (b iofReader) readVisits(c *course, purplePen bool) {
 // maxCourses is the number of courses that can each have a route and a division.
 const maxCourses = min(rules.MaxRoutes, rules.MaxDivisions)
 
-// fitting returns the courses that a hunt has room for. It leaves out whole courses, because a part of one would
-// give places to runners who have not completed it.
-func (b iofReader) fitting(courses []*course, purplePen bool) (fit []*course) {
+// fittingCourses returns the courses that a hunt has room for. It leaves out whole courses, because a part of one would
+// rank runners who have not completed it.
+func (b iofReader) fittingCourses(courses []*course, purplePen bool) (fit []*course) {
 	clues := 1 // the finish
 	stations := 0
 	for _, c := range courses {
@@ -195,15 +208,17 @@ func (b iofReader) fitting(courses []*course, purplePen bool) (fit []*course) {
 			return nil
 		}
 		b.readVisits(c, purplePen)
+
 		uses := c.uses()
-		added := 0
-		busiest := 0
-		for k, n := range uses {
-			busiest = max(busiest, k.uses+n)
-			if k.uses == 0 {
+		added := 0   // stations that no earlier course has
+		busiest := 0 // the most visits that any of its controls would then have
+		for ctrl, n := range uses {
+			busiest = max(busiest, ctrl.uses+n)
+			if ctrl.uses == 0 {
 				added++
 			}
 		}
+
 		const advice = "; import it as a hunt of its own, by its name"
 		switch {
 		case len(c.visits) == 0:
@@ -217,8 +232,8 @@ func (b iofReader) fitting(courses []*course, purplePen bool) (fit []*course) {
 			b.notes.add(c.item, "not imported, because the courses of a hunt visit a control at most %d times"+advice,
 				rules.MaxTargets)
 		default:
-			for k, n := range uses {
-				k.uses += n
+			for ctrl, n := range uses {
+				ctrl.uses += n
 			}
 			clues += len(c.visits)
 			stations += added
@@ -238,66 +253,70 @@ func (c *course) uses() map[*control]int {
 		visits = append(slices.Clip(visits), *c.finish)
 	}
 	for _, v := range visits {
-		for _, k := range v.controls {
-			uses[k]++
+		for _, ctrl := range v.controls {
+			uses[ctrl]++
 		}
 	}
 	return uses
 }
 
-// race adds the clues and the divisions of courses.
-func (b iofReader) race(courses []*course) {
-	finish := visit{node: &node{}, kind: "Finish"}
+// addRace adds the clues and the divisions of courses.
+func (b iofReader) addRace(courses []*course) {
+	finish := visit{node: &node{}, kind: "Finish"} // collects the finish controls of all courses
 	var completed []document.Condition
 	score := false
 	for _, c := range courses {
-		completed = append(completed, b.course(c, len(courses) == 1))
+		completed = append(completed, b.addCourse(c, len(courses) == 1))
 		score = score || c.score
 		if c.finish == nil {
 			b.notes.add(c.item, "has no finish; it is timed only if another course has one, which it then shares")
 			continue
 		}
 		c.finish.item = "Finish"
-		for _, k := range c.finish.controls {
-			if !slices.Contains(finish.controls, k) {
-				finish.controls = append(finish.controls, k)
+		for _, ctrl := range c.finish.controls {
+			if !slices.Contains(finish.controls, ctrl) {
+				finish.controls = append(finish.controls, ctrl)
 			}
 		}
 	}
-	b.divisions(courses)
+	b.addDivisions(courses)
 	if len(finish.controls) == 0 {
 		return
 	}
-	made := b.newClue(finish.node, "finish", "Finish", "")
-	made.Unlock = completed[0]
+
+	// A team may finish once it has completed any of the courses. With several, the finish is in none of their rounds.
+	finishClue := b.newClue(finish.node, "finish", "Finish", "")
+	finishClue.Unlock = completed[0]
 	if len(courses) > 1 {
-		made.Unlock = document.Condition{Op: rules.Any, Of: completed}
+		finishClue.Unlock = document.Condition{Op: rules.Any, Of: completed}
 	} else {
-		made.Round = courses[0].round
+		finishClue.Round = courses[0].round
 	}
-	b.addVisit(made, finish)
+	b.addVisit(finishClue, finish)
 	if len(finish.controls) > 1 {
-		made.Location = nil
-		made.note("the courses have different finishes, and each of them counts for every course")
+		finishClue.Location = nil
+		finishClue.note("the courses have different finishes, and each of them counts for every course")
 	}
-	b.timeRace(made, score)
+
+	b.timeRace(finishClue, score)
 	if score {
 		b.notes.add("", noTimeLimit)
 	}
 }
 
-// course adds the round of a course, and returns the condition on which its teams may finish.
-func (b iofReader) course(c *course, only bool) document.Condition {
+// addCourse adds the round of a course, and returns the condition on which its teams may finish.
+func (b iofReader) addCourse(c *course, only bool) document.Condition {
 	round := b.newRound(c.item)
 	c.round = round.ID
+
 	var stops []stop
 	for _, v := range c.visits {
 		key := strings.ToLower(v.kind)
 		title := v.kind
 		if v.kind == "Control" {
 			var codes []string
-			for _, k := range v.controls {
-				codes = append(codes, k.code)
+			for _, ctrl := range v.controls {
+				codes = append(codes, ctrl.code)
 			}
 			key = codes[0]
 			title = "Control " + strings.Join(codes, " or ")
@@ -305,59 +324,61 @@ func (b iofReader) course(c *course, only bool) document.Condition {
 		if !only {
 			key = round.ID + "-" + key
 		}
-		made := b.newClue(v.node, key, title, "")
+
+		visitClue := b.newClue(v.node, key, title, "")
 		if v.kind == "Start" {
-			made.Tags = []string{document.StartTag}
+			visitClue.Tags = []string{document.StartTag}
 		} else if c.score && v.kind == "Control" {
-			made.Points = made.integer("Score", cmp.Or(v.str("Score"), "1"))
+			visitClue.Points = visitClue.integer("Score", cmp.Or(v.str("Score"), "1"))
 		}
-		b.addVisit(made, v)
-		stops = append(stops, stop{made, v.anyOrder})
+		b.addVisit(visitClue, v)
+		stops = append(stops, stop{visitClue, v.anyOrder})
 	}
-	return order(round, stops, c.score)
+	return orderStops(round, stops, c.score)
 }
 
 // addVisit adds a clue that is solved at any of a visit's controls.
 func (b iofReader) addVisit(c *clue, v visit) {
-	for _, k := range v.controls {
-		if k.station == "" {
-			b.addStation(k, v.kind)
+	for _, ctrl := range v.controls {
+		if ctrl.station == "" {
+			b.addStation(ctrl, v.kind)
 		}
-		c.Prompt = paragraphs(c.Prompt, k.prompt)
-		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Station: k.station})
-		if k.point != nil {
-			c.Answers = append(c.Answers, answer.Answer{Kind: answer.Geo, Center: k.point})
-			c.Location = cmp.Or(c.Location, &document.Location{Point: k.point})
+		c.Prompt = paragraphs(c.Prompt, ctrl.prompt)
+		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Station: ctrl.station})
+		if ctrl.point != nil {
+			c.Answers = append(c.Answers, answer.Answer{Kind: answer.Geo, Center: ctrl.point})
+			c.Location = cmp.Or(c.Location, &document.Location{Point: ctrl.point})
 		}
 	}
 	b.add(c)
 }
 
 // addStation adds the station of a control. On a map that is not georeferenced it has no position.
-func (b iofReader) addStation(k *control, kind string) {
-	title := strings.TrimSpace(kind + " " + k.code)
-	lat := k.str("Position", "lat")
-	lon := k.str("Position", "lng")
+func (b iofReader) addStation(ctrl *control, kind string) {
+	title := strings.TrimSpace(kind + " " + ctrl.code)
+	lat := ctrl.str("Position", "lat")
+	lon := ctrl.str("Position", "lng")
 	point, valid := degrees(lat, lon)
 	switch {
 	case valid && point != geo.Point{}:
-		k.point = &point
+		ctrl.point = &point
 	case valid || lat+lon == "":
 		b.notes.add(title, "has no geographic position, so only its printed code counts; print the station sheets")
 	default:
 		b.notes.add("", "the positions are not latitudes and longitudes in degrees (WGS84), so only printed codes "+
 			"count; print the station sheets")
 	}
-	k.station = b.newStation(cmp.Or(k.code, kind), title, k.point)
-	k.prompt = escape(b.title(title, clip(k.str("Name"), document.MaxNameChars+1)))
-	if k.node != nil {
-		k.item = title
-		k.ignore("type")
+
+	ctrl.station = b.newStation(cmp.Or(ctrl.code, kind), title, ctrl.point)
+	ctrl.prompt = escape(b.title(title, truncate(ctrl.str("Name"), document.MaxNameChars+1)))
+	if ctrl.node != nil {
+		ctrl.item = title
+		ctrl.ignore("type")
 	}
 }
 
-// divisions adds a division for each class, and for each of several courses that has none.
-func (b iofReader) divisions(courses []*course) {
+// addDivisions adds a division for each class, and for each of several courses that has none.
+func (b iofReader) addDivisions(courses []*course) {
 	classes := map[*course][]string{}
 	forks := map[string]int{} // the number of each class's courses
 	total := 0
@@ -373,6 +394,7 @@ func (b iofReader) divisions(courses []*course) {
 			"teams are ranked by course", rules.MaxDivisions)
 		clear(classes)
 	}
+
 	used := ids{}
 	for _, c := range courses {
 		names := classes[c]

@@ -24,6 +24,7 @@ func (b kmlReader) read(container *node, round string) (err error) {
 		"StyleMap", "Schema")
 	layers := len(container.all("NetworkLink", "Document", "Folder"))
 	overlays := container.all("GroundOverlay")
+
 	for _, n := range features {
 		switch n.name {
 		case "Placemark":
@@ -55,6 +56,7 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 	href := cmp.Or(n.str("Link", "href"), n.str("Url", "href"))
 	name := b.attachments.resolve(href)
 	_, err := b.attachments.stat(name)
+	// The link may be a plain file name or a URL with escapes.
 	if unescaped, bad := url.PathUnescape(href); err != nil && bad == nil {
 		name = b.attachments.resolve(unescaped)
 		_, err = b.attachments.stat(name)
@@ -64,6 +66,7 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 			"a link to another map was not followed; export the map with its data, and not as a network link")
 		return nil
 	}
+
 	if b.attachments.parsed[name] { // links may form a cycle
 		return nil
 	}
@@ -76,9 +79,12 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 	if err != nil {
 		return fsm.Errorf(fsm.KindOf(err), "%s: %v", name, err)
 	}
+
 	if layer := root.peek("Document"); layer != nil && folder {
 		layer.name = "Folder"
 	}
+
+	// The paths in the linked file are relative to its own directory.
 	dir := b.attachments.dir
 	b.attachments.dir = path.Dir(name)
 	err = b.read(root, round)
@@ -121,6 +127,7 @@ func overlayFrame(n *node) (frame geo.Frame) {
 		}
 		return frame
 	}
+
 	box := n.get("LatLonBox")
 	southWest, hasSouthWest := degrees(box.str("south"), box.str("west"))
 	northEast, hasNorthEast := degrees(box.str("north"), box.str("east"))
@@ -151,7 +158,7 @@ func (b kmlReader) kmlFolder(n *node, round string) error {
 
 func (b kmlReader) placemark(n *node, round string) {
 	data := extendedData(n)
-	r := newRecord(data)
+	r := newFieldSet(data)
 	n.ignore("id", "styleUrl")
 	title := n.str("name")
 	if title == "" {
@@ -160,15 +167,18 @@ func (b kmlReader) placemark(n *node, round string) {
 	c := b.newClue(n, r.one("id"), title, fmt.Sprintf("placemark %d", len(b.clueIDs)+1))
 	c.Round = round
 	c.Prompt = b.markdown(c.item, withoutData(n.str("description"), data))
+
+	// If the description shows its pictures, the field that repeats them is dropped.
 	if strings.Contains(c.Prompt, "![") {
 		r["picture"] = slices.DeleteFunc(r["picture"], func(f *node) bool {
 			f.read = f.name == mediaLinks
 			return f.read
 		})
 	}
+
 	var p place
 	p.addKML(c, n)
-	b.applyRecord(c, &p, r)
+	b.applyFields(c, &p, r)
 	if address := n.peek("address").str(); address != "" && len(p.points)+len(p.polygons) == 0 {
 		c.Prompt = paragraphs(c.Prompt, escape(n.str("address")))
 		c.note("has an address but no position; place it on the map")
@@ -182,6 +192,7 @@ func extendedData(placemark *node) []*node {
 	if data == nil {
 		return nil
 	}
+
 	var fields []*node
 	for _, n := range data.children {
 		switch n.name {
@@ -189,9 +200,9 @@ func extendedData(placemark *node) []*node {
 			fields = append(fields, &node{name: n.str("name"), text: n.raw("value")})
 		case "SchemaData":
 			for _, field := range n.all("SimpleData", "SimpleArrayData") {
-				fields = append(fields, &node{
-					name: field.str("name"), text: field.text, children: field.children[min(1, len(field.children)):],
-				})
+				// The first child is the attribute with the name. Any others are the values of an array.
+				values := field.children[min(1, len(field.children)):]
+				fields = append(fields, &node{name: field.str("name"), text: field.text, children: values})
 			}
 		default:
 			fields = append(fields, n)
@@ -254,7 +265,7 @@ func kmlPositions(c *clue, geometry *node) (positions [][2]string) {
 	for tuple := range strings.FieldsSeq(spacedComma.ReplaceAllString(geometry.str("coordinates"), ",")) {
 		lon, rest, _ := strings.Cut(tuple, ",")
 		lat, altitude, _ := strings.Cut(rest, ",")
-		c.altitude(altitude)
+		c.noteAltitude(altitude)
 		positions = append(positions, [2]string{lon, lat})
 	}
 	return positions

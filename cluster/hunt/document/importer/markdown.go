@@ -38,8 +38,8 @@ var (
 	spaces     = regexp.MustCompile(`[ \t\r\n\f]+`)
 )
 
-// layout turns single line breaks into hard ones, and more into the end of a paragraph.
-func layout(s string) string {
+// layoutLines turns single line breaks into hard ones, and more into the end of a paragraph.
+func layoutLines(s string) string {
 	s = lineBreaks.ReplaceAllStringFunc(strings.TrimSpace(s), func(run string) string {
 		if strings.Count(run, "\n") == 1 {
 			return "  \n"
@@ -62,7 +62,7 @@ func (b *builder) markdown(item, s string) string {
 	if htmlTag.MatchString(s) {
 		return b.fromHTML(item, s)
 	}
-	return layout(escape(s))
+	return layoutLines(escape(s))
 }
 
 // htmlBreaks is what the start or the end of an element becomes.
@@ -80,10 +80,16 @@ var htmlStarts = map[string]string{"br": "\n", "li": "\n- ", "tr": "\n", "dt": "
 func (b *builder) fromHTML(item, s string) string {
 	var out strings.Builder
 	var href string // of the open link
-	hidden := false
+	hidden := false // in a script or a style
 	preformatted := false
-	for z := html.NewTokenizer(strings.NewReader(s)); z.Next() != html.ErrorToken; {
-		t := z.Token()
+	closeLink := func() {
+		if href != "" {
+			out.WriteString(markdownLink("", href)[1:]) // its [ and its text have been written
+		}
+	}
+
+	for tokens := html.NewTokenizer(strings.NewReader(s)); tokens.Next() != html.ErrorToken; {
+		t := tokens.Token()
 		end := t.Type == html.EndTagToken
 		switch {
 		case t.Type == html.TextToken && hidden, t.Type == html.DoctypeToken:
@@ -101,9 +107,7 @@ func (b *builder) fromHTML(item, s string) string {
 		case t.Data == "img" && attribute(t, "src") != "":
 			out.WriteString("!" + markdownLink(cmp.Or(attribute(t, "alt"), attribute(t, "title")), attribute(t, "src")))
 		case t.Data == "a":
-			if href != "" {
-				out.WriteString(markdownLink("", href)[1:])
-			}
+			closeLink()
 			href = attribute(t, "href")
 			if href != "" {
 				out.WriteByte('[')
@@ -120,10 +124,9 @@ func (b *builder) fromHTML(item, s string) string {
 			}
 		}
 	}
-	if href != "" {
-		out.WriteString(markdownLink("", href)[1:])
-	}
-	return layout(out.String())
+
+	closeLink()
+	return layoutLines(out.String())
 }
 
 func attribute(t html.Token, name string) string {

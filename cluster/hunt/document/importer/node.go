@@ -173,6 +173,7 @@ func (b *budget) jsonValue(dec *json.Decoder, parent *node, name string, depth i
 	if err != nil {
 		return err
 	}
+
 	switch token, _ := dec.Token(); v := token.(type) {
 	case string:
 		n.text = v
@@ -191,7 +192,7 @@ func (b *budget) jsonValue(dec *json.Decoder, parent *node, name string, depth i
 				return err
 			}
 		}
-		_, _ = dec.Token()
+		_, _ = dec.Token() // the closing bracket
 	}
 	return nil
 }
@@ -220,17 +221,22 @@ func (b *budget) yamlValue(from *yaml.Node, parent *node, name string, depth int
 	if err != nil {
 		return err
 	}
+
 	if from.Kind == yaml.AliasNode {
 		from = from.Alias
 	}
 	if from.Tag == "!!null" {
 		return nil
 	}
+
 	n.text = from.Value
 	n.list = from.Kind == yaml.SequenceNode
-	if err := b.spend(len(n.text)); err != nil { // an alias repeats it
+	// Aliases can repeat a text any number of times, so it is charged each time that it is used.
+	if err := b.spend(len(n.text)); err != nil {
 		return err
 	}
+
+	// The content of a mapping alternates between keys and values.
 	for i := 0; i < len(from.Content); i++ {
 		key := ""
 		if !n.list {
@@ -256,6 +262,7 @@ func mergeKeys(fields []*node) (merged []*node) {
 	for _, f := range fields {
 		last[f.name] = f
 	}
+
 	for _, f := range fields {
 		switch {
 		case f.name == "<<":
@@ -270,6 +277,8 @@ func mergeKeys(fields []*node) (merged []*node) {
 			seen[f.name] = true
 		}
 	}
+
+	// A mapping's own fields take precedence over those that it merges.
 	for _, f := range inherited {
 		if !seen[f.name] {
 			merged = append(merged, f)

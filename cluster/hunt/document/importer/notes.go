@@ -41,6 +41,7 @@ type notes struct {
 // subject is the detail of a note, or the path of a field that was not imported.
 type subject struct{ detail, field string }
 
+// group is the items that have the same subject.
 type group struct {
 	subject
 	items []string // the first maxItems
@@ -61,10 +62,10 @@ func (g *group) note(detail string) Note {
 }
 
 func (ns *notes) add(item, format string, args ...any) {
-	ns.record(item, subject{detail: fmt.Sprintf(format, args...)})
+	ns.addSubject(item, subject{detail: fmt.Sprintf(format, args...)})
 }
 
-func (ns *notes) record(item string, s subject) {
+func (ns *notes) addSubject(item string, s subject) {
 	g := ns.index[s]
 	switch {
 	case g == nil && len(ns.groups) == maxNotes:
@@ -80,7 +81,7 @@ func (ns *notes) record(item string, s subject) {
 	g.count++
 	g.last = item
 	if g.count <= maxItems {
-		g.items = append(g.items, cmp.Or(oneLine(clip(item, 100)), "the source itself"))
+		g.items = append(g.items, cmp.Or(oneLine(truncate(item, 100)), "the source itself"))
 	}
 }
 
@@ -93,12 +94,12 @@ func (ns *notes) walk(n *node, item, path string) {
 		path = ""
 	}
 	for _, c := range n.children {
-		switch field := strings.Trim(path+"/"+clip(c.name, 60), "/"); {
+		switch field := strings.Trim(path+"/"+truncate(c.name, 60), "/"); {
 		case c.ignored || n.ignored:
 		case c.read:
 			ns.walk(c, item, field)
 		case !c.empty():
-			ns.record(item, subject{field: field})
+			ns.addSubject(item, subject{field: field})
 		}
 	}
 }
@@ -106,8 +107,8 @@ func (ns *notes) walk(n *node, item, path string) {
 // list returns the notes in the order of their first occurrence, followed by the fields that were
 // not imported. Fields of the same items share a note.
 func (ns *notes) list() (list []Note) {
-	var order []*group
-	fields := map[string][]string{}
+	var order []*group              // the first group of each entry of fields
+	fields := map[string][]string{} // by the items that have them
 	for _, g := range ns.groups {
 		if g.detail != "" {
 			list = append(list, g.note(g.detail))
@@ -119,11 +120,13 @@ func (ns *notes) list() (list []Note) {
 		}
 		fields[items] = append(fields[items], g.field)
 	}
+
 	for _, g := range order {
 		for some := range slices.Chunk(fields[strings.Join(g.items, "\n")], shownFields) {
 			list = append(list, g.note("not imported: "+strings.Join(some, ", ")))
 		}
 	}
+
 	if ns.omitted > 0 {
 		list = append(list, Note{
 			Detail: fmt.Sprintf("%d more notes are not listed; import a smaller part of the source to see them",
@@ -148,8 +151,8 @@ func oneLine(s string) string {
 	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(s, "�"), separates), " ")
 }
 
-// clip shortens s to at most the given number of characters.
-func clip(s string, most int) string {
+// truncate shortens s to at most the given number of characters.
+func truncate(s string, most int) string {
 	n := 0
 	cut := 0
 	for i := range s {
@@ -163,4 +166,4 @@ func clip(s string, most int) string {
 	return s
 }
 
-func quote(s string) string { return `"` + clip(s, 60) + `"` }
+func quote(s string) string { return `"` + truncate(s, 60) + `"` }

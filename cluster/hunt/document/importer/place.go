@@ -66,12 +66,15 @@ func (b *builder) addPlace(c *clue, p place) {
 			return
 		}
 	}
+
 	switch {
 	case len(p.points) > 0:
 		c.Location = &document.Location{Point: &p.points[0]}
 	case len(p.polygons) > 0:
 		c.Location = &document.Location{Point: pointIn(p.polygons[0])}
 	}
+
+	// For a clue that has an answer, the radius is where guesses must be made. Otherwise the geometry is the answer.
 	switch {
 	case len(c.Answers) > 0 && c.Location != nil:
 		c.Location.RequiredWithinM = p.radiusM
@@ -92,6 +95,7 @@ func (b *builder) addPlace(c *clue, p place) {
 			c.Answers = append(c.Answers, answer.Answer{Kind: answer.Geo, Center: &p.points[i], RadiusM: p.radiusM})
 		}
 	}
+
 	b.linkClue(c)
 	b.add(c)
 }
@@ -123,8 +127,8 @@ func (c *clue) ring(positions [][2]string) (ring []geo.Point) {
 	return ring
 }
 
-// altitude reports the third coordinate of a position, unless it is the usual placeholder.
-func (c *clue) altitude(s string) {
+// noteAltitude reports the third coordinate of a position, unless it is the usual placeholder.
+func (c *clue) noteAltitude(s string) {
 	if m, _ := number(s); s != "" && (m != 0 || strings.Contains(s, ",")) {
 		c.note("altitudes were not imported")
 	}

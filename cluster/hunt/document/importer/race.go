@@ -26,14 +26,15 @@ func (b *builder) newStation(key, title string, point *geo.Point) string {
 	return id
 }
 
-// order sets the order of a course's stops, of which there is at least one, and returns the condition on which
+// orderStops sets the order of a course's stops, of which there is at least one, and returns the condition on which
 // its teams may finish. A course in a fixed order is a route. In any other, each run of controls in any order is
 // unlocked by the stop before it.
-func order(round *document.Round, stops []stop, score bool) document.Condition {
+func orderStops(round *document.Round, stops []stop, score bool) document.Condition {
 	if len(stops) < rules.MaxStops && !slices.ContainsFunc(stops, func(s stop) bool { return s.anyOrder }) {
 		round.Open = 1
 	}
-	var before, run []document.Condition
+
+	var before, run []document.Condition // the solves of the previous run of stops, and of the current one
 	for i, s := range stops {
 		if i > 0 && (!s.anyOrder || !stops[i-1].anyOrder) {
 			before = run
@@ -45,6 +46,7 @@ func order(round *document.Round, stops []stop, score bool) document.Condition {
 		}
 		run = append(run, document.Condition{Op: rules.Solved, Clue: s.ID})
 	}
+
 	switch {
 	case !score:
 		return allOf(run)
@@ -54,7 +56,7 @@ func order(round *document.Round, stops []stop, score bool) document.Condition {
 	return document.Condition{Op: rules.Solved, Clue: stops[0].ID}
 }
 
-// timeRace makes the hunt a race. A team that has missed a control cannot unlock the finish, and so has no place.
+// timeRace makes the hunt a race. A team that has missed a control cannot unlock the finish, and so is not ranked.
 func (b *builder) timeRace(finish *clue, score bool) {
 	b.doc.FinishClue = finish.ID
 	b.doc.PlaceRequires = "finish"
@@ -83,8 +85,8 @@ var (
 	mapRunScore   = regexp.MustCompile(`\bScore([A-Z])(\d{0,4})\b`)
 )
 
-// pointCourse makes a race of a list of check-ins that has one start and one finish.
-func (b *builder) pointCourse() {
+// detectRace makes a race of a list of check-ins that has one start and one finish.
+func (b *builder) detectRace() {
 	var starts, finishes, controls []*clue
 	for _, c := range b.clues {
 		switch {
@@ -101,17 +103,20 @@ func (b *builder) pointCourse() {
 	if len(starts) != 1 || len(finishes) != 1 {
 		return
 	}
+
 	start := starts[0]
 	finish := finishes[0]
 	b.clues = slices.Concat(starts, controls, finishes)
-	b.pointStations()
+	b.addRaceStations()
+
 	name := b.options.Name + " " + b.doc.Title
 	score := b.scorePoints(controls, name)
 	scatter := mapRunScatter.FindStringSubmatch(name)
 	stops := []stop{{clue: start}}
 	for _, c := range controls {
-		stops = append(stops, stop{c, score || scatter != nil})
+		stops = append(stops, stop{clue: c, anyOrder: score || scatter != nil})
 	}
+
 	if len(b.doc.Rounds) == 0 {
 		b.newRound("Course")
 	}
@@ -119,8 +124,9 @@ func (b *builder) pointCourse() {
 	round.Open = 0
 	start.Tags = append(start.Tags, document.StartTag)
 	finish.Round = round.ID
-	finish.Unlock = order(round, stops, score)
+	finish.Unlock = orderStops(round, stops, score)
 	b.timeRace(finish, score)
+
 	kind := "with the controls in the listed order"
 	if score {
 		kind = "for points"
@@ -134,8 +140,8 @@ func (b *builder) pointCourse() {
 		start.Title, finish.Title, kind)
 }
 
-// pointStations gives each place of a course a station. A loop lists a control again.
-func (b *builder) pointStations() {
+// addRaceStations gives each place of a course a station. A loop lists a control again.
+func (b *builder) addRaceStations() {
 	type control struct {
 		title string
 		point geo.Point
@@ -161,11 +167,14 @@ func (b *builder) scorePoints(controls []*clue, name string) bool {
 		}
 		return score
 	}
+
+	// The name has a letter for the scheme, followed by the time limit in minutes.
+	scheme := m[1]
 	late := document.LatePenalty{Points: 10, Per: time.Minute}
 	for _, c := range controls {
 		code, _ := strconv.ParseUint(c.Title, 10, 16) // 0 for a name
 		points := int64(1)
-		switch m[1] {
+		switch scheme {
 		case "V":
 			points = 20
 		case "N":
@@ -174,10 +183,11 @@ func (b *builder) scorePoints(controls []*clue, name string) bool {
 			points = int64(code) / 10 * 10
 			late.Points = 30
 		default:
-			b.notes.add("", "the scoring scheme Score%s is unknown; set the points and clock.late_penalty", m[1])
+			b.notes.add("", "the scoring scheme Score%s is unknown; set the points and clock.late_penalty", scheme)
 		}
 		c.Points = cmp.Or(c.Points, points)
 	}
+
 	minutes, _ := strconv.Atoi(m[2])
 	if minutes == 0 {
 		b.notes.add("", noTimeLimit)

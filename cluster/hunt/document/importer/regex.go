@@ -35,13 +35,14 @@ var (
 // that now treat other letters differently. What RE2 lacks, such as lookahead, is kept or is an error.
 func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 	var out strings.Builder
-	class := -1 // in a class, the number of its tokens so far
+	class := -1 // inside a character class, the number of its tokens so far; otherwise -1
 	for pattern != "" {
 		token := pythonToken.FindString(pattern)
-		if token[0] == '{' && class >= 0 {
+		if token[0] == '{' && class >= 0 { // in a class, braces are no repetition
 			token = "{"
 		}
 		pattern = pattern[len(token):]
+
 		escapes := escapesOutside
 		if class >= 0 {
 			escapes = escapesInClass
@@ -57,7 +58,7 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 			}
 			out.WriteString(token)
 			continue
-		case token == "]" && class > 0:
+		case token == "]" && class > 0: // as the first token of a class, it stands for itself
 			class = -1
 		case token[0] == '{' && len(token) > 1: // RE2 reads {,3} and {03} as text
 			token = leadingZeros.ReplaceAllString(strings.Replace(token, "{,", "{0,", 1), "$1")
@@ -73,6 +74,7 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 		case strings.Contains("pPQEC", token[1:]):
 			return "", nil, errors.New("Python rejects its " + token)
 		}
+
 		out.WriteString(token)
 		if class >= 0 {
 			class++
@@ -87,6 +89,7 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 		c.note("a regex flag was left out, because it is too long, or the hunt has too many")
 		return false
 	}
+
 	source := a.Value
 	translated, asciiOnly, err := fromPython(source)
 	var re *syntax.Regexp
@@ -95,18 +98,20 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 	}
 	if err != nil {
 		c.note("the regex flag %s was left out, because it has no equivalent in RE2: %s",
-			quote(source), clip(strings.TrimPrefix(err.Error(), "error parsing regexp: "), 100))
+			quote(source), truncate(strings.TrimPrefix(err.Error(), "error parsing regexp: "), 100))
 		return false
 	}
 	if len(asciiOnly) > 0 {
 		c.note("in its regex flag, %s now knows only the letters and spaces of ASCII", asciiOnly[0])
 	}
+
 	a.Value = translated
 	size := a.RegexSize()
 	b.regexSize += size
 	if size == 0 || size > document.MaxClueRegex {
 		return true // it is reported as invalid later
 	}
+
 	// CTFd accepts a guess only if the first match is all of it, so cat|cats rejects "cats".
 	first, err := regexp.Compile(`\A(?:` + translated + `)`)
 	whole, wholeErr := regexp.Compile(`\A(?:` + translated + `)\z`)

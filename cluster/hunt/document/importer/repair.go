@@ -19,10 +19,12 @@ const maxRepairs = 50
 // validDocument repairs each clue on its own, which takes linear time, and then what depends on
 // several: cycles, repeated codes and the limits of a hunt.
 func (b *builder) validDocument() (*document.Document, error) {
-	b.doc.Description = b.text("", b.doc.Description)
+	b.doc.Description = b.finalMarkdown("", b.doc.Description)
+
+	// A clue is checked in a document of its own, so its references to the round and other clues are set aside.
 	sizes := map[string]int{}
 	for _, c := range b.clues {
-		b.fit(c)
+		b.fitLimits(c)
 		sizes[c.Round]++
 		round := c.Round
 		unlock := c.Unlock
@@ -34,16 +36,18 @@ func (b *builder) validDocument() (*document.Document, error) {
 		c.Round = round
 		c.Unlock = unlock
 	}
+
 	b.doc.Rounds = slices.DeleteFunc(b.doc.Rounds, func(r document.Round) bool {
 		if sizes[r.ID] == 0 {
 			b.notes.add(r.Title, "not imported as a round, because it has no clues")
 		}
 		return sizes[r.ID] == 0
 	})
+
 	routes := 0
 	for i := range b.doc.Rounds {
 		r := &b.doc.Rounds[i]
-		r.Description = b.text(r.Title, r.Description)
+		r.Description = b.finalMarkdown(r.Title, r.Description)
 		routes += r.Open
 		if r.Open > 0 && (routes > rules.MaxRoutes || sizes[r.ID] > rules.MaxStops) {
 			r.Open = 0
@@ -52,6 +56,7 @@ func (b *builder) validDocument() (*document.Document, error) {
 				rules.MaxRoutes, rules.MaxStops)
 		}
 	}
+
 	return b.repair(b.doc, b.clues)
 }
 
@@ -74,20 +79,23 @@ func emptyDocument(normalize answer.Normalization) *document.Document {
 	return doc
 }
 
-// fit shortens a clue's texts and lists to their limits.
-func (b *builder) fit(c *clue) {
+// fitLimits shortens a clue's texts and lists to their limits.
+func (b *builder) fitLimits(c *clue) {
 	c.Truncate(func(field string, limit int) { c.note("only the first %d %s were imported", limit, field) })
-	c.ReplaceMarkdown(func(text string) string { return b.text(c.item, text) })
+	c.ReplaceMarkdown(func(text string) string { return b.finalMarkdown(c.item, text) })
 }
 
-// text returns Markdown in its final form: without carriage returns and outer empty lines, within
+// finalMarkdown returns Markdown in its final form: without carriage returns and outer empty lines, within
 // the size limit, and without links to files other than attachments. Creating the hunt would take
 // those from the organizer's own directory.
-func (b *builder) text(item, s string) string {
+func (b *builder) finalMarkdown(item, s string) string {
 	if b.ctx.Err() != nil {
 		return ""
 	}
-	s = b.cut(item, strings.TrimLeft(strings.TrimRight(strings.ReplaceAll(s, "\r\n", "\n"), " \t\n"), "\n"))
+	s = strings.ReplaceAll(s, "\r\n", "\n")
+	s = strings.TrimLeft(strings.TrimRight(s, " \t\n"), "\n")
+	s = b.cutMarkdown(item, s)
+
 	stray := false
 	document.ReplaceLinks(s, func(file string, _ document.Use) string {
 		stray = stray || !slices.ContainsFunc(b.attachments.files, func(f File) bool { return f.Path == file })
@@ -95,12 +103,13 @@ func (b *builder) text(item, s string) string {
 	})
 	if stray {
 		b.notes.add(item, "the links of a text became plain text, because one of them is malformed")
-		s = b.cut(item, strings.NewReplacer("](", `]\(`, "]:", `]\:`).Replace(s))
+		s = b.cutMarkdown(item, strings.NewReplacer("](", `]\(`, "]:", `]\:`).Replace(s))
 	}
 	return s
 }
 
-func (b *builder) cut(item, s string) string {
+// cutMarkdown shortens Markdown to the limits of its size and its complexity.
+func (b *builder) cutMarkdown(item, s string) string {
 	if len(s) > document.MaxText {
 		b.notes.add(item, "a text was cut off at %d KiB", document.MaxText>>10)
 		s = strings.ToValidUTF8(s[:document.MaxText], "")
@@ -128,6 +137,7 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 			}
 			doc.Clues = append(doc.Clues, c.Clue)
 		}
+
 		valid, err := document.ParseContext(b.ctx, doc.JSON())
 		if b.ctx.Err() != nil {
 			break
@@ -136,6 +146,7 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 		if !ok {
 			return valid, err
 		}
+
 		// Each pass removes one thing from a clue, because a removal shifts indexes and may solve its other problems.
 		repaired := map[int]bool{}
 		for _, p := range bad.Problems {
@@ -143,9 +154,12 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 			if m == nil || strings.HasPrefix(p.Detail, "can never be unlocked") { // the consequence of a cycle
 				continue
 			}
-			if i, _ := strconv.Atoi(m[1]); !repaired[i] && clues[i].remove(m[2], m[3], pass > maxRepairs/2) {
+			i, _ := strconv.Atoi(m[1])
+			wholeList := pass > maxRepairs/2 // single elements would not be done in time
+			if !repaired[i] && clues[i].remove(m[2], m[3], wholeList) {
 				repaired[i] = true
-				clues[i].note("left out as invalid: %s %s", p.Path[len(m[1])+len("clues[]."):], p.Detail)
+				pathInClue := p.Path[len(m[1])+len("clues[]."):]
+				clues[i].note("left out as invalid: %s %s", pathInClue, p.Detail)
 			}
 		}
 		if len(repaired) == 0 || pass == maxRepairs {

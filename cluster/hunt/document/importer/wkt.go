@@ -47,7 +47,7 @@ func wktLists(c *clue, text string) (lists [][][2]string) {
 		var list [][2]string
 		for position := range strings.SplitSeq(m[1], ",") {
 			fields := append(strings.Fields(position), "", "", "")
-			c.altitude(fields[2])
+			c.noteAltitude(fields[2])
 			list = append(list, [2]string{fields[0], fields[1]})
 		}
 		lists = append(lists, list)

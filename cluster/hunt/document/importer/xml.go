@@ -27,12 +27,14 @@ func (b *builder) decodeText(data []byte) string {
 			from = declared
 		}
 	}
+
 	switch {
 	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")),
 		bytes.HasPrefix(data, []byte("<\x00")):
 		from = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	case from != unicode.UTF8BOM || utf8.Valid(data):
 	case bytes.ContainsFunc(data, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError }):
+		// Some characters beyond ASCII are valid, so this is damaged UTF-8 and not another encoding.
 		b.notes.add("",
 			"the text is not valid UTF-8, so some characters were replaced with �; check them, or save the file as UTF-8")
 	default:
@@ -40,6 +42,7 @@ func (b *builder) decodeText(data []byte) string {
 		b.notes.add("",
 			"the text is not UTF-8, and was read as Windows-1252; if letters look wrong, save the file as UTF-8")
 	}
+
 	text, _ := from.NewDecoder().Bytes(data) // these decoders replace what they cannot read
 	return string(text)
 }
@@ -57,10 +60,12 @@ func (b *builder) repairXML(text string) string {
 		}
 		return c
 	}
+
 	return references.ReplaceAllStringFunc(strings.Map(allowed, text), func(run string) string {
-		if run[0] == '<' {
+		if run[0] == '<' { // a CDATA section
 			return run
 		}
+
 		var units []uint16
 		for ref := range strings.SplitSeq(strings.ToLower(run[2:len(run)-1]), ";&#") {
 			c, _ := strconv.ParseInt(ref, 10, 32)
@@ -73,6 +78,7 @@ func (b *builder) repairXML(text string) string {
 				units = utf16.AppendRune(units, rune(c))
 			}
 		}
+
 		var out strings.Builder
 		_ = xml.EscapeText(&out, []byte(strings.Map(allowed, string(utf16.Decode(units)))))
 		return out.String()
@@ -87,6 +93,7 @@ func (b *builder) decodeXML(text string) (*node, error) {
 	dec.Strict = false
 	dec.Entity = xml.HTMLEntity
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // see decodeText
+
 	var top node
 	err := b.xmlContent(dec, text, &top, 0)
 	if errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
@@ -101,7 +108,10 @@ func (b *builder) decodeXML(text string) (*node, error) {
 // xmlContent reads the content of n, up to its end tag. At the end of the input it returns io.EOF.
 func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int) error {
 	var text []byte
-	for start, attributes := dec.InputOffset(), len(n.children); ; {
+	start := dec.InputOffset()
+	attributes := len(n.children)
+
+	for {
 		end := dec.InputOffset()
 		token, err := dec.Token()
 		if err != nil {
@@ -121,7 +131,7 @@ func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int
 		case xml.EndElement:
 			n.text = string(text)
 			if (n.name == "description" || n.name == "desc") && len(n.children) > attributes {
-				// HTML that was not escaped.
+				// A description with child elements is HTML that was not escaped, so it is taken as it was written.
 				n.text = source[start:end]
 				n.children = nil
 			}

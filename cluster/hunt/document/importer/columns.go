@@ -56,11 +56,11 @@ func columnOf(name string) string {
 	}, name)]
 }
 
-// record is a row of a table or the properties of a feature, by their meaning.
-type record map[string][]*node
+// fieldSet is the cells of a table's row, or the properties of a feature, by their meaning.
+type fieldSet map[string][]*node
 
-func newRecord(fields []*node) record {
-	r := record{}
+func newFieldSet(fields []*node) fieldSet {
+	r := fieldSet{}
 	for _, f := range fields {
 		if meaning := columnOf(f.name); meaning != "" {
 			r[meaning] = append(r[meaning], f)
@@ -70,7 +70,7 @@ func newRecord(fields []*node) record {
 }
 
 // one returns the first value with a meaning that is not blank. Others remain unread.
-func (r record) one(meaning string) string {
+func (r fieldSet) one(meaning string) string {
 	for _, f := range r[meaning] {
 		if f.str() != "" {
 			f.read = true
@@ -81,7 +81,7 @@ func (r record) one(meaning string) string {
 }
 
 // each returns all values with a meaning, split at any of the separators.
-func (r record) each(meaning, separators string) (values []string) {
+func (r fieldSet) each(meaning, separators string) (values []string) {
 	for _, f := range r[meaning] {
 		f.read = true
 		for _, v := range f.values() {
@@ -97,8 +97,8 @@ func (r record) each(meaning, separators string) (values []string) {
 	return values
 }
 
-// title returns the record's title.
-func (r record) title() string {
+// title returns the title. If there is a column for prompts but none for titles, the column "clue" has the titles.
+func (r fieldSet) title() string {
 	if len(r["title"]) == 0 && len(r["prompt"]) > 0 {
 		r["title"] = r["clue"]
 		r["clue"] = nil
@@ -106,8 +106,8 @@ func (r record) title() string {
 	return r.one("title")
 }
 
-// applyRecord sets the fields of a clue and its place, other than the id and the title.
-func (b *builder) applyRecord(c *clue, p *place, r record) {
+// applyFields sets the fields of a clue and its place, other than the id and the title.
+func (b *builder) applyFields(c *clue, p *place, r fieldSet) {
 	for _, text := range slices.Concat(r.each("clue", ""), r.each("prompt", "")) {
 		if htmlTag.MatchString(text) {
 			text = b.fromHTML(c.item, text)
@@ -118,8 +118,10 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 		c.Prompt = paragraphs(c.Prompt, "!"+markdownLink("", file))
 	}
 	for _, file := range r.each("files", "|\n") {
-		b.download(c, file)
+		b.addDownload(c, file)
 	}
+
+	// Without a column of answers, one named "solution" has them.
 	if len(r["answer"]) == 0 {
 		r["answer"] = r["solution"]
 		r["solution"] = nil
@@ -130,6 +132,7 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 	c.Attempts.Limit.Value = int(c.integer("attempts", r.one("attempts")))
 	c.Tags = r.each("tags", ",|\n")
 	c.requires = r.each("requires", "|\n")
+
 	for i, hint := range r["hint"] { // the nth cost is that of the nth hint, and the last that of the rest
 		hint.read = true
 		for _, text := range hint.values() {
@@ -139,14 +142,15 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 				n.read = true
 				cost = c.integer("the hint's cost", n.str())
 			}
-			c.hint("", text.str(), cost)
+			c.addHint("", text.str(), cost)
 		}
 	}
-	c.recordAnswers(r)
-	c.recordPlace(p, r)
+
+	c.readAnswers(r)
+	c.readPlace(p, r)
 }
 
-func (c *clue) recordAnswers(r record) {
+func (c *clue) readAnswers(r fieldSet) {
 	kind := answer.Text
 	switch name := strings.ToLower(r.one("kind")); name {
 	case "", "text", "geo", "gps", "check-in":
@@ -161,6 +165,7 @@ func (c *clue) recordAnswers(r record) {
 	default:
 		c.note("the kind %s was ignored; the kinds are text, number, code, photo, staff and geo", quote(name))
 	}
+
 	for _, value := range r.each("answer", "|\n") {
 		if kind == answer.Number {
 			value = strings.Replace(value, ",", ".", 1)
@@ -169,13 +174,15 @@ func (c *clue) recordAnswers(r record) {
 			Kind: kind, Value: value, Normalize: answer.Loose.DefaultFor(value),
 		})
 	}
+
+	// A clue of the kind code that has none gets a generated one.
 	if code := r.one("code"); code != "" || kind == answer.Code && len(c.Answers) == 0 {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Value: code})
 	}
 }
 
-// recordPlace reads the radius and, unless the place has a geometry, a position in any notation.
-func (c *clue) recordPlace(p *place, r record) {
+// readPlace reads the radius and, unless the place has a geometry, a position in any notation.
+func (c *clue) readPlace(p *place, r fieldSet) {
 	if radius := r.one("radius"); radius != "" {
 		if m, ok := number(strings.TrimSuffix(radius, "m")); ok && m > 0 {
 			p.radiusM = m
@@ -186,6 +193,7 @@ func (c *clue) recordPlace(p *place, r record) {
 	if len(p.points)+len(p.polygons) > 0 {
 		return
 	}
+
 	lat := r.one("lat")
 	lon := r.one("lon")
 	text := strings.TrimSpace(lat + " " + lon)
@@ -194,12 +202,13 @@ func (c *clue) recordPlace(p *place, r record) {
 			text = r.one(meaning)
 		}
 	}
+
 	if text == "" && len(r["x"]) > 0 && len(r["y"]) > 0 {
 		p.addPoint(c, r.one("y"), r.one("x"))
 	} else if _, decimal := number(lat); decimal {
 		p.addPoint(c, lat, lon)
 	} else if text != "" && !p.addWKT(c, text) {
-		if point, err := geo.Parse(clip(text, 200), nil); err != nil {
+		if point, err := geo.Parse(truncate(text, 200), nil); err != nil {
 			c.note("the position %s was left out: %v", quote(text), err)
 		} else {
 			p.points = append(p.points, point.Round(coordinatePlaces))
