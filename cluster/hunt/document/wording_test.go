@@ -26,7 +26,7 @@ var fileSyntax = regexp.MustCompile(strings.Join([]string{
 var schemaText = regexp.MustCompile("`|^\\{|\\btype: ")
 
 // Problems of these files, and those that the reader reports with in.problem, are about the source of a document.
-var sourceFiles = []string{"field.go", "json.go", "schema.go", "yaml.go", "yamlwrite.go"}
+var sourceFiles = []string{"field.go", "json.go", "schema.go", "yaml.go", "yamlsyntax.go", "yamlwrite.go"}
 
 // TestMessagesQuoteNoFileSyntax reads the source, so that it covers messages that no other test causes.
 func TestMessagesQuoteNoFileSyntax(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// checkIdeal reports whether the instant team gets to the end, so that other teams can be compared with it. If the
-// reason that it does not is time, that is left to checkLength.
+// checkIdeal reports whether ideal, which is the play of an instant team, gets to the end, so that other teams can be
+// compared with it. If it does not, checkIdeal adds a finding, unless the reason is time: that is left to checkLength.
 func (c *course) checkIdeal(ideal *team) bool {
 	hasFinish := c.doc.FinishClue != ""
 	if c.finish != none && c.completed(ideal) || !hasFinish && len(ideal.solved) > 0 {
@@ -19,13 +19,15 @@ func (c *course) checkIdeal(ideal *team) bool {
 	if ideal.outOfTime && (c.finish != none || !hasFinish) {
 		return false
 	}
+
 	f := Finding{Code: Stranded, Clue: c.doc.FinishClue, Path: "finish_clue"}
 	f.Text = c.aTeam() + " cannot get to the end, even if it solves every clue as soon as it opens"
-	if c.declared != none && len(c.clues) < len(c.doc.Clues) {
+	if lacksRounds := c.declared != none && len(c.clues) < len(c.doc.Clues); lacksRounds {
 		f.Path = fmt.Sprintf("divisions[%d].rounds", c.declared)
 		c.report(f, "Give the division every round that it needs for the finish, or for its own rounds to open.")
 		return false
 	}
+
 	for i, p := range ideal.clues {
 		if p.opens != fsm.Never && p.solvedAt == fsm.Never {
 			const text = "%s closes before a team can have it, so the team cannot go on"
@@ -59,55 +61,85 @@ type mishap struct {
 
 // checkMishaps reports the clues at which one thing that goes wrong keeps a team from the end.
 func (c *course) checkMishaps(ideal *team) {
-	c.blame(ideal, mishap{
-		exhaust, (*clue).exhaustible, Stranded, "attempts",
-		"A team that uses up its attempts at %s%s is left with no open clue and no way to the end",
-		"Remove the limit on attempts, or give teams another way on, such as a skip.",
+	c.checkMishap(ideal, mishap{
+		move:     exhaust,
+		possible: (*clue).exhaustible,
+		code:     Stranded,
+		field:    "attempts",
+		text:     "A team that uses up its attempts at %s%s is left with no open clue and no way to the end",
+		advice:   "Remove the limit on attempts, or give teams another way on, such as a skip.",
 	})
-	r := c.rules
-	hasClock := r.Clock.Enabled || c.limit != 0 || c.doc.EndsAt != 0
-	if hasClock || slices.ContainsFunc(r.Ranking, func(by rules.Criterion) bool {
+
+	// Waiting for staff harms a team only if time counts.
+	hasClock := c.rules.Clock.Enabled || c.limit != 0 || c.doc.EndsAt != 0
+	ranksByTime := slices.ContainsFunc(c.rules.Ranking, func(by rules.Criterion) bool {
 		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime
-	}) {
+	})
+	if hasClock || ranksByTime {
 		waiting := mishap{
-			unjudged, (*clue).needsStaff, WaitsForStaff, "answers",
-			"A team cannot go on until staff have judged %s%s, and its time runs while it waits",
-			"Let a photo count at once and review it afterwards, or add an answer that needs no staff, such as a code.",
+			move:     unjudged,
+			possible: (*clue).needsStaff,
+			code:     WaitsForStaff,
+			field:    "answers",
+			text:     "A team cannot go on until staff have judged %s%s, and its time runs while it waits",
+			advice: "Let a photo count at once and review it afterwards, " +
+				"or add an answer that needs no staff, such as a code.",
 		}
-		c.blame(ideal, waiting)
-		if c.finish != none && c.where(waiting.possible) != nil { // to give up and finish is not to go on
-			c.blame(c.playAlone(ideal.with(avoid, c.finish)), waiting)
+		c.checkMishap(ideal, waiting)
+
+		// A waiting team may be able to finish early, but that gives up the other clues. So the check is repeated
+		// for a team that avoids the finish.
+		if c.finish != none && c.cluesWith(waiting.possible) != nil {
+			c.checkMishap(c.playAlone(ideal.with(avoid, c.finish)), waiting)
 		}
 	}
+
+	// If a score opens clues, anything that costs points can keep them locked.
 	if c.usesScore {
 		const advice = "Lower the price, or the score that later clues need."
-		c.blame(ideal, mishap{
-			buyHints, func(c *clue) bool { return len(c.Hints) > 0 }, Stranded, "hints",
-			"A team that takes the hints of %s%s is left with too few points to open the next clues", advice,
+		c.checkMishap(ideal, mishap{
+			move:     buyHints,
+			possible: func(c *clue) bool { return len(c.Hints) > 0 },
+			code:     Stranded,
+			field:    "hints",
+			text:     "A team that takes the hints of %s%s is left with too few points to open the next clues",
+			advice:   advice,
 		})
-		c.blame(ideal, mishap{
-			misguess, func(c *clue) bool { return c.guessable() && c.rule.Wrong.Cost > 0 }, Stranded, "attempts",
-			"A team that pays for wrong answers to %s%s is left with too few points to open the next clues", advice,
+		c.checkMishap(ideal, mishap{
+			move:     misguess,
+			possible: func(c *clue) bool { return c.guessable() && c.rule.Wrong.Cost > 0 },
+			code:     Stranded,
+			field:    "attempts",
+			text:     "A team that pays for wrong answers to %s%s is left with too few points to open the next clues",
+			advice:   advice,
 		})
-		c.blame(ideal, mishap{
-			skip, func(c *clue) bool { return c.Skip != nil }, Stranded, "skip",
-			"A team that skips %s%s is left with too few points to open the next clues", advice,
+		c.checkMishap(ideal, mishap{
+			move:     skip,
+			possible: func(c *clue) bool { return c.Skip != nil },
+			code:     Stranded,
+			field:    "skip",
+			text:     "A team that skips %s%s is left with too few points to open the next clues",
+			advice:   advice,
 		})
 	}
+
 	c.checkClosings(ideal)
 }
 
-// blame reports each clue at which the mishap blocks a team, or else that it does at all of them together.
-func (c *course) blame(ideal *team, m mishap) {
-	risky := slices.DeleteFunc(c.where(m.possible), func(i int) bool { return ideal.moves[i] == avoid })
+// checkMishap reports each clue at which the mishap blocks a team, or else that it does at all of them together.
+func (c *course) checkMishap(ideal *team, m mishap) {
+	risky := slices.DeleteFunc(c.cluesWith(m.possible), func(i int) bool { return ideal.moves[i] == avoid })
 	if len(risky) == 0 {
 		return
 	}
+
+	// One play tries the mishap at all clues. Only if that blocks the team are the clues tried one by one.
 	together := c.playAlone(ideal.with(m.move, risky...))
 	if !c.blocked(together, ideal) {
 		return
 	}
-	// Unless a clue bars the finish, to be stuck at it is ordinary play as long as the team has others.
+
+	// If the team is not heading for a finish, being stuck at one clue is ordinary play as long as it has others.
 	ordinary := !c.seeksFinish(ideal) && (m.move == exhaust || c.finish != none)
 	found := false
 	for _, i := range risky {
@@ -123,14 +155,16 @@ func (c *course) blame(ideal *team, m mishap) {
 			}
 		}
 	}
+
+	// No single clue is to blame, so the finding names the first of those that block the team together.
 	first := slices.IndexFunc(together.clues, func(p progress) bool { return p.affected() })
 	if !found && !ordinary && first != none && !together.outOfTime {
 		c.report(c.clues[first].finding(m.code, m.field, m.text, " and other clues"), m.advice)
 	}
 }
 
-// where returns the numbers of the clues that have a property.
-func (c *course) where(has func(*clue) bool) (clues []int) {
+// cluesWith returns the numbers of the clues that have a property.
+func (c *course) cluesWith(has func(*clue) bool) (clues []int) {
 	for i, clue := range c.clues {
 		if has(clue) {
 			clues = append(clues, i)
@@ -162,18 +196,24 @@ func (c *course) checkClosings(ideal *team) {
 	if c.freeStart || !c.scheduled {
 		latest = fsm.Never
 	}
+
 	for _, i := range ideal.solved {
 		clue := c.clues[i]
 		if c.stopped || c.unlockSteps == 0 || orNever(clue.ClosesAt) >= c.ends {
 			continue
 		}
+
+		// Compare two teams that start as late as still allows this clue: one misses it, and the other solves it.
+		// The closing time is the cause only if just the first is blocked.
 		s := c.instant()
 		needed := ideal.clues[i].solvedAt - ideal.start
 		s.start = max(s.start, min(latest, clue.ClosesAt-needed-second))
 		late := c.playAlone(s.with(avoid, i))
-		if clue.ClosesAt >= late.due || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(ideal.strategy, i) {
+		closesAfterPlay := clue.ClosesAt >= late.due
+		if closesAfterPlay || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(ideal.strategy, i) {
 			continue
 		}
+
 		inTime := c.playAlone(s)
 		const text = "A team that has not solved %s when it closes is left with no open clue and no way to the end"
 		if !c.blocked(inTime, ideal) && !c.report(clue.finding(Stranded, "closes_at", text),

@@ -60,7 +60,7 @@ func newClue(doc *document.Document, i int, rule *rules.Clue) *clue {
 
 // addArrival precedes the answers with the walk to the clue, which no team can avoid.
 func (c *clue) addArrival(doc *document.Document) {
-	t := c.task(doc, &answer.Answer{Kind: answer.Code, Station: c.Arrive.Station})
+	t := c.newTask(doc, &answer.Answer{Kind: answer.Code, Station: c.Arrive.Station})
 	t.arrival = true
 	if t.place != nil {
 		t.place.radiusM = c.Arrive.WithinM
@@ -69,22 +69,25 @@ func (c *clue) addArrival(doc *document.Document) {
 	c.tasks = slices.Insert(c.tasks, 0, t)
 }
 
+// addAnswers sets the tasks that solve the clue in the most convenient way, and the area of all its answers.
 func (c *clue) addAnswers(doc *document.Document) {
 	byAnswer := make([]task, len(c.Answers))
-	remote := false
+	remote := false // some answer can be given from anywhere
 	for j := range c.Answers {
-		byAnswer[j] = c.task(doc, &c.Answers[j])
+		byAnswer[j] = c.newTask(doc, &c.Answers[j])
 		remote = remote || byAnswer[j].station == "" && byAnswer[j].judging != granted
 		c.area = c.area.including(byAnswer[j].place)
 	}
 	if remote {
 		c.area = nil
 	}
+
 	byConvenience := func(a, b task) int { return cmp.Compare(a.judging, b.judging) }
 	if c.rule.Parts.Needed == 0 {
 		c.tasks = []task{slices.MinFunc(byAnswer, byConvenience)}
 		return
 	}
+
 	for _, part := range answer.Parts(c.Answers) {
 		var alternatives []task
 		for _, j := range part.Answers {
@@ -97,12 +100,14 @@ func (c *clue) addAnswers(doc *document.Document) {
 	c.tasks = c.tasks[:c.rule.Parts.Needed]
 }
 
-func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
+// newTask returns what it takes to give an answer.
+func (c *clue) newTask(doc *document.Document, a *answer.Answer) (t task) {
 	if a.Kind == answer.Staff {
 		t.judging = granted
 	} else if a.Kind.Judged() && !a.ReviewAfter {
 		t.judging = reviewed
 	}
+
 	switch station := doc.Station(a.Station); {
 	case station != nil && station.Point != nil:
 		t.place = &circle{center: *station.Point}
@@ -115,6 +120,7 @@ func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
 	case c.Location != nil && c.Location.Point != nil:
 		t.place = &circle{*c.Location.Point, c.Location.RequiredWithinM}
 	}
+
 	if a.Station != "" {
 		t.station = "station " + a.Station
 	} else if t.place != nil || c.Location != nil || a.Kind == answer.Code {

@@ -41,6 +41,7 @@ type course struct {
 	unlockSteps, installSteps int
 }
 
+// newCourse returns the course of a group, with its rules compiled.
 func (r *rehearsal) newCourse(g *group) *course {
 	c := &course{rehearsal: r, group: g, index: map[fsm.ClueID]int{}, finish: none}
 	var division rules.Division
@@ -49,6 +50,7 @@ func (r *rehearsal) newCourse(g *group) *course {
 		division = r.rules.Divisions[c.declared]
 	}
 	c.limit = micros(cmp.Or(g.ownLimit, division.Limit, r.doc.Clock.Limit))
+
 	var lastClosing fsm.Time
 	for _, clue := range r.clues {
 		if division.HasRound(clue.Round) {
@@ -57,18 +59,20 @@ func (r *rehearsal) newCourse(g *group) *course {
 			lastClosing = max(lastClosing, orNever(clue.ClosesAt))
 		}
 	}
+
 	c.ends = min(orNever(r.doc.EndsAt), orNever(lastClosing))
 	if i, ok := c.index[r.doc.FinishClue]; ok {
 		c.finish = i
 		c.ends = min(c.ends, orNever(c.clues[i].ClosesAt))
 	}
+
 	c.setStarts()
 	c.compile()
 	return c
 }
 
 func (c *course) setStarts() {
-	common := len(c.group.teams) == 0
+	common := len(c.group.teams) == 0 // some team has no start of its own
 	for _, i := range c.group.teams {
 		common = common || c.teams[i].StartsAt == 0
 		c.starts = append(c.starts, cmp.Or(c.teams[i].StartsAt, c.start))
@@ -76,6 +80,7 @@ func (c *course) setStarts() {
 	if common {
 		c.starts = append(c.starts, c.start)
 	}
+
 	slices.Sort(c.starts)
 	c.starts = slices.Compact(c.starts)
 	c.freeStart = common && c.doc.Clock.TeamStart
@@ -88,7 +93,8 @@ func (c *course) compile() {
 	hunt.Opened = setupTime
 	hunt.Divisions = nil
 	hunt.Clues = nil
-	anchors := map[uint16]bool{}
+
+	anchors := map[uint16]bool{} // the clues whose unlock starts a delay
 	conditions := make([]int, len(c.clues))
 	size := 0
 	for i, clue := range c.clues {
@@ -104,6 +110,7 @@ func (c *course) compile() {
 			c.usesDate = c.usesDate || cond.Op == rules.AtTime
 			c.usesScore = c.usesScore || cond.Op == rules.MinScore
 		})
+
 		c.unlockSteps += conditions[i]
 		if rule.KeyCost > 0 {
 			c.unlockSteps++
@@ -119,6 +126,7 @@ func (c *course) compile() {
 	for i := range anchors { // they are evaluated repeatedly, until no time changes
 		c.unlockSteps += 2 * len(anchors) * (1 + conditions[i])
 	}
+
 	c.installSteps = 1_000 + 50*size
 	if c.spend(20_000 + len(c.rehearsal.clues) + 2*c.installSteps) {
 		c.open = hunt.Encode()
@@ -169,11 +177,14 @@ func (c *course) check() {
 	if c.usual[c.group.division] == c.group {
 		c.measure(fast, slow)
 	}
+
+	// These checks look for what keeps a team from the end, so they need a team that gets there otherwise.
 	if ideal := c.playAlone(c.instant()); !c.reportOutOfKeys(ideal) && c.checkIdeal(ideal) {
 		c.checkKeys(ideal)
 		c.checkMishaps(ideal)
 		c.checkOffline(ideal)
 	}
+
 	c.checkLength(fast)
 	c.checkLateStart(fast)
 	c.checkNotFinishing(fast)

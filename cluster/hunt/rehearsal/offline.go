@@ -37,9 +37,11 @@ func Obstacles(i int, s keygraph.Status) (list []Obstacle) {
 	add := func(code keygraph.Obstacle, field string) {
 		if code != keygraph.None {
 			text := obstacleTexts[code]
-			list = append(list, Obstacle{code, fmt.Sprintf("clues[%d].%s", i, field), text.reason, text.advice})
+			path := fmt.Sprintf("clues[%d].%s", i, field)
+			list = append(list, Obstacle{Code: code, Path: path, Reason: text.reason, Advice: text.advice})
 		}
 	}
+
 	add(s.Reach, "unlock")
 	add(s.Arrive, "arrive")
 	if s.Judge == keygraph.HiddenPlace {
@@ -82,6 +84,7 @@ func (c *course) checkOffline(ideal *team) {
 	if c.doc.Offline == "" {
 		return
 	}
+
 	t := c.playAlone(c.disconnected())
 	missed := slices.IndexFunc(ideal.solved, func(i int) bool {
 		if c.finish != none {
@@ -93,9 +96,11 @@ func (c *course) checkOffline(ideal *team) {
 	if missed == none {
 		return
 	}
-	// The analysis ignores divisions and scores, so the cause that it names may not be this team's.
+
+	// The clue that the analysis names as the cause is tried first. But the analysis ignores divisions and scores, so
+	// that may not be what stops this team, and the other clues follow in the order of play.
 	goal := c.clues[ideal.solved[missed]]
-	causes := c.where(func(each *clue) bool { return each.ID == cmp.Or(goal.offline.Blocker, goal.ID) })
+	causes := c.cluesWith(func(each *clue) bool { return each.ID == cmp.Or(goal.offline.Blocker, goal.ID) })
 	for _, i := range append(causes, ideal.solved...) {
 		clue := c.clues[i]
 		if clue.obstacles == nil || clue.offline.Reach == keygraph.Clue || t.clues[i].solvedAt != fsm.Never {

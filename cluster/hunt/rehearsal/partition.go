@@ -63,7 +63,11 @@ func (m *machine) apply(now fsm.Time, steps int, cmd *partition.Command) []byte 
 func (m *machine) send(t *team, now fsm.Time, cmd game.Command) []byte {
 	m.commands++
 	*cmd.Header() = partition.Envelope{
-		Hunt: huntRef.ID, Incarnation: huntRef.Incarnation, Version: 1, Team: t.id, Key: strconv.Itoa(m.commands),
+		Hunt:        huntRef.ID,
+		Incarnation: huntRef.Incarnation,
+		Version:     1,
+		Team:        t.id,
+		Key:         strconv.Itoa(m.commands),
 	}
 	return m.apply(now, commandSteps+2*m.course.unlockSteps, game.Encode(cmd))
 }
@@ -102,6 +106,7 @@ func (m *machine) rank(teams []*team) {
 		return
 	}
 	m.install(m.partition.HuntTime(huntRef.ID)+1, 2, m.course.closed())
+
 	solves := query(m, view.Scope{}, game.Reader.ListSolves, view.ListSolves{})
 	m.course.spend(len(m.course.doc.Clues))
 	scope := view.Scope{Valuation: standings.FinalValuation(m.course.doc, solves)}

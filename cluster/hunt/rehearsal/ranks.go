@@ -18,29 +18,37 @@ func (r *rehearsal) checkPrices() {
 		r.rules.Clues[i].Unlock.Visit(func(c *rules.Cond) { costsCount = costsCount || c.Op == rules.MinScore })
 	}
 	penaltiesCount := r.rules.Ranks(rules.ByElapsed) || r.rules.Ranks(rules.BySolveTime)
+
 	check := func(id fsm.ClueID, path, what string, cost, penalty bool) {
 		if cost && !costsCount {
 			text := what + " costs points, but points do not count for the rank"
-			r.report(Finding{NoEffect, id, path + ".cost", text}, "Add points to the ranking, or remove this cost.")
+			r.report(Finding{Code: NoEffect, Clue: id, Path: path + ".cost", Text: text},
+				"Add points to the ranking, or remove this cost.")
 		}
 		if penalty && !penaltiesCount {
-			r.report(Finding{NoEffect, id, path + ".penalty", what + " adds time, but the ranking ignores added time"},
+			text := what + " adds time, but the ranking ignores added time"
+			r.report(Finding{Code: NoEffect, Clue: id, Path: path + ".penalty", Text: text},
 				"Rank by elapsed time, or replace this penalty with a cost in points.")
 		}
 	}
+
 	if !ranksPoints && r.doc.Clock.Late.Points > 0 {
 		const text = "Being late costs points, but points do not count for the rank"
-		r.report(Finding{NoEffect, "", "clock.late_penalty", text},
+		r.report(Finding{Code: NoEffect, Path: "clock.late_penalty", Text: text},
 			"Add points to the ranking, or set the penalty to 0 points.")
 	}
+
 	for _, c := range r.clues {
 		title := "“" + c.DisplayTitle() + "”"
+
+		// The finding names the setting that has the price: the hunt's, unless the clue has its own.
 		wrong := c.rule.Wrong
 		own := c.Attempts
 		check("", "attempts", "A wrong answer",
 			wrong.Cost > 0 && own.Cost == nil, wrong.Penalty > 0 && own.Penalty == nil)
 		check(c.ID, c.path+".attempts", "A wrong answer to "+title,
 			wrong.Cost > 0 && own.Cost != nil, wrong.Penalty > 0 && own.Penalty != nil)
+
 		if c.Skip != nil {
 			check(c.ID, c.path+".skip", "Skipping "+title, c.Skip.Cost > 0, c.Skip.Penalty > 0)
 		}
@@ -83,27 +91,33 @@ func (c *course) laterStarts(fast *team) (starts []fsm.Time) {
 	return starts
 }
 
+// checkLateStart compares a team that starts first with a faster one that starts later.
 func (c *course) checkLateStart(fast *team) {
+	// Times are rounded to the precision, so the slower team must lose more than that over all its clues.
 	slower := c.repeat(fast)
 	precision := micros(c.rules.Precision)
 	slower.work += max(second, precision/fsm.Time(max(len(fast.solved), 1))+1)
+
 	for _, start := range c.laterStarts(fast) {
 		faster := c.repeat(fast)
 		faster.start = start
 		early, late := c.compete(slower, faster)
 		lead := (early.now - early.start) - (late.now - late.start)
-		if lead <= 0 || lead < precision || !sameSolves(early, late) || !early.beats(late) {
+		lateIsFaster := lead > 0 && lead >= precision
+		if !lateIsFaster || !sameSolves(early, late) || !early.beats(late) {
 			continue
 		}
+
 		const loses = "a team that starts later ranks below one that is slower at the same clues"
-		bonuses := c.where(func(c *clue) bool { return len(c.FirstSolves) > 0 })
+		bonuses := c.cluesWith(func(c *clue) bool { return len(c.FirstSolves) > 0 })
 		switch {
 		case c.decides(rules.ByPoints, early, late) && bonuses != nil:
 			c.report(c.clues[bonuses[0]].finding(LateStartLoses, "first_solves",
 				"The bonus for solving %s first goes to the teams that start early, so "+loses),
 				"Remove the bonuses for first solves, or start all teams together.")
 		case c.decides(rules.ByFinish, early, late):
-			c.report(Finding{LateStartLoses, "", "ranking", "The ranking compares the time of day, so " + loses},
+			const text = "The ranking compares the time of day, so " + loses
+			c.report(Finding{Code: LateStartLoses, Path: "ranking", Text: text},
 				"Rank by elapsed time instead of finish time, or start all teams together.")
 		}
 		return
@@ -112,10 +126,10 @@ func (c *course) checkLateStart(fast *team) {
 
 // decides reports whether a criterion is the first in which two teams differ.
 func (c *course) decides(by rules.Criterion, a, b *team) bool {
-	key := 1 + slices.Index(c.rules.Ranking, by)
+	i := 1 + slices.Index(c.rules.Ranking, by) // the criteria follow the first element of a rank
 	x := a.standing.Rank
 	y := b.standing.Rank
-	return key > 0 && slices.Equal(x[:key], y[:key]) && x[key] != y[key]
+	return i > 0 && slices.Equal(x[:i], y[:i]) && x[i] != y[i]
 }
 
 // checkNotFinishing compares a team that finishes, in time or late, with one that goes home instead.
@@ -124,11 +138,14 @@ func (c *course) checkNotFinishing(fast *team) {
 	if c.finish == none || first == rules.ByFinish || first == rules.ByElapsed { // those without a finish come last
 		return
 	}
+
 	s := c.repeat(fast)
 	clock := &c.rules.Clock
 	if clock.LatePer != 0 && s.limit == 0 && len(c.teams) == 0 {
 		s.limit = 60 * minute // the penalty implies that teams will have limits of their own
 	}
+
+	// Try a finish as soon as possible and, with a late penalty, a late one and one beyond the maximum lateness.
 	times := []fsm.Time{0}
 	if due := s.start + s.limit; clock.LatePer != 0 && s.limit != 0 && due < c.ends-second {
 		times = append(times, min(due+max(20*minute, s.limit/2, micros(clock.LatePer)), c.ends-second))
@@ -136,6 +153,7 @@ func (c *course) checkNotFinishing(fast *team) {
 			times = append(times, over)
 		}
 	}
+
 	for _, s.finishAt = range times {
 		finisher, quitter := c.compete(s, s.with(quit, c.finish))
 		if !c.completed(finisher) || !quitter.beats(finisher) {
@@ -158,6 +176,7 @@ func (c *course) checkLeavingOut(fast *team) {
 	if first := c.rules.Ranking[0]; first != rules.ByElapsed && first != rules.BySolveTime {
 		return
 	}
+
 	spare := slices.DeleteFunc(slices.Clone(fast.solved), func(i int) bool {
 		if c.finish == none {
 			return i == fast.solved[0]
@@ -167,8 +186,10 @@ func (c *course) checkLeavingOut(fast *team) {
 	if len(spare) == 0 {
 		return
 	}
+
 	s := c.repeat(fast)
 	thorough, direct := c.compete(s, s.with(avoid, spare...))
+
 	// If a clue on the direct way is not needed either, the spare ones may be alternatives that the hunt offers.
 	optional := func(i int) bool { return c.finish != none && c.completed(c.playAlone(c.instant().with(avoid, i))) }
 	if direct.beats(thorough) && !slices.ContainsFunc(direct.solved, optional) {
@@ -181,22 +202,28 @@ func (c *course) checkLeavingOut(fast *team) {
 
 // checkRejectedPhotos compares a team with one whose photos are never accepted, although its route went on.
 func (c *course) checkRejectedPhotos(fast *team) {
-	photos := c.where(func(c *clue) bool {
+	photos := c.cluesWith(func(c *clue) bool {
 		return slices.ContainsFunc(c.tasks, func(t task) bool { return t.judging == reviewed })
 	})
 	if c.finish == none || photos == nil {
 		return
 	}
+
 	careless := c.repeat(fast).with(unjudged, photos...)
 	careless.work /= 2
 	honest, rejected := c.compete(c.repeat(fast), careless)
 	passed := slices.IndexFunc(photos, func(i int) bool {
 		return rejected.clues[i].blocked && !rejected.clues[i].skipped
 	})
-	if passed < 0 || !c.completed(rejected) || !rejected.beats(honest) ||
-		c.completed(c.playAlone(c.instant().with(avoid, photos[passed]))) {
+	if passed < 0 || !c.completed(rejected) || !rejected.beats(honest) {
 		return
 	}
+
+	// A team that can finish without the clue gains nothing by the photo.
+	if c.completed(c.playAlone(c.instant().with(avoid, photos[passed]))) {
+		return
+	}
+
 	f := c.clues[photos[passed]].finding(ShortcutWins, "",
 		"A team that sends any photo for %s can go on at once, and keeps its rank if you reject the photo")
 	f.Path = "ranking"
@@ -210,18 +237,21 @@ func (c *course) checkWaiting(fast *team) {
 		prompt, waiter := c.compete(s, waiting)
 		return sameSolves(prompt, waiter) && waiter.beats(prompt)
 	}
+
 	if starts := c.laterStarts(fast); c.freeStart && c.usesDate && starts != nil {
 		waiting := s
 		waiting.start = starts[len(starts)-1]
 		const text = "A clue opens at a time of day, so a team that waits before it presses Start needs less time " +
 			"and ranks above one that starts at once"
 		if wins(waiting) {
-			c.report(Finding{ShortcutWins, "", "clock.start", text},
+			c.report(Finding{Code: ShortcutWins, Path: "clock.start", Text: text},
 				"Open the clue some time after each team's start instead, or start all teams together.")
 		}
 	}
-	rising := c.where(func(c *clue) bool { return len(c.FirstSolves) > 1 && c.FirstSolves[1] > c.FirstSolves[0] })
-	if rising == nil && c.where(func(c *clue) bool { return len(c.Hints) > 0 }) == nil {
+
+	// One play covers the other two: the team waits for free hints, and is a little slower, so that it solves second.
+	rising := c.cluesWith(func(c *clue) bool { return len(c.FirstSolves) > 1 && c.FirstSolves[1] > c.FirstSolves[0] })
+	if rising == nil && c.cluesWith(func(c *clue) bool { return len(c.Hints) > 0 }) == nil {
 		return
 	}
 	waiting := s.with(awaitHints, fast.solved...)
@@ -229,13 +259,14 @@ func (c *course) checkWaiting(fast *team) {
 	if !wins(waiting) {
 		return
 	}
+
 	if rising != nil {
 		c.report(c.clues[rising[0]].finding(ShortcutWins, "first_solves",
 			"A team that waits until another has solved %s gets a larger bonus and ranks above it"),
 			"List the bonuses from the largest to the smallest.")
 	} else {
 		const text = "A team that waits for free hints ranks above one that solves the same clues at once"
-		c.report(Finding{ShortcutWins, "", "ranking", text}, "Rank by a time, such as the elapsed time.")
+		c.report(Finding{Code: ShortcutWins, Path: "ranking", Text: text}, "Rank by a time, such as the elapsed time.")
 	}
 }
 
@@ -245,10 +276,11 @@ const maxSingleSkips = 8
 // checkSkips compares a team with one that skips a clue, or all that it can. A slow team that runs out of time is
 // not compared, because letting it get further is the purpose of a skip.
 func (c *course) checkSkips(fast, slow *team) {
-	all := c.where(func(c *clue) bool { return c.Skip != nil })
+	all := c.cluesWith(func(c *clue) bool { return c.Skip != nil })
 	if len(all) == 0 {
 		return
 	}
+
 	plays := []strategy{c.repeat(fast)}
 	if c.completed(slow) && slow.now < slow.due {
 		plays = append(plays, c.repeat(slow))
@@ -260,6 +292,7 @@ func (c *course) checkSkips(fast, slow *team) {
 			return skipper.beats(solver)
 		})
 	}
+
 	advice := "Make the skip cost more points or add more time, or remove it."
 	if first := c.rules.Ranking[0]; first == rules.ByElapsed || first == rules.BySolveTime {
 		advice = "Give the skip a time penalty that is longer than solving the clue takes, or put points first in " +
@@ -267,6 +300,7 @@ func (c *course) checkSkips(fast, slow *team) {
 	} else if first != rules.ByPoints {
 		advice = "Put points or solves first in the ranking, or remove the skip."
 	}
+
 	const text = "A team that skips %s%s ranks above one that plays the same way and solves everything"
 	slices.SortStableFunc(all, func(a, b int) int { return compareSkips(c.clues[a].Clue, c.clues[b].Clue) })
 	found := false

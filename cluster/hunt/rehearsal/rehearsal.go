@@ -1,5 +1,9 @@
 // Package rehearsal plays a hunt's document in memory, with the real rules and simulated teams, and reports
-// what would go wrong. It stores nothing, and its result depends only on its arguments. See DESIGN.md.
+// what would go wrong. It stores nothing, and its result depends only on its arguments.
+//
+// Teams with the same division and time limit share a course. Each check plays the course with a strategy, and again
+// with one thing changed, such as a skip or a late start, and compares the outcomes. course.check lists the checks,
+// and DESIGN.md says what each one leaves out.
 package rehearsal
 
 import (
@@ -100,6 +104,7 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 	if err != nil {
 		return nil, err
 	}
+
 	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[string][]int{}}
 	defer func() { admission.Spend(ctx, stepWork*admission.Work(steps-max(r.steps, 0))) }()
 	if err := r.setTeams(teams); err != nil {
@@ -109,6 +114,7 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 	for i := range doc.Clues {
 		r.clues = append(r.clues, newClue(doc, i, &compiled.Clues[i]))
 	}
+
 	r.checkPrices()
 	r.analyzeOffline()
 	groups := r.groups()
@@ -120,7 +126,9 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 		r.newCourse(g).check()
 	}
 	r.checkCrowding()
-	if ctx.Err() != nil { // its own error would mean that the outcome is unknown
+
+	// The error of a context would tell the caller that the outcome is unknown, but a rehearsal changes nothing.
+	if ctx.Err() != nil {
 		return nil, fsm.Errorf(fsm.Unavailable,
 			"the hunt could not be rehearsed in time; repeat the request with a longer timeout")
 	}
@@ -136,7 +144,7 @@ func (r *rehearsal) setTeams(teams []Team) error {
 		err := r.rules.CheckDivision(t.Division)
 		if err != nil && t.Division != "" {
 			return input.Invalid(fmt.Sprintf("teams[%d].division", i), "is not one of the hunt's divisions")
-		} else if err != nil {
+		} else if err != nil { // the hunt requires a division, and the team has none
 			t.Division = r.rules.Divisions[i%len(r.rules.Divisions)].ID
 		}
 		r.teams = append(r.teams, t)
@@ -155,6 +163,7 @@ func (r *rehearsal) chooseStart() {
 	if r.scheduled {
 		return
 	}
+
 	deadline := min(orNever(r.doc.EndsAt), rules.MaxTime)
 	for i := range r.doc.Clues {
 		deadline = min(deadline, orNever(r.doc.Clues[i].ClosesAt))
@@ -174,7 +183,7 @@ func (r *rehearsal) groups() (groups []*group) {
 	byKey := map[Team]*group{}
 	used := map[string]bool{}
 	for i, t := range r.teams {
-		t.StartsAt = 0
+		t.StartsAt = 0 // teams with different starts share a group
 		if byKey[t] == nil {
 			byKey[t] = &group{division: t.Division, ownLimit: t.TimeLimit}
 			groups = append(groups, byKey[t])
@@ -182,6 +191,7 @@ func (r *rehearsal) groups() (groups []*group) {
 		byKey[t].teams = append(byKey[t].teams, i)
 		used[t.Division] = true
 	}
+
 	for _, d := range r.rules.Divisions {
 		if !used[d.ID] {
 			groups = append(groups, &group{division: d.ID})
@@ -195,12 +205,16 @@ func (r *rehearsal) groups() (groups []*group) {
 
 // usualGroups returns each division's largest group; of equal ones, that with no limit of its own or the longest.
 func usualGroups(groups []*group) map[string]*group {
+	compare := func(a, b *group) int {
+		longer := cmp.Compare(orNever(micros(a.ownLimit)), orNever(micros(b.ownLimit)))
+		return cmp.Or(cmp.Compare(len(a.teams), len(b.teams)), longer)
+	}
+
 	usual := map[string]*group{}
 	for _, g := range groups {
-		usual[g.division] = slices.MaxFunc([]*group{cmp.Or(usual[g.division], g), g}, func(a, b *group) int {
-			longer := cmp.Compare(orNever(micros(a.ownLimit)), orNever(micros(b.ownLimit)))
-			return cmp.Or(cmp.Compare(len(a.teams), len(b.teams)), longer)
-		})
+		if best := usual[g.division]; best == nil || compare(g, best) > 0 {
+			usual[g.division] = g
+		}
 	}
 	return usual
 }
@@ -218,6 +232,7 @@ func (r *rehearsal) report(f Finding, advice string) (more bool) {
 	if r.stopped {
 		return false
 	}
+
 	f.Text += ". " + advice
 	found := r.result.Findings
 	alike := r.alike[advice]
@@ -227,11 +242,13 @@ func (r *rehearsal) report(f Finding, advice string) (more bool) {
 	case slices.Contains(found, f):
 		return true
 	case len(alike) == maxAlike:
+		// This is one too many. The last finding says so, and the extra entry keeps it from saying so twice.
 		last := &found[alike[maxAlike-1]]
 		last.Text = last.Text[:len(last.Text)-len(". "+advice)] + " (and there are more cases like this). " + advice
 		r.alike[advice] = append(alike, -1)
 		return false
 	}
+
 	r.alike[advice] = append(alike, len(found))
 	r.result.Findings = append(found, f)
 	return true

@@ -51,7 +51,10 @@ type strategy struct {
 // It puts off the purchases that leave it with fewer keys.
 func (c *course) walking(work fsm.Time) strategy {
 	return strategy{
-		start: c.starts[0], limit: c.limit, work: work, moves: make([]move, len(c.clues)),
+		start: c.starts[0],
+		limit: c.limit,
+		work:  work,
+		moves: make([]move, len(c.clues)),
 		prefer: func(a, b action) int {
 			return cmp.Or(cmp.Compare(a.keyLoss, b.keyLoss), cmp.Compare(a.arrives, b.arrives))
 		},
@@ -151,11 +154,15 @@ func (c *course) play(strategies ...strategy) (teams []*team, m *machine) {
 	for i, s := range strategies {
 		t := c.newTeam(i, s)
 		m.send(t, setupTime, &game.CreateTeam{
-			Name: string(t.id), StartsAt: s.start, TimeLimit: duration(s.limit), Position: uint32(s.position + 1),
+			Name:      string(t.id),
+			StartsAt:  s.start,
+			TimeLimit: duration(s.limit),
+			Position:  uint32(s.position + 1),
 		})
 		m.plan(t)
 		teams = append(teams, t)
 	}
+
 	for c.spend(len(teams) / 8) {
 		var first *team
 		for _, t := range teams {
@@ -194,6 +201,7 @@ func (m *machine) plan(t *team) {
 		t.ended = true
 		return
 	}
+
 	t.options = t.options[:0]
 	t.outOfTime = false
 	finish := action{clue: none}
@@ -202,19 +210,26 @@ func (m *machine) plan(t *team) {
 		case !possible:
 		case a.at >= t.deadline:
 			t.outOfTime = true
-		case a.at >= orNever(c.clues[i].ClosesAt):
+		case a.at >= orNever(c.clues[i].ClosesAt): // the clue has closed by then
 		case i == c.finish && !a.buys:
 			finish = a
 		default:
 			t.options = append(t.options, a)
 		}
 	}
+
 	t.next = c.choose(t, finish)
-	t.ended = t.next.clue == none || t.moves[t.next.clue] == quit && !t.next.buys || t.stop != nil && t.stop(t)
+	if t.next.clue == none {
+		t.ended = true
+		return
+	}
+	quits := t.moves[t.next.clue] == quit && !t.next.buys
+	t.ended = quits || t.stop != nil && t.stop(t)
 }
 
 // choose returns the best of the team's options, or else finish.
 func (c *course) choose(t *team, finish action) action {
+	// A team that can finish drops the options after which it could no longer do that in time.
 	canFinish := finish.clue != none
 	if canFinish && (finish.begins == t.now || finish.at < t.due) {
 		tasks := c.clues[c.finish].tasks
@@ -226,6 +241,7 @@ func (c *course) choose(t *team, finish action) action {
 			return a.at+t.walk(from, tasks[0].place)+t.work*fsm.Time(len(tasks)) >= t.due
 		})
 	}
+
 	finish.at = max(finish.at, t.finishAt)
 	if len(t.options) == 0 {
 		return finish
@@ -233,6 +249,7 @@ func (c *course) choose(t *team, finish action) action {
 	best := slices.MinFunc(t.options, func(a, b action) int {
 		return cmp.Or(cmp.Compare(a.begins, b.begins), t.prefer(a, b))
 	})
+
 	// A team waits for a clue that opens later only if that can pay, and if the finish would end its play.
 	first := c.rules.Ranking[0]
 	waits := !t.instant && c.rules.Clock.Enabled && (first == rules.ByPoints || first == rules.BySolves)
@@ -270,6 +287,7 @@ func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 	if p.opens == fsm.Never || p.solvedAt != fsm.Never || p.skipped || t.moves[i] == avoid {
 		return a, false
 	}
+
 	a = action{clue: i, opens: p.opens, begins: max(t.now, p.opens)}
 	if p.blocked || t.moves[i] == skip {
 		if clue.Skip == nil {
@@ -284,6 +302,7 @@ func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 		a.task = &clue.tasks[p.tasks]
 		a.begins = max(a.begins, p.cooldown)
 	}
+
 	a.arrives = a.begins
 	a.at = a.begins
 	if a.task != nil {
@@ -318,6 +337,7 @@ func (m *machine) perform(t *team) {
 	p := &t.clues[a.clue]
 	clue := m.course.clues[a.clue]
 	t.now = a.at
+
 	switch {
 	case a.buys:
 		m.send(t, t.now, &game.BuyClue{Clue: clue.ID})
@@ -331,22 +351,25 @@ func (m *machine) perform(t *team) {
 		p.hints = append(p.hints, a.hint)
 	default:
 		t.place = cmp.Or(a.task.place, t.place)
-		t.visits = append(t.visits, visit{clue, a.task.station, a.arrives, len(t.options)})
-		m.answer(t, a)
+		t.visits = append(t.visits, visit{clue: clue, station: a.task.station, at: a.arrives, options: len(t.options)})
+		m.submit(t, a)
 	}
 }
 
-// answer submits a guess as the leader would after matching it. An answer that staff accept at once counts like
+// submit submits a guess as the leader would after matching it. An answer that staff accept at once counts like
 // any correct one.
-func (m *machine) answer(t *team, a action) {
+func (m *machine) submit(t *team, a action) {
 	c := m.course
 	p := &t.clues[a.clue]
 	cmd := &game.Submit{Clue: c.clues[a.clue].ID, Match: game.Correct, Part: a.task.part, Digest: uint64(m.commands)}
 	rule := c.clues[a.clue].rule
+
 	switch move := t.moves[a.clue]; {
 	case a.task.arrival:
 		cmd.Match = game.Arrived
-	case move == exhaust && rule.Limit > maxWrongAnswers: // as if each answer had the longest cooldown
+	case move == exhaust && rule.Limit > maxWrongAnswers:
+		// There are too many attempts to send. The team uses them up if it has the time even when each one has the
+		// longest cooldown.
 		p.cooldown = t.now + fsm.Time(rule.Limit)*rule.Cooldown.Wait(rule.Limit)
 		p.blocked = p.cooldown < min(t.deadline, orNever(c.clues[a.clue].ClosesAt))
 		return
@@ -361,11 +384,13 @@ func (m *machine) answer(t *team, a action) {
 		p.blocked = true
 		return
 	}
+
 	result, err := game.DecodeResult[view.Submission](m.send(t, t.now, cmd))
 	if err != nil {
 		c.stopped = true
 		return
 	}
+
 	switch {
 	case result.Verdict == view.VerdictCorrect:
 		p.solvedAt = t.now

@@ -18,6 +18,8 @@ func (c *course) checkLength(fast *team) {
 	if c.losesKeys { // a team that buys other clues than the instant one may be faster
 		return
 	}
+
+	// Try the earliest and the latest start.
 	for _, start := range slices.Compact([]fsm.Time{c.starts[0], c.starts[len(c.starts)-1]}) {
 		if start != fast.start {
 			s := fast.strategy
@@ -28,7 +30,7 @@ func (c *course) checkLength(fast *team) {
 			continue
 		}
 		if problem := c.proveTooLong(start); problem != "" {
-			c.report(Finding{TooLong, c.doc.FinishClue, c.duePath(fast), c.aTeam() + problem},
+			c.report(Finding{Code: TooLong, Clue: c.doc.FinishClue, Path: c.duePath(fast), Text: c.aTeam() + problem},
 				"Allow more time, or shorten the way to the finish.")
 			return
 		}
@@ -58,22 +60,25 @@ func (c *course) proveTooLong(start fsm.Time) string {
 	ideal := c.playAlone(s)
 	allowed := max(ideal.due-start, 0)
 	has := " has " + inWords(allowed) + ", but "
+
 	if !c.inTime(ideal, c.finish) {
 		if !ideal.outOfTime && !c.completed(ideal) { // see checkIdeal
 			return ""
 		}
 		return has + "the finish does not open in that time, however fast the team is"
 	}
+
 	const walking = ", at 4 km/h and with no time for the tasks"
 	if least := c.leastTime(ideal); least > allowed {
 		return has + "even the shortest way to the finish takes at least " + inWords(least) + walking
 	}
+
 	// A hunt with alternatives may need no place in particular. Whichever a team visits first, the others that it
 	// visits are within its time from there.
-	placed := c.where(func(clue *clue) bool { return c.mustVisit(clue) != nil })
+	placed := c.cluesWith(func(clue *clue) bool { return c.mustVisit(clue) != nil })
 	for _, first := range placed {
 		from := c.clues[first].area
-		far := c.where(func(other *clue) bool { return shortestWalk(from, c.mustVisit(other)) > allowed })
+		far := c.cluesWith(func(other *clue) bool { return shortestWalk(from, c.mustVisit(other)) > allowed })
 		if c.stopped || c.inTime(c.playAlone(s.with(avoid, far...)), c.finish) {
 			return ""
 		}
@@ -100,6 +105,7 @@ func (c *course) leastTime(ideal *team) (least fsm.Time) {
 	var necessary []*circle
 	var reached []fsm.Time // the earliest time at each of them
 	finish := c.mustVisit(c.clues[c.finish])
+
 	for n, i := range ideal.solved {
 		earliest[i] = max(earliest[i], ideal.clues[i].solvedAt-ideal.start)
 		area := c.mustVisit(c.clues[i])
@@ -110,12 +116,16 @@ func (c *course) leastTime(ideal *team) (least fsm.Time) {
 		if c.inTime(without, c.finish) {
 			continue
 		}
+
+		// The place is necessary. A team visits it before or after each of the others, and then goes to the finish.
 		for k, other := range necessary {
 			ends := min(reached[k]+shortestWalk(area, finish), earliest[i]+shortestWalk(other, finish))
 			least = max(least, ends+shortestWalk(other, area))
 		}
 		necessary = append(necessary, area)
 		reached = append(reached, earliest[i])
+
+		// A clue that the team misses without this place comes after it, by at least the walk between them.
 		for _, j := range ideal.solved[n+1:] {
 			if !c.inTime(without, j) {
 				earliest[j] = max(earliest[j], earliest[i]+shortestWalk(area, c.mustVisit(c.clues[j])))
@@ -167,27 +177,30 @@ func (c *course) collectVisits() {
 	if len(c.teams) < crowd || !slices.ContainsFunc(c.clues, hasStation) {
 		return
 	}
-	var field []strategy
+
+	var strategies []strategy
 	common := c.walking(0)
 	common.stop = func(t *team) bool { return len(t.visits) >= maxCrowdVisits }
 	for n, i := range c.group.teams {
 		s := common
 		s.start = cmp.Or(c.teams[i].StartsAt, c.start)
 		s.position = i
-		s.work = fastWork + (slowWork-fastWork)*fsm.Time(n*4%11)/10
+		s.work = fastWork + (slowWork-fastWork)*fsm.Time(n*4%11)/10 // eleven speeds, in a mixed order
 		if c.teams[i].StartsAt != 0 || !c.doc.Clock.TeamStart {
-			field = append(field, s)
+			strategies = append(strategies, s)
 		}
 	}
-	if len(field) > maxCrowdTeams {
-		field = field[:maxCrowdTeams]
+	if len(strategies) > maxCrowdTeams {
+		strategies = strategies[:maxCrowdTeams]
 		c.result.Incomplete = true
 	}
-	teams, _ := c.play(field...)
+
+	teams, _ := c.play(strategies...)
 	for _, t := range teams {
 		seen := map[string]bool{"": true}
 		for _, v := range t.visits {
-			if !seen[v.station] && (v.options == 1 || v.options > 1 && c.route(v.clue) != nil) {
+			dictated := v.options == 1 || v.options > 1 && c.route(v.clue) != nil
+			if !seen[v.station] && dictated {
 				c.visits = append(c.visits, v)
 			}
 			seen[v.station] = true
@@ -198,11 +211,13 @@ func (c *course) collectVisits() {
 // checkCrowding reports the largest crowd of each round.
 func (r *rehearsal) checkCrowding() {
 	slices.SortStableFunc(r.visits, func(a, b visit) int { return cmp.Compare(a.at, b.at) })
+
+	// Slide a window over the visits. The counts are sums of fractions, so comparisons allow for rounding errors.
 	type peak struct {
 		clue  *clue
 		teams float64
 	}
-	peaks := map[string]peak{}
+	peaks := map[string]peak{}      // by round
 	present := map[string]float64{} // by station; a team with a choice counts in part
 	left := 0
 	for _, v := range r.visits {
@@ -214,12 +229,15 @@ func (r *rehearsal) checkCrowding() {
 			peaks[v.clue.Round] = peak{v.clue, teams}
 		}
 	}
+
 	for _, c := range r.clues {
 		teams := int(peaks[c.Round].teams + 0.01)
 		route := r.route(c)
-		if peaks[c.Round].clue != c || teams < crowd || route != nil && route.Spread && teams < spreadCrowd {
+		isSpread := route != nil && route.Spread
+		if peaks[c.Round].clue != c || teams < crowd || isSpread && teams < spreadCrowd {
 			continue
 		}
+
 		f := c.finding(Crowding, "", "About %[2]d teams reach %[1]s within two minutes, and have to queue", teams)
 		f.Path = c.path
 		advice := "Start the teams a few minutes apart, or give them more stations to begin with."

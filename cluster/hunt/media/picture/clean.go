@@ -67,6 +67,7 @@ func cleanSVG(w io.Writer, r io.Reader) error {
 	if len(svg) > maxSVG {
 		return fmt.Errorf("the drawing exceeds %d MiB, so %w", maxSVG>>20, ErrCannotClean)
 	}
+
 	svg = svgEmbedded.ReplaceAllFunc(svgMetadata.ReplaceAll(svg, nil), func(match []byte) []byte {
 		if err == nil {
 			match, err = cleanEmbedded(match)
@@ -76,6 +77,7 @@ func cleanSVG(w io.Writer, r io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("an embedded picture: %w", err)
 	}
+
 	_, err = w.Write(svg)
 	return err
 }
@@ -91,6 +93,7 @@ func cleanEmbedded(match []byte) ([]byte, error) {
 	if mediaType == SVG && svgEmbedded.Match(data) { // bounds the recursion
 		return nil, ErrCannotClean
 	}
+
 	var cleaned bytes.Buffer
 	if err := Clean(&cleaned, bytes.NewReader(data), mediaType); err != nil {
 		return nil, err

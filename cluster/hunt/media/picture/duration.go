@@ -43,40 +43,44 @@ func newMP4Times() *mp4Times {
 func (m *mp4Times) read(name string, b *box) {
 	version := b.field(1)
 	flags := b.field(3)
+
+	// optional copies a field that the box has only if a flag is set. Without it, the value is absent.
 	optional := func(flag uint64, size int64, absent uint64) uint64 {
 		if flags&flag == 0 {
 			return absent
 		}
 		return b.field(size)
 	}
+	// passDates copies the times of creation and modification, which have 4 bytes each, or 8 in version 1.
 	passDates := func() {
 		b.field(8)
 		if version == 1 {
 			b.field(8)
 		}
 	}
+
 	switch name {
-	case "tkhd":
+	case "tkhd": // track header
 		passDates()
 		m.selectTrack(b)
-	case "mdhd":
+	case "mdhd": // media header
 		passDates()
 		m.current.timescale = b.field(4)
-	case "stts":
+	case "stts": // runs of samples that have the same duration
 		for n := b.field(4); n > 0 && b.c.err == nil; n-- {
 			samples := b.field(4)
 			m.current.add(b.c, samples*b.field(4))
 		}
-	case "trex":
+	case "trex": // the defaults of a track's fragments
 		m.selectTrack(b)
 		b.field(4) // sample description
 		m.current.defaultDuration = b.field(4)
-	case "tfhd":
+	case "tfhd": // the header of a fragment
 		m.selectTrack(b)
 		optional(0x1, 8, 0) // data offset
 		optional(0x2, 4, 0) // sample description
 		m.fragmentDefault = optional(0x8, 4, m.current.defaultDuration)
-	case "trun":
+	case "trun": // the samples of a fragment
 		const hasDurations = 0x100
 		samples := b.field(4)
 		if flags&hasDurations == 0 {

@@ -29,6 +29,7 @@ const (
 // jfifHeader is the length of a JFIF segment up to the size of its thumbnail.
 const jfifHeader = 12
 
+// jpeg copies the segments that affect the display. The length of a segment includes its own two bytes.
 func (c *copier) jpeg() {
 	c.write(c.read(2)...)
 	for inScan := false; c.err == nil; {
@@ -37,6 +38,7 @@ func (c *copier) jpeg() {
 			c.write(0xff, marker)
 			return
 		}
+
 		length := int(binary.BigEndian.Uint16(c.read(2)))
 		c.require(length >= 2)
 		if body := c.filterSegment(marker, c.read(max(length-2, 0))); body != nil {
@@ -59,11 +61,14 @@ func (c *copier) nextMarker(inScan bool) byte {
 		if errors.Is(err, bufio.ErrBufferFull) {
 			continue
 		}
+
 		marker := byte(0xff)
 		for err == nil && marker == 0xff { // fill bytes
 			marker, err = c.r.ReadByte()
 		}
 		c.fail(err)
+
+		// In a scan, a zero escapes a data byte of 0xff. Neither that nor a restart marker ends the scan.
 		if marker != 0 && (marker < markerRST0 || marker > markerRST7) {
 			return marker
 		}
@@ -77,18 +82,20 @@ func (c *copier) nextMarker(inScan bool) byte {
 // filterSegment returns what to keep of a segment's body, or nil to drop the segment.
 func (c *copier) filterSegment(marker byte, body []byte) []byte {
 	has := func(prefix string) bool { return bytes.HasPrefix(body, []byte(prefix)) }
+	isFrameHeader := markerSOF0 <= marker && marker <= markerSOF15 &&
+		marker != markerDHT && marker != markerJPG && marker != markerDAC
+
 	switch {
-	case markerSOF0 <= marker && marker <= markerSOF15 && marker != markerDHT && marker != markerJPG &&
-		marker != markerDAC:
+	case isFrameHeader:
 		c.require(len(body) >= 5)
 		if c.err == nil {
-			c.size(uint32(binary.BigEndian.Uint16(body[3:])), uint32(binary.BigEndian.Uint16(body[1:])))
+			c.checkSize(uint32(binary.BigEndian.Uint16(body[3:])), uint32(binary.BigEndian.Uint16(body[1:])))
 		}
 		return body
 	case marker < markerAPP0, marker == markerAPP2 && has("ICC_PROFILE\x00"), marker == markerAPP14 && has("Adobe"):
 		return body
 	case marker == markerAPP0 && has("JFIF\x00") && len(body) >= jfifHeader:
-		return append(body[:jfifHeader], 0, 0)
+		return append(body[:jfifHeader], 0, 0) // a thumbnail of 0 by 0 pixels
 	case marker == markerAPP1 && has(exifPrefix):
 		return orientationOnly(body[len(exifPrefix):])
 	}
@@ -111,6 +118,8 @@ func orientationOnly(tiff []byte) []byte {
 	if tiff[0] == 'I' {
 		order = binary.LittleEndian
 	}
+
+	// The directory has a count of two bytes, and then its entries. Orientation 1 is upright.
 	directory := tiff[min(uint64(order.Uint32(tiff[4:])), uint64(len(tiff))):]
 	const entrySize = 12
 	for i := 0; len(directory) >= 2+(i+1)*entrySize && i < int(order.Uint16(directory)); i++ {
@@ -130,8 +139,9 @@ var pngChunks = []string{"PLTE", "IDAT", "IEND", "tRNS", "cHRM", "gAMA", "iCCP",
 func (c *copier) png() {
 	start := c.read(33) // the signature and the IHDR chunk
 	c.require(string(start[8:16]) == "\x00\x00\x00\x0dIHDR")
-	c.size(binary.BigEndian.Uint32(start[16:]), binary.BigEndian.Uint32(start[20:]))
+	c.checkSize(binary.BigEndian.Uint32(start[16:]), binary.BigEndian.Uint32(start[20:]))
 	c.write(start...)
+
 	for name := ""; c.err == nil && name != "IEND"; {
 		header := c.read(8)
 		name = string(header[4:])
@@ -140,6 +150,7 @@ func (c *copier) png() {
 			c.pass(4, false) // the CRC
 			continue
 		}
+
 		keep := c.keeps(pngChunks, name)
 		if keep {
 			c.write(header...)
@@ -175,6 +186,7 @@ func (c *copier) webp() {
 	start := c.read(12)
 	c.write(start...)
 	left := int64(binary.LittleEndian.Uint32(start[4:])) - 4
+
 	for c.err == nil && left > 0 {
 		header := c.read(8)
 		name := string(header[:4])
@@ -182,6 +194,7 @@ func (c *copier) webp() {
 		size += size & 1 // padding
 		left -= 8 + size
 		c.require(left >= 0)
+
 		if !c.keeps(webpChunks, name) {
 			c.pass(size, false)
 			c.write(append([]byte("JUNK"), header[4:]...)...)
@@ -190,6 +203,7 @@ func (c *copier) webp() {
 			}
 			continue
 		}
+
 		var head [10]byte
 		n := copy(head[:], c.read(int(min(size, 10))))
 		c.webpHeader(name, &head)
@@ -205,15 +219,15 @@ func (c *copier) webpHeader(name string, head *[10]byte) {
 	switch name {
 	case "VP8X":
 		head[0] &^= metadataFlags
-		c.size(le.Uint32(head[3:])>>8+1, le.Uint32(head[6:])>>8+1)
+		c.checkSize(le.Uint32(head[3:])>>8+1, le.Uint32(head[6:])>>8+1)
 	case "ANMF":
 		c.hasPixels = true
 	case "VP8 ":
 		c.hasPixels = true
-		c.size(uint32(le.Uint16(head[6:]))&bits14, uint32(le.Uint16(head[8:]))&bits14)
+		c.checkSize(uint32(le.Uint16(head[6:]))&bits14, uint32(le.Uint16(head[8:]))&bits14)
 	case "VP8L":
 		c.hasPixels = true
-		c.size(le.Uint32(head[1:])&bits14+1, le.Uint32(head[1:])>>14&bits14+1)
+		c.checkSize(le.Uint32(head[1:])&bits14+1, le.Uint32(head[1:])>>14&bits14+1)
 	}
 }
 
@@ -230,9 +244,10 @@ const (
 
 func (c *copier) gif() {
 	screen := c.read(13)
-	c.size(uint32(binary.LittleEndian.Uint16(screen[6:])), uint32(binary.LittleEndian.Uint16(screen[8:])))
+	c.checkSize(uint32(binary.LittleEndian.Uint16(screen[6:])), uint32(binary.LittleEndian.Uint16(screen[8:])))
 	c.write(screen...)
 	c.gifColorTable(screen[10])
+
 	for c.err == nil {
 		switch block := c.read(1)[0]; block {
 		case gifImage:

@@ -25,6 +25,7 @@ const safeZone = 0.8
 // Icon returns a white square of size pixels, as a PNG, with a logo in its safe zone. It returns nil unless the
 // logo is a PNG or a JPEG within the limits.
 func Icon(logo []byte, size int) []byte {
+	// The limits are checked before any pixel is decoded.
 	config, format, err := image.DecodeConfig(bytes.NewReader(logo))
 	if err != nil || max(config.Width, config.Height) > maxIconSide || config.Width*config.Height > maxIconPixels {
 		return nil
@@ -32,16 +33,20 @@ func Icon(logo []byte, size int) []byte {
 	if startOfScan := []byte{0xff, 0xda}; format == "jpeg" && bytes.Count(logo, startOfScan) > maxIconScans {
 		return nil
 	}
+
 	source, _, err := image.Decode(bytes.NewReader(logo))
 	if err != nil || source.Bounds().Empty() {
 		return nil
 	}
+
+	// The logo's diagonal becomes the diameter of the safe zone.
 	scale := safeZone * float64(size) / math.Hypot(float64(config.Width), float64(config.Height))
 	left := (size - int(scale*float64(config.Width))) / 2
 	top := (size - int(scale*float64(config.Height))) / 2
 	icon := image.NewRGBA(image.Rect(0, 0, size, size))
 	draw.Draw(icon, icon.Bounds(), image.White, image.Point{}, draw.Src)
 	draw.BiLinear.Scale(icon, image.Rect(left, top, size-left, size-top), source, source.Bounds(), draw.Over, nil)
+
 	var out bytes.Buffer
 	_ = png.Encode(&out, icon) // writing to a Buffer cannot fail
 	return out.Bytes()

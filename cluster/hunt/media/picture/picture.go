@@ -93,6 +93,7 @@ func newCopier(w io.Writer, r io.Reader) *copier {
 	return &copier{r: bufio.NewReader(r), w: bufio.NewWriter(w)}
 }
 
+// run copies a file of one format. A file without dimensions or without pixels is ErrMalformed.
 func (c *copier) run(format func(*copier)) error {
 	format(c)
 	c.require(c.sized && c.hasPixels)
@@ -111,6 +112,7 @@ type copier struct {
 	keepAnimation    bool
 }
 
+// fail records an error, unless it is nil or not the first. An early end of the input is ErrMalformed.
 func (c *copier) fail(err error) {
 	if err == io.EOF || err == io.ErrUnexpectedEOF { //nolint:errorlint // a wrapped one is the source's own failure
 		err = ErrMalformed
@@ -120,6 +122,7 @@ func (c *copier) fail(err error) {
 	}
 }
 
+// require fails with ErrMalformed unless ok is set.
 func (c *copier) require(ok bool) {
 	if !ok {
 		c.fail(ErrMalformed)
@@ -153,7 +156,8 @@ func (c *copier) pass(n int64, keep bool) {
 	}
 }
 
-func (c *copier) size(width, height uint32) {
+// checkSize checks the dimensions of a picture, in pixels.
+func (c *copier) checkSize(width, height uint32) {
 	c.sized = true
 	c.require(width > 0 && height > 0)
 	if uint64(width)*uint64(height) > MaxPixels {

@@ -36,23 +36,24 @@ func (c *copier) mp4() {
 	for c.more() {
 		header := c.read(8)
 		size := int64(binary.BigEndian.Uint32(header))
-		if size == 1 {
+		if size == 1 { // a size of 64 bits follows
 			header = append(header, c.read(8)...)
 			size = int64(binary.BigEndian.Uint64(header[8:]))
 		}
 		c.require(size >= int64(len(header)))
 		size -= int64(len(header))
+
 		switch name := string(header[4:8]); name {
-		case "moov", "trak", "mdia", "minf", "dinf", "stbl", "mvex", "moof", "traf":
+		case "moov", "trak", "mdia", "minf", "dinf", "stbl", "mvex", "moof", "traf": // containers
 			c.write(header...)
-		case "hdlr":
+		case "hdlr": // the kind of a track
 			start := c.read(12)
 			handler := string(start[8:])
 			c.require(size >= 12 && (handler == "vide" || handler == "soun"))
 			c.sized = c.sized || handler == "vide"
 			c.write(append(header, start...)...)
 			c.blank(size - 12) // the track's name
-		case "tkhd", "mdhd", "stts", "trex", "tfhd", "trun":
+		case "tkhd", "mdhd", "stts", "trex", "tfhd", "trun": // these determine the duration
 			c.write(header...)
 			b := &box{c: c, left: size}
 			times.read(name, b)
@@ -64,6 +65,7 @@ func (c *copier) mp4() {
 			c.write(header...)
 			c.pass(size, true)
 		default:
+			// Any other box may be metadata, and becomes free space.
 			copy(header[4:], "free")
 			c.write(header...)
 			c.blank(size)
@@ -77,10 +79,12 @@ func (c *copier) webm() {
 	tick := 1e-3                // in seconds
 	var cluster, latest float64 // in ticks
 	earliest := math.MaxFloat64 // a recording need not start at zero
+
 	for c.more() {
 		id, _ := c.varint()
 		encodedSize, size := c.varint()
 		header := append(id, encodedSize...)
+
 		switch string(id) {
 		case "\x18\x53\x80\x67", "\x15\x49\xa9\x66", "\x1f\x43\xb6\x75", // Segment, Info, Cluster
 			"\x16\x54\xae\x6b", "\xae", "\xa0": // Tracks, TrackEntry, BlockGroup
@@ -118,6 +122,7 @@ func (c *copier) webm() {
 			c.blank(size)
 		}
 	}
+
 	c.checkDuration((latest - earliest) * tick)
 }
 

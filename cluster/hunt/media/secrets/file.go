@@ -63,12 +63,14 @@ func realPath(name string) (string, error) {
 
 // check examines a file whose path has no symbolic links.
 func check(dir fs.FS, name string) error {
+	// Any file below a node's data directory is rejected. The file VERSION identifies such a directory.
 	for parent := name; parent != "."; {
 		parent = path.Dir(parent)
 		if errors.Is(match(anywhere, readSmall(dir, path.Join(parent, "VERSION"))), errData) {
 			return errData
 		}
 	}
+
 	f, err := dir.Open(name)
 	if err != nil {
 		return unreadable(err)
@@ -81,6 +83,7 @@ func check(dir fs.FS, name string) error {
 	if err != nil {
 		return unreadable(err)
 	}
+
 	if isKeyFile(dir, name) {
 		return errKey
 	}
@@ -113,6 +116,7 @@ func resolveLinks(dir fs.FS, name string) (string, error) {
 			name = rest
 			continue
 		}
+
 		target, err := fs.ReadLink(dir, next)
 		if err != nil {
 			return "", err

@@ -75,6 +75,7 @@ func Copy(w io.Writer, r io.Reader) error {
 		if err != nil {
 			return err
 		}
+
 		if first {
 			if err := checkStart(block.Bytes()); err != nil {
 				return err
@@ -83,9 +84,11 @@ func Copy(w io.Writer, r io.Reader) error {
 		if err := match(anywhere, block.Bytes()); err != nil {
 			return err
 		}
+
 		if n < blockSize {
 			return nil
 		}
+		// The end of the block is kept, so that a secret which spans two blocks is found.
 		block.Next(block.Len() - overlap)
 	}
 }

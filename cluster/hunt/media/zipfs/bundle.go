@@ -55,6 +55,7 @@ func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read: %w", err)
 	}
+
 	var data []byte
 	if info.IsDir() {
 		data, err = packBundle(dir, name)
@@ -64,6 +65,7 @@ func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if !HasSignature(data) {
 		return nil, errors.New("is not a directory or a zip archive; name the directory that has " + BundleIndex)
 	}
@@ -87,6 +89,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 		if hidden || entry.IsDir() {
 			return nil
 		}
+
 		data, err := readPublishable(dir, name, MaxBundleBytes-out.Len())
 		if errors.Is(err, errBundleTooLarge) {
 			return err
@@ -94,6 +97,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 		if err != nil {
 			return fmt.Errorf("has the file %q, which %w", name, err)
 		}
+
 		w, err := z.CreateHeader(&zip.FileHeader{Name: strings.TrimPrefix(name, root+"/")})
 		if err == nil {
 			_, err = w.Write(data)
@@ -106,6 +110,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// readPublishable returns the content of a regular file of at most limit bytes, unless it is a secret.
 func readPublishable(dir fs.FS, name string, limit int) ([]byte, error) {
 	info, err := fs.Stat(dir, name) // before Open, which would block on a named pipe
 	switch {

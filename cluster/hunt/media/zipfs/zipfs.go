@@ -51,23 +51,27 @@ func HasSignature(start []byte) bool {
 // encrypted, or has a link, a path outside its root, or two files of one name.
 func Open(r io.ReaderAt, size int64, limits Limits) (*zip.Reader, error) {
 	limits = Limits{
-		Files: cmp.Or(limits.Files, 10_000), Depth: cmp.Or(limits.Depth, 16),
-		FileBytes: cmp.Or(limits.FileBytes, 256<<20), Bytes: cmp.Or(limits.Bytes, 1<<30),
+		Files:     cmp.Or(limits.Files, 10_000),
+		Depth:     cmp.Or(limits.Depth, 16),
+		FileBytes: cmp.Or(limits.FileBytes, 256<<20),
+		Bytes:     cmp.Or(limits.Bytes, 1<<30),
 	}
+
 	directory := &meter{r, int64(limits.Files)*bytesPerEntry + 1<<20}
 	z, err := zip.NewReader(directory, size)
 	if directory.left < 0 {
 		return nil, fsm.Errorf(fsm.TooLarge, "the archive's directory is too large; at most %d entries are allowed",
 			limits.Files)
 	}
-	directory.left = unmetered
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+	directory.left = unmetered                              // the contents are read through the same reader
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // paths are checked below
 		return nil, fsm.Errorf(fsm.Invalid, "the file is not a zip archive, or it is incomplete: %v", err)
 	}
 	if len(z.File) > limits.Files {
 		return nil, fsm.Errorf(fsm.TooLarge, "the archive has %d entries; at most %d are allowed",
 			len(z.File), limits.Files)
 	}
+
 	seen := map[string]bool{}
 	var total int64
 	for _, f := range z.File {

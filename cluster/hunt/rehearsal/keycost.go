@@ -41,6 +41,8 @@ func (c *course) reportOutOfKeys(t *team) bool {
 		if t.clues[i].offered == 0 || int64(clue.KeyCost) <= t.keys {
 			continue
 		}
+
+		// If an earlier purchase lost keys, that is the cause to name.
 		f := clue.finding(Stranded, "key_cost", "A team has too few keys for %s, and no way to the end")
 		if n := slices.IndexFunc(t.bought, func(j int) bool { return c.clues[j].KeyLoss() > 0 }); n != none {
 			const text = "A team that spends keys on %s can be left with too few to go on, and no way to the end"
