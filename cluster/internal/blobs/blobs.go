@@ -74,6 +74,7 @@ func New(ctx context.Context, conf Config) (s *Service, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	readMethod.Handle(conf.Router, s.serveRead)
 	storeMethod.Handle(conf.Router, s.serveStore)
 	commitMethod.Handle(conf.Router, s.serveCommit)
@@ -120,13 +121,15 @@ func (s *Service) open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) 
 	if r, err := s.openLocal(b.Hash, b.Size); err == nil {
 		return r, nil
 	}
+
 	sources, err := s.sources(b, s.likelyHolders(s.partitionOf(hunt, b)))
 	if err != nil {
 		return nil, err
 	}
-	if err = s.fetcher.fetch(ctx, s.holder(hunt.ID, b), s.cache, b, sources); err == nil {
+	if err = s.fetcher.fetch(ctx, s.transferHolder(hunt.ID, b), s.cache, b, sources); err == nil {
 		return s.cache.Open(b.Hash, b.Size)
 	}
+
 	if ctx.Err() == nil {
 		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt.ID,
 			"hash", hex.EncodeToString(b.Hash[:]), "err", err)
@@ -169,6 +172,7 @@ func (s *Service) likelyHolders(p fsm.PartitionID) []fsm.NodeID {
 			nodes = append(nodes, id)
 		}
 	}
+
 	row, _ := st.Partition(p)
 	for _, t := range row.Target {
 		add(t.Replica.Node)

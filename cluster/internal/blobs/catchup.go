@@ -34,25 +34,31 @@ func (s *Service) lockConfiguration(ctx context.Context, p fsm.PartitionID) (rel
 //
 // An upload reads the configuration under the same lock after its reference is committed. So either
 // the check here includes that reference, or the upload sees the new voters and copies its file to
-// them. A first check without the lock keeps a long catch-up from delaying uploads.
+// them.
 func (s *Service) Guard(
 	ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID, change func() error,
 ) error {
+	// Uploads wait for the lock, so do most of the catching up without it.
 	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
 		return err
 	}
+
 	release, err := s.lockConfiguration(ctx, r.ID())
 	if err != nil {
 		return err
 	}
 	defer release()
+
+	// The barrier applies what earlier leaders have acknowledged, so that the check includes it.
 	term := r.Raft().Term()
-	if err := barrier(ctx, r); err != nil { // applies what earlier leaders have acknowledged
+	if err := barrier(ctx, r); err != nil {
 		return err
 	}
 	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
 		return err
 	}
+
+	// The lock is local, so another leader may have acknowledged uploads since the barrier.
 	if r.Raft().Term() != term {
 		return errors.New("the leader changed")
 	}
@@ -69,6 +75,7 @@ func barrier(ctx context.Context, r *replica.Replica) error {
 // awaitCatchUp returns nil once each of the holders has the files that the leader r refers to.
 func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID) error {
 	req := catchUpRequest{Index: r.Raft().Applied(), Sources: sources}
+
 	needed := false
 	for range replicated(r) {
 		needed = true
@@ -77,10 +84,12 @@ func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders,
 	if !needed {
 		return nil
 	}
+
 	// Idle followers would learn that the index is committed only after a second or two.
 	if err := barrier(ctx, r); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	for _, node := range holders {
@@ -142,6 +151,7 @@ func (s *Service) fetchMissing(ctx context.Context, r *replica.Replica, sources 
 		if ctx.Err() != nil {
 			return 0, errors.Join(workers.Wait(), ctx.Err())
 		}
+
 		workers.Go(func() error {
 			err := s.fetcher.fetch(ctx, maintenance, s.durable, b, s.fetcher.peers(b, sources))
 			if err != nil {
@@ -153,6 +163,7 @@ func (s *Service) fetchMissing(ctx context.Context, r *replica.Replica, sources 
 			return err
 		})
 	}
+
 	err := workers.Wait()
 	return failed.Load(), err
 }

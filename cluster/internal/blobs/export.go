@@ -12,7 +12,7 @@ import (
 	"cairn/store/blob"
 )
 
-// Export opens a file for a backup. Unlike Open, it tells a file that is gone from one that cannot be
+// Export opens a file for a backup. Unlike Open, it distinguishes a file that is gone from one that cannot be
 // read now. It returns fs.ErrNotExist if every live member, or the object store, denies having an
 // intact copy, or if the file is in an object store that this node is not configured with. Any
 // other error is Unavailable.
@@ -21,16 +21,18 @@ func (s *Service) Export(ctx context.Context, hunt fsm.HuntRef, b partition.Blob
 	if err == nil {
 		return r, nil
 	}
+
 	// Waiting for a member that is down would make one lost file prevent all backups.
-	live := slices.DeleteFunc(s.likelyHolders(s.partitionOf(hunt, b)),
-		func(id fsm.NodeID) bool {
-			m, _ := s.conf.Meta.State().Member(id)
-			return m.State != controller.Alive && id != s.conf.Router.Self()
-		})
+	down := func(id fsm.NodeID) bool {
+		m, _ := s.conf.Meta.State().Member(id)
+		return m.State != controller.Alive && id != s.conf.Router.Self()
+	}
+	live := slices.DeleteFunc(s.likelyHolders(s.partitionOf(hunt, b)), down)
 	sources, err := s.sources(b, live)
 	if err != nil {
 		return nil, fs.ErrNotExist
 	}
+
 	if err = s.fetcher.fetch(ctx, maintenance, s.cache, b, sources); errors.Is(err, errLost) {
 		return nil, fs.ErrNotExist
 	}

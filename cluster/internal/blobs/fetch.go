@@ -33,8 +33,8 @@ const (
 // maintenance is the holder of the transfers for repairs and backups.
 var maintenance = admission.Holder{}
 
-// holder returns the holder of a transfer for an upload or a download.
-func (s *Service) holder(hunt fsm.HuntID, b partition.Blob) admission.Holder {
+// transferHolder returns the holder of a transfer for an upload or a download.
+func (s *Service) transferHolder(hunt fsm.HuntID, b partition.Blob) admission.Holder {
 	return admission.Holder{Tenant: s.conf.Meta.State().Tenant(hunt), Hunt: hunt, Owner: string(b.Owner)}
 }
 
@@ -129,6 +129,8 @@ func (f *fetcher) join(
 	case f.ctx.Err() != nil:
 		return nil, false, f.ctx.Err()
 	}
+
+	// The transfer runs under the fetcher's context, not a caller's; see fetch.
 	ctx, release, err := f.pool.Start(f.ctx, holder)
 	if err != nil {
 		return nil, false, err
@@ -138,6 +140,7 @@ func (f *fetcher) join(
 	f.running.Go(func() {
 		t.err = f.copyAny(ctx, to, b, sources)
 		release()
+
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		delete(f.transfers, key)
@@ -150,6 +153,9 @@ func (f *fetcher) join(
 func (f *fetcher) copyAny(ctx context.Context, to *blob.Store, b partition.Blob, sources []source) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
+
+	// The file counts as lost only if every source has responded, without a copy or with a corrupt one.
+	// After any other error, that source may still have it.
 	failure := errLost
 	for _, from := range sources {
 		w, err := to.Create()
@@ -163,6 +169,7 @@ func (f *fetcher) copyAny(ctx context.Context, to *blob.Store, b partition.Blob,
 		if intact {
 			return errors.Join(w.Commit(), w.Close())
 		}
+
 		w.Close()
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			failure = err
@@ -232,6 +239,7 @@ func (s *Service) serveRead(_ context.Context, _ fsm.NodeID, _ uint32, req readR
 	if req.Offset < 0 || req.Offset >= req.Size {
 		return readResponse{}, fsm.Errorf(fsm.Internal, "offset %d is outside a file of %d bytes", req.Offset, req.Size)
 	}
+
 	for { // a corrupt copy is not opened again
 		r, err := s.openLocal(req.Hash, req.Size)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -239,6 +247,7 @@ func (s *Service) serveRead(_ context.Context, _ fsm.NodeID, _ uint32, req readR
 		} else if err != nil {
 			return readResponse{}, err
 		}
+
 		chunk := make([]byte, min(chunkSize, req.Size-req.Offset))
 		_, err = r.ReadAt(chunk, req.Offset)
 		r.Close()

@@ -46,6 +46,7 @@ func (s *Service) Run(ctx context.Context) {
 			}
 		})
 	}
+
 	every(repairInterval, s.repair)
 	every(collectInterval, s.collect)
 	every(collectInterval, (&scrubber{service: s}).scrub)
@@ -80,18 +81,20 @@ func (s *Service) collect(context.Context) {
 	if files, _ := s.durable.Usage(); files == 0 {
 		return
 	}
+
 	referenced := map[blob.Hash]bool{}
-	if s.visitReferences(func(r *replica.Replica) {
+	complete := s.visitReferences(func(r *replica.Replica) {
 		for b := range replicated(r) {
 			referenced[b.Hash] = true
 		}
-	}) {
+	})
+	if complete {
 		s.durable.Collect(referenced, gracePeriod)
 	}
 }
 
-// visitReferences calls visit for every local replica. It returns false unless the replicas had all
-// of this node's references, in a recent state. All durable files must then be kept.
+// visitReferences calls visit for every local replica, and reports whether those had all of this node's
+// references, in a recent state. If not, all durable files must be kept.
 //
 // References are unknown while a replica is damaged or behind. They are also unknown if the node is
 // missing a replica that the table assigns to it, or if the table lacks a split: the node has the
@@ -102,16 +105,21 @@ func (s *Service) visitReferences(visit func(*replica.Replica)) bool {
 	for _, r := range replicas {
 		visit(r)
 	}
+
 	// Ranges only shrink, so the replicas owned at least these slots during the visits.
 	owned := map[fsm.PartitionID]fsm.Range{}
 	for _, r := range replicas {
 		r.View(func(m *partition.Machine) { owned[r.ID()] = m.Info().Range })
 	}
 	for _, row := range s.conf.Meta.State().Partitions() {
-		if slots, open := owned[row.ID]; open && slots != row.Range || !open && row.HasTarget(s.conf.Router.Self()) {
+		slots, open := owned[row.ID]
+		splitUnderWay := open && slots != row.Range
+		replicaMissing := !open && row.HasTarget(s.conf.Router.Self())
+		if splitUnderWay || replicaMissing {
 			return false
 		}
 	}
+
 	// A replica may have been added or damaged in the meantime.
 	return recent && areRecent(s.conf.Replicas.All()) && s.conf.Meta.Synced() && len(s.conf.Replicas.Damaged()) == 0
 }
@@ -139,6 +147,7 @@ func (c *scrubber) scrub(ctx context.Context) {
 			}
 		}
 	}
+
 	for read := int64(0); read < scrubBytes && len(c.queue) > 0 && ctx.Err() == nil; c.queue = c.queue[1:] {
 		if c.service.durable.Idle(c.queue[0].Hash) { // reading it would delay its deletion
 			continue

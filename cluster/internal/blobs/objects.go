@@ -68,7 +68,9 @@ func (s *Service) putObject(
 			return b.Location, err
 		}
 	}
-	if err := s.fetcher.fetch(ctx, s.holder(hunt, b), s.cache, b, s.fetcher.peers(b, []fsm.NodeID{from})); err != nil {
+
+	sources := s.fetcher.peers(b, []fsm.NodeID{from})
+	if err := s.fetcher.fetch(ctx, s.transferHolder(hunt, b), s.cache, b, sources); err != nil {
 		return "", err
 	}
 	r, err := s.cache.Open(b.Hash, b.Size)
@@ -76,6 +78,7 @@ func (s *Service) putObject(
 		return "", err
 	}
 	defer r.Close()
+
 	// Hiding ReadAt prevents concurrent reads, which r does not support.
 	content := struct{ io.ReadSeeker }{io.NewSectionReader(r, 0, b.Size)}
 	return s.storeName() + "/" + key, s.conf.Objects.Put(ctx, key, content, b.Size)
@@ -119,16 +122,21 @@ func (c *objectCollector) collect(ctx context.Context) {
 	c.idleSince = idleSince
 }
 
+// collectPartition deletes the objects of r's slots that have had no reference for gracePeriod, and adds
+// the other unreferenced ones to idleSince.
 func (c *objectCollector) collectPartition(
 	ctx context.Context, r *replica.Replica, idleSince map[string]time.Time,
 ) error {
 	s := c.service
+
+	// The barrier proves that this replica has every reference that was committed before began.
 	began := time.Now()
 	if err := barrier(ctx, r); err != nil {
 		return err
 	}
 	state := r.Machine().Frozen() // the slots and the references must be from the same side of a split
 	slots := state.Info().Range
+
 	// Locations are compared by their keys, so that an object stays whatever the store was called.
 	referenced := map[string]bool{}
 	for _, b := range state.Blobs() {
@@ -136,11 +144,15 @@ func (c *objectCollector) collectPartition(
 			referenced[b.Location[at+1:]] = true
 		}
 	}
+
 	last := s.slotPrefix(int(slots.Last))
 	for key, err := range s.conf.Objects.List(ctx, s.conf.Cluster+"/", s.slotPrefix(int(slots.First))) {
-		if err != nil || key > last && !strings.HasPrefix(key, last) {
+		beyondSlots := key > last && !strings.HasPrefix(key, last)
+		if err != nil || beyondSlots {
 			return err
 		}
+
+		// An upload stores its object before it commits the reference, so an object without one may be new.
 		switch since, seen := c.idleSince[key]; {
 		case referenced[key] || key < s.slotPrefix(int(slots.First)):
 		case !seen:

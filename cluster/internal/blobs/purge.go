@@ -30,6 +30,7 @@ const (
 func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error {
 	removed = slices.Clone(removed) // references to one file should arrive together; see servePurge
 	slices.SortFunc(removed, func(a, b partition.Blob) int { return bytes.Compare(a.Hash[:], b.Hash[:]) })
+
 	var calls errgroup.Group
 	calls.Go(func() error { return s.deleteObjects(ctx, removed) })
 	for _, m := range s.conf.Meta.State().Members() {
@@ -83,9 +84,9 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 	for _, b := range req.Removed {
 		owners[b.Hash] = append(owners[b.Hash], partition.BlobOwner{Hunt: req.Hunt, Team: b.Owner})
 	}
+
 	for hash, removed := range owners {
-		s.fetcher.await(ctx, s.durable, hash) // the transfer to a slow replica outlasts its upload
-		err = errors.Join(err, s.cache.Remove(hash), s.uploads.release(hash, removed, func() error {
+		removeDurable := func() error {
 			if !s.durable.Contains(hash) {
 				return nil
 			}
@@ -96,8 +97,14 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 				return errors.New("a replica is damaged, behind or being split")
 			}
 			return s.durable.Remove(hash)
-		}))
+		}
+
+		// An upload waits only for a majority, so its transfer to this node may still be running, and
+		// would store the file again.
+		s.fetcher.await(ctx, s.durable, hash)
+		err = errors.Join(err, s.cache.Remove(hash), s.uploads.release(hash, removed, removeDurable))
 	}
+
 	if err != nil {
 		return none, fsm.Errorf(fsm.Conflict, "cannot delete files now: %v", err)
 	}

@@ -33,23 +33,29 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	if store.IsDiskFull(err) {
 		s.conf.Log.Error("cannot accept an upload", "err", err)
 		err = &fsm.Error{
-			Kind: fsm.Unavailable, After: time.Minute,
-			Msg: "the server's disk is too full for uploads; tell the organizers",
+			Kind:  fsm.Unavailable,
+			After: time.Minute,
+			Msg:   "the server's disk is too full for uploads; tell the organizers",
 		}
 	}
 	if err != nil {
 		return b, err
 	}
+
+	// An open file is not evicted from the cache, where the replicas must find it.
 	pinned, err := s.cache.Open(b.Hash, b.Size)
 	if err != nil {
 		return b, err
 	}
 	defer pinned.Close()
-	// A client that could cancel from here on could store copies that count against no quota.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx),
-		min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime))
+
+	// The copies count against a quota only once the reference is committed. A client that could cancel
+	// before that could fill the disks, so only a timeout or a shutdown ends the rest.
+	timeout := min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
+
 	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}
 	if u.Act != nil {
 		req.Act = u.Act(b)
@@ -60,6 +66,7 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	return b, s.checkObject(ctx, b)
 }
 
+// receive writes an upload to the cache, and returns its reference.
 func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
 	w, err := s.cache.CreateWith(s.conf.Dir.CheckUploadSpace)
 	if err != nil {
@@ -69,6 +76,7 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
 	if err := u.Write(w); err != nil {
 		return b, err
 	}
+
 	b = partition.Blob{Owner: u.Owner, Type: u.Type}
 	b.Hash, b.Size = w.Sum()
 	if u.Expires != nil {
@@ -102,9 +110,9 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 	if err != nil {
 		return req.Blob, err
 	}
-	router := s.conf.Router
-	group := rpc.GroupOf(s.partitionOf(req.Hunt, req.Blob))
-	var resp commitResponse
+
+	// The router may make several attempts. If the outcome of one is unknown, the reference may be
+	// committed, even though a later attempt reports a failure.
 	kind := fsm.Unavailable
 	observe := func(err error) error {
 		if fsm.KindOf(err) == fsm.OutcomeUnknown {
@@ -112,6 +120,10 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 		}
 		return err
 	}
+
+	router := s.conf.Router
+	group := rpc.GroupOf(s.partitionOf(req.Hunt, req.Blob))
+	var resp commitResponse
 	err = router.Route(ctx, group, rpc.Call{
 		Local: func(ctx context.Context) (err error) {
 			resp, err = s.serveCommit(ctx, router.Self(), group, req)
@@ -146,6 +158,7 @@ func (s *Service) serveCommit(
 	if !r.Leads() {
 		return resp, fsm.NotLeaderError(r.Raft().Leader().Node)
 	}
+
 	b := req.Blob
 	fail := func(reason string, cause error) (commitResponse, error) {
 		s.conf.Log.Error("cannot store an upload", "partition", r.ID(), "from", from,
@@ -156,6 +169,9 @@ func (s *Service) serveCommit(
 		return fail("the nodes have different --media settings",
 			fmt.Errorf("the receiving node stores files in %s, and this one in %s", req.Store, s.storeName()))
 	}
+
+	// Check the owner and the quota before any content is copied. A file that is uploaded again keeps its
+	// reference, and so its location.
 	exists := false
 	r.View(func(m *partition.Machine) {
 		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
@@ -171,9 +187,12 @@ func (s *Service) serveCommit(
 	if err != nil {
 		return resp, err
 	}
+
+	// Make the content durable, in the object store or on a majority of the voters.
 	copies := &replication{service: s, replica: r, hunt: req.Hunt, origin: from, holders: map[fsm.NodeID]bool{}}
 	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
-	if b.Location != "" || s.conf.Objects != nil && !exists {
+	inObjectStore := b.Location != "" || s.conf.Objects != nil && !exists
+	if inObjectStore {
 		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Owner)
 		if b.Location, err = s.putObject(ctx, req.Hunt.ID, slot, b, from); err != nil {
 			return fail("the object store is not available", err)
@@ -185,10 +204,12 @@ func (s *Service) serveCommit(
 		}
 		return fail("too few nodes are reachable and have disk space", err)
 	}
+
 	cmd.Act = req.Act
 	if resp.Blob, err = addReference(ctx, r, cmd); err != nil || resp.Blob.Location != "" {
 		return resp, err
 	}
+
 	// The voters may have changed before the reference was committed, when Guard could not see it.
 	// After a split, the voters that count are those of another partition.
 	if err = copies.ensure(ctx, b); err == nil {
@@ -262,6 +283,8 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 	defer calls.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
+	// The node that received the upload is the first source, and the members are the others.
 	req := storeRequest{Hunt: c.hunt, Blob: b, Sources: []fsm.NodeID{c.origin}}
 	for _, server := range conf.Servers {
 		req.Sources = append(req.Sources, server.Replica.Node)
@@ -269,11 +292,11 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 	results := make(chan result, len(conf.Servers))
 	for _, node := range req.Sources[1:] {
 		calls.Go(func() {
-			results <- result{
-				node, callAnyNode(ctx, c.service.conf.Router, storeMethod, node, rpc.ControllerGroup, req),
-			}
+			err := callAnyNode(ctx, c.service.conf.Router, storeMethod, node, rpc.ControllerGroup, req)
+			results <- result{node, err}
 		})
 	}
+
 	var failures error
 	for range conf.Servers {
 		res := <-results
@@ -321,7 +344,7 @@ func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req st
 		return none, nil
 	}
 	sources := s.fetcher.peers(req.Blob, req.Sources)
-	if err := s.fetcher.fetch(ctx, s.holder(req.Hunt.ID, req.Blob), s.durable, req.Blob, sources); err != nil {
+	if err := s.fetcher.fetch(ctx, s.transferHolder(req.Hunt.ID, req.Blob), s.durable, req.Blob, sources); err != nil {
 		return none, fsm.Errorf(fsm.Unavailable, "cannot store the file: %v", err)
 	}
 	return none, nil

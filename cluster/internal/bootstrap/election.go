@@ -45,16 +45,16 @@ type Status struct {
 	Vote    Vote       `cbor:"6,keyasint,omitempty" json:"vote,omitzero"`
 }
 
-func (s Status) member() bool    { return s.Cluster != "" }
-func (s Status) candidate() bool { return s.Vote.Node == s.Node }
+func (s Status) isMember() bool    { return s.Cluster != "" }
+func (s Status) isCandidate() bool { return s.Vote.Node == s.Node }
 
 // ends reports whether the status shows that a vote is no longer needed: the candidate has
 // withdrawn, or has lost its disk.
 func (s Status) ends(v Vote) bool {
 	if s.Node == v.Node {
-		return !s.member() && s.Vote != v
+		return !s.isMember() && s.Vote != v
 	}
-	return !s.member() && s.Name == v.Name
+	return !s.isMember() && s.Name == v.Name
 }
 
 // Peer is a response to a poll.
@@ -109,26 +109,36 @@ func (e *Election) Step(v View) Decision {
 	previous := e.supporters
 	e.supporters = nil
 	peers := e.others(v.Peers)
-	if members := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return !p.member() }); len(members) > 0 {
+
+	// If a cluster exists, there is nothing to elect.
+	if members := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return !p.isMember() }); len(members) > 0 {
 		return e.join(members)
 	}
+
+	// Votes refer to nodes by id and by name, so both must be unique.
 	if reason := e.ambiguity(peers); reason != "" {
 		return Decision{Reason: reason}
 	}
+
 	if slices.ContainsFunc(peers, func(p Peer) bool { return p.ends(e.State.Vote) }) {
 		e.State.Vote = Vote{}
 	}
 	if e.Self.Expect == 0 {
 		return Decision{Reason: "waiting for a member of the cluster to respond"}
 	}
-	// With complete views, the majority makes any number of nodes safe.
-	quorum := max(e.Self.Expect, (1+len(peers)+len(v.Silent))/2+1)
+
+	// If more nodes are started than expected, two disjoint sets could each reach Expect. The quorum is
+	// therefore also a majority of all known nodes, which is safe for any number if the views are complete.
+	known := 1 + len(peers) + len(v.Silent)
+	quorum := max(e.Self.Expect, known/2+1)
 	voters := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.Expect != e.Self.Expect })
 	e.vote(voters, quorum)
+
+	// The responses of one poll are not simultaneous, so they do not show that a quorum held votes at one
+	// instant (invariant 3). A vote that is seen in two polls was held between them, and only those count.
 	confirmed := 1
 	for _, p := range voters {
-		if e.Status().candidate() && p.Vote == e.State.Vote {
-			// The responses of one poll are not simultaneous. A vote in two polls was held between them.
+		if e.Status().isCandidate() && p.Vote == e.State.Vote {
 			e.supporters = append(e.supporters, p.Node)
 			if slices.Contains(previous, p.Node) {
 				confirmed++
@@ -154,11 +164,11 @@ func (e *Election) others(all []Peer) []Peer {
 // join votes for a member, so that this node elects no other even if the cluster becomes unreachable.
 func (e *Election) join(members []Peer) Decision {
 	first := members[0]
-	if !slices.ContainsFunc(members, func(m Peer) bool {
-		return m.Node == e.State.Vote.Node && e.State.Vote.Round == 0
-	}) {
+	hasVote := func(m Peer) bool { return m.Node == e.State.Vote.Node && e.State.Vote.Round == 0 }
+	if !slices.ContainsFunc(members, hasVote) {
 		e.State.Vote = Vote{Node: first.Node, Name: first.Name}
 	}
+
 	if i := slices.IndexFunc(members, func(m Peer) bool { return m.Cluster != first.Cluster }); i >= 0 {
 		return Decision{
 			Reason: fmt.Sprintf("%s and %s belong to different clusters: list the nodes of only one in --join",
@@ -190,9 +200,9 @@ func (e *Election) ambiguity(peers []Peer) string {
 // id, so that split votes converge.
 func (e *Election) vote(voters []Peer, quorum int) {
 	free := e.State.Vote == Vote{}
-	i := slices.IndexFunc(voters, Peer.candidate)
+	i := slices.IndexFunc(voters, Peer.isCandidate) // the candidate with the lowest id
 	switch {
-	case i >= 0 && (free || e.Status().candidate() && voters[i].Node < e.Self.Node):
+	case i >= 0 && (free || e.Status().isCandidate() && voters[i].Node < e.Self.Node):
 		e.State.Vote = voters[i].Vote
 	case free && 1+len(voters) >= quorum:
 		e.State.Round++
@@ -200,6 +210,7 @@ func (e *Election) vote(voters []Peer, quorum int) {
 	}
 }
 
+// reason describes what a node that is not elected is waiting for.
 func (e *Election) reason(peers, voters, quorum int) string {
 	vote := e.State.Vote
 	switch {

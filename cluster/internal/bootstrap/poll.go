@@ -103,6 +103,7 @@ func (p *Poller) Remember(addr string) {
 // Poll calls all addresses concurrently.
 func (p *Poller) Poll(ctx context.Context) View {
 	listed, failed := p.Resolve.ResolveAll(ctx, p.Addrs)
+
 	p.mu.Lock()
 	addrs := slices.AppendSeq(slices.Clone(listed), maps.Keys(p.remembered))
 	clear(p.remembered)
@@ -119,6 +120,9 @@ func (p *Poller) Poll(ctx context.Context) View {
 		wg.Go(func() { statuses[i], errs[i] = p.Call(ctx, addr) })
 	}
 	wg.Wait()
+
+	// Only a listed address counts as silent, and so raises the quorum. A remembered one that does not
+	// respond is forgotten.
 	v := View{Silent: failed}
 	for i, addr := range addrs {
 		switch {

@@ -47,14 +47,16 @@ type Clock struct {
 	lastAt   time.Time     // monotonic time of the last accepted reading
 	last     time.Time     // that reading
 	jump     time.Duration // wall clock minus this clock while a jump is ignored, else 0
-	jumpedAt time.Time
+	jumpedAt time.Time     // monotonic time at which that jump was first seen
 	offset   time.Duration // wall clock minus the members' clocks; 0 within MaxSkew
 	drift    time.Duration // wall clock minus monotonic time at the last reading
 	slept    time.Duration // the result of suspended at the last jump
 	alone    bool          // see SetAlone
-	compared bool          // a comparison has completed, or is known to be impossible
-	repeated int           // consecutive comparisons that confirmed offset, until compared is set
-	settling time.Time     // when StartSettling was called
+
+	// Settling; see Settled.
+	compared bool      // a comparison has completed, or is known to be impossible
+	repeated int       // consecutive comparisons that confirmed offset, until compared is set
+	settling time.Time // when StartSettling was called
 }
 
 // New returns a clock that reads wall. The phase shifts Tick; it is zero except in tests that
@@ -63,8 +65,14 @@ func New(wall func() time.Time, phase time.Duration) *Clock {
 	now := time.Now()
 	reading := wall().Round(0)
 	return &Clock{
-		wall: wall, suspended: suspendedTime, phase: phase, created: now,
-		lastAt: now, last: reading, drift: reading.Sub(now.Round(0)), slept: suspendedTime(),
+		wall:      wall,
+		suspended: suspendedTime,
+		phase:     phase,
+		created:   now,
+		lastAt:    now,
+		last:      reading,
+		drift:     reading.Sub(now.Round(0)),
+		slept:     suspendedTime(),
 	}
 }
 
@@ -72,13 +80,18 @@ func New(wall func() time.Time, phase time.Duration) *Clock {
 // heartbeats ensure that.
 func (c *Clock) Now() time.Time {
 	now := time.Now()
-	wall := c.wall().Round(0)
+	wall := c.wall().Round(0) // Round(0) strips the monotonic reading
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
+	// The monotonic clock never jumps, so a jump of the wall clock shows as a change in their difference.
 	drift := wall.Sub(c.created.Round(0)) - now.Sub(c.created)
 	c.trackSuspend(drift)
 	c.trackOffset(drift)
 	wall = wall.Add(-c.offset)
+
+	// While a jump is ignored, the time continues from the last accepted reading. A further jump starts
+	// jumpDelay again.
 	expected := c.last.Add(now.Sub(c.lastAt))
 	ahead := wall.Sub(expected)
 	if ahead.Abs() > MaxSkew && !c.alone {
@@ -90,6 +103,7 @@ func (c *Clock) Now() time.Time {
 			return expected
 		}
 	}
+
 	c.lastAt = now
 	c.last = wall
 	c.jump = 0
@@ -152,10 +166,12 @@ func (c *Clock) Correct(offset time.Duration) {
 	if c.compared {
 		return
 	}
-	// Nothing depends on earlier readings, so step at once.
+
+	// No command has been stamped with an earlier reading, so the clock can step at once.
 	c.lastAt = time.Now()
 	c.last = c.wall().Round(0).Add(-offset)
 	c.jump = 0
+
 	c.repeated++
 	if (offset - previous).Abs() > MaxSkew {
 		c.repeated = 0

@@ -63,6 +63,7 @@ func Load(d *store.Dir) (*Identity, error) {
 	case err != nil:
 		return nil, err
 	}
+
 	var id Identity
 	if err := json.Unmarshal(raw, &id); err != nil {
 		return nil, fmt.Errorf("decode the identity: %w", err)

@@ -45,6 +45,8 @@ func (r *Keyring) Adopt(public controller.Keys) error {
 	if public.Compare(r.Load().Public) <= 0 {
 		return nil
 	}
+
+	// Check again under the lock, because a concurrent call may have adopted the same or later keys.
 	r.writing <- struct{}{}
 	defer func() { <-r.writing }()
 	if public.Compare(r.Load().Public) <= 0 {
@@ -57,7 +59,7 @@ func (r *Keyring) Adopt(public controller.Keys) error {
 	return r.store(next)
 }
 
-// store requires the lock.
+// store makes k durable and then current. The caller holds the writing lock.
 func (r *Keyring) store(k *Keys) error {
 	raw, err := json.Marshal(k.Export())
 	if err != nil {

@@ -106,6 +106,7 @@ func (b *AddressBook) AllowConfigured(nodes []fsm.NodeID) {
 // Learn changes members' addresses until the next list replaces them. It adds no member.
 func (b *AddressBook) Learn(address map[fsm.NodeID]string) error {
 	b.mu.Lock()
+	// List returns the map without copying it, so it is replaced and not modified.
 	next := map[fsm.NodeID]string{}
 	maps.Copy(next, b.list.Address)
 	for n, a := range address {
@@ -119,10 +120,13 @@ func (b *AddressBook) Learn(address map[fsm.NodeID]string) error {
 	return b.save()
 }
 
-// Update replaces the list with a newer one, so replaying the log never reverts it, and
-// returns the nodes that are no longer allowed. An authoritative list replaces any other:
-// after an unsafe recovery, the version held may be that of an abandoned history. After
-// an error the list is in effect, and the next call tries again to persist it.
+// Update adopts a list if it is newer, and returns the nodes that are no longer allowed. Older lists
+// occur while the log is replayed, and are ignored.
+//
+// After an unsafe recovery, the version held may be that of an abandoned history, so an authoritative
+// list replaces any other.
+//
+// After an error the list is in effect, and the next call tries again to persist it.
 func (b *AddressBook) Update(l MemberList, authoritative bool) (gone []fsm.NodeID, err error) {
 	b.mu.Lock()
 	if authoritative || l.Version > b.list.Version {
@@ -142,6 +146,9 @@ func (b *AddressBook) Update(l MemberList, authoritative bool) (gone []fsm.NodeI
 func (b *AddressBook) save() error {
 	b.saving <- struct{}{}
 	defer func() { <-b.saving }()
+
+	// mu is not held during the write, because every dial and handshake reads the list. A change in the
+	// meantime sets dirty again.
 	b.mu.Lock()
 	list := b.list
 	dirty := b.dirty
@@ -150,6 +157,7 @@ func (b *AddressBook) save() error {
 	if !dirty {
 		return nil
 	}
+
 	raw, err := json.Marshal(list)
 	if err == nil {
 		err = b.dir.WriteFile(membersFile, raw)

@@ -36,16 +36,18 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 	return s.admit(ctx, remote, pub, &req, false)
 }
 
-// admit adds a node to the cluster, and returns the join response. proved means that the node has
+// admit adds a node to the cluster, and returns the join response. provedSecret means that the node has
 // proved the shared secret, and needs no token.
 func (s *Service) admit(
-	ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, proved bool,
+	ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, provedSecret bool,
 ) ([]byte, error) {
 	if !s.meta.State().Bootstrapped() {
 		return nil, fsm.Errorf(fsm.Unavailable, "member %s is starting: %s", s.id.Name, s.meta.DescribeOutage())
 	}
+
+	// Authorization comes first, because the other checks dial addresses that the request names.
 	var replaces fsm.NodeID
-	token, err := s.authorizeJoin(ctx, pub, req, proved)
+	token, err := s.authorizeJoin(ctx, pub, req, provedSecret)
 	if err == nil {
 		err = s.CheckJoiner(ctx, remote, req)
 	}
@@ -53,28 +55,39 @@ func (s *Service) admit(
 		replaces, err = s.predecessor(ctx, req.Member)
 	}
 	if err != nil {
+		// In these cases the joining node logs the error itself, and retries several times a second.
 		level := slog.LevelWarn
-		if proved || fsm.KindOf(err) == fsm.Unavailable { // the node logs it, and retries several times a second
+		if provedSecret || fsm.KindOf(err) == fsm.Unavailable {
 			level = slog.LevelDebug
 		}
 		s.conf.Log.Log(ctx, level, "rejected a join", "remote", remote, "err", err)
 		return nil, err
 	}
+
 	res, err := s.meta.Propose(ctx, audited(&controller.AdmitMember{
-		Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces,
+		Now:      s.conf.Clock.Time(),
+		Member:   req.Member,
+		Token:    token.ID,
+		Replaces: replaces,
 	}))
 	if err != nil {
 		return nil, err
 	}
-	// A rotation that began before the admission has no envelope for the new member.
+
+	// A rotation that began before the admission has no envelope for the new member, which can get those
+	// keys only from this response. This node must therefore have adopted them.
 	if err := s.id.Keys.Adopt(s.meta.State().Keys()); err != nil {
 		return nil, err
 	}
 	resp := joinResponse{
-		Cluster: s.id.Cluster, Incarnation: res.Incarnation, Keys: s.id.Keys.Load().Export(),
-		Members: identity.MemberListOf(s.meta.State()),
+		Cluster:     s.id.Cluster,
+		Incarnation: res.Incarnation,
+		Keys:        s.id.Keys.Load().Export(),
+		Members:     identity.MemberListOf(s.meta.State()),
 	}
-	s.UpdateMembers(s.meta.State()) // the new node connects next
+
+	// The new node connects as soon as it has the response, so it must be on the allow-list by then.
+	s.UpdateMembers(s.meta.State())
 	s.conf.Log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
 	if replaces != "" {
 		s.conf.Log.Warn("the new node replaces a member of the same name that is down", "member", req.Member.ID,
@@ -87,19 +100,23 @@ func (s *Service) admit(
 // it now. It must precede every action on the request, including dialing the joiner.
 // AdmitMember checks the token again, because joins may race for its last use.
 func (s *Service) authorizeJoin(
-	ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, proved bool,
+	ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, provedSecret bool,
 ) (controller.Token, error) {
 	if !identity.OwnsID(pub, req.Member.ID) {
 		return controller.Token{}, fsm.Errorf(fsm.Forbidden,
 			"node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
-	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // the joining node would time out without a reason
+
+	// The token's last use may have been spent on another node, so the state must be current. Without a
+	// quorum that would block until the joining node times out, and it would never learn the reason.
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
-	if err := s.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node
+	if err := s.meta.ReadIndex(ctx); err != nil {
 		return controller.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s",
 			s.id.Name, s.meta.DescribeOutage())
 	}
-	if proved {
+
+	if provedSecret {
 		return controller.Token{}, nil
 	}
 	t, err := s.auth.Lookup(ctx, req.Token)
@@ -120,6 +137,7 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 			"the joining node's clock reads %s and this member's %s: synchronize them with NTP; they may differ by %v to join, and by %v in operation",
 			req.Clock, fsm.TimeOf(now), maxJoinSkew, clock.MaxSkew)
 	}
+
 	// A successful dial proves nothing if another member listens there. The address of a member
 	// that no longer responds may be reused.
 	for _, m := range s.meta.State().Members() {
@@ -130,6 +148,7 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 				m.Address, m.Name, m.ID)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
 	defer cancel()
 	conn, err := s.conf.Dial(ctx, req.Member.Address)
@@ -139,6 +158,8 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 				"members can reach", req.Member.Address, err)
 	}
 	defer conn.Close()
+
+	// For a node on another host, a loopback address has reached some process on this one.
 	if isLoopback(conn.RemoteAddr().String()) && isOtherHost(remote) {
 		return fsm.Errorf(fsm.Invalid,
 			"%q is a loopback address: use --advertise to give the joining node an address that all members can reach",
@@ -152,6 +173,7 @@ func isLoopback(addr string) bool {
 	return err == nil && ip.Addr().Unmap().IsLoopback()
 }
 
+// isOtherHost reports whether addr is known not to be an address of this machine.
 func isOtherHost(addr string) bool {
 	ip, err := netip.ParseAddrPort(addr)
 	if err != nil || isLoopback(addr) {

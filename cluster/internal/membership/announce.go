@@ -25,11 +25,16 @@ import (
 func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
 	var rejectedSince time.Time
 	for attempt := 0; ; attempt++ {
-		s.UpdateMembers(s.meta.State()) // replicated entries may have addresses that the book lacks
+		s.UpdateMembers(s.meta.State()) // replicated entries may have addresses that the address book lacks
 		err := s.announceToLeader(ctx)
+
+		// Members that have no record of this node close its connections, so the announcement never reaches
+		// a leader that could reject it. Their reason counts as that rejection.
 		if err != nil && !isRejection(err) && s.RefreshFailedWith(transport.ErrUnlisted) {
 			err = fsm.Errorf(fsm.NotFound, "node %s is not in the cluster's member list", s.id.Node)
 		}
+
+		// Only an uninterrupted series of rejections counts toward RejectionTimeout.
 		switch {
 		case err == nil || isRejection(err) && s.announceToAll(ctx):
 			return true, nil
@@ -40,6 +45,7 @@ func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
 		case time.Since(rejectedSince) >= RejectionTimeout:
 			return false, s.handleRejection(ctx, err)
 		}
+
 		if attempt > 0 { // the first attempt usually precedes the bootstrap or the first election
 			s.conf.Log.Warn("failed to announce this node's addresses; retrying", "err", err)
 		}
@@ -49,6 +55,7 @@ func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
 	}
 }
 
+// isRejection reports whether the controller has rejected an announcement, as opposed to being unavailable.
 func isRejection(err error) bool {
 	switch fsm.KindOf(err) {
 	case fsm.Conflict, fsm.NotFound, fsm.Invalid:
@@ -108,6 +115,7 @@ func (s *Service) rejoin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.conf.Log.Warn("no member has a record of this node; rejoining")
 	addrs := slices.Clone(s.conf.Join)
 	for _, id := range s.peers() {
@@ -115,6 +123,8 @@ func (s *Service) rejoin(ctx context.Context) error {
 			addrs = append(addrs, addr)
 		}
 	}
+
+	// Try each address. If none admits this node, the last error is returned.
 	err = errors.New("no member's address is known")
 	for _, addr := range addrs {
 		var raw []byte
@@ -129,6 +139,7 @@ func (s *Service) rejoin(ctx context.Context) error {
 			err = fmt.Errorf("the member at %s belongs to a superseded history", addr)
 			continue
 		}
+
 		if err := s.id.SetKeys(s.conf.Dir, resp.Keys); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ type Bootstrap struct {
 	Settings   controller.Settings
 	// Start creates the first replica of each of the partitions, and initializes it.
 	Start func(context.Context, []controller.Partition) error
-	// Deliver hands the tokens to the operator. If it fails, or the process ends before it
+	// Deliver outputs the tokens for the operator. If it fails, or the process ends before it
 	// returns, the next start creates new tokens.
 	Deliver func(InitialTokens) error
 }
@@ -54,53 +54,75 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 	if err != nil {
 		return err
 	}
+
 	if err := s.bootstrapController(ctx, b, []controller.Token{admin, join}); err != nil {
 		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
 	if err := s.bootstrapPartitions(ctx, b); err != nil {
 		return fmt.Errorf("bootstrap the partitions: %w", err)
 	}
-	restored := s.meta.State().Backups().Origin != controller.Origin{}
-	if err := b.Deliver(InitialTokens{
-		Cluster: s.id.Cluster, AdminToken: adminText, JoinToken: joinText, Restored: restored,
-	}); err != nil {
+
+	// The cluster stores only the tokens' hashes. Bootstrapping is therefore cleared only after they are
+	// delivered, or a crash could leave a cluster to which the operator has no access.
+	tokens := InitialTokens{
+		Cluster:    s.id.Cluster,
+		AdminToken: adminText,
+		JoinToken:  joinText,
+		Restored:   s.meta.State().Backups().Origin != controller.Origin{},
+	}
+	if err := b.Deliver(tokens); err != nil {
 		return err
 	}
 	s.id.Bootstrapping = false
 	return s.id.Save(s.conf.Dir)
 }
 
+// bootstrapController commits the cluster's first entry with the tokens, or only adds the tokens if that
+// entry exists.
 func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens []controller.Token) error {
-	if err := s.meta.ReadIndex(ctx); err != nil { // an earlier start may have committed the entry
+	// The entry exists if an earlier start failed before it delivered its tokens, or if the cluster was
+	// restored. The state shows that only once the log has been applied.
+	if err := s.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
-	if s.meta.State().Bootstrapped() { // but it did not deliver its tokens, or the cluster was restored
+	if s.meta.State().Bootstrapped() {
 		// A restore does not know this node's address, which the first node to join will need.
 		if _, err := s.meta.Propose(ctx, s.announcement()); err != nil {
 			return err
 		}
-		for _, t := range tokens {
-			if _, ok := s.meta.State().TokenByHash(t.Hash); ok { // a supplied one
-				continue
-			}
-			act := auth.NewAct(s.conf.Clock.Time(), audit.Actor{Role: audit.RoleNode, Node: s.id.Node}).Describe(
-				"token.create", "token/"+t.ID, t.Role,
-			)
-			_, err := s.meta.Propose(ctx, &controller.Audited{
-				Act: act, Command: &controller.CreateToken{Now: act.At, Token: t},
-			})
-			if err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.createTokens(ctx, tokens)
 	}
+
 	keys := s.id.Keys.Load().Public.Latest
 	_, err := s.meta.Propose(ctx, &controller.Bootstrap{
-		Cluster: s.id.Cluster, Now: s.conf.Clock.Time(), Member: s.Self(),
-		Partitions: b.Partitions, Settings: b.Settings, CA: keys.CA, Secrets: keys.Secrets, Tokens: tokens,
+		Cluster:    s.id.Cluster,
+		Now:        s.conf.Clock.Time(),
+		Member:     s.Self(),
+		Partitions: b.Partitions,
+		Settings:   b.Settings,
+		CA:         keys.CA,
+		Secrets:    keys.Secrets,
+		Tokens:     tokens,
 	})
 	return err
+}
+
+// createTokens commits those of the tokens that the controller lacks.
+func (s *Service) createTokens(ctx context.Context, tokens []controller.Token) error {
+	for _, t := range tokens {
+		// A token that the operator supplied is the same at every start.
+		if _, ok := s.meta.State().TokenByHash(t.Hash); ok {
+			continue
+		}
+
+		actor := audit.Actor{Role: audit.RoleNode, Node: s.id.Node}
+		act := auth.NewAct(s.conf.Clock.Time(), actor).Describe("token.create", "token/"+t.ID, t.Role)
+		cmd := &controller.Audited{Act: act, Command: &controller.CreateToken{Now: act.At, Token: t}}
+		if _, err := s.meta.Propose(ctx, cmd); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // bootstrapPartitions starts the partitions and records that, so none is bootstrapped twice.
@@ -116,6 +138,7 @@ func (s *Service) bootstrapPartitions(ctx context.Context, b Bootstrap) error {
 	if len(rows) == 0 {
 		return nil
 	}
+
 	if err := b.Start(ctx, rows); err != nil {
 		return err
 	}

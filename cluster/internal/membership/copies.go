@@ -15,11 +15,13 @@ import (
 
 // Two processes that run on copies of one data directory would vote twice under one name. A node
 // therefore calls every other address at which the cluster has known it. A response there proves a
-// copy, because it needs this node's key. Both processes then apply the same order to each other.
+// copy, because it needs this node's key. Both processes then apply the same rule, process.yieldsTo,
+// so exactly one of them stops.
 
-// maxAsked limits the members that a starting node asks for its address.
-const maxAsked = 8
+// maxAddressQueries limits the members that a starting node asks for its address.
+const maxAddressQueries = 8
 
+// notStarted is the start time of a process that is still starting. It is later than any other.
 const notStarted = math.MaxInt64
 
 var (
@@ -49,8 +51,9 @@ func (p process) yieldsTo(q process) bool {
 // CheckNotRunning fails if another process runs as this node, at its previous address or at one
 // that a member has for it. It must be called before this node accepts connections.
 func (s *Service) CheckNotRunning(ctx context.Context) error {
+	// A copy that is running has announced its address, which only the other members know.
 	peers := s.peers() // in random order
-	peers = peers[:min(len(peers), maxAsked)]
+	peers = peers[:min(len(peers), maxAddressQueries)]
 	addrs := make([]string, len(peers))
 	var wg sync.WaitGroup
 	for i, id := range peers {
@@ -63,6 +66,8 @@ func (s *Service) CheckNotRunning(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
+
+	// This process yields to any running copy, whatever the two clocks read.
 	starting := s.process
 	starting.Started = notStarted
 	s.probeCopies(ctx, starting, addrs...)
@@ -78,8 +83,9 @@ func (s *Service) AwaitCopy(ctx context.Context) error {
 			return nil
 		case <-s.conf.Clock.Tick(refreshInterval):
 		}
+
 		var addrs []string
-		if reported := s.reportedAt.Swap(nil); reported != nil {
+		if reported := s.reportedAddresses.Swap(nil); reported != nil {
 			addrs = *reported
 		}
 		s.probeCopies(ctx, s.process, addrs...)
@@ -111,6 +117,7 @@ func (s *Service) probeCopies(ctx context.Context, own process, addrs ...string)
 		return addr == "" || addr == own.Address
 	})
 	slices.Sort(addrs)
+
 	var wg sync.WaitGroup
 	for _, addr := range slices.Compact(addrs) {
 		wg.Go(func() {
@@ -124,11 +131,12 @@ func (s *Service) probeCopies(ctx context.Context, own process, addrs ...string)
 	wg.Wait()
 }
 
+// compareProcesses decides which of two processes of this node stops; see copyError.
 func (s *Service) compareProcesses(own, other process) {
 	switch {
 	case own.Nonce == other.Nonce: // another address of this process
 	case own.yieldsTo(other):
-		s.outrankedBy.Store(&other)
+		s.earlierCopy.Store(&other)
 	case other.Started == notStarted:
 		s.conf.Log.Error("a copy of this node's data directory was started; that process stops",
 			"address", other.Address)
@@ -138,8 +146,9 @@ func (s *Service) compareProcesses(own, other process) {
 	}
 }
 
+// copyError returns the error with which this process must stop, or nil if it has found no earlier copy.
 func (s *Service) copyError() error {
-	other := s.outrankedBy.Load()
+	other := s.earlierCopy.Load()
 	if other == nil {
 		return nil
 	}

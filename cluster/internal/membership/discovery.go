@@ -37,15 +37,17 @@ func (s *Service) Discover(ctx context.Context) {
 	for {
 		st := s.meta.State()
 		s.UpdateMembers(st) // Announce may be waiting for a leader that is not on the list yet
-		search := time.Since(last) >= searchInterval &&
+
+		searchDue := time.Since(last) >= searchInterval &&
 			slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
-		if s.sawUnlisted.Swap(false) || search || !s.upToDate() {
+		if s.sawUnlisted.Swap(false) || searchDue || !s.upToDate() {
 			err := s.refresh(ctx)
 			s.refreshErr.Store(&err)
 			last = time.Now()
 		} else {
 			s.refreshErr.Store(nil)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -75,6 +77,8 @@ func (s *Service) RejectPeer(id fsm.NodeID) error {
 		return fsm.Errorf(fsm.Forbidden,
 			"node %s has left the cluster or was removed: its data directory cannot be used again", id)
 	}
+
+	// The peer may have just joined, so have Discover refresh the list.
 	s.sawUnlisted.Store(true)
 	if s.upToDate() {
 		return fsm.Errorf(fsm.NotFound, "node %s is not in the member list of %s", id, s.id.Name)
@@ -87,15 +91,16 @@ func (s *Service) RejectPeer(id fsm.NodeID) error {
 // refresh sends this node's address to all known members and to the nodes at the join
 // addresses, and adopts the newest member list. It returns the errors of all calls.
 func (s *Service) refresh(ctx context.Context) error {
-	call, cancel := context.WithTimeout(ctx, identifyTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
+
 	peers := s.peers()
 	lists := make([]identity.MemberList, len(peers))
 	errs := make([]error, len(peers))
 	var wg sync.WaitGroup
 	for i, id := range peers {
 		wg.Go(func() {
-			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup,
+			lists[i], errs[i] = membersMethod.Send(callCtx, s.router, id, rpc.ControllerGroup,
 				nodeAddress{s.conf.Advertise})
 			if errs[i] == nil {
 				s.setMembers(lists[i], false)
@@ -103,17 +108,23 @@ func (s *Service) refresh(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
+
+	// A member that has another address for this node may have heard from a copy of it; see AwaitCopy.
 	own := make([]string, len(lists))
 	for i, l := range lists {
 		own[i] = l.Address[s.id.Node]
 	}
-	s.reportedAt.Store(&own)
+	s.reportedAddresses.Store(&own)
+
 	// Another member may have learned the new address of one that did not respond.
 	var hints []string
 	for i, id := range peers {
+		if errs[i] == nil {
+			continue
+		}
 		known, _ := s.conf.Book.Resolve(id)
 		for _, l := range lists {
-			if addr := l.Address[id]; errs[i] != nil && addr != "" && addr != known && !slices.Contains(hints, addr) {
+			if addr := l.Address[id]; addr != "" && addr != known && !slices.Contains(hints, addr) {
 				hints = append(hints, addr)
 			}
 		}
@@ -130,6 +141,7 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 		id   fsm.NodeID
 		from string
 	}
+
 	book := s.conf.Book
 	listed := s.conf.joinAddresses(ctx)
 	addrs := slices.Concat(listed, hints)
@@ -142,19 +154,25 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 			if id == "" || id == s.id.Node || book.List().Left[id] {
 				return
 			}
-			if i < len(listed) && !book.Allows(id) {
+
+			isJoinAddress := i < len(listed)
+			if isJoinAddress && !book.Allows(id) {
 				errs[i] = s.refreshAt(ctx, id, addr)
 			}
+
+			// A member has moved only if it no longer responds at its known address. Otherwise addr is
+			// an alias, perhaps of several nodes.
 			known, _ := book.Resolve(id)
 			if known == addr || !book.Allows(id) {
 				return
 			}
-			if s.identify(ctx, known) != id { // otherwise addr is an alias, perhaps of several nodes
+			if s.identify(ctx, known) != id {
 				moves[i] = move{id, known}
 			}
 		})
 	}
 	wg.Wait()
+
 	moved := map[fsm.NodeID]string{}
 	for i, m := range moves {
 		// Probing takes seconds, in which the member may have announced a newer address.

@@ -24,29 +24,12 @@ const identifyTimeout = time.Second
 func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 	id, err := identity.Load(c.Dir)
 	if errors.Is(err, identity.ErrNotFound) {
-		c.Name = cmp.Or(c.Name, hostName())
-		switch {
-		case c.ExpectCluster != "":
-			return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", err, c.ExpectCluster)
-		case len(c.Join) > 0 && c.Secret != "" && (c.JoinToken == "" || c.BootstrapExpect > 0):
-			return c.joinOrBootstrap(ctx, id)
-		case len(c.Join) > 0:
-			return c.join(ctx, id)
-		case id != nil:
-			return nil, errors.New(
-				"this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory",
-			)
-		case c.JoinToken != "":
-			return nil, fmt.Errorf(
-				"%w, and a join token is set: name a member with --join, or unset the token to start a new cluster",
-				err,
-			)
-		}
-		return c.newCluster()
+		return c.newIdentity(ctx, id, err)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
 		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected",
 			id.Cluster, c.ExpectCluster))
@@ -57,10 +40,40 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 	return id, c.updateName(id)
 }
 
+// newIdentity joins or creates a cluster for a data directory that belongs to none. pending and notFound
+// are the results of identity.Load.
+func (c *Config) newIdentity(
+	ctx context.Context, pending *identity.Identity, notFound error,
+) (*identity.Identity, error) {
+	c.Name = cmp.Or(c.Name, hostName())
+
+	// A cluster that is created by mistake would silently serve alone, so any sign that this node was meant
+	// for an existing one is an error.
+	useSecret := c.Secret != "" && (c.JoinToken == "" || c.BootstrapExpect > 0)
+	switch {
+	case c.ExpectCluster != "":
+		return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", notFound, c.ExpectCluster)
+	case len(c.Join) > 0 && useSecret:
+		return c.joinOrBootstrap(ctx, pending)
+	case len(c.Join) > 0:
+		return c.join(ctx, pending)
+	case pending != nil:
+		return nil, errors.New(
+			"this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory",
+		)
+	case c.JoinToken != "":
+		return nil, fmt.Errorf(
+			"%w, and a join token is set: name a member with --join, or unset the token to start a new cluster",
+			notFound,
+		)
+	}
+	return c.newCluster()
+}
+
 // updateName persists a changed name or zone.
 func (c *Config) updateName(id *identity.Identity) error {
-	name := cmp.Or(c.Name, id.Name, hostName())
-	zone := cmp.Or(c.Zone, id.Zone) // a restore leaves no name
+	name := cmp.Or(c.Name, id.Name, hostName()) // a restore leaves no name
+	zone := cmp.Or(c.Zone, id.Zone)
 	if id.Name == name && id.Zone == zone {
 		return nil
 	}
@@ -77,20 +90,22 @@ func hostName() string {
 // checkCluster fails if a node that has never had a peer is told to join another cluster, because it
 // would silently serve alone. Any other node relies on its stored members, even if none responds yet,
 // and only warns of another cluster at a join address; see ForeignPeers.
-//
-// A join token that names another CA proves nothing, because it may precede a rotation.
 func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error {
 	members := c.Book.List() // empty if its file is lost
 	alwaysAlone := len(members.Address) == 1 && len(members.Left) == 0
 	if !id.Bootstrapping && !alwaysAlone {
 		return nil
 	}
+
+	// A join token that names this cluster's CA settles the question. One that names another proves
+	// nothing, because it may precede a rotation.
 	if c.JoinToken != "" && len(c.Join) > 0 {
 		_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
 		if err != nil || fingerprint == id.Keys.Load().Active().Authority.Fingerprint() {
 			return err
 		}
 	}
+
 	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
 		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
 			"keep this directory, which is its cluster's only copy. To run that cluster, omit --join, "+
@@ -106,6 +121,7 @@ func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []
 	listed := c.joinAddresses(ctx)
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
+
 	errs := make([]error, len(listed))
 	var wg sync.WaitGroup
 	for i, addr := range listed {
@@ -115,11 +131,12 @@ func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []
 		}
 		wg.Go(func() {
 			if _, errs[i] = transport.Identify(ctx, c.Dial, addr, cluster, identity.OwnsID); errs[i] == nil {
-				cancel()
+				cancel() // one node of this cluster decides the result
 			}
 		})
 	}
 	wg.Wait()
+
 	for i, err := range errs {
 		if err == nil {
 			return nil

@@ -46,9 +46,12 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	if err != nil {
 		return nil, err
 	}
-	defer c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
+
+	stop := c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
 		return nil, errStarting
-	})()
+	})
+	defer stop()
+
 	foreign := map[string]error{} // addresses of other clusters
 	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {
@@ -56,14 +59,18 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 		if foreign[addr] != nil {
 			continue
 		}
+
 		hosts, _ := c.resolve(ctx, addr)
 		raw, err := c.requestJoin(ctx, id, hosts[rand.N(len(hosts))], fingerprint)
 		if err == nil {
 			return id, c.completeJoin(id, raw)
 		}
+
 		err = fmt.Errorf("join at %s: %w", addr, err)
 		switch fsm.KindOf(err) {
 		case fsm.Forbidden:
+			// If the request was sent, a member has rejected it. Otherwise this node rejected the server as
+			// one of another cluster, and the remaining addresses may still be right.
 			if !errors.Is(err, transport.ErrUnsent) {
 				return nil, err
 			}
@@ -72,13 +79,16 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 				return nil, errors.Join(slices.Collect(maps.Values(foreign))...)
 			}
 		case fsm.Conflict:
-			if pending != nil { // it was admitted and then removed without ever running
+			// The pending id may have been admitted and then removed without ever running. It cannot
+			// be used again, so start over with a new one.
+			if pending != nil {
 				return c.join(ctx, nil)
 			}
 			return nil, err
 		case fsm.Unauthenticated, fsm.Invalid: // every member would return the same
 			return nil, err
 		}
+
 		progress.report("waiting to " + err.Error())
 		if !delay.Backoff(ctx, 4+attempt) {
 			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
@@ -117,11 +127,14 @@ func decodeJoinResponse(raw []byte) (resp joinResponse, err error) {
 	return resp, err
 }
 
+// completeJoin persists a join response. The identity is written last, because it marks the join as
+// complete: after a crash before that, the node joins again.
 func (c *Config) completeJoin(id *identity.Identity, raw []byte) error {
 	resp, err := decodeJoinResponse(raw)
 	if err != nil {
 		return err
 	}
+
 	id.Cluster = resp.Cluster
 	id.Incarnation = resp.Incarnation
 	if err := id.SetKeys(c.Dir, resp.Keys); err != nil {

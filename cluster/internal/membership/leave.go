@@ -32,16 +32,20 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 			return false
 		case <-s.conf.Clock.Tick(interval):
 		}
+
 		m, known := s.meta.State().Member(s.id.Node) // unknown until the log is replayed
 		if known && m.State == controller.Left {
 			return true
 		}
+
 		leaving := known && m.AdminState == controller.Leaving && empty()
 		isolated := !s.inContact()
 		interval = removalInterval
 		if leaving {
 			interval = leavingInterval
 		}
+
+		// A node that is in contact with the leader and is not leaving will find its removal in the log.
 		var byAny, byAll bool
 		if leaving || isolated {
 			byAny, byAll = s.rejected(ctx)
@@ -61,7 +65,7 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 	}
 }
 
-// rejected reports whether any member rejects this node as removed, and whether no member accepts it as well.
+// rejected reports whether any member rejects this node as removed. byAll also requires that none accepts it.
 func (s *Service) rejected(ctx context.Context) (byAny, byAll bool) {
 	accepted := false
 	byAny = s.RefreshFailedWith(transport.ErrNotMember) // also covers the join addresses

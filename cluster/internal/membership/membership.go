@@ -71,7 +71,12 @@ type Config struct {
 // member returns the controller's record of this node.
 func (c *Config) member(id *identity.Identity) controller.Member {
 	return controller.Member{
-		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version,
+		ID:        id.Node,
+		Name:      id.Name,
+		Zone:      id.Zone,
+		Address:   c.Advertise,
+		HTTP:      c.HTTP,
+		Version:   c.Version,
 		Level:     feature.Latest,
 		PublicKey: id.PublicKey(),
 	}
@@ -127,19 +132,26 @@ type Service struct {
 	sawUnlisted atomic.Bool           // a node outside the member list was rejected since the last refresh
 	refreshErr  atomic.Pointer[error] // the errors of the last refresh; nil if none was needed
 
-	process     process
-	reportedAt  atomic.Pointer[[]string] // this node's addresses in the members' lists, at the last refresh
-	outrankedBy atomic.Pointer[process]  // a copy of this node that started earlier
+	process           process
+	reportedAddresses atomic.Pointer[[]string] // this node's addresses in the members' lists, at the last refresh
+	earlierCopy       atomic.Pointer[process]  // a copy of this node that started earlier
 }
 
 // New returns a Service and registers its RPC handlers.
 func New(conf Config, c Components) *Service {
 	s := &Service{
-		conf: conf, id: c.Identity, link: c.Link, router: c.Router, meta: c.Meta, auth: c.Auth,
-		foreign: c.Foreign, checkRemovable: c.CheckRemovable,
+		conf:           conf,
+		id:             c.Identity,
+		link:           c.Link,
+		router:         c.Router,
+		meta:           c.Meta,
+		auth:           c.Auth,
+		foreign:        c.Foreign,
+		checkRemovable: c.CheckRemovable,
+		process:        process{Nonce: rand.Text(), Started: conf.Clock.Wall().UnixNano(), Address: conf.Advertise},
 	}
+
 	membersMethod.Handle(c.Router, s.serveMembers)
-	s.process = process{Nonce: rand.Text(), Started: conf.Clock.Wall().UnixNano(), Address: conf.Advertise}
 	addressMethod.Handle(c.Router, s.serveAddress)
 	processMethod.Handle(c.Router, s.serveProcess)
 	renewMethod.Handle(c.Router, s.serveRenew)

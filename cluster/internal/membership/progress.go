@@ -30,12 +30,16 @@ func (p *progress) report(reason string, failures ...error) {
 		p.reason = reason
 		p.conf.Waiting(reason)
 	}
-	if age := time.Since(p.loggedAt); age < p.delay || reason == p.logged && age < progressInterval {
+
+	age := time.Since(p.loggedAt)
+	repeated := reason == p.logged && age < progressInterval
+	if age < p.delay || repeated {
 		return
 	}
 	p.logged = reason
 	p.loggedAt = time.Now()
 	p.delay = min(2*p.delay+time.Second, progressInterval)
+
 	attrs := []any{"reason", reason}
 	if len(failures) > 0 {
 		attrs = append(attrs, "err", errors.Join(failures...))

@@ -37,15 +37,17 @@ func (s *Service) Renew(ctx context.Context, cause error) (incarnation uint64, e
 	return incarnation, nil
 }
 
+// requestRenewal asks the members in turn, until one assigns an incarnation or rejects this node.
 func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 	for attempt := 0; ; attempt++ {
 		peers := s.peers()
 		if len(peers) == 0 {
 			return 0, errors.New("no other member is left")
 		}
+
 		// A member without a leader would block until ctx ends.
-		call, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
-		resp, err := renewMethod.Send(call, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
+		callCtx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+		resp, err := renewMethod.Send(callCtx, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
 		cancel()
 		if err == nil {
 			if resp.Incarnation > s.id.Renew {
@@ -56,6 +58,7 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 		if k := fsm.KindOf(err); k == fsm.NotFound || k == fsm.Conflict {
 			return 0, err
 		}
+
 		s.conf.Log.Warn("failed to obtain a new controller replica; retrying", "err", err)
 		if !delay.Backoff(ctx, 6+attempt) {
 			return 0, errors.Join(ctx.Err(), err)

@@ -19,6 +19,9 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 	if i < 0 {
 		return "", nil
 	}
+
+	// The joining node is either that member with an empty disk, or a different node that was given the
+	// same name by mistake. Replacing removes the member, so it must be down and dispensable.
 	m := members[i]
 	if m.ID == s.id.Node || s.router.Ping(ctx, m.ID) == nil {
 		return "", fsm.Errorf(fsm.Conflict,
@@ -46,6 +49,7 @@ func (s *Service) Incomplete() error {
 	if st.Bootstrapped() && !restored && len(members) < s.conf.BootstrapExpect {
 		return fmt.Errorf("%d of %d expected nodes have joined", len(members), s.conf.BootstrapExpect)
 	}
+
 	for _, m := range members {
 		if m.State != controller.Left && m.AdminState == controller.Leaving &&
 			m.Name == controller.ReplacedName(s.id.Name, m.ID) {

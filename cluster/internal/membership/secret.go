@@ -50,7 +50,10 @@ func (s *Service) HandleSecret(ctx context.Context, remote string, pub *ecdsa.Pu
 		return nil, err
 	case req.Join == nil:
 		return wire.Marshal(bootstrap.Status{
-			Node: s.id.Node, Name: s.id.Name, Address: s.conf.Advertise, Cluster: s.id.Cluster,
+			Node:    s.id.Node,
+			Name:    s.id.Name,
+			Address: s.conf.Advertise,
+			Cluster: s.id.Cluster,
 		}), nil
 	}
 	return s.admit(ctx, remote, pub, req.Join, true)
@@ -64,6 +67,8 @@ func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (st
 	if c.Listener == nil {
 		return func() {}
 	}
+
+	// A misconfigured peer retries several times a second, so log one rejection per progressInterval.
 	var loggedAt atomic.Int64 // in Unix nanoseconds
 	rejected := func(remote string, err error) {
 		last := loggedAt.Load()
@@ -72,6 +77,7 @@ func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (st
 			c.Log.Warn("connection rejected", "remote", remote, "err", err)
 		}
 	}
+
 	var serving sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.Background())
 	server := transport.SecretServer{Secret: c.Secret, Handle: handle}
@@ -81,11 +87,14 @@ func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (st
 			c.Log.Error("the node port failed", "err", err)
 		}
 	})
-	return func() { cancel(); serving.Wait() }
+	return func() {
+		cancel()
+		serving.Wait()
+	}
 }
 
-// newcomer is a node with the shared secret and no cluster.
-type newcomer struct {
+// pendingNode is a node with the shared secret and no cluster.
+type pendingNode struct {
 	conf     *Config
 	id       *identity.Identity // only Node, Key and the name
 	election bootstrap.Election
@@ -102,9 +111,12 @@ func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity
 	if err != nil {
 		return nil, err
 	}
-	n := &newcomer{conf: c, id: id, progress: progress{conf: c}}
+
+	n := &pendingNode{conf: c, id: id, progress: progress{conf: c}}
 	n.poller = bootstrap.Poller{Addrs: c.Join, Resolve: c.Resolve, Call: n.requestStatus}
 	n.election.Self = bootstrap.Status{Node: id.Node, Name: id.Name, Address: c.Advertise, Expect: c.BootstrapExpect}
+
+	// A node that forgot its vote in a restart could support two candidates, and so two clusters.
 	raw, err := c.Dir.ReadFile(electionFile)
 	if err == nil {
 		err = json.Unmarshal(raw, &n.election.State)
@@ -113,6 +125,7 @@ func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity
 		return nil, fmt.Errorf("read this node's vote: %w; it has no data yet, so it can start on a new directory", err)
 	}
 	n.status.Store(new(n.election.Status()))
+
 	c.Waiting("looking for peers")
 	if id, err = n.run(ctx, pending != nil); errors.Is(err, errStaleID) {
 		return c.joinOrBootstrap(ctx, nil)
@@ -123,8 +136,11 @@ func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity
 // errStaleID means that an earlier start may have been admitted, and then removed without ever running.
 var errStaleID = errors.New("the node needs a new id")
 
-func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, error) {
-	defer n.conf.listen(n.id, n.serve)()
+// run polls until this node has an identity. resumed means that its id is from an earlier start.
+func (n *pendingNode) run(ctx context.Context, resumed bool) (*identity.Identity, error) {
+	stop := n.conf.listen(n.id, n.serve)
+	defer stop()
+
 	for {
 		view := n.poller.Poll(ctx)
 		d, err := n.step(view)
@@ -145,6 +161,7 @@ func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, e
 			}
 			d.Reason = fmt.Sprintf("waiting to join cluster %s: %v", member.Cluster, err)
 		}
+
 		if ctx.Err() == nil {
 			n.progress.report(d.Reason, view.Silent...)
 		}
@@ -155,7 +172,7 @@ func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, e
 }
 
 // step advances the election, and publishes this node's vote once it is durable.
-func (n *newcomer) step(view bootstrap.View) (bootstrap.Decision, error) {
+func (n *pendingNode) step(view bootstrap.View) (bootstrap.Decision, error) {
 	before := n.election.State
 	d := n.election.Step(view)
 	if n.election.State != before {
@@ -167,6 +184,7 @@ func (n *newcomer) step(view bootstrap.View) (bootstrap.Decision, error) {
 			return d, fmt.Errorf("persist this node's vote: %w", err)
 		}
 	}
+
 	if d.Bootstrap {
 		n.status.Store(nil)
 	} else {
@@ -177,7 +195,7 @@ func (n *newcomer) step(view bootstrap.View) (bootstrap.Decision, error) {
 
 // serve returns this node's status. The caller is polled in turn, since this node's own addresses
 // may lack it.
-func (n *newcomer) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []byte) ([]byte, error) {
+func (n *pendingNode) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []byte) ([]byte, error) {
 	req, err := decodeSecretRequest(raw)
 	if err != nil {
 		return nil, err
@@ -190,12 +208,12 @@ func (n *newcomer) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []
 	return wire.Marshal(status), nil
 }
 
-func (n *newcomer) call(ctx context.Context, addr string, join *JoinRequest) ([]byte, error) {
+func (n *pendingNode) call(ctx context.Context, addr string, join *JoinRequest) ([]byte, error) {
 	req := wire.Marshal(secretRequest{Address: n.conf.Advertise, Join: join})
 	return transport.CallWithSecret(ctx, n.conf.Dial, addr, n.conf.Secret, n.id.Key, req)
 }
 
-func (n *newcomer) requestStatus(ctx context.Context, addr string) (status bootstrap.Status, err error) {
+func (n *pendingNode) requestStatus(ctx context.Context, addr string) (status bootstrap.Status, err error) {
 	raw, err := n.call(ctx, addr, nil)
 	if err == nil {
 		err = wire.Unmarshal(raw, &status)

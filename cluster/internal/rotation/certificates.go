@@ -53,6 +53,7 @@ func (c *Certificates) NewLink(conf transport.Config) (_ *transport.Link, err er
 	if conf.Credentials, err = c.id.Credentials(c.expires); err != nil {
 		return nil, err
 	}
+
 	conf.OwnsID = identity.OwnsID
 	conf.Exchanger = c
 	conf.Now = c.clock.Now
@@ -61,6 +62,7 @@ func (c *Certificates) NewLink(conf transport.Config) (_ *transport.Link, err er
 		c.log.Info("the cluster's keys changed", "generation", public.Latest.Number, "phase", public.Phase.String())
 		c.issue(c.clock.Now())
 	})
+
 	c.link, err = transport.New(conf)
 	return c.link, err
 }
@@ -124,6 +126,8 @@ func (c *Certificates) Accept(from fsm.NodeID, raw []byte) {
 		return // the next handshake fails, and reports that
 	}
 	c.adopt(o.Keys, from)
+
+	// Any host can take part in an exchange, so only a member's clock counts.
 	now := c.clock.Now()
 	if c.isMember(from) && o.Now.Std().After(now) {
 		now = o.Now.Std()
@@ -137,12 +141,14 @@ func (c *Certificates) adopt(public controller.Keys, from fsm.NodeID) bool {
 	if err == nil {
 		return true
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.logged) < logInterval {
 		return false
 	}
 	c.logged = time.Now()
+
 	if errors.Is(err, identity.ErrUnrelated) {
 		c.log.Error(
 			"another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with a new data directory; keep the old one",

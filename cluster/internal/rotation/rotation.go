@@ -56,10 +56,13 @@ func (s *Service) Begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 	return b, fsm.Errorf(fsm.Conflict, "%v", err)
 }
 
+// begin makes one attempt. It returns PreconditionFailed if the members change meanwhile, because the new
+// generation needs an envelope for exactly the current ones.
 func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return b, err
 	}
+
 	st := s.meta.State()
 	keyring := s.certs.id.Keys
 	if err := keyring.Adopt(st.Keys()); err != nil {
@@ -69,6 +72,7 @@ func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 	if keys.Public.Compare(st.Keys()) != 0 {
 		return b, fsm.Errorf(fsm.Conflict, "another rotation is in progress: wait until it is complete")
 	}
+
 	next, err := keys.Next(s.certs.clock.Time(), st.Members(), teamTokens)
 	if err != nil {
 		return b, err
@@ -83,6 +87,7 @@ func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		return b, err
 	}
+
 	b.Generation = next.Number
 	for _, t := range st.Tokens() {
 		if t.Role == "join" {
@@ -103,10 +108,12 @@ func (s *Service) Run(ctx context.Context) {
 		if !s.step(ctx, st) {
 			interval = busyInterval
 		}
+
 		if held := s.certs.id.Keys.Load().Public; !held.Rotating() && held.Compare(completed) != 0 {
 			completed = held
 			s.dropSkipped()
 		}
+
 		wait, cancel := context.WithTimeout(ctx, interval)
 		s.meta.AwaitChange(wait, st)
 		cancel()
@@ -118,14 +125,18 @@ func (s *Service) step(ctx context.Context, st *controller.State) (idle bool) {
 	if !s.certs.adopt(st.Keys(), s.router.Self()) {
 		return false
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
+
 	// A proposal that fails is repeated by the next step.
 	switch held := s.certs.id.Keys.Load().Public; {
 	case !s.meta.Synced():
-		// the state may be arbitrarily old
+	// The state may be arbitrarily old, so nothing can be concluded from it.
 	case held.Compare(st.Keys()) > 0:
-		// This node lags, or an unsafe recovery lost entries. Reverting would readmit removed nodes.
+		// This node holds later keys than its state has. Either the state lags, or an unsafe recovery lost
+		// entries; a linearizable read shows which. Reverting would readmit removed nodes, so lost keys are
+		// committed again.
 		if s.meta.ReadIndex(ctx) == nil && held.Compare(s.meta.State().Keys()) > 0 {
 			_, _ = s.meta.Propose(ctx, &controller.SetKeys{Keys: held})
 		}

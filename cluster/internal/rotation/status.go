@@ -31,7 +31,10 @@ func (s *Service) serveReport(context.Context, fsm.NodeID, uint32, struct{}) (Re
 	s.certs.adopt(s.meta.State().Keys(), s.router.Self())
 	k := s.certs.id.Keys.Load()
 	return Report{
-		k.Public.Latest.Number, k.Public.Phase, k.Latest.Authority.Fingerprint(), fsm.TimeOf(s.certs.Expires()),
+		Generation:  k.Public.Latest.Number,
+		Phase:       k.Public.Phase,
+		Fingerprint: k.Latest.Authority.Fingerprint(),
+		Expires:     fsm.TimeOf(s.certs.Expires()),
 	}, nil
 }
 
@@ -57,26 +60,29 @@ func (s *Service) Status(ctx context.Context) (Status, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return Status{}, err
 	}
+
 	st := s.meta.State()
 	status := Status{Keys: st.Keys()}
 	var members []controller.Member
 	for _, m := range st.Members() {
 		if m.State != controller.Left {
 			members = append(members, m)
-		} else if wasGiven(&status.Keys.Latest, &m) {
+		} else if receivedGeneration(&status.Keys.Latest, &m) {
 			status.Exposed = append(status.Exposed, m)
 		}
 	}
+
 	status.Nodes = s.poll(ctx, status.Keys, members)
 	var err error
 	status.Fingerprint, err = transport.Fingerprint(status.Keys.Latest.CA)
 	return status, err
 }
 
-// wasGiven reports whether a node received a generation, in an envelope or when it joined.
-func wasGiven(g *controller.Generation, m *controller.Member) bool {
-	return g.Number == 1 || g.Created.Std().Sub(m.Joined.Std()) <= clock.MaxSkew ||
-		slices.ContainsFunc(g.Envelopes, func(e controller.Envelope) bool { return e.Node == m.ID })
+// receivedGeneration reports whether a node received a generation, in an envelope or when it joined.
+func receivedGeneration(g *controller.Generation, m *controller.Member) bool {
+	joinedLater := g.Created.Std().Sub(m.Joined.Std()) <= clock.MaxSkew // the two times are from different clocks
+	hasEnvelope := slices.ContainsFunc(g.Envelopes, func(e controller.Envelope) bool { return e.Node == m.ID })
+	return g.Number == 1 || joinedLater || hasEnvelope
 }
 
 // poll asks the members for their reports concurrently, and compares them with keys.
@@ -84,6 +90,7 @@ func (s *Service) poll(ctx context.Context, keys controller.Keys, members []cont
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	fingerprint, _ := transport.Fingerprint(keys.Latest.CA) // empty on error, which matches no report
+
 	nodes := make([]Node, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {

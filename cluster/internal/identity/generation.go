@@ -88,8 +88,12 @@ func (k *Keys) Accepted() []*Generation {
 func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) (controller.Generation, error) {
 	public := controller.Generation{Number: k.Public.Latest.Number + 1, Created: now, TeamTokens: teamTokens}
 	cluster := k.Latest.Authority.Cluster()
+
+	// The secrets carry over. Their proofs of ancestry let a member that missed this rotation recognize
+	// the new generation as genuine; only the last MaxMissed are kept.
 	s := *k.Latest.Secrets
-	s.Ancestors = slices.Concat(s.Ancestors[max(0, len(s.Ancestors)+1-MaxMissed):], [][]byte{k.Latest.ancestorProof()})
+	kept := s.Ancestors[max(0, len(s.Ancestors)+1-MaxMissed):]
+	s.Ancestors = slices.Concat(kept, [][]byte{k.Latest.ancestorProof()})
 	if teamTokens {
 		s.TeamKey = randomKey()
 	}
@@ -97,6 +101,7 @@ func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) 
 	if err != nil {
 		return public, err
 	}
+
 	for _, m := range members {
 		if m.State == controller.Left {
 			continue
@@ -135,6 +140,9 @@ func (k *Keys) open(id *Identity, public *controller.Generation) (*Generation, e
 			return openGeneration(id.Cluster, public, g.ClusterKey)
 		}
 	}
+
+	// Any host can encrypt an envelope to this node's public key. Only the proof of ancestry shows that the
+	// generation was created with the cluster's keys.
 	key, err := id.openEnvelope(public)
 	if err != nil {
 		return nil, err
