@@ -60,7 +60,7 @@ func (m *monitor) reset() {
 // check runs the failure detector. depose lists the nodes that have just become suspect, or
 // have stayed silent for another deposeInterval. If this node is the unreachable one, there is
 // no verdict on the others.
-func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, depose []fsm.NodeID, unreachable bool) {
+func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, depose []fsm.NodeID, unreachable bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.detector == nil {
@@ -82,7 +82,7 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 	if m.selfUnreachable(st, v, now) {
 		m.pending = nil
 		m.suspects = map[fsm.NodeID]bool{m.self: true} // suspends placement, see undecided
-		return health.Verdict{}, nil, true
+		return health.Result{}, nil, true
 	}
 	suspects := map[fsm.NodeID]bool{}
 	for _, id := range v.Suspects {
@@ -147,7 +147,7 @@ func (m *monitor) updateResponses(st *controller.State, now time.Time) {
 // selfUnreachable reports whether most peers stopped sending heartbeats but still respond to
 // appends, and one of them can take over. The fault is then in this node's inbound connections.
 // (A dead node's last response is as old as its last heartbeat.) The caller holds mu.
-func (m *monitor) selfUnreachable(st *controller.State, v health.Verdict, now time.Time) bool {
+func (m *monitor) selfUnreachable(st *controller.State, v health.Result, now time.Time) bool {
 	g := m.meta.Raft()
 	conf, err := g.Configuration()
 	if err != nil || len(v.Suspects) == 0 {

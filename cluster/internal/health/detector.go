@@ -124,8 +124,8 @@ type Member struct {
 	Down bool
 }
 
-// Verdict is the result of Check. Each list is sorted by id.
-type Verdict struct {
+// Result is the result of Check. Each list is sorted by id.
+type Result struct {
 	// Down and Up are the nodes whose recorded status should change.
 	Down, Up []fsm.NodeID
 	// Suspects are the silent nodes that are recorded as up.
@@ -134,11 +134,11 @@ type Verdict struct {
 
 // Check evaluates the members and discards the state of all other nodes. Call it several times per
 // heartbeat interval.
-func (d *Detector) Check(members []Member, now time.Time) Verdict {
+func (d *Detector) Check(members []Member, now time.Time) Result {
 	d.discountPause(now)
 
 	isMember := map[fsm.NodeID]bool{}
-	var v Verdict
+	var v Result
 	for _, m := range members {
 		isMember[m.ID] = true
 		n := d.node(m.ID, now)

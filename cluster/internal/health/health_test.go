@@ -20,7 +20,7 @@ type scenario struct {
 	now   time.Time
 	down  map[fsm.NodeID]bool
 	nodes []fsm.NodeID
-	last  Verdict
+	last  Result
 	notes []string
 }
 

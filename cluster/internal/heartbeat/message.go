@@ -124,7 +124,7 @@ type Replica struct {
 	Snapshot  *controller.Snapshot `cbor:"16,keyasint,omitempty"`
 	Covered   uint64               `cbor:"17,keyasint,omitempty"` // see Message.Salvageable
 
-	// The rest is set only by the leader; see placement.Shape.
+	// The rest is set only by the leader; see placement.PartitionStats.
 	Range  fsm.Range `cbor:"18,keyasint,omitempty"`
 	Bytes  int64     `cbor:"19,keyasint,omitempty"`
 	Teams  int       `cbor:"20,keyasint,omitempty"`

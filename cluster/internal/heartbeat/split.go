@@ -45,7 +45,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		fullyReplicated := len(row.Target) == placement.RowSize(st.Replicas(), staying) &&
 			leader.Converged(row.Target) && !slices.ContainsFunc(leader.Members, impaired)
 
-		v.Partitions = append(v.Partitions, placement.Shape{
+		v.Partitions = append(v.Partitions, placement.PartitionStats{
 			ID:           row.ID,
 			Range:        row.Range,
 			Ready:        confirmed && row.Bootstrapped && !splitting[row.ID] && fullyReplicated,

@@ -13,11 +13,11 @@ type SplitView struct {
 	// Min and Max are the operator's bounds on the number of partitions, or 0. Max takes precedence.
 	Min, Max int
 	// Partitions describes all partitions, in any order.
-	Partitions []Shape
+	Partitions []PartitionStats
 }
 
-// Shape is the size and load of one partition.
-type Shape struct {
+// PartitionStats is the size and load of one partition.
+type PartitionStats struct {
 	ID    fsm.PartitionID
 	Range fsm.Range
 	// Ready means that the partition is fully replicated on healthy nodes, and is neither moving
@@ -186,7 +186,7 @@ func (v SplitView) hottest() []Split {
 		totalLongTerm += p.LongTermRate
 	}
 
-	var best Shape
+	var best PartitionStats
 	for _, p := range v.Partitions {
 		// Teams are hashed to slots, so a busy hunt loads all slots evenly, and more partitions would not
 		// help. A hot partition has more than hotShare times a node's share of the load, and also
@@ -210,7 +210,7 @@ func (v SplitView) hottest() []Split {
 
 // divisible reports whether a cut at the Median would divide the partition's state or load. There is no
 // Median if most of it is in one slot, typically that of one team.
-func (p Shape) divisible() bool {
+func (p PartitionStats) divisible() bool {
 	medianInside := p.Median > p.Range.First && p.Median <= p.Range.Last
 	return p.Teams >= minTeams && p.Range.Width() > minSlots && medianInside
 }

@@ -28,7 +28,7 @@ func newKeyspace(partitions, nodes int) *keyspace {
 func (k *keyspace) view() SplitView {
 	v := SplitView{Nodes: k.nodes, Min: k.min, Max: k.max}
 	for i, r := range k.ranges {
-		p := Shape{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * r.Width() / fsm.Slots}
+		p := PartitionStats{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * r.Width() / fsm.Slots}
 		even := k.rate * float64(r.Width()) / fsm.Slots
 		p.Rate = even
 		for slot, rate := range k.hot {
@@ -146,20 +146,21 @@ func TestSplitsBySize(t *testing.T) {
 	}
 	all := fsm.Range{Last: fsm.Slots - 1}
 	for name, tt := range map[string]struct {
-		p    Shape
+		p    PartitionStats
 		want []Split
 	}{
-		"at the bounds": {Shape{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes, Median: 9}, nil},
+		"at the bounds": {PartitionStats{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes, Median: 9}, nil},
 		"bytes": {
-			Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, []Split{{0, 9, SplitSize}},
+			PartitionStats{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1, Median: 9},
+			[]Split{{0, 9, SplitSize}},
 		},
-		"not ready": {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, nil},
-		"one slot":  {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, nil},
+		"not ready": {PartitionStats{Range: all, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, nil},
+		"one slot":  {PartitionStats{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, nil},
 		"few slots": {
-			Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1, Median: 9}, nil,
+			PartitionStats{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1, Median: 9}, nil,
 		},
 	} {
-		if got := Splits(SplitView{Nodes: 1, Partitions: []Shape{tt.p}}); !slices.Equal(got, tt.want) {
+		if got := Splits(SplitView{Nodes: 1, Partitions: []PartitionStats{tt.p}}); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
 		}
 	}

@@ -29,9 +29,9 @@ type Config struct {
 	// Link carries messages. Its errors wrap Unsent when nothing was sent.
 	Link   Link
 	Unsent error
-	// SnapshotSlots is a semaphore, shared by the node's groups, that limits concurrent outgoing
+	// SnapshotPermits is a semaphore, shared by the node's groups, that limits concurrent outgoing
 	// snapshots. Nil means no limit.
-	SnapshotSlots chan struct{}
+	SnapshotPermits chan struct{}
 
 	// Timing holds the election timeouts. The zero value means DefaultTiming.
 	Timing Timing

@@ -128,7 +128,7 @@ func newGroup(c Config) *Group {
 	}
 
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
-	g.trans.snapshotSlots = c.SnapshotSlots
+	g.trans.snapshotPermits = c.SnapshotPermits
 	g.trans.onSuperseded = c.OnSuperseded
 	g.trans.wall = c.Now
 	g.trans.phase = c.Phase

@@ -146,7 +146,7 @@ func (g *Group) TransferTo(r fsm.Replica) error {
 	term := g.Term()
 	name := r.String()
 
-	// The library signals the peer's replication goroutine through a one-slot channel, which
+	// The library signals the peer's replication goroutine through a channel of capacity 1, which
 	// competes with the next append in a select. While the signal of a failed transfer is still
 	// there, a second transfer cannot send its own, and blocks forever if leadership is lost.
 	peer := g.trans.progress.Peer(term, name)

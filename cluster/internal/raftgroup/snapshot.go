@@ -36,10 +36,10 @@ func (t *Transport) InstallSnapshot(
 		return err
 	}
 
-	if t.snapshotSlots != nil {
+	if t.snapshotPermits != nil {
 		select {
-		case t.snapshotSlots <- struct{}{}:
-			defer func() { <-t.snapshotSlots }()
+		case t.snapshotPermits <- struct{}{}:
+			defer func() { <-t.snapshotPermits }()
 		case <-t.ctx.Done():
 			return t.ctx.Err()
 		}

@@ -35,7 +35,7 @@ const (
 	voteTimeout     = 4 * time.Second  // the longest election; persisting a vote can take seconds on a slow disk
 	transferTimeout = 2 * time.Second  // for TimeoutNow; the leader accepts no entries meanwhile
 	snapshotIdle    = 30 * time.Second // without progress on a snapshot stream
-	restoreTimeout  = 2 * time.Minute  // for a follower to restore a snapshot; occupies a snapshot slot
+	restoreTimeout  = 2 * time.Minute  // for a follower to restore a snapshot; holds a snapshot permit
 	unreachableWait = 30 * time.Second // how long an append is retried while its peer is unreachable
 	voteRetryMin    = 2 * time.Millisecond
 	voteRetryFor    = time.Second
@@ -66,7 +66,7 @@ type Transport struct {
 
 	// The Group sets these.
 	onSuperseded    func(as fsm.Replica, by fsm.NodeID) // see Config.OnSuperseded; may be nil
-	snapshotSlots   chan struct{}                       // see Config.SnapshotSlots; may be nil
+	snapshotPermits chan struct{}                       // see Config.SnapshotPermits; may be nil
 	waitDurable     func(index uint64) error            // see asyncLog
 	committedPrefix func() (index, term uint64)         // see Group.committedPrefix
 	applied         func() uint64                       // see Group.Applied

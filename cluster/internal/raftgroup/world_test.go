@@ -38,7 +38,7 @@ type world struct {
 
 	appends, largest int // number of appends with entries, and the size of the largest
 
-	sends         chan struct{} // Config.SnapshotSlots
+	sends         chan struct{} // Config.SnapshotPermits
 	streams, most int           // snapshots in flight, now and at most
 	linger        time.Duration // duration of each snapshot transfer
 }
@@ -259,7 +259,7 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 	m.group, err = Open(Config{
 		ID: 1, Name: "g", Replica: name, Machine: m.sums,
 		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent,
-		SnapshotSlots: w.sends, DeferAppends: w.deferred,
+		SnapshotPermits: w.sends, DeferAppends: w.deferred,
 		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
 		OnElected: func() { m.elections.Add(1) },
 	})

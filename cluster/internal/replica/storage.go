@@ -217,7 +217,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	conf.Logs = log
 	conf.Stable = log
 	conf.Snapshots = snaps
-	conf.SnapshotSlots = s.Limits.SnapshotSends
+	conf.SnapshotPermits = s.Limits.SnapshotSends
 	conf.ClockValid = s.conf.Clock.Settled
 	conf.DeferAppends = true
 	conf.Discarded = m.discarded

@@ -13,7 +13,7 @@ const (
 	// maxCalls limits the calls in flight on one connection. Both sides use the same limit, so the
 	// caller rejects excess calls before the server has to.
 	maxCalls = 4096
-	// spareCalls is the number of additional slots for calls of Config.ProbeKinds.
+	// spareCalls is the number of calls of Config.ProbeKinds that may exceed maxCalls.
 	spareCalls = 16
 	// readBuffer is the size of a connection's read buffer: two TLS records.
 	readBuffer = 32 << 10
