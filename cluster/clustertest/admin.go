@@ -64,6 +64,7 @@ type task struct {
 	repeatable bool
 }
 
+// gone lists the valid responses to the token of a deleted hunt.
 const gone = "unauthenticated|not_found"
 
 // tasks is the lifecycle of a hunt. Each task starts after the previous one returned, on any node.
@@ -103,9 +104,11 @@ var tasks = []task{
 	}, "unauthenticated", true},
 	submitTask("the new token", right, "2", "#2 correct replayed"),
 	listTask("the organizer's token", done),
+	// A retry that gets not_found does not prove that the revocation is complete. Until the first attempt
+	// returns, a partitioned node may still accept the token. The task is therefore not repeatable.
 	{"revoke the token", func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
 		return done, o.RevokeToken(ctx, node, c.tokenID)
-	}, done + "|not_found", false}, // until the first attempt returns, a partitioned node may still accept the token
+	}, done + "|not_found", false},
 	listTask("a revoked token", "unauthenticated"),
 	end,
 	submitTask("an answer to a deleted hunt", "no", "1", gone),
@@ -183,9 +186,11 @@ func listTask(what, want string) task {
 
 func smallHunt(id fsm.HuntID) []byte {
 	doc, err := json.Marshal(map[string]any{
-		"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"},
-		"clock": map[string]any{"start": "team"},
-		"clues": []any{map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}}},
+		"id":       id,
+		"title":    "Small",
+		"attempts": map[string]any{"cooldown": "none"},
+		"clock":    map[string]any{"start": "team"},
+		"clues":    []any{map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}}},
 	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings
@@ -208,7 +213,7 @@ func (w Workload) RunAdmin(ctx context.Context, o Admin, log *Log) {
 // earlier attempt with an unknown outcome could explain it.
 func (c *client) runLifecycle(ctx context.Context, o Admin, hunt fsm.HuntID) {
 	state := &lifecycle{hunt: hunt}
-	uncertain := false
+	uncertain := false // an earlier attempt may still take effect
 	for i := range tasks {
 		t := &tasks[i]
 		op := Op{Kind: AdminTask, Text: string(hunt) + ": " + t.what, Call: c.log.Now(), Client: c.id}
@@ -216,6 +221,7 @@ func (c *client) runLifecycle(ctx context.Context, o Admin, hunt fsm.HuntID) {
 		if got == "" {
 			return
 		}
+
 		uncertain = uncertain || unknown && !t.repeatable
 		wanted := slices.Contains(strings.Split(t.want, "|"), got) ||
 			got == t.want+replayed // an earlier attempt was applied, possibly a node's internal retry
@@ -227,9 +233,12 @@ func (c *client) runLifecycle(ctx context.Context, o Admin, hunt fsm.HuntID) {
 		default:
 			op.Outcome = Unexpected
 		}
+
 		op.Return = c.log.Now()
 		op.Code = got
 		c.log.Add(op)
+
+		// The remaining tasks assume this one's effect, so the hunt is abandoned.
 		if !wanted {
 			return
 		}
@@ -244,6 +253,7 @@ func (c *client) retry(ctx context.Context, o Admin, t *task, state *lifecycle, 
 		call, cancel := context.WithTimeout(context.Background(), c.Timeout)
 		got, err := t.do(call, o, op.Node, state)
 		cancel()
+
 		switch outcome, code := OutcomeOf(err); outcome {
 		case OK:
 			return got, unknown

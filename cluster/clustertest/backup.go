@@ -25,6 +25,7 @@ func ReadArchive(archive []byte, identities ...backup.Identity) (*Archive, error
 	if err != nil {
 		return nil, err
 	}
+
 	for a := new(Archive); ; {
 		section, err := r.Next()
 		if err == io.EOF {
@@ -32,6 +33,7 @@ func ReadArchive(archive []byte, identities ...backup.Identity) (*Archive, error
 		} else if err != nil {
 			return nil, err
 		}
+
 		switch content, err := io.ReadAll(r); {
 		case errors.Is(err, backup.ErrAbandoned):
 			a.Abandoned++
@@ -47,8 +49,8 @@ func ReadArchive(archive []byte, identities ...backup.Identity) (*Archive, error
 	}
 }
 
-// storedKey matches a key of the workload in a journal, with the length that precedes it. It may
-// also match digits that follow the key.
+// storedKey matches an idempotency key of the workload in a journal, after the byte that gives its length.
+// The match may include digits that only happen to follow, so Keys cuts it to that length.
 var storedKey = regexp.MustCompile(`[\x04-\x20]c\d+-\d+`)
 
 // Keys returns the idempotency keys of the workload's submissions. It searches the bytes, so that
@@ -71,6 +73,7 @@ func RecordBackup(log *Log, node int, create func(io.Writer) error) error {
 	var archive bytes.Buffer
 	err := create(&archive)
 	op.Return = log.Now()
+
 	if err != nil {
 		op.Outcome = NotApplied
 		op.Text = err.Error()
@@ -80,6 +83,7 @@ func RecordBackup(log *Log, node int, create func(io.Writer) error) error {
 	} else {
 		op.Holds = append(a.Keys(), a.Files...)
 	}
+
 	log.Add(op)
 	return err
 }
@@ -91,9 +95,11 @@ func checkBackups(h *history) (findings []string) {
 		if b.Kind != Backup || b.Outcome != OK {
 			continue
 		}
+
 		holds := slices.Sorted(slices.Values(b.Holds))
 		for _, op := range h.ops {
-			if op.Kind != Submit && op.Kind != Upload || op.Outcome != OK || op.Return >= b.Call {
+			isWrite := op.Kind == Submit || op.Kind == Upload
+			if !isWrite || !acknowledgedBefore(&op, &b) {
 				continue
 			}
 			if _, found := slices.BinarySearch(holds, op.Key); !found {

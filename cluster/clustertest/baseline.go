@@ -23,6 +23,7 @@ func BuildBaseline(root, dir string) (string, error) {
 	if commit == "" {
 		return "", errors.New("building the baseline needs a clone with the full history")
 	}
+
 	archive := filepath.Join(dir, "source.tar")
 	for _, args := range [][]string{
 		{"mkdir", "-p", dir},

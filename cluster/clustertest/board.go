@@ -12,29 +12,32 @@ import (
 
 // checkPoints verifies that a board includes all points acknowledged before the read
 // started, and none submitted after it returned. A default read starts earlier by its age.
-func checkPoints(e *history) (findings []string) {
-	awards := e.awards()
-	for i := range e.ops {
-		op := &e.ops[i]
+func checkPoints(h *history) (findings []string) {
+	awards := h.awards()
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.Outcome != OK || !slices.Contains([]Kind{ReadBoard, DefaultBoard, FinalBoard}, op.Kind) {
 			continue
 		}
+
 		var total int64
 		for _, row := range op.Board {
 			total += row.Score
 		}
-		var least int64
-		var most int64
+
+		// A write that overlaps the read may or may not be included, and its points may be negative.
+		var least, most int64
 		for _, a := range awards {
 			switch {
 			case a.acked < op.Call-op.Age:
-				least = least + a.points
-				most = most + a.points
+				least += a.points
+				most += a.points
 			case a.called <= op.Return:
-				least = least + min(a.points, 0)
-				most = most + max(a.points, 0)
+				least += min(a.points, 0)
+				most += max(a.points, 0)
 			}
 		}
+
 		if total < least || total > most {
 			findings = append(findings, fmt.Sprintf(
 				"the board from node %d at %v totals %d points, but the writes before and during the read allow only %d to %d",
@@ -48,20 +51,24 @@ func checkPoints(e *history) (findings []string) {
 // checkListed verifies that no board lists a team twice, and that each lists every team with a solve
 // that was acknowledged before the read started and not revoked before it returned. A stale or default
 // read starts earlier by its age.
-func checkListed(e *history) (findings []string) {
-	solves := e.solves()
-	for i := range e.ops {
-		op := &e.ops[i]
+func checkListed(h *history) (findings []string) {
+	solves := h.solves()
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.Outcome != OK || !slices.Contains([]Kind{ReadBoard, DefaultBoard, StaleBoard, FinalBoard}, op.Kind) {
 			continue
 		}
+
 		rows := map[fsm.TeamID]int{}
 		for _, row := range op.Board {
 			rows[row.Team]++
 		}
-		counts := func(s span) bool { return s.from < op.Call-op.Age && op.Return < s.to }
-		for _, team := range e.teams {
-			if n := rows[team]; n > 1 || n == 0 && slices.ContainsFunc(solves[team], counts) {
+
+		coversRead := func(s span) bool { return s.from < op.Call-op.Age && op.Return < s.to }
+		for _, team := range h.teams {
+			n := rows[team]
+			missing := n == 0 && slices.ContainsFunc(solves[team], coversRead)
+			if n > 1 || missing {
 				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times",
 					op.Kind, op.Node, op.Return, team, n))
 			}
@@ -72,15 +79,16 @@ func checkListed(e *history) (findings []string) {
 
 // solves returns for each acknowledged solve the time from then until the first request to revoke
 // a solve of that clue.
-func (e *history) solves() map[fsm.TeamID][]span {
+func (h *history) solves() map[fsm.TeamID][]span {
 	out := map[fsm.TeamID][]span{}
-	for i := range e.ops {
-		op := &e.ops[i]
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.Kind != Submit || op.Outcome != OK || op.Result.Verdict != "correct" {
 			continue
 		}
-		s := span{op.Return, e.end}
-		for _, attempts := range e.changes[op.Team] {
+
+		s := span{op.Return, h.end}
+		for _, attempts := range h.changes[op.Team] {
 			if first := attempts[0]; first.Request.Detail == "unsolve" && first.Request.Clue == op.Clue {
 				s.to = min(s.to, first.Call)
 			}
@@ -98,13 +106,15 @@ type award struct {
 }
 
 // awards returns the awards that were acknowledged or appear in the audit.
-func (e *history) awards() (out []award) {
-	for _, team := range e.teams {
-		final, _ := e.recorded(team)
+func (h *history) awards() (out []award) {
+	for _, team := range h.teams {
+		out = append(out, h.changeAwards(team)...)
+
+		// The points of a submission without an acknowledgement are known only from the audit.
+		final, _ := h.recorded(team)
 		kept := byKey(final)
-		out = append(out, e.changeAwards(team)...)
-		for key, attempts := range e.attempts[team] {
-			a := award{called: attempts[0].Call, acked: e.end, points: kept[key].Points}
+		for key, attempts := range h.attempts[team] {
+			a := award{called: attempts[0].Call, acked: h.end, points: kept[key].Points}
 			for _, op := range attempts {
 				if op.Outcome == OK {
 					a.acked = min(a.acked, op.Return)
@@ -120,14 +130,15 @@ func (e *history) awards() (out []award) {
 }
 
 // checkBoard verifies that every node's final board matches the teams' histories.
-func checkBoard(e *history) (findings []string) {
-	want := e.board()
+func checkBoard(h *history) (findings []string) {
+	want := h.board()
 	boards := 0
-	for i := range e.ops {
-		op := &e.ops[i]
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.Kind != FinalBoard {
 			continue
 		}
+
 		boards++
 		switch {
 		case op.Outcome != OK:
@@ -137,6 +148,7 @@ func checkBoard(e *history) (findings []string) {
 				op.Node, difference(op.Board, want)))
 		}
 	}
+
 	if boards == 0 {
 		findings = append(findings, "the final board was not read")
 	}
@@ -145,18 +157,20 @@ func checkBoard(e *history) (findings []string) {
 
 // board computes the leaderboard from the timelines: by score, then by the time of the last own
 // solve, since every clue has points. Tied teams share a rank and are ordered by id.
-func (e *history) board() (rows []Row) {
+func (h *history) board() (rows []Row) {
 	lastScore := map[fsm.TeamID]fsm.Time{}
-	for _, team := range e.teams {
-		if row, at := standing(team, e.timeline(team)); row.Solves > 0 || row.Score != 0 {
+	for _, team := range h.teams {
+		if row, at := standing(team, h.timeline(team)); row.Solves > 0 || row.Score != 0 {
 			rows = append(rows, row)
 			lastScore[team] = cmp.Or(at, math.MaxInt64)
 		}
 	}
+
 	before := func(a, b Row) int {
 		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(lastScore[a.Team], lastScore[b.Team]))
 	}
 	slices.SortFunc(rows, func(a, b Row) int { return cmp.Or(before(a, b), cmp.Compare(a.Team, b.Team)) })
+
 	for i := range rows {
 		rows[i].Rank = i + 1
 		if i > 0 && before(rows[i-1], rows[i]) == 0 {

@@ -76,7 +76,8 @@ func (r *Request) identity() string {
 // changeInterval is the mean delay between one client's changes, in units of Workload.Pause.
 const changeInterval = 10
 
-// change takes hints and skips clues for, and adjusts, the same teams that player plays for.
+// change sends random requests until ctx ends. They are for the same teams that player plays for, so they
+// race with its submissions.
 func (c *client) change(ctx context.Context, player int) {
 	newest := map[fsm.TeamID]int{} // the highest adjustment id that was acknowledged
 	for n := 0; c.wait(ctx, changeInterval*c.Pause); n++ {
@@ -84,11 +85,15 @@ func (c *client) change(ctx context.Context, player int) {
 		if !exists {
 			continue
 		}
+
 		op := Op{Kind: ChangeTeam, Team: team, Request: c.request(newest[team])}
 		op.Request.Key = fmt.Sprintf("c%d-%d", c.id, n)
+		// Sometimes an earlier request is sent again instead, possibly long after its acknowledgement.
 		if len(c.sent) > 0 && c.rng.IntN(8) == 0 {
 			op = c.sent[c.rng.IntN(len(c.sent))]
 		}
+
+		// An unknown outcome is usually retried, but sometimes left for the audit to resolve.
 		for range 3 {
 			op.Node = c.node()
 			outcome := c.call(op, func(ctx context.Context, op *Op) error {
@@ -123,6 +128,7 @@ func (c *client) request(adjustments int) *Request {
 	if !c.Baseline && c.rng.IntN(5) == 0 {
 		return &Request{Type: Buy, Clue: vaults[c.rng.IntN(len(vaults))]}
 	}
+
 	solvable := clueIDs[c.rng.IntN(paired)]
 	choices := []Request{
 		{Detail: "points", Value: int64(1 + c.rng.IntN(9))},
@@ -136,6 +142,7 @@ func (c *client) request(adjustments int) *Request {
 	if !c.Baseline {
 		choices = append(choices, Request{Detail: "arrive", Clue: clueIDs[distant]}, Request{Detail: "keys", Value: 1})
 	}
+
 	r := choices[c.rng.IntN(len(choices))]
 	r.Type = Adjust
 	return &r
@@ -166,9 +173,12 @@ func (s teamState) change(r *Request, at fsm.Time) (teamState, Effect, string) {
 	case Undo:
 		return s.undo(r.ID)
 	}
+
+	// A retry gets the first response.
 	if i := slices.IndexFunc(s.adjustments, func(a adjustment) bool { return a.Key == r.Key }); i >= 0 {
 		return s, Effect{ID: i + 1, Score: s.adjustments[i].score}, ""
 	}
+
 	a := adjustment{Request: *r}
 	id := len(s.adjustments) + 1
 	if !s.adjust(&a, id, at) {
@@ -183,17 +193,18 @@ func (s teamState) takeHint(r *Request, at fsm.Time) (teamState, Effect, string)
 	i := clueIndex(r.Clue)
 	c := &s.clues[i] // s is a copy
 	switch {
-	case c.hintKey == r.Key:
+	case c.hintKey == r.Key: // a retry
 		return s, c.hint, ""
 	case !s.unlocked(i):
 		return s, Effect{}, fsm.ClueLocked.String()
 	case s.away(i):
 		return s, Effect{}, fsm.NotArrived.String()
-	case c.hintKey != "":
+	case c.hintKey != "": // taken under another idempotency key, so it is not charged again
 		return s, Effect{Score: s.score}, ""
 	case !c.solved && c.skipKey == "":
 		c.hint.Cost = hintCost
 	}
+
 	s.score -= c.hint.Cost
 	c.hintKey = r.Key
 	c.hintAt = at
@@ -209,6 +220,7 @@ func (s teamState) skip(r *Request, at fsm.Time) (teamState, Effect, string) {
 	case c.skipKey != "" || c.solved:
 		return s, Effect{Score: s.score}, ""
 	}
+
 	s.score -= skipCost
 	c.skipKey = r.Key
 	c.skipAt = at
@@ -227,6 +239,7 @@ func (s teamState) undo(id int) (teamState, Effect, string) {
 	if !s.reverse(&a, id) {
 		return s, Effect{}, fsm.Conflict.String()
 	}
+
 	a.undone = true
 	s.adjustments = slices.Clone(s.adjustments)
 	s.adjustments[id-1] = a
@@ -238,6 +251,8 @@ func (s *teamState) adjust(a *adjustment, id int, at fsm.Time) bool {
 	if s.add(a, 1) {
 		return true
 	}
+
+	// What remains is solve and unsolve. A solve may replace another only if it has an earlier time.
 	i := clueIndex(a.Clue)
 	a.replaced = s.clues[i].solve
 	earlier := a.At != 0 && a.At < a.replaced.solvedAt
@@ -257,8 +272,12 @@ func (s *teamState) reverse(a *adjustment, id int) bool {
 	if s.add(a, -1) {
 		return true
 	}
+
+	// A solve or an unsolve cannot be undone once something else has changed the clue's solve.
 	i := clueIndex(a.Clue)
-	if c := s.clues[i]; a.Detail == "solve" && c.solvedBy != id || a.Detail == "unsolve" && c.solved {
+	c := s.clues[i]
+	superseded := a.Detail == "solve" && c.solvedBy != id || a.Detail == "unsolve" && c.solved
+	if superseded {
 		return false
 	}
 	s.setSolve(i, a.replaced)

@@ -12,8 +12,8 @@ import (
 )
 
 // timeline returns a team's entries from the first successful audit read.
-func (e *history) timeline(team fsm.TeamID) []Entry {
-	for _, op := range e.histories[team] {
+func (h *history) timeline(team fsm.TeamID) []Entry {
+	for _, op := range h.histories[team] {
 		if op.Outcome == OK {
 			return op.Timeline
 		}
@@ -31,37 +31,48 @@ func confirmed(op *Op) bool {
 // itself. An acknowledged attempt may take effect as early as an earlier attempt of its key whose
 // outcome is unknown. An unacknowledged key counts, at any time after its call, only if the audit
 // contains its effect.
-func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) {
+func (h *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) {
 	recorded := map[string]fsm.Time{}
-	for _, entry := range e.timeline(team) {
+	for _, entry := range h.timeline(team) {
 		recorded[entry.identity()] = entry.At
 	}
-	for identity, ops := range e.changes[team] {
-		at := recorded[identity]
-		unknown := map[string]*Op{}
-		acknowledged := map[string]bool{} // by key
+
+	for identity, ops := range h.changes[team] {
+		at := recorded[identity]          // zero if the change is not in the audit
+		unknown := map[string]*Op{}       // the first attempt with an unknown outcome, by idempotency key
+		acknowledged := map[string]bool{} // by idempotency key
 		for _, op := range ops {
 			key := op.Request.Key
 			call := op.Call
 			if op.Outcome == Unknown && unknown[key] == nil {
 				unknown[key] = op
 			}
+
+			// The first acknowledgement may replay an earlier attempt, so the operation begins with that one.
 			if confirmed(op) && !acknowledged[key] {
 				acknowledged[key] = true
 				if unknown[key] != nil {
 					call = unknown[key].Call
 				}
 			}
+
 			if op.Outcome == OK || op.Outcome == Rejected {
 				out = append(out, porcupine.Operation{
-					ClientId: op.Client, Input: modelOp{op: op, at: at}, Call: int64(call), Return: int64(op.Return),
+					ClientId: op.Client,
+					Input:    modelOp{op: op, at: at},
+					Call:     int64(call),
+					Return:   int64(op.Return),
 				})
 			}
 		}
+
 		for key, op := range unknown {
 			if at != 0 && !acknowledged[key] {
 				out = append(out, porcupine.Operation{
-					ClientId: op.Client, Input: modelOp{op: op, at: at}, Call: int64(op.Call), Return: int64(e.end),
+					ClientId: op.Client,
+					Input:    modelOp{op: op, at: at},
+					Call:     int64(op.Call),
+					Return:   int64(h.end),
 				})
 			}
 		}
@@ -71,43 +82,46 @@ func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) 
 
 // checkTimeline verifies that a team's timeline adds up, agrees with its submissions, and has
 // each acknowledged change exactly once and no change that was reported as not applied.
-func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []string) {
+func (h *history) checkTimeline(team fsm.TeamID, results []Result) (findings []string) {
 	report := func(format string, args ...any) {
 		findings = append(findings, fmt.Sprintf("%s: ", team)+fmt.Sprintf(format, args...))
 	}
-	counts := map[string]int{}
+
+	counts := map[string]int{} // of the changes, by identity
 	var score int64
 	var submissions []Entry
-	for i, entry := range e.timeline(team) {
+	for i, entry := range h.timeline(team) {
 		score += entry.Points
 		if score != entry.Score {
 			report("entry %d of the timeline has the score %d, but the points add up to %d", i+1, entry.Score, score)
-			score = entry.Score
+			score = entry.Score // so that one error is reported once
 		}
 		if identity := entry.identity(); identity != "" {
 			counts[identity]++
-			if ops := e.changes[team][identity]; len(ops) > 0 && ops[0].Request.At != entry.PlayedAt {
+			if ops := h.changes[team][identity]; len(ops) > 0 && ops[0].Request.At != entry.PlayedAt {
 				report("%s has the time %v, but was sent with %v", identity, entry.PlayedAt, ops[0].Request.At)
 			}
 		} else {
 			submissions = append(submissions, entry)
 		}
 	}
-	if !slices.EqualFunc(submissions, results, func(e Entry, r Result) bool { return e == r.entry() }) {
+
+	if !slices.EqualFunc(submissions, results, func(entry Entry, r Result) bool { return entry == r.entry() }) {
 		report("the timeline does not match the submissions")
 	}
+
+	mayBeApplied := func(op *Op) bool { return confirmed(op) || op.Outcome == Unknown }
 	for _, identity := range slices.Sorted(maps.Keys(counts)) {
 		if counts[identity] > 1 {
 			report("%s was counted %d times", identity, counts[identity])
 		}
-		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool {
-			return confirmed(op) || op.Outcome == Unknown
-		}) {
+		if !slices.ContainsFunc(h.changes[team][identity], mayBeApplied) {
 			report("%s is recorded, but no request for it can have been applied", identity)
 		}
 	}
-	for _, identity := range slices.Sorted(maps.Keys(e.changes[team])) {
-		if counts[identity] == 0 && slices.ContainsFunc(e.changes[team][identity], confirmed) {
+
+	for _, identity := range slices.Sorted(maps.Keys(h.changes[team])) {
+		if counts[identity] == 0 && slices.ContainsFunc(h.changes[team][identity], confirmed) {
 			report("%s was acknowledged and is lost", identity)
 		}
 	}
@@ -120,13 +134,14 @@ func (r Result) entry() Entry {
 }
 
 // changeAwards returns the changes in a team's timeline that affected its score.
-func (e *history) changeAwards(team fsm.TeamID) (out []award) {
-	for _, entry := range e.timeline(team) {
-		ops := e.changes[team][entry.identity()]
+func (h *history) changeAwards(team fsm.TeamID) (out []award) {
+	for _, entry := range h.timeline(team) {
+		ops := h.changes[team][entry.identity()]
 		if entry.Points == 0 || len(ops) == 0 {
 			continue
 		}
-		a := award{points: entry.Points, called: ops[0].Call, acked: e.end}
+
+		a := award{points: entry.Points, called: ops[0].Call, acked: h.end}
 		for _, op := range ops {
 			if confirmed(op) {
 				a.acked = min(a.acked, op.Return)
@@ -140,15 +155,15 @@ func (e *history) changeAwards(team fsm.TeamID) (out []award) {
 // standing computes a team's row from its timeline, and the time of its last play that still stands, which
 // breaks ties. That is its own solve, or one that was granted with a time. The time is zero if there is none.
 func standing(team fsm.TeamID, timeline []Entry) (row Row, lastScore fsm.Time) {
-	solves := map[fsm.ClueID]*Entry{}
-	replaced := map[int]*Entry{} // by adjustment
+	solves := map[fsm.ClueID]*Entry{} // the entry that solved each clue; nil after an unsolve
+	replaced := map[int]*Entry{}      // the solve that an undo restores, by adjustment
 	row.Team = team
 	for _, e := range timeline {
 		row.Score += e.Points
 		switch {
 		case e.Detail == "correct":
 			solves[e.Clue] = &e
-		case e.Detail != "solve" && e.Detail != "unsolve":
+		case e.Detail != "solve" && e.Detail != "unsolve": // changes no solve
 		case e.Type == Undo:
 			solves[e.Clue] = replaced[e.ID]
 		case e.Detail == "solve":
@@ -159,6 +174,7 @@ func standing(team fsm.TeamID, timeline []Entry) (row Row, lastScore fsm.Time) {
 			solves[e.Clue] = nil
 		}
 	}
+
 	for _, e := range solves {
 		if e == nil {
 			continue

@@ -13,14 +13,14 @@ type CheckResult struct {
 }
 
 // Unverified is the Checker of the last result of Check. Its only finding is no violation. It says that the
-// audit got no answer, and which checkers could therefore not run.
+// audit got no response, and which checkers could therefore not run.
 const Unverified = "unverified"
 
 // checkers lists the checkers by name. DESIGN.md describes their properties.
 var checkers = []struct {
 	name  string
 	check func(*history, string) []string
-	needs []Kind // of the audit; without their results, the checker would report a correct cluster
+	needs []Kind // calls of the audit; without their results, the checker would find faults in a correct cluster
 }{
 	{"linear", checkLinear, []Kind{History}},
 	{"recent", plain(checkRecent), nil},
@@ -44,8 +44,9 @@ var checkers = []struct {
 
 var prizeAuditKinds = []Kind{FinalPrizes, FinalWinners, SolvePrize, ReadPrizes, ResumePrize}
 
+// plain adapts a checker that writes no diagrams.
 func plain(check func(*history) []string) func(*history, string) []string {
-	return func(e *history, _ string) []string { return check(e) }
+	return func(h *history, _ string) []string { return check(h) }
 }
 
 // maxFindings limits the findings reported per checker. The rest are only counted.
@@ -55,7 +56,7 @@ const maxFindings = 20
 // and then that of Unverified. If diagramDir is not empty, it writes a diagram there for each team whose
 // history is not linearizable. It sorts ops in place.
 func Check(ops []Op, diagramDir string) (results []CheckResult) {
-	e := newHistory(ops)
+	h := newHistory(ops)
 	unanswered := Unanswered(ops)
 
 	var skipped []string
@@ -65,7 +66,8 @@ func Check(ops []Op, diagramDir string) (results []CheckResult) {
 			results = append(results, CheckResult{Checker: c.name})
 			continue
 		}
-		found := c.check(e, diagramDir)
+
+		found := c.check(h, diagramDir)
 		if n := len(found); n > maxFindings {
 			found = append(found[:maxFindings:maxFindings], fmt.Sprintf("and %d more", n-maxFindings))
 		}
@@ -101,4 +103,19 @@ func Findings(results []CheckResult) (out []string) {
 		}
 	}
 	return out
+}
+
+// checkResponses reports responses that must never occur.
+func checkResponses(h *history) (findings []string) {
+	for i := range h.ops {
+		op := &h.ops[i]
+		if op.Outcome == Unexpected || op.Code == "internal" {
+			findings = append(findings, fmt.Sprintf("node %d responded to a call (%s) at %v with %s: %s",
+				op.Node, op.Kind, op.Return, op.Code, op.Text))
+		}
+		if op.Outcome == Rejected && op.Kind == Submit && op.Code == "precondition_failed" {
+			findings = append(findings, fmt.Sprintf("node %d responded to a submission with %s", op.Node, op.Code))
+		}
+	}
+	return findings
 }

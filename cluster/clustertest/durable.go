@@ -11,26 +11,28 @@ import (
 // checkDurable compares the responses with each node's final state. An acknowledged submission is
 // recorded exactly once, as acknowledged. An unacknowledged one may be recorded, unless every
 // attempt was reported as not applied. All nodes agree.
-func checkDurable(e *history) (findings []string) {
+func checkDurable(h *history) (findings []string) {
 	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
-	for _, team := range e.teams {
-		first, known := e.recorded(team)
+	for _, team := range h.teams {
+		first, known := h.recorded(team)
 		if !known {
 			report("%s: no node returned its final history", team)
 			continue
 		}
-		for _, read := range e.histories[team] {
+
+		for _, read := range h.histories[team] {
 			switch {
 			case read.Outcome != OK:
 				report("%s: node %d did not return its final history: %s", team, read.Node, read.Text)
-			case !slices.Equal(read.Results, first) || !slices.Equal(read.Timeline, e.timeline(team)):
+			case !slices.Equal(read.Results, first) || !slices.Equal(read.Timeline, h.timeline(team)):
 				report("%s: the history on node %d differs from that on node %d",
-					team, read.Node, e.histories[team][0].Node)
+					team, read.Node, h.histories[team][0].Node)
 			}
 		}
+
 		findings = append(findings, checkSequence(team, first)...)
-		findings = append(findings, e.compare(team, first)...)
-		findings = append(findings, e.checkTimeline(team, first)...)
+		findings = append(findings, h.compare(team, first)...)
+		findings = append(findings, h.checkTimeline(team, first)...)
 	}
 	return findings
 }
@@ -44,11 +46,13 @@ func checkSequence(team fsm.TeamID, results []Result) (findings []string) {
 		if r.Number != i+1 {
 			findings = append(findings, fmt.Sprintf("%s: submission %d has the number %d", team, i+1, r.Number))
 		}
+
 		if before, twice := seen[r.Key]; twice {
 			findings = append(findings, fmt.Sprintf("%s: %s was counted twice, as %d and %d",
 				team, r.Key, before, r.Number))
 		}
 		seen[r.Key] = r.Number
+
 		if r.At < last {
 			findings = append(findings, fmt.Sprintf("%s: submission %d (%s) has time %v, before its predecessor's %v",
 				team, r.Number, r.Key, r.At, last))
@@ -59,13 +63,15 @@ func checkSequence(team fsm.TeamID, results []Result) (findings []string) {
 }
 
 // compare checks a team's attempts against its recorded submissions.
-func (e *history) compare(team fsm.TeamID, results []Result) (findings []string) {
+func (h *history) compare(team fsm.TeamID, results []Result) (findings []string) {
 	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
-	kept := byKey(results)
-	for _, key := range slices.Sorted(maps.Keys(e.attempts[team])) {
-		attempts := e.attempts[team][key]
+
+	kept := byKey(results) // what remains in it after the loop was never sent
+	for _, key := range slices.Sorted(maps.Keys(h.attempts[team])) {
+		attempts := h.attempts[team][key]
 		r, found := kept[key]
 		delete(kept, key)
+
 		mayBeApplied := false
 		for _, a := range attempts {
 			switch a.Outcome {
@@ -80,6 +86,7 @@ func (e *history) compare(team fsm.TeamID, results []Result) (findings []string)
 				mayBeApplied = true
 			}
 		}
+
 		sameClue := r.Clue == attempts[0].Clue || r.Answer == stationCode // the model selects the clue of a scan
 		if found && (!sameClue || r.Answer != attempts[0].Answer) {
 			report("%s: %s is recorded as %q for %s, but was sent as %q for %s",
@@ -89,6 +96,7 @@ func (e *history) compare(team fsm.TeamID, results []Result) (findings []string)
 			report("%s: %s is recorded, but every attempt was reported as not applied", team, key)
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(kept)) {
 		report("%s: %s is recorded but was never sent", team, key)
 	}
@@ -97,13 +105,13 @@ func (e *history) compare(team fsm.TeamID, results []Result) (findings []string)
 
 // checkOnce verifies that all acknowledgements of a key are equal, that at most one is not a
 // replay, and that the key is not rejected after it was acknowledged.
-func checkOnce(e *history) (findings []string) {
+func checkOnce(h *history) (findings []string) {
 	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
-	for _, team := range e.teams {
-		for _, key := range slices.Sorted(maps.Keys(e.attempts[team])) {
+	for _, team := range h.teams {
+		for _, key := range slices.Sorted(maps.Keys(h.attempts[team])) {
 			var first *Op // earliest acknowledgement
-			fresh := 0
-			for _, a := range e.attempts[team][key] {
+			fresh := 0    // acknowledgements that are no replay
+			for _, a := range h.attempts[team][key] {
 				if a.Outcome != OK {
 					continue
 				}
@@ -120,7 +128,9 @@ func checkOnce(e *history) (findings []string) {
 			if fresh > 1 {
 				report("%s: %s was acknowledged %d times without the replayed flag", team, key, fresh)
 			}
-			for _, a := range e.attempts[team][key] {
+
+			// A rejection that overlaps the first acknowledgement may have come before it, and is then valid.
+			for _, a := range h.attempts[team][key] {
 				if first != nil && a.Outcome == Rejected && a.Call > first.Return {
 					report("%s: %s was rejected (%s) at %v, after it was acknowledged at %v",
 						team, key, a.Code, a.Call, first.Return)

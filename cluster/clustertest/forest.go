@@ -96,6 +96,7 @@ func PlayForest(ctx context.Context, c ForestCluster, timeout, d time.Duration) 
 		{"phone a confirms the pack", nil, confirm},
 		{"phone b confirms the pack", nil, confirm},
 	}
+
 	for i, action := range forestActions {
 		send := func(ctx context.Context, node int, key string) error {
 			action.Contact = contact
@@ -104,6 +105,8 @@ func PlayForest(ctx context.Context, c ForestCluster, timeout, d time.Duration) 
 		}
 		steps = append(steps, scriptStep{fmt.Sprintf("phone %s plays %s", action.Phone, action.Clue), nil, send})
 	}
+
+	// A step that returns an error is retried, so a wrong timeline is reported separately.
 	var violation error
 	steps = append(steps, scriptStep{"read the timeline", nil, func(ctx context.Context, node int, _ string) error {
 		entries, err := c.ForestTimeline(ctx, node)
@@ -112,6 +115,7 @@ func PlayForest(ctx context.Context, c ForestCluster, timeout, d time.Duration) 
 		}
 		return err
 	}})
+
 	err := steps.play(ctx, c.Nodes, timeout, steps.pace(ctx, d))
 	if err := errors.Join(violation, err); err != nil {
 		return fmt.Errorf("the forest: %w", err)

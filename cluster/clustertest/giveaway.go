@@ -72,6 +72,7 @@ func giveawayDocument(raised map[string]bool) []byte {
 		if raised[p.id] {
 			count++
 		}
+
 		prize := object{"id": p.id, "title": p.id, "clue": p.id}
 		if p.codes {
 			prize["codes"] = p.vouchers(count)
@@ -81,9 +82,13 @@ func giveawayDocument(raised map[string]bool) []byte {
 		prizes = append(prizes, prize)
 		clues = append(clues, object{"id": p.id, "points": 1, "answers": []string{GiveawayAnswer}})
 	}
+
 	document, err := json.Marshal(object{
-		"id": GiveawayID, "clues": clues, "prizes": prizes,
-		"attempts": object{"cooldown": "none"}, "privacy": object{"retain": "forever"},
+		"id":       GiveawayID,
+		"clues":    clues,
+		"prizes":   prizes,
+		"attempts": object{"cooldown": "none"},
+		"privacy":  object{"retain": "forever"},
 	})
 	if err != nil {
 		panic(err)
@@ -145,15 +150,20 @@ type Giveaway struct {
 	rush    chan struct{} // see Rush
 	joined  sync.Map      // the teams whose registration was acknowledged
 
-	editing chan struct{} // a lock on which virtual time can advance
+	// editing guards raised. It is a channel, because virtual time does not advance while a goroutine
+	// waits for a sync.Mutex.
+	editing chan struct{}
 	raised  map[string]bool
 }
 
 // NewGiveaway returns a giveaway with the seed, layout and times of w.
 func NewGiveaway(w Workload, c PrizeCluster, log *Log) *Giveaway {
 	return &Giveaway{
-		client: newClient(w, nil, nil, log, -1), cluster: c,
-		rush: make(chan struct{}, 1), editing: make(chan struct{}, 1), raised: map[string]bool{},
+		client:  newClient(w, nil, nil, log, -1),
+		cluster: c,
+		rush:    make(chan struct{}, 1),
+		editing: make(chan struct{}, 1),
+		raised:  map[string]bool{},
 	}
 }
 
@@ -163,6 +173,8 @@ func (g *Giveaway) Open(ctx context.Context) error {
 	steps := script{{"create the giveaway", nil, func(ctx context.Context, node int, _ string) error {
 		return g.cluster.CreateHunt(ctx, node, giveawayDocument(nil))
 	}}}
+
+	// A hunt spreads by the number of distinct hashes, which two teams may share.
 	hashes := map[fsm.Slot]bool{}
 	add := func(team fsm.TeamID) {
 		hashes[fsm.SlotOf(GiveawayID, team)] = true
@@ -175,6 +187,7 @@ func (g *Giveaway) Open(ctx context.Context) error {
 	for n := 0; g.client.Layout == Spreading && len(hashes) < fsm.HomeTeams-2; n++ { // the prize's owner counts too
 		add(fsm.TeamID(fmt.Sprint("idle-", n)))
 	}
+
 	return steps.play(ctx, g.cluster.Nodes, g.client.Timeout, func(string) {})
 }
 
@@ -216,14 +229,18 @@ func (g *Giveaway) Play(ctx context.Context, d time.Duration) error {
 		if p.change == ResetWinner {
 			teams[0] = resetTeam
 		}
+
 		delay.Sleep(ctx, time.Until(begin.Add(time.Duration(i)*part)))
 		var first sync.WaitGroup
 		first.Go(func() { g.enter(ctx, p, teams[:1]) })
+
 		select {
 		case <-g.rush:
 		case <-time.After(part):
 		case <-ctx.Done():
 		}
+
+		// Under a fault these requests can take long, so the next prize does not wait for them.
 		all.Go(func() {
 			g.enter(ctx, p, teams[1:6])
 			g.enter(ctx, p, teams[6:7])
@@ -232,6 +249,7 @@ func (g *Giveaway) Play(ctx context.Context, d time.Duration) error {
 			g.enter(ctx, p, teams[7:])
 		})
 	}
+
 	all.Wait()
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("the giveaway: %w", err)
@@ -253,6 +271,7 @@ func (g *Giveaway) enter(ctx context.Context, p prizeSpec, teams []int) {
 			if ctx.Err() != nil {
 				return
 			}
+
 			g.Read(g.node(), team)
 			if n%3 == 1 {
 				g.Solve(g.node(), team, p.id, p.id)
@@ -262,6 +281,7 @@ func (g *Giveaway) enter(ctx context.Context, p prizeSpec, teams []int) {
 	all.Wait()
 }
 
+// change makes the organizer's change of a prize, and retries it until it is acknowledged.
 func (g *Giveaway) change(ctx context.Context, p prizeSpec) {
 	switch p.change {
 	case RaisePrize:
@@ -300,6 +320,7 @@ func (g *Giveaway) retry(ctx context.Context, done func(node int) bool) {
 // call makes and records one call, and returns it with its outcome.
 func (g *Giveaway) call(op Op, do func(context.Context, *Op) error) Op {
 	defer time.Sleep(time.Microsecond) // in virtual time, the next call would otherwise be concurrent with it
+
 	var awards []Award
 	op.Outcome = g.client.call(op, func(ctx context.Context, op *Op) error {
 		err := do(ctx, op)

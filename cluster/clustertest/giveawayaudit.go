@@ -44,24 +44,28 @@ func (g *Giveaway) awaitSettled(ctx context.Context, op Op) {
 // resumed, enough others follow to exhaust it.
 func (g *Giveaway) AuditRestored(ctx context.Context, c PrizeCluster, backup string) {
 	const teams = giveawayTeams + PrizeCount + 2
-	r := NewGiveaway(g.client.Workload, c, g.client.log)
+	restored := NewGiveaway(g.client.Workload, c, g.client.log)
 	solve := func(n int) {
 		for _, p := range prizeSpecs {
 			op := Op{Kind: SolvePrize, Entrant: Entrant(n), Prize: p.id, Key: p.id, Backup: backup}
-			r.client.callUntilOK(ctx, op, r.solve)
+			restored.client.callUntilOK(ctx, op, restored.solve)
 		}
 	}
+
+	// A backup can lack the latest wins, so a restore suspends all prizes. This solve must not win yet.
 	solve(giveawayTeams)
 	for n := range giveawayTeams + 1 {
-		r.client.callUntilOK(ctx, Op{Kind: ReadPrizes, Entrant: Entrant(n), Backup: backup}, r.read)
+		restored.client.callUntilOK(ctx, Op{Kind: ReadPrizes, Entrant: Entrant(n), Backup: backup}, restored.read)
 	}
+
 	for _, p := range prizeSpecs {
 		delay.Sleep(ctx, time.Millisecond) // in virtual time, the reads would otherwise be concurrent with it
 		resume := func(ctx context.Context, _ *Op) error { return c.ResumePrize(ctx, 0, p.id) }
-		r.client.callUntilOK(ctx, Op{Kind: ResumePrize, Prize: p.id, Backup: backup}, resume)
+		restored.client.callUntilOK(ctx, Op{Kind: ResumePrize, Prize: p.id, Backup: backup}, resume)
 	}
+
 	for n := giveawayTeams + 1; n < teams; n++ {
 		solve(n)
 	}
-	r.audit(ctx, []int{0}, teams, backup)
+	restored.audit(ctx, []int{0}, teams, backup)
 }

@@ -26,55 +26,64 @@ type history struct {
 // newHistory sorts and indexes ops. If two operations disagree on a version's document, it keeps
 // the first; checkVersions reports the conflict.
 func newHistory(ops []Op) *history {
-	e := &history{
-		ops: ops, changes: map[fsm.TeamID]map[string][]*Op{}, attempts: map[fsm.TeamID]map[string][]*Op{},
-		histories: map[fsm.TeamID][]*Op{}, numbers: map[uint64]int{}, uncertain: map[string]bool{datedAnswer(0): true},
+	h := &history{
+		ops:        ops,
+		attempts:   map[fsm.TeamID]map[string][]*Op{},
+		changes:    map[fsm.TeamID]map[string][]*Op{},
+		histories:  map[fsm.TeamID][]*Op{},
 		registered: map[fsm.TeamID]*Op{},
+		numbers:    map[uint64]int{},
+		uncertain:  map[string]bool{datedAnswer(0): true}, // the first document, which no edit reports
 	}
-	slices.SortStableFunc(e.ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
-	for i := range e.ops {
-		op := &e.ops[i]
-		e.end = max(e.end, op.Return+1)
+	slices.SortStableFunc(h.ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
+
+	for i := range h.ops {
+		op := &h.ops[i]
+		h.end = max(h.end, op.Return+1)
+
 		switch op.Kind {
 		case Submit:
-			if e.attempts[op.Team] == nil {
-				e.attempts[op.Team] = map[string][]*Op{}
+			if h.attempts[op.Team] == nil {
+				h.attempts[op.Team] = map[string][]*Op{}
 			}
-			e.attempts[op.Team][op.Key] = append(e.attempts[op.Team][op.Key], op)
+			h.attempts[op.Team][op.Key] = append(h.attempts[op.Team][op.Key], op)
 		case ChangeTeam:
-			if e.changes[op.Team] == nil {
-				e.changes[op.Team] = map[string][]*Op{}
+			if h.changes[op.Team] == nil {
+				h.changes[op.Team] = map[string][]*Op{}
 			}
-			e.changes[op.Team][op.Request.identity()] = append(e.changes[op.Team][op.Request.identity()], op)
+			identity := op.Request.identity()
+			h.changes[op.Team][identity] = append(h.changes[op.Team][identity], op)
 		case Register:
-			if first := e.registered[op.Team]; op.Outcome == OK && (first == nil || op.Return < first.Return) {
-				e.registered[op.Team] = op
+			if first := h.registered[op.Team]; op.Outcome == OK && (first == nil || op.Return < first.Return) {
+				h.registered[op.Team] = op
 			}
 		case History:
-			e.histories[op.Team] = append(e.histories[op.Team], op)
+			h.histories[op.Team] = append(h.histories[op.Team], op)
 		case Edit, ReadHunt:
-			if _, known := e.numbers[op.Version]; op.Outcome == OK && !known {
-				e.numbers[op.Version] = op.Number
+			if _, known := h.numbers[op.Version]; op.Outcome == OK && !known {
+				h.numbers[op.Version] = op.Number
 			}
 		}
+
 		if op.Kind == Edit && op.Outcome == Unknown {
-			e.uncertain[datedAnswer(op.Number)] = true
+			h.uncertain[datedAnswer(op.Number)] = true
 		}
 		if op.Kind == Edit && op.Outcome == OK {
-			e.edits = append(e.edits, op)
+			h.edits = append(h.edits, op)
 		}
-		if op.Team != "" && !slices.Contains(e.teams, op.Team) {
-			e.teams = append(e.teams, op.Team)
+		if op.Team != "" && !slices.Contains(h.teams, op.Team) {
+			h.teams = append(h.teams, op.Team)
 		}
 	}
-	slices.Sort(e.teams)
-	return e
+
+	slices.Sort(h.teams)
+	return h
 }
 
 // recorded returns a team's submissions from the first successful audit read, or false if there
 // was none.
-func (e *history) recorded(team fsm.TeamID) ([]Result, bool) {
-	for _, op := range e.histories[team] {
+func (h *history) recorded(team fsm.TeamID) ([]Result, bool) {
+	for _, op := range h.histories[team] {
 		if op.Outcome == OK {
 			return op.Results, true
 		}
@@ -83,11 +92,13 @@ func (e *history) recorded(team fsm.TeamID) ([]Result, bool) {
 }
 
 // matchOf reports whether an answer is correct under a version.
-func (e *history) matchOf(clue int, answer string, version uint64) match {
+func (h *history) matchOf(clue int, answer string, version uint64) match {
 	correct := isRight(clue, answer)
 	if clue >= dated {
-		number, known := e.numbers[version]
-		if !known && !e.uncertain[answer] {
+		// If no client saw which document the version has, it is the first or that of an edit with an
+		// unknown outcome. Only the answers of those documents can be correct.
+		number, known := h.numbers[version]
+		if !known && !h.uncertain[answer] {
 			return differs
 		}
 		if !known {
@@ -95,6 +106,7 @@ func (e *history) matchOf(clue int, answer string, version uint64) match {
 		}
 		correct = answer == datedAnswer(number)
 	}
+
 	if correct {
 		return matches
 	}

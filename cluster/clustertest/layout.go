@@ -49,9 +49,10 @@ const pinnedRounds = fsm.HomeTeams / 4
 // Late reports whether the nth team is registered by its clients, when its round begins. One team of
 // each round after the spread is not, so that pinned teams and others play at the same time.
 func (w Workload) Late(n int) bool {
-	since := n/w.activeTeams() - w.SpreadRound
-	pinned := since > 0 && since <= pinnedRounds && n%w.activeTeams() == 0
-	return w.Layout == Spreading && since >= 0 && !pinned
+	roundsSinceSpread := n/w.activeTeams() - w.SpreadRound
+	firstOfRound := n%w.activeTeams() == 0
+	pinned := roundsSinceSpread > 0 && roundsSinceSpread <= pinnedRounds && firstOfRound
+	return w.Layout == Spreading && roundsSinceSpread >= 0 && !pinned
 }
 
 // InitialTeams returns the teams that a suite must create before the run. For Spreading, they include
@@ -62,6 +63,7 @@ func (w Workload) InitialTeams() (teams []fsm.TeamID) {
 		teams = append(teams, team)
 		hashes[fsm.SlotOf(HuntID, team)] = true
 	}
+
 	for n := range w.Teams() {
 		if !w.Late(n) {
 			add(TeamID(n))
@@ -119,10 +121,10 @@ func registerTeam(r Registrar) func(context.Context, *Op) error {
 
 // checkRegistered verifies that all acknowledged registrations of a team report one time of creation. They
 // differ if the team was lost, or exists in two partitions.
-func checkRegistered(e *history) (findings []string) {
-	for i := range e.ops {
-		op := &e.ops[i]
-		if first := e.registered[op.Team]; op.Kind == Register && op.Outcome == OK && op.Created != first.Created {
+func checkRegistered(h *history) (findings []string) {
+	for i := range h.ops {
+		op := &h.ops[i]
+		if first := h.registered[op.Team]; op.Kind == Register && op.Outcome == OK && op.Created != first.Created {
 			findings = append(findings, fmt.Sprintf("node %d reports that %s was created at %v, and node %d at %v",
 				first.Node, op.Team, first.Created, op.Node, op.Created))
 		}

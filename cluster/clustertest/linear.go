@@ -30,16 +30,18 @@ var teamModel = porcupine.Model{
 // first acknowledgement. An unacknowledged submission counts if the audit contains it, at any time
 // after its call; checkDurable verifies that this is allowed. A stale read or a default board may take
 // effect up to its age before its call.
-func checkLinear(e *history, diagramDir string) (findings []string) {
-	for _, team := range e.teams {
-		ops := e.operations(team)
+func checkLinear(h *history, diagramDir string) (findings []string) {
+	for _, team := range h.teams {
+		ops := h.operations(team)
 		if len(ops) == 0 {
 			continue
 		}
+
 		result, info := porcupine.CheckOperationsVerbose(teamModel, ops, linearTimeout)
 		if result == porcupine.Ok {
 			continue
 		}
+
 		text := fmt.Sprintf("%s: its %d operations are not linearizable", team, len(ops))
 		if result == porcupine.Unknown {
 			text = fmt.Sprintf("%s: no linearization of its %d operations was found within %v",
@@ -59,33 +61,41 @@ func checkLinear(e *history, diagramDir string) (findings []string) {
 }
 
 // operations returns a team's operations as input for the model.
-func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
-	final, _ := e.recorded(team)
+func (h *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
+	out = h.changeOperations(team)
+
+	final, _ := h.recorded(team)
 	kept := byKey(final)
-	out = e.changeOperations(team)
-	for key, attempts := range e.attempts[team] {
-		if op, ok := e.submission(attempts, kept, key); ok {
+	for key, attempts := range h.attempts[team] {
+		if op, ok := h.submission(attempts, kept, key); ok {
 			out = append(out, op)
 		}
 	}
-	for i := range e.ops {
-		op := &e.ops[i]
-		read := (op.Kind == ReadTeam || op.Kind == StaleRead) && op.Outcome == OK
+
+	// Reads and rejected submissions change nothing, but their responses must fit the state at some instant.
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.readsBoard() && op.Outcome == OK { // a board reads every team
 			row := Row{Team: team}
 			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
 				row = op.Board[at]
 			}
 			out = append(out, porcupine.Operation{
-				ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call - op.Age),
-				Return: int64(op.Return),
+				ClientId: op.Client,
+				Input:    modelOp{op: op, row: row},
+				Call:     int64(op.Call - op.Age),
+				Return:   int64(op.Return),
 			})
 		}
+
+		read := (op.Kind == ReadTeam || op.Kind == StaleRead) && op.Outcome == OK
 		rejected := op.Kind == Submit && op.Outcome == Rejected
 		if op.Team == team && (read || rejected) {
 			out = append(out, porcupine.Operation{
-				ClientId: op.Client, Input: modelOp{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age),
-				Return: int64(op.Return),
+				ClientId: op.Client,
+				Input:    modelOp{op: op, clue: clueIndex(op.Clue)},
+				Call:     int64(op.Call - op.Age),
+				Return:   int64(op.Return),
 			})
 		}
 	}
@@ -97,13 +107,15 @@ func (op *Op) readsBoard() bool { return op.Kind == ReadBoard || op.Kind == Defa
 
 // submission merges the attempts of a key into one operation. It returns false if the key had no
 // effect.
-func (e *history) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
+func (h *history) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
 	merged := *attempts[0]
-	merged.Return = e.end
+	merged.Return = h.end
 	merged.Result = nil
 	if i := slices.IndexFunc(attempts, func(a *Op) bool { return a.Outcome == OK || a.Outcome == Unknown }); i >= 0 {
 		merged.Call = attempts[i].Call // earlier attempts were reported as not applied
 	}
+
+	// It ends with the first acknowledgement. Without one it stays open, and its result comes from the audit.
 	for _, a := range attempts {
 		if a.Outcome == OK && a.Return < merged.Return {
 			merged.Return = a.Return
@@ -116,24 +128,32 @@ func (e *history) submission(attempts []*Op, kept map[string]Result, key string)
 	if merged.Result == nil {
 		return porcupine.Operation{}, false
 	}
+
 	merged.Outcome = OK
 	clue := clueIndex(merged.Clue)
-	m := modelOp{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
-	m.at = merged.Result.At
+	input := modelOp{
+		op:    &merged,
+		clue:  clue,
+		match: h.matchOf(clue, merged.Answer, merged.Result.Version),
+		at:    merged.Result.At,
+	}
 	return porcupine.Operation{
-		ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return),
+		ClientId: merged.Client,
+		Input:    input,
+		Call:     int64(merged.Call),
+		Return:   int64(merged.Return),
 	}, true
 }
 
 // checkRecent verifies that a default read of a team counts the attempts that were acknowledged before it
 // began. checkLinear implies this, but needs the audit.
-func checkRecent(e *history) (findings []string) {
-	for i := range e.ops {
-		read := &e.ops[i]
+func checkRecent(h *history) (findings []string) {
+	for i := range h.ops {
+		read := &h.ops[i]
 		if read.Kind != ReadTeam || read.Outcome != OK {
 			continue
 		}
-		if missed := e.missedBy(read); missed != nil {
+		if missed := h.missedBy(read); missed != nil {
 			findings = append(findings, fmt.Sprintf("%s: the read through node %d at %v lacks %s, acknowledged at %v",
 				read.Team, read.Node, read.Call, missed.Key, missed.Return))
 		}
@@ -142,8 +162,8 @@ func checkRecent(e *history) (findings []string) {
 }
 
 // missedBy returns a submission that was acknowledged before a read of its team, but is not in it.
-func (e *history) missedBy(read *Op) *Op {
-	for _, attempts := range e.attempts[read.Team] {
+func (h *history) missedBy(read *Op) *Op {
+	for _, attempts := range h.attempts[read.Team] {
 		for _, op := range attempts {
 			lacks := func(c ClueState) bool { return c.ID == op.Result.Clue && c.Attempts < op.Result.Attempts }
 			if op.Outcome == OK && op.Return < read.Call && slices.ContainsFunc(read.State.Clues, lacks) {

@@ -21,6 +21,7 @@ func PartitionLogs(path, key string) (all [][][]byte, err error) {
 		return nil, err
 	}
 	defer dir.Close()
+
 	logs, err := dir.Logs()
 	if err != nil {
 		return nil, err
@@ -34,6 +35,7 @@ func PartitionLogs(path, key string) (all [][][]byte, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		var entries [][]byte
 		for entry := new(raft.Log); log.GetLog(index, entry) == nil; index++ {
 			if entry.Type == raft.LogCommand && len(entry.Data) > 0 {

@@ -44,6 +44,7 @@ const uploadsPerRun = 60
 func (w Workload) RunMedia(ctx context.Context, m Media, log *Log) {
 	ctx, cancel := context.WithTimeout(ctx, w.Duration())
 	defer cancel()
+
 	c := newClient(w, nil, nil, log, mediaClient(w))
 	var acknowledged []Op
 	for c.wait(ctx, w.Duration()/uploadsPerRun) {
@@ -52,10 +53,13 @@ func (w Workload) RunMedia(ctx context.Context, m Media, log *Log) {
 			kib = 300 // more than one chunk of a transfer
 		}
 		photo := Photo(c.rng, kib)
+
+		// A late team must not be registered before its round, or the hunt would spread early.
 		team := c.rng.IntN(w.Teams())
 		if w.Late(team) && (log.Now()-c.begin < w.begins(team) || !c.join(m, team)) {
 			team %= w.activeTeams() // those of the first round are not late
 		}
+
 		op := Op{Kind: Upload, Node: c.rng.IntN(m.Nodes()), Team: TeamID(team), Key: MediaID(photo)}
 		var err error
 		c.call(op, func(ctx context.Context, op *Op) error {
@@ -65,6 +69,8 @@ func (w Workload) RunMedia(ctx context.Context, m Media, log *Log) {
 		if err == nil {
 			acknowledged = append(acknowledged, op)
 		}
+
+		// Download one of the last eight uploads.
 		if n := len(acknowledged); n > 0 {
 			op = acknowledged[max(n-1-c.rng.IntN(8), 0)]
 			c.call(Op{Kind: Download, Node: c.rng.IntN(m.Nodes()), Team: op.Team, Key: op.Key}, download(m))
@@ -72,7 +78,7 @@ func (w Workload) RunMedia(ctx context.Context, m Media, log *Log) {
 	}
 }
 
-// mediaClient returns a client id that no other part of the workload has.
+// mediaClient returns the id of the client that uploads photos. It is above those of the players and editors.
 func mediaClient(w Workload) int { return 2*w.Clients + w.Editors + 2 }
 
 func download(m Media) func(context.Context, *Op) error {
@@ -107,6 +113,7 @@ func checkMedia(h *history) (findings []string) {
 			}
 		}
 	}
+
 	for _, op := range h.ops {
 		if op.Kind == Upload && op.Outcome == OK && !audited[op.Key] {
 			findings = append(findings, fmt.Sprintf(

@@ -8,7 +8,8 @@ import (
 	"cairn/fsm"
 )
 
-// teamState is a simple reference model of the rules for one team of the quiz.
+// teamState is a simple reference model of the rules for one team of the quiz. The search for a linearization
+// returns to earlier states, so a step works on a copy: methods with a value receiver return the next state.
 type teamState struct {
 	totals
 	adjustments []adjustment // shared between states, so never modified in place
@@ -34,7 +35,7 @@ func (s teamState) equal(o teamState) bool {
 
 // totals is the comparable part of a teamState.
 type totals struct {
-	recorded int
+	recorded int // submissions
 	score    int64
 	solves   int
 	clues    [clues]clueModel
@@ -72,6 +73,7 @@ func (s teamState) worth(i int) (sum int64) {
 			sum -= cost
 		}
 	}
+
 	charge(c.hint.Cost, c.hintAt)
 	charge(c.skip.Cost, c.skipAt)
 	for _, m := range s.mistakes {
@@ -93,6 +95,8 @@ func (s *teamState) setSolve(i int, to solve) {
 	if to.solved {
 		s.solves++
 	}
+
+	// The time of the solve decides which charges count, so the clue's whole score is computed again.
 	s.score -= s.worth(i)
 	s.clues[i].solve = to
 	s.score += s.worth(i)
@@ -106,6 +110,7 @@ func (s teamState) scanned() int {
 	return outward
 }
 
+// had reports whether the team has already sent a wrong answer.
 func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
 
 // unlocked reports whether the team can see clue i.
@@ -113,7 +118,8 @@ func (s teamState) unlocked(i int) bool {
 	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
 }
 
-// away reports whether the team lacks the task of clue i. It keeps a task that it has worked on.
+// away reports whether the team has yet to arrive at clue i. A team that has worked on the clue keeps its
+// prompt, even if the adjustment that admitted it is undone.
 func (s teamState) away(i int) bool {
 	c := s.clues[i]
 	return i == distant && !c.arrived && c.admissions == 0 && !c.solved && c.attempts == 0 && c.hintKey == ""
@@ -150,9 +156,11 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 	if m.op.Answer == stationCode {
 		m.clue = s.scanned()
 	}
+
 	c := &s.clues[m.clue] // s is a copy
 	s.recorded++
 	r := Result{Number: s.recorded, Key: m.op.Key, Clue: clueIDs[m.clue], Answer: m.op.Answer, At: m.at}
+
 	switch {
 	case c.solved:
 		r.Verdict = "already_solved"
@@ -180,6 +188,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 			s.mistakes = append(slices.Clip(s.mistakes), mistake{m.clue, m.at})
 		}
 	}
+
 	r.Score = s.score
 	r.Solves = s.solves
 	r.Attempts = c.attempts
@@ -197,15 +206,21 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
 	case m.op.Outcome == Rejected:
 		return m.op.Answer != millCode && s.rejects(m.clue, m.op.Code), s
-	case !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue), s.away(m.clue) && m.op.Answer != millCode:
+	}
+
+	// The submission was recorded, so the rules must allow it. The scan of the mill is the arrival itself.
+	beforeArrival := s.away(m.clue) && m.op.Answer != millCode
+	if !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue) || beforeArrival {
 		return false, s
 	}
+
 	next, want := s.submit(m)
 	got := *m.op.Result
 	want.Version = got.Version // verified by other checkers
 	return got.same(want), next
 }
 
+// rejects reports whether a submission to a clue is due the error with this code.
 func (s teamState) rejects(clue int, code string) bool {
 	switch code {
 	case fsm.ClueLocked.String():
@@ -220,17 +235,19 @@ func (s teamState) rejects(clue int, code string) bool {
 	return false
 }
 
+// shows reports whether a read of the team matches s. It lists the unlocked clues, and then the bought vaults.
 func (s teamState) shows(read *State) bool {
 	if read.Score != s.score || read.Solves != s.solves {
 		return false
 	}
+
 	n := 0
 	for i, id := range clueIDs {
 		if !s.unlocked(i) {
 			continue
 		}
-		if n >= len(read.Clues) ||
-			read.Clues[n] != (ClueState{ID: id, Attempts: s.clues[i].attempts, Solved: s.clues[i].solved}) {
+		want := ClueState{ID: id, Attempts: s.clues[i].attempts, Solved: s.clues[i].solved}
+		if n >= len(read.Clues) || read.Clues[n] != want {
 			return false
 		}
 		n++

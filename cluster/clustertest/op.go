@@ -161,7 +161,7 @@ type Table struct {
 	Epochs  []uint64 `json:"epochs,omitempty"` // by partition; empty if not reported
 }
 
-// Hash is the hash of one replica's state at its partition's checkpoint.
+// Hash is the hash of one replica's state at the log entry of a consistency check.
 type Hash struct {
 	Partition int    `json:"partition"`
 	Node      string `json:"node"`
@@ -173,6 +173,7 @@ func OutcomeOf(err error) (o Outcome, code string) {
 	if err == nil {
 		return OK, ""
 	}
+
 	kind := fsm.KindOf(err)
 	switch kind {
 	case fsm.OutcomeUnknown, fsm.Internal:
@@ -242,6 +243,8 @@ func ReadOps(r io.Reader) ([]Op, error) {
 	var ops []Op
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, maxLine)
+
+	// An aborted run may have written half a line. A bad line is thus an error only if another follows it.
 	var bad error
 	for n := 1; s.Scan(); n++ {
 		if bad != nil {

@@ -45,6 +45,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 			return "", fmt.Errorf("%s: %w", c.File, err)
 		}
 	}
+
 	replace := map[string]string{}
 	for path, text := range texts {
 		if strings.Contains(text, "mutant.On") {
@@ -55,6 +56,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 			return "", err
 		}
 	}
+
 	list, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		return "", err
@@ -77,6 +79,7 @@ func (c Change) apply(path string, texts map[string]string) error {
 		}
 		text = string(b)
 	}
+
 	if c.Old == "" {
 		return errors.New("the file already exists")
 	}
@@ -93,6 +96,7 @@ func addMutantImport(text string) string {
 	if strings.Contains(text, path) {
 		return text
 	}
+
 	end := strings.Index(text, "\n\n") // end of the package clause
 	if at := strings.Index(text, "\npackage "); at >= 0 {
 		end = at + 1 + strings.Index(text[at+1:], "\n")

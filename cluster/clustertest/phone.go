@@ -74,9 +74,9 @@ type Phone struct {
 
 	mu         sync.Mutex
 	shown      *Screen
-	step       int   // the latest of the trail that a timeline has had
-	resets     int64 // that it has seen
-	violation  error // the first
+	step       int   // the trail's latest step that a timeline has shown
+	resets     int64 // how often the timeline was replaced, and not only extended
+	violation  error // the first one
 	disconnect context.CancelFunc
 	connected  time.Time
 }
@@ -85,10 +85,12 @@ type Phone struct {
 func (p *Phone) Connect(ctx context.Context, node int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	p.mu.Lock()
 	p.disconnect = cancel
 	p.connected = time.Now()
 	p.mu.Unlock()
+
 	return p.Device.Follow(ctx, node, func(s *Screen) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -120,11 +122,14 @@ func (p *Phone) checkOrder(s *Screen) error {
 	if old == nil {
 		old = new(Screen)
 	}
+
 	if s.Version < old.Version {
 		return fmt.Errorf("the hunt went back from version %d to %d", old.Version, s.Version)
 	}
 	for _, n := range old.Notices {
-		if (n.Clue == "" || s.has(n.Clue)) && !slices.Contains(s.Notices, n) {
+		// A clue's notice disappears with the clue, as after a reset.
+		stillVisible := n.Clue == "" || s.has(n.Clue)
+		if stillVisible && !slices.Contains(s.Notices, n) {
 			return fmt.Errorf("the notice %q has disappeared", n.Text)
 		}
 	}
@@ -134,12 +139,19 @@ func (p *Phone) checkOrder(s *Screen) error {
 	if n := len(s.Timeline); n > 0 && s.Timeline[n-1].Score != s.Score {
 		return fmt.Errorf("the score is %d, but %d in the timeline", s.Score, s.Timeline[n-1].Score)
 	}
+
+	// A timeline only grows, unless the team is reset. If it was replaced more often than the trail has sent
+	// resets, the phone has gone back to an older one.
 	kept := len(old.Timeline)
-	if kept > len(s.Timeline) || !slices.EqualFunc(old.Timeline, s.Timeline[:kept], sameEvent) {
+	extended := kept <= len(s.Timeline) && slices.EqualFunc(old.Timeline, s.Timeline[:kept], sameEvent)
+	if !extended {
 		kept = 0
 		p.resets++
 	}
 	older := p.resets > 0 && (p.Trail == nil || p.resets > p.Trail.resets.Load())
+
+	// The trail gives each guess the number of its step as the player's name, so new entries must have
+	// higher numbers than all earlier ones, also across a reset.
 	for _, e := range s.Timeline[kept:] {
 		if step, err := strconv.Atoi(e.Player); err == nil {
 			older = older || step <= p.step
@@ -166,10 +178,13 @@ func (p *Phone) checkHidden(s *Screen) error {
 			return fmt.Errorf("a notice of the locked clue %s is shown", n.Clue)
 		}
 	}
+
 	if p.Trail == nil {
 		return nil
 	}
-	early := !p.Skewed && time.Now().Add(time.Second).Unix() < p.Trail.unlock.Load() // clocks are estimated
+
+	// Nodes only estimate the time, so the last second before the unlock is not checked.
+	early := !p.Skewed && time.Now().Add(time.Second).Unix() < p.Trail.unlock.Load()
 	hidden := !p.Trail.revealed.Load()
 	for _, c := range s.Clues {
 		if c.Prompt == secret || c.ID == timedClue && early {
@@ -202,6 +217,7 @@ func (p *Phone) Check(ctx context.Context, node int, within time.Duration) error
 		if err == nil {
 			err = p.compare(want)
 		}
+
 		p.mu.Lock()
 		violation := p.violation
 		p.mu.Unlock()
@@ -214,15 +230,20 @@ func (p *Phone) Check(ctx context.Context, node int, within time.Duration) error
 	}
 }
 
+// compare returns an error unless the copy equals want.
 func (p *Phone) compare(want *Screen) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.shown == nil {
 		return errors.New("it has received nothing")
 	}
+
+	// After a clock was corrected, a stream's timer for the timed clue can be off by minutes. A new
+	// connection reads the state again.
 	if p.Skewed && want.has(timedClue) != p.shown.has(timedClue) && time.Since(p.connected) > connectWithin {
-		p.disconnect() // a stream's timer follows a correction of the time only after minutes
+		p.disconnect()
 	}
+
 	got, err := json.Marshal(p.shown)
 	if err != nil {
 		return err
@@ -231,6 +252,8 @@ func (p *Phone) compare(want *Screen) error {
 	if err != nil || slices.Equal(got, fresh) {
 		return err
 	}
+
+	// Report the first difference, with some context before it.
 	at := 0
 	for at < min(len(got), len(fresh)) && got[at] == fresh[at] {
 		at++

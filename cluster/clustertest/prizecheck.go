@@ -22,7 +22,7 @@ type retried struct {
 var notSent = retried{never, never}
 
 func (a *retried) add(op *Op) {
-	// A raise that was not applied is part of the next edit.
+	// A raise that was not applied stays in the client's document, so the next edit may still apply it.
 	if op.Outcome != NotApplied || op.Kind == RaisePrize {
 		a.sent = min(a.sent, op.Call)
 	}
@@ -57,6 +57,8 @@ type prizeHistory struct {
 	findings      []string
 }
 
+// newPrizeHistory indexes the operations that concern one prize. Those that name no prize, such as the read
+// of a team, concern all.
 func newPrizeHistory(spec prizeSpec, ops []Op) *prizeHistory {
 	p := &prizeHistory{prizeSpec: spec, raise: notSent, resume: notSent}
 	teams := map[fsm.TeamID]*entrant{}
@@ -65,11 +67,13 @@ func newPrizeHistory(spec prizeSpec, ops []Op) *prizeHistory {
 		if op.Prize != "" && op.Prize != p.id {
 			continue
 		}
+
 		e := teams[op.Entrant]
 		if e == nil && op.Entrant != "" {
 			e = &entrant{id: op.Entrant, solve: notSent, revoke: notSent, reset: notSent, won: never, missed: never}
 			teams[e.id] = e
 		}
+
 		switch op.Kind {
 		case SolvePrize:
 			e.solve.add(op)
@@ -90,21 +94,25 @@ func newPrizeHistory(spec prizeSpec, ops []Op) *prizeHistory {
 			}
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(teams)) {
 		p.entrants = append(p.entrants, teams[id])
 	}
 	return p
 }
 
+// observe records what a response showed the team of a prize.
 func (e *entrant) observe(op *Op, prize string) {
 	if op.Outcome != OK {
 		return
 	}
+
 	var award Award
 	if i := slices.IndexFunc(op.Awards, func(a Award) bool { return a.Prize == prize }); i >= 0 {
 		award = op.Awards[i]
 	}
 	e.seen = append(e.seen, observation{award, op})
+
 	if award.State == Won {
 		e.won = min(e.won, op.Return)
 	}
@@ -129,11 +137,13 @@ func CheckPrizes(ops []Op) (findings []string) {
 	if len(original) == 0 {
 		return nil
 	}
+
 	for _, spec := range prizeSpecs {
 		p := newPrizeHistory(spec, original)
 		p.checkPromises()
 		p.checkNoneLost()
 		findings = append(findings, p.findings...)
+
 		for _, backup := range ops {
 			if backup.Kind != Restore {
 				continue
@@ -172,6 +182,7 @@ func restoredOps(ops []Op, backup *Op) (out []Op) {
 		}
 		out = append(out, op)
 	}
+
 	for _, op := range ops {
 		if op.Backup == backup.Backup {
 			out = append(out, op)
@@ -180,6 +191,7 @@ func restoredOps(ops []Op, backup *Op) (out []Op) {
 	return out
 }
 
+// checkPromises runs the checks that apply to both the original cluster and a restored one.
 func (p *prizeHistory) checkPromises() {
 	p.checkCount()
 	p.checkCodes()
@@ -194,14 +206,17 @@ func (p *prizeHistory) checkPromises() {
 // checkCount verifies that no more than count teams hold the prize at any time. A team counts from the response
 // that shows its win until a revocation is sent.
 func (p *prizeHistory) checkCount() {
+	// The number of holders rises only at a win, so it is enough to check those instants.
 	for _, last := range p.entrants {
 		if last.won == never {
 			continue
 		}
+
 		count := PrizeCount
 		if p.raise.sent <= last.won {
 			count++
 		}
+
 		var holders []fsm.TeamID
 		for _, e := range p.entrants {
 			if e.won <= last.won && last.won < e.revoke.sent {
@@ -226,6 +241,7 @@ func (p *prizeHistory) checkCodes() {
 	for _, op := range p.lists {
 		awards = append(awards, op.Awards...)
 	}
+
 	teams := map[string]fsm.TeamID{}
 	codes := map[fsm.TeamID]string{}
 	for _, a := range slices.Compact(awards) {
@@ -250,6 +266,8 @@ func (p *prizeHistory) checkStable(e *entrant) {
 		p.report("%s has both won, at %v, and missed, at %v", e.id, e.won, e.missed)
 		return
 	}
+
+	// Only the team's first violation is reported.
 	for _, o := range e.seen {
 		switch {
 		case o.Revoked && o.op.Return < e.revoke.sent:
@@ -260,7 +278,7 @@ func (p *prizeHistory) checkStable(e *entrant) {
 			p.report("%s still holds it at %v, after its revocation at %v", e.id, o.op.Return, e.revoke.acked)
 		case o.State != "" && o.op.Return < e.solve.sent:
 			p.report("%s is %s at %v without a solve", e.id, o.State, o.op.Return)
-		case o.op.Return >= e.reset.sent: // which discards everything but a win
+		case o.op.Return >= e.reset.sent: // a reset discards everything but a win, so no outcome is required
 			continue
 		case o.State == "" && (o.op.Kind == SolvePrize || o.op.Call > e.solve.acked):
 			p.report("%s has solved the clue, but has no outcome at %v (%s)", e.id, o.op.Return, o.op.Kind)
@@ -280,7 +298,8 @@ func (p *prizeHistory) checkSettled(e *entrant) {
 	}
 }
 
-// additions returns the requests that each make one more prize available. A code is not issued again.
+// additions returns the requests that each make one more prize available. A revocation does so only for a
+// prize without codes, because a code is not issued again.
 func (p *prizeHistory) additions() []retried {
 	list := []retried{p.raise}
 	if !p.codes {
@@ -291,28 +310,30 @@ func (p *prizeHistory) additions() []retried {
 	return list
 }
 
-// checkOrder verifies that no solve wins that was sent after a team was told that it had missed, except for one
-// solve for each addition that the miss may have preceded.
+// checkOrder verifies that a prize which has run out stays so. Once loser has been shown its miss, no solve
+// that is sent later may win. The exception is one solve for each addition that may have followed the miss.
 func (p *prizeHistory) checkOrder(loser *entrant) {
 	if p.backup != nil && loser.solve.sent <= p.backup.Return && loser.missed >= p.backup.Call {
 		return // the backup may have the miss, but not the wins that preceded it
 	}
-	var later []fsm.TeamID
-	var last time.Duration
+
+	var laterWinners []fsm.TeamID
+	var lastWin time.Duration
 	for _, e := range p.entrants {
 		if e.won != never && e.solve.sent > loser.missed {
-			later = append(later, e.id)
-			last = max(last, e.won)
+			laterWinners = append(laterWinners, e.id)
+			lastWin = max(lastWin, e.won)
 		}
 	}
+
 	allowed := 0
 	for _, a := range p.additions() {
-		if a.sent <= last && a.acked >= loser.solve.sent {
+		if a.sent <= lastWin && a.acked >= loser.solve.sent {
 			allowed++
 		}
 	}
-	if len(later) > allowed {
-		p.report("%v won with solves sent after %s had missed at %v", later, loser.id, loser.missed)
+	if len(laterWinners) > allowed {
+		p.report("%v won with solves sent after %s had missed at %v", laterWinners, loser.id, loser.missed)
 	}
 }
 
@@ -323,6 +344,7 @@ func (p *prizeHistory) checkWinners() {
 		p.report("the audit could not read the winners")
 		return
 	}
+
 	listed := slices.Clone(p.lists[i].Awards)
 	for _, e := range p.entrants {
 		// A backup may have a win, but not the registration of its team.
@@ -330,6 +352,7 @@ func (p *prizeHistory) checkWinners() {
 			listed = slices.DeleteFunc(listed, func(a Award) bool { return a.Team == e.id })
 		}
 	}
+
 	winners := p.finalWinners()
 	unlisted := func(a Award) bool { return !slices.Contains(listed, a) }
 	if len(listed) != len(winners) || slices.ContainsFunc(winners, unlisted) {
@@ -378,12 +401,13 @@ func (p *prizeHistory) checkSuspended() {
 func countRanOut(ops []Op, faults []span) (n int) {
 	ops = giveawayOps(ops)
 	for _, spec := range prizeSpecs {
-		sent := map[fsm.TeamID]time.Duration{}
+		sent := map[fsm.TeamID]time.Duration{} // each team's first attempt
 		for _, op := range ops {
 			if first, ok := sent[op.Entrant]; op.Kind == SolvePrize && op.Prize == spec.id && (!ok || op.Call < first) {
 				sent[op.Entrant] = op.Call
 			}
 		}
+
 		missed := never
 		for _, e := range newPrizeHistory(spec, ops).entrants {
 			missed = min(missed, e.missed)
@@ -391,6 +415,7 @@ func countRanOut(ops []Op, faults []span) (n int) {
 		if len(sent) <= PrizeCount || missed == never {
 			continue
 		}
+
 		from := slices.Sorted(maps.Values(sent))[PrizeCount]
 		if slices.ContainsFunc(faults, func(f span) bool { return f.from <= missed && from <= f.to }) {
 			n++

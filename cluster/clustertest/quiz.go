@@ -21,7 +21,7 @@ const (
 	later          // locked until free is solved; wrong answers have a price
 	paired         // needs both of two codes, which are often sent without the clue's id
 	outward        // solved by the first scan of the station
-	inward         // solved by the second, so that a scan that counts twice shows
+	inward         // solved by the second, which reveals a scan that is counted twice
 	distant        // takes no answer and gives no hint until the team has scanned the mill
 	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
@@ -73,10 +73,11 @@ func atStation(clue int) bool { return clue == outward || clue == inward }
 func pricesWrong(clue int) bool { return clue == limited || clue == later }
 
 // sentClue returns the clue that a submission names. Scans of stations and half of the other codes are
-// sent without one. The choice depends on the key, so that a retry is the same request.
+// sent without one. The choice depends on the idempotency key, so that a retry is the same request.
 func sentClue(op *Op) fsm.ClueID {
 	scan := op.Answer == stationCode || op.Answer == millCode
-	if scan || slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
+	partWithoutClue := slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0
+	if scan || partWithoutClue {
 		return ""
 	}
 	return op.Clue
@@ -85,39 +86,45 @@ func sentClue(op *Op) fsm.ClueID {
 // Document returns the quiz with the given number in its title and in the answers of the dated
 // clues. A version's number therefore determines its verdicts. With baseline, it uses only feature level 1.
 func Document(number int, baseline bool) []byte {
-	type clue map[string]any
-	var list []clue
+	type object map[string]any
+	var list []object
 	for i, id := range clueIDs {
-		c := clue{"id": id, "title": "A clue", "points": points[i], "answers": []any{right}}
-		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
+		c := object{"id": id, "title": "A clue", "points": points[i], "answers": []any{right}}
+		c["hints"] = []object{{"id": hintID, "text": "Think.", "cost": hintCost}}
 		switch {
 		case i == limited:
-			c["attempts"] = clue{"limit": attemptLimit, "cost": wrongCost}
-			c["skip"] = clue{"cost": skipCost}
+			c["attempts"] = object{"limit": attemptLimit, "cost": wrongCost}
+			c["skip"] = object{"cost": skipCost}
 		case i == later:
-			c["unlock"] = clue{"solved": clueIDs[free]}
-			c["attempts"] = clue{"cost": wrongCost}
+			c["unlock"] = object{"solved": clueIDs[free]}
+			c["attempts"] = object{"cost": wrongCost}
 		case i == paired:
 			c["require"] = "all"
-			c["answers"] = []clue{
+			c["answers"] = []object{
 				{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]},
 			}
 		case atStation(i):
-			c["answers"] = []clue{{"kind": "code", "station": "bridge"}}
+			c["answers"] = []object{{"kind": "code", "station": "bridge"}}
 		case i == distant && !baseline:
-			c["arrive"] = clue{"station": "mill"}
+			c["arrive"] = object{"station": "mill"}
 		case i >= dated:
-			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
+			c["answers"] = []any{object{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
 		}
 		list = append(list, c)
 	}
-	hunt := clue{
-		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"},
-		"stations": []clue{{"id": "bridge", "code": stationCode}, {"id": "mill", "code": millCode}}, "clues": list,
+
+	hunt := object{
+		"id":       HuntID,
+		"public":   true,
+		"title":    fmt.Sprintf("Number %d", number),
+		"attempts": object{"cooldown": "none"},
+		"stations": []object{{"id": "bridge", "code": stationCode}, {"id": "mill", "code": millCode}},
+		"clues":    list,
 	}
 	if !baseline {
 		addKeys(hunt, list)
 	}
+
 	doc, err := json.Marshal(hunt)
 	if err != nil {
 		panic(err) // unreachable for maps and strings

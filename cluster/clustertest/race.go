@@ -83,6 +83,7 @@ func (r *race) steps() script {
 		}
 		steps = append(steps, scriptStep{"register " + string(row.Team), nil, register})
 	}
+
 	solve := func(team fsm.TeamID, clue fsm.ClueID, minute int) scriptStep {
 		name := fmt.Sprintf("%s solves %s at minute %d", team, clue, minute)
 		return scriptStep{name, nil, func(ctx context.Context, node int, key string) error {
@@ -96,6 +97,8 @@ func (r *race) steps() script {
 		return c.SwitchHunt(ctx, node, RaceID, "closed")
 	}}
 	shift := scriptStep{"shift the starts", nil, r.shift}
+
+	// The shift and the pause are repeated on purpose, and each must take effect once.
 	return append(steps,
 		solve("early", "post", 20), shift, shift,
 		solve("late", "post", 30), solve("slow", "post", 30), solve("lost", "post", 30), solve("guest", "post", 30),
@@ -105,7 +108,8 @@ func (r *race) steps() script {
 	)
 }
 
-// shift always has the same key, so each response must count the teams that had not played at first.
+// shift always has the same idempotency key, so each response must count the teams that had not played
+// before the first shift.
 func (r *race) shift(ctx context.Context, node int, _ string) error {
 	moved, err := r.cluster.ShiftStarts(ctx, node, 5*time.Minute, "shift")
 	if want := len(raceResults) - 1; err == nil && moved != want {

@@ -15,9 +15,11 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 	backup.Kind = Restore
 	backup.Outcome = OK
 	log.Add(backup)
+
 	c := newClient(w, &shared{}, cluster, log, mediaClient(w)+1)
 	c.joinAll(ctx, cluster, Op{Kind: RestoredLate, Backup: backup.Backup})
-	last := map[fsm.TeamID]*Op{}
+
+	last := map[fsm.TeamID]*Op{} // each team's last submission that the backup must contain
 	for i := range ops {
 		switch op := &ops[i]; {
 		case !acknowledgedBefore(op, &backup):
@@ -27,6 +29,7 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 			c.callUntilOK(ctx, Op{Kind: RestoredFile, Backup: backup.Backup, Team: op.Team, Key: op.Key}, download(m))
 		}
 	}
+
 	for team := range w.Teams() {
 		c.callUntilOK(ctx, Op{Kind: RestoredTeam, Backup: backup.Backup, Team: TeamID(team)},
 			func(ctx context.Context, op *Op) (err error) {
@@ -40,6 +43,7 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 				return err
 			})
 	}
+
 	c.callUntilOK(ctx, Op{Kind: RestoredHunt, Backup: backup.Backup}, func(ctx context.Context, op *Op) (err error) {
 		op.Version, op.Number, err = cluster.Hunt(ctx, 0)
 		return err
@@ -50,29 +54,30 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 func acknowledgedBefore(op, backup *Op) bool { return op.Outcome == OK && op.Return < backup.Call }
 
 // checkRestores compares each restored cluster with the history of the one that it came from.
-func checkRestores(e *history) (findings []string) {
+func checkRestores(h *history) (findings []string) {
 	backups := map[string]*Op{}
-	for i := range e.ops { // a backup precedes its audit
-		op := &e.ops[i]
+	for i := range h.ops { // a backup precedes its audit
+		op := &h.ops[i]
 		var found []string
 		switch backup := backups[op.Backup]; {
 		case op.Kind == Restore:
 			backups[op.Backup] = op
-		case backup == nil:
+		case backup == nil: // an operation on the original cluster
 		case op.Outcome != OK:
 			found = []string{fmt.Sprintf("%s %s %s cannot be read: %s", op.Kind, op.Team, op.Key, op.Text)}
 		case op.Kind == RestoredFile && op.Answer != op.Key:
 			found = []string{fmt.Sprintf("file %s has other content", op.Key)}
 		case op.Kind == RestoredLate:
-			first := e.registered[op.Team]
+			first := h.registered[op.Team]
 			if first != nil && acknowledgedBefore(first, backup) && op.Created != first.Created {
 				found = []string{fmt.Sprintf("%s was registered before the backup and is lost", op.Team)}
 			}
 		case op.Kind == RestoredTeam:
-			found = e.checkRestoredTeam(backup, op)
+			found = h.checkRestoredTeam(backup, op)
 		case op.Kind == RestoredHunt:
-			found = e.checkRestoredHunt(backup, op)
+			found = h.checkRestoredHunt(backup, op)
 		}
+
 		for _, f := range found {
 			findings = append(findings, fmt.Sprintf("backup %s: %s", op.Backup, f))
 		}
@@ -82,33 +87,37 @@ func checkRestores(e *history) (findings []string) {
 
 // checkRestoredTeam requires a prefix of the team's final history, with everything that was
 // acknowledged before the backup. The durable checker has verified that final history.
-func (e *history) checkRestoredTeam(backup, read *Op) (findings []string) {
+func (h *history) checkRestoredTeam(backup, read *Op) (findings []string) {
 	report := func(format string, args ...any) {
 		findings = append(findings, fmt.Sprintf("%s: ", read.Team)+fmt.Sprintf(format, args...))
 	}
-	final, _ := e.recorded(read.Team)
-	if !isPrefix(read.Results, final) || !isPrefix(read.Timeline, e.timeline(read.Team)) {
+
+	final, _ := h.recorded(read.Team)
+	if !isPrefix(read.Results, final) || !isPrefix(read.Timeline, h.timeline(read.Team)) {
 		report("the restored history is not a prefix of the final one")
 	}
+
 	restored := byKey(read.Results)
-	for key, attempts := range e.attempts[read.Team] {
+	for key, attempts := range h.attempts[read.Team] {
 		_, ok := restored[key]
 		if !ok && slices.ContainsFunc(attempts, func(op *Op) bool { return acknowledgedBefore(op, backup) }) {
 			report("%s was acknowledged before the backup and is lost", key)
 		}
 	}
-	for identity, attempts := range e.changes[read.Team] {
-		if slices.ContainsFunc(attempts, func(op *Op) bool {
-			return confirmed(op) && acknowledgedBefore(op, backup)
-		}) &&
-			!slices.ContainsFunc(read.Timeline, func(entry Entry) bool { return entry.identity() == identity }) {
+
+	required := func(op *Op) bool { return confirmed(op) && acknowledgedBefore(op, backup) }
+	for identity, attempts := range h.changes[read.Team] {
+		found := slices.ContainsFunc(read.Timeline, func(entry Entry) bool { return entry.identity() == identity })
+		if !found && slices.ContainsFunc(attempts, required) {
 			report("%s was acknowledged before the backup and is lost", identity)
 		}
 	}
+
 	if r := read.Result; r != nil && (!r.Replayed || !r.same(restored[r.Key])) {
 		report("the retry of %s was not replayed: %+v", r.Key, *r)
 	}
-	slices.Sort(findings)
+
+	slices.Sort(findings) // they were found in map order
 	return findings
 }
 
@@ -118,22 +127,26 @@ func isPrefix[E comparable](prefix, all []E) bool {
 
 // checkRestoredHunt requires the document of the last edit before the backup or of a later one, and
 // a version that the old cluster never had.
-func (e *history) checkRestoredHunt(backup, read *Op) (findings []string) {
-	var least, most uint64
-	for _, edit := range e.edits {
+func (h *history) checkRestoredHunt(backup, read *Op) (findings []string) {
+	var least, most uint64 // the newest version before the backup, and the newest of all
+	for _, edit := range h.edits {
 		most = max(most, edit.Version)
 		if acknowledgedBefore(edit, backup) {
 			least = max(least, edit.Version)
 		}
 	}
+
 	if read.Version <= most {
 		findings = append(findings, fmt.Sprintf("the hunt has version %d, but the old cluster reached %d",
 			read.Version, most))
 	}
-	if least > 0 && !slices.ContainsFunc(e.ops, func(op Op) bool {
+
+	// An edit with an unknown outcome has no known version, so its document may be recent enough.
+	recentEnough := func(op Op) bool {
 		return op.Kind == Edit && op.Number == read.Number &&
 			(op.Outcome == Unknown || op.Outcome == OK && op.Version >= least)
-	}) {
+	}
+	if least > 0 && !slices.ContainsFunc(h.ops, recentEnough) {
 		findings = append(findings, fmt.Sprintf("the hunt has document %d, which is older than version %d",
 			read.Number, least))
 	}

@@ -13,6 +13,7 @@ import (
 // script is a sequence of changes to a hunt that has no other client.
 type script []scriptStep
 
+// scriptStep is one request of a script. prepare runs once, and call until it succeeds.
 type scriptStep struct {
 	name    string
 	prepare func() // may be nil
@@ -20,12 +21,13 @@ type scriptStep struct {
 }
 
 // play retries each step on random nodes until it is acknowledged, and then calls after with its name. It returns
-// an error if ctx ends first. A step's key is its position.
+// an error if ctx ends first. A step's idempotency key is its position.
 func (s script) play(ctx context.Context, nodes func() int, timeout time.Duration, after func(step string)) error {
 	for i, step := range s {
 		if step.prepare != nil {
 			step.prepare()
 		}
+
 		for {
 			call, cancel := context.WithTimeout(ctx, timeout)
 			err := step.call(call, rand.IntN(nodes()), strconv.Itoa(i))
@@ -37,6 +39,7 @@ func (s script) play(ctx context.Context, nodes func() int, timeout time.Duratio
 				return fmt.Errorf("step %d, %s: %w", i, step.name, err)
 			}
 		}
+
 		after(step.name)
 	}
 	return nil

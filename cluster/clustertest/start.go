@@ -19,7 +19,7 @@ var beforeStart = task{
 	}, "hunt_not_open", false,
 }
 
-// startTask starts the team's clock concurrently through several nodes, each under its own key.
+// startTask starts the team's clock concurrently through several nodes, each under its own idempotency key.
 // It is done once one request is acknowledged, unless another one is rejected.
 func startTask(key string) task {
 	return task{"start the clock", func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
@@ -32,6 +32,7 @@ func startTask(key string) task {
 			})
 		}
 		all.Wait()
+
 		result := errs[0]
 		for i, err := range errs {
 			if outcome, _ := OutcomeOf(err); outcome == Rejected || outcome == Unexpected {

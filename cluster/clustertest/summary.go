@@ -32,13 +32,15 @@ type Summary struct {
 func Summarize(ops []Op) (s Summary) {
 	faults := spans(ops)
 	s.RanOut = countRanOut(ops, faults)
-	var first, last time.Duration
+
 	late := map[fsm.TeamID]bool{}
 	for i := range ops {
 		if ops[i].Kind == Register {
 			late[ops[i].Team] = true
 		}
 	}
+
+	var last time.Duration // the end of the last call that is counted
 	for i := range ops {
 		op := &ops[i]
 		switch op.Kind {
@@ -53,6 +55,7 @@ func Summarize(ops []Op) (s Summary) {
 		if op.Backup != "" {
 			continue
 		}
+
 		s.Ops++
 		last = max(last, op.Return)
 		switch op.Outcome {
@@ -63,6 +66,7 @@ func Summarize(ops []Op) (s Summary) {
 		case Rejected:
 			s.Rejected++
 		}
+
 		if op.Kind == AdminTask && op.Outcome == OK {
 			s.AdminTasks++
 		}
@@ -80,7 +84,8 @@ func Summarize(ops []Op) (s Summary) {
 			s.countPhase(faults, op)
 		}
 	}
-	first = last
+
+	first := last // the start of the first fault, if there is one
 	if len(faults) > 0 {
 		first = faults[0].from
 	}
@@ -147,7 +152,7 @@ func (s *Summary) countPhase(faults []span, op *Op) {
 	}
 }
 
-// span is the interval of a fault.
+// span is an interval of a history, such as that of a fault.
 type span struct{ from, to time.Duration }
 
 // spans returns the intervals of all faults, sorted and with overlaps merged.
@@ -157,6 +162,7 @@ func spans(ops []Op) (out []span) {
 			out = append(out, span{ops[i].Call, ops[i].Return})
 		}
 	}
+
 	slices.SortFunc(out, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	merged := out[:0]
 	for _, s := range out {

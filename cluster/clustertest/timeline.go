@@ -52,14 +52,17 @@ func WriteTimeline(w io.Writer, title string, ops []Op, results []CheckResult) e
 		end = max(end, ops[i].Return)
 	}
 	x := func(t time.Duration) int { return int(int64(t) * timelineWidth / int64(end)) }
+
 	t := timeline{Title: title, Summary: Summarize(ops), Width: timelineWidth, Findings: Findings(results)}
 	t.Bars, t.Peak = bars(ops, end)
 	for i := range ops {
 		if op := &ops[i]; op.Kind == Fault {
 			t.Lanes = append(t.Lanes, lane{
-				X: x(op.Call), W: max(2, x(op.Return)-x(op.Call)),
-				Y:    barsHeight + 20 + len(t.Lanes)*(laneHeight+laneGap),
-				Text: op.Text, Seconds: (op.Return - op.Call).Seconds(),
+				X:       x(op.Call),
+				Y:       barsHeight + 20 + len(t.Lanes)*(laneHeight+laneGap),
+				W:       max(2, x(op.Return)-x(op.Call)),
+				Text:    op.Text,
+				Seconds: (op.Return - op.Call).Seconds(),
 			})
 		}
 	}
@@ -67,6 +70,7 @@ func WriteTimeline(w io.Writer, title string, ops []Op, results []CheckResult) e
 		at := end * time.Duration(i) / 10
 		t.Marks = append(t.Marks, mark{x(at), at.Round(100 * time.Millisecond).String()})
 	}
+
 	t.Height = barsHeight + 30 + len(t.Lanes)*(laneHeight+laneGap)
 	return page.Execute(w, t)
 }
@@ -80,6 +84,7 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 			op.Backup != "" {
 			continue
 		}
+
 		b := &out[min(int(int64(op.Return)*timelineBars/int64(end)), timelineBars-1)]
 		switch op.Outcome {
 		case NotApplied:
@@ -91,14 +96,18 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 		}
 		peak = max(peak, b.OK+b.None+b.Unknown)
 	}
+
+	// The counts become heights in pixels, and are stacked from the bottom.
 	for i := range out {
 		b := &out[i]
 		b.X = i * timelineWidth / timelineBars
 		b.W = timelineWidth/timelineBars - 1
-		scale := func(n *int) int { *n = *n * barsHeight / max(peak, 1); return *n }
-		b.OKTop = barsHeight - scale(&b.OK)
-		b.NoneTop = b.OKTop - scale(&b.None)
-		b.UnknownTop = b.NoneTop - scale(&b.Unknown)
+		b.OK = b.OK * barsHeight / max(peak, 1)
+		b.None = b.None * barsHeight / max(peak, 1)
+		b.Unknown = b.Unknown * barsHeight / max(peak, 1)
+		b.OKTop = barsHeight - b.OK
+		b.NoneTop = b.OKTop - b.None
+		b.UnknownTop = b.NoneTop - b.Unknown
 	}
 	return out, peak
 }

@@ -39,7 +39,7 @@ type TrailCluster interface {
 	EditTrail(ctx context.Context, node int, document []byte) error
 	// JoinTrail registers a team, always with the same key.
 	JoinTrail(ctx context.Context, node int, team fsm.TeamID) error
-	// Guess submits an answer. The key is also the name of its player.
+	// Guess submits an answer. The idempotency key is also the name of its player.
 	Guess(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) error
 	ResetTeam(ctx context.Context, node int, team fsm.TeamID, key string) error
 	// Rejudge runs all steps of a rejudge.
@@ -74,6 +74,7 @@ func NewTrail(c TrailCluster, seed uint64) *Trail {
 func (t *Trail) document() []byte {
 	type object map[string]any
 	at := func(when time.Time) string { return when.UTC().Format(time.RFC3339) }
+
 	first := object{"id": clueIDs[free], "points": 10 + t.edits, "answers": []string{right}}
 	first["attempts"] = object{"cost": 1 + t.edits} // which the rejudge refunds
 	prize := object{"id": "prize", "points": 100, "answers": []string{right}}
@@ -84,6 +85,7 @@ func (t *Trail) document() []byte {
 		first["first_solves"] = []int{3}
 		prize["scoring"] = object{"curve": "linear", "minimum": 1, "decay": 10}
 	}
+
 	doc := object{"id": TrailID, "attempts": object{"cooldown": "none"}, "clues": []object{
 		first, prize,
 		{"id": clueIDs[later], "answers": []string{right}, "unlock": object{"solved": clueIDs[free]}},
@@ -94,6 +96,7 @@ func (t *Trail) document() []byte {
 	if t.frozen { // in the past for every clock
 		doc["freeze_at"] = at(t.distant.Add(-2 * beyondSkew))
 	}
+
 	text, err := json.Marshal(doc)
 	if err != nil {
 		panic(err) // unreachable for maps and strings
@@ -126,6 +129,7 @@ func (t *Trail) steps() script {
 			return t.cluster.Notify(ctx, node, clue, text, key)
 		}}
 	}
+
 	create := scriptStep{"create", nil, func(ctx context.Context, node int, _ string) error {
 		return t.cluster.CreateHunt(ctx, node, t.document())
 	}}
@@ -140,10 +144,12 @@ func (t *Trail) steps() script {
 		return ctx.Err()
 	}}
 	points := edit("edit points", func() { t.edits++ })
+
 	// A later change repairs a copy that has missed an earlier one, so each kind must sometimes be the last.
 	last := []scriptStep{
 		points, reset, notify("", "Goodbye."), guess(TrailTeam, "prize", right), guess(rival, clueIDs[free], right),
 	}
+
 	return script{
 		create, join(TrailTeam), join(rival),
 		notify(clueIDs[later], "Look up."), notify("locked", secret), notify("", "Welcome."),

@@ -11,12 +11,13 @@ import (
 // checkVersions verifies that each submission was judged by one version of the hunt, according to
 // that version's document, and that versions never decrease. An edit applies to every submission
 // that starts after it returned, and to none that returned before it started.
-func checkVersions(e *history) (findings []string) {
-	findings = append(findings, e.checkDocuments()...)
-	findings = append(findings, e.checkHuntReads()...)
-	findings = append(findings, e.checkEdits()...)
-	for _, team := range e.teams {
-		final, _ := e.recorded(team)
+func checkVersions(h *history) (findings []string) {
+	findings = append(findings, h.checkDocuments()...)
+	findings = append(findings, h.checkHuntReads()...)
+	findings = append(findings, h.checkEdits()...)
+
+	for _, team := range h.teams {
+		final, _ := h.recorded(team)
 		var last uint64
 		for _, r := range final {
 			if r.Version < last {
@@ -26,19 +27,19 @@ func checkVersions(e *history) (findings []string) {
 			}
 			last = max(last, r.Version)
 		}
-		findings = append(findings, e.checkVerdicts(team, final)...)
+		findings = append(findings, h.checkVerdicts(team, final)...)
 	}
 	return findings
 }
 
 // checkDocuments verifies that all clients see the same document for a version.
-func (e *history) checkDocuments() (findings []string) {
-	for i := range e.ops {
-		op := &e.ops[i]
-		if (op.Kind == Edit || op.Kind == ReadHunt) && op.Outcome == OK && e.numbers[op.Version] != op.Number {
+func (h *history) checkDocuments() (findings []string) {
+	for i := range h.ops {
+		op := &h.ops[i]
+		if (op.Kind == Edit || op.Kind == ReadHunt) && op.Outcome == OK && h.numbers[op.Version] != op.Number {
 			findings = append(findings,
 				fmt.Sprintf("version %d of the hunt was observed as document %d, and as %d by client %d",
-					op.Version, e.numbers[op.Version], op.Number, op.Client))
+					op.Version, h.numbers[op.Version], op.Number, op.Client))
 		}
 	}
 	return findings
@@ -46,25 +47,29 @@ func (e *history) checkDocuments() (findings []string) {
 
 // checkEdits verifies that an applied edit directly follows its base version, and that a rejected
 // edit is not applied.
-func (e *history) checkEdits() (findings []string) {
+func (h *history) checkEdits() (findings []string) {
 	made := map[int]uint64{} // the last version by document number
-	for version, number := range e.numbers {
+	for version, number := range h.numbers {
 		made[number] = max(made[number], version)
 	}
-	wrongClocks := slices.ContainsFunc(e.ops, func(op Op) bool {
+	wrongClocks := slices.ContainsFunc(h.ops, func(op Op) bool {
 		return op.Kind == Fault && strings.HasPrefix(op.Text, "clock")
 	})
-	for i := range e.ops {
-		op := &e.ops[i]
-		version, there := made[op.Number]
-		// The automatic repair of a hunt's time adds a version with the same document.
+
+	for i := range h.ops {
+		op := &h.ops[i]
+		version, applied := made[op.Number]
+
+		// After a clock fault, the automatic repair of a hunt's time adds a version with the same document.
+		// Step back over those to the version that the edit itself made.
 		for ; wrongClocks && op.Kind == Edit && version > max(op.BaseVersion+1, op.Version); version-- {
-			if before, seen := e.numbers[version-1]; seen && before != op.Number {
+			if before, seen := h.numbers[version-1]; seen && before != op.Number {
 				break
 			}
 		}
+
 		switch {
-		case op.Kind != Edit || !there:
+		case op.Kind != Edit || !applied:
 		case op.Outcome != OK && op.Outcome != Unknown:
 			findings = append(findings,
 				fmt.Sprintf("document %d is version %d of the hunt, although node %d rejected it (%s) at %v",
@@ -80,29 +85,31 @@ func (e *history) checkEdits() (findings []string) {
 
 // checkHuntReads verifies that a read of the hunt returns no version older than one returned
 // earlier, and that no submission was judged by a version that is later lost.
-func (e *history) checkHuntReads() (findings []string) {
+func (h *history) checkHuntReads() (findings []string) {
 	var newest uint64
-	for i := range e.ops {
-		op := &e.ops[i]
+	for i := range h.ops {
+		op := &h.ops[i]
 		if op.Kind != ReadHunt || op.Outcome != OK {
 			continue
 		}
 		newest = max(newest, op.Version)
+
 		for j := range i { // operations that started earlier
-			b := &e.ops[j]
-			if (b.Kind == Edit || b.Kind == ReadHunt) && b.Outcome == OK && b.Return < op.Call &&
-				b.Version > op.Version {
-				findings = append(findings,
-					fmt.Sprintf(
-						"node %d returned version %d of the hunt at %v, after node %d returned version %d at %v",
-						op.Node, op.Version, op.Return, b.Node, b.Version, b.Return,
-					))
+			earlier := &h.ops[j]
+			returnedVersion := (earlier.Kind == Edit || earlier.Kind == ReadHunt) && earlier.Outcome == OK
+			if returnedVersion && earlier.Return < op.Call && earlier.Version > op.Version {
+				findings = append(findings, fmt.Sprintf(
+					"node %d returned version %d of the hunt at %v, after node %d returned version %d at %v",
+					op.Node, op.Version, op.Return, earlier.Node, earlier.Version, earlier.Return,
+				))
 				break
 			}
 		}
 	}
-	for _, team := range e.teams {
-		final, _ := e.recorded(team)
+
+	// The audit reads the hunt last, so newest is at least the final version.
+	for _, team := range h.teams {
+		final, _ := h.recorded(team)
 		for _, r := range final {
 			if r.Version > newest {
 				findings = append(findings, fmt.Sprintf("%s: %s was judged by version %d, and the newest is %d",
@@ -114,20 +121,22 @@ func (e *history) checkHuntReads() (findings []string) {
 }
 
 // checkVerdicts checks a team's submissions against the edits.
-func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []string) {
+func (h *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []string) {
 	for _, r := range final {
-		attempts := e.attempts[team][r.Key]
+		attempts := h.attempts[team][r.Key]
 		if len(attempts) == 0 {
 			continue // reported by checkDurable
 		}
+
+		// The submission was judged between its first call and its first acknowledgement.
 		called := attempts[0].Call
-		acked := e.end
+		acked := h.end
 		for _, a := range attempts {
 			if a.Outcome == OK {
 				acked = min(acked, a.Return)
 			}
 		}
-		for _, op := range e.edits {
+		for _, op := range h.edits {
 			if op.Return < called && r.Version < op.Version {
 				findings = append(findings,
 					fmt.Sprintf(
@@ -143,10 +152,13 @@ func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []str
 					))
 			}
 		}
+
+		// A correct answer is a duplicate only if it repeats a part of the paired clue.
 		clue := clueIndex(r.Clue)
-		m := e.matchOf(clue, r.Answer, r.Version)
-		if m == matches && (r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired) ||
-			m == differs && (r.Verdict == "correct" || r.Verdict == "partial") {
+		m := h.matchOf(clue, r.Answer, r.Version)
+		judgedWrong := r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired
+		judgedRight := r.Verdict == "correct" || r.Verdict == "partial"
+		if m == matches && judgedWrong || m == differs && judgedRight {
 			findings = append(findings,
 				fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d",
 					team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))

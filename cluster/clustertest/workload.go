@@ -71,13 +71,15 @@ type Workload struct {
 	Baseline bool // use only feature level 1, as a cluster with nodes of the first release requires
 }
 
-// maxBoardAge is the guaranteed age of a default board. It is independent of the product's constant.
+// maxBoardAge is the guaranteed age of a default board. It does not use the product's constant, so that a
+// change of that constant fails the checkers.
 const maxBoardAge = time.Second
 
 // shared is the state common to the clients of one Run: the newest known version of the hunt in
 // the upper 32 bits, and its document number in the lower.
 type shared struct{ newest atomic.Uint64 }
 
+// learn records a version and its document number, unless a newer version is known.
 func (p *shared) learn(version uint64, number int) {
 	for now := version<<32 | uint64(number); ; {
 		if old := p.newest.Load(); now <= old || p.newest.CompareAndSwap(old, now) {
@@ -102,12 +104,15 @@ func (w Workload) Duration() time.Duration { return time.Duration(w.Rounds) * w.
 func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 	ctx, cancel := context.WithTimeout(ctx, w.Duration())
 	defer cancel()
+
 	var all sync.WaitGroup
 	p := &shared{}
 	for i := w.First; i < min(w.First+n, w.Clients); i++ {
 		all.Go(func() { newClient(w, p, c, log, i).play(ctx) })
 		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors+2+i).change(ctx, i) })
 	}
+
+	// The other clients exist once, in the process that has the first player.
 	if w.First == 0 {
 		for i := range w.Editors {
 			all.Go(func() { newClient(w, p, c, log, w.Clients+i).edit(ctx) })
@@ -120,6 +125,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 			all.Go(func() { newClient(w, p, c, log, id+1).pollBoard(ctx, StaleBoard, (*client).staleBoard) })
 		}
 	}
+
 	all.Wait()
 }
 
@@ -147,8 +153,14 @@ func (c *client) randomClue() int {
 
 func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
 	return &client{
-		Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))),
-		begin: log.Now(), joined: map[int]bool{},
+		Workload: w,
+		shared:   p,
+		cluster:  c,
+		log:      log,
+		id:       id,
+		rng:      rand.New(rand.NewPCG(w.Seed, uint64(id))),
+		begin:    log.Now(),
+		joined:   map[int]bool{},
 	}
 }
 
@@ -162,12 +174,14 @@ func (c *client) wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// play makes random submissions and reads for the client's current team, until ctx ends.
 func (c *client) play(ctx context.Context) {
 	for n := 0; c.wait(ctx, c.Pause); n++ {
 		team, exists := c.currentTeam(c.id)
 		if !exists {
 			continue
 		}
+
 		switch r := c.rng.IntN(100); {
 		case r < 3:
 			c.call(Op{Kind: ReadBoard, Node: c.node()}, c.board)
@@ -197,12 +211,17 @@ func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
 func (c *client) submit(team fsm.TeamID, n int) {
 	clue := c.randomClue()
 	op := Op{
-		Kind: Submit, Team: team, Clue: clueIDs[clue], Key: fmt.Sprintf("c%d-%d", c.id, n),
+		Kind:   Submit,
+		Team:   team,
+		Clue:   clueIDs[clue],
+		Key:    fmt.Sprintf("c%d-%d", c.id, n),
 		Answer: guess(c.rng, clue, c.number()),
 	}
+	// Sometimes an earlier submission is sent again instead, possibly long after its acknowledgement.
 	if len(c.sent) > 0 && c.rng.IntN(8) == 0 {
 		op = c.sent[c.rng.IntN(len(c.sent))]
 	}
+
 	copies := 1
 	if c.rng.IntN(5) == 0 {
 		copies = 1 + c.rng.IntN(5)
@@ -215,6 +234,7 @@ func (c *client) submit(team fsm.TeamID, n int) {
 		both.Wait()
 		copies -= 2
 	}
+
 	for ; copies > 0; copies-- {
 		out := c.attempt(op, c.node())
 		if out == Unknown && copies == 1 && c.rng.IntN(3) > 0 {
@@ -277,18 +297,22 @@ func (c *client) pollBoard(ctx context.Context, kind Kind, read func(*client, co
 func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout) // not canceled when the workload ends
 	defer cancel()
+
 	op.Client = c.id
 	op.Call = c.log.Now()
 	err := do(ctx, &op)
 	op.Return = c.log.Now()
+
 	op.Outcome, op.Code = OutcomeOf(err)
 	if err != nil {
 		op.Text = err.Error()
 		op.State = nil
 	}
+	// Conflict is unexpected elsewhere, but adjustments race with play. The model checks that it was due.
 	if op.Kind == ChangeTeam && op.Code == fsm.Conflict.String() {
 		op.Outcome = Rejected
 	}
+
 	c.log.Add(op)
 	return op.Outcome
 }
@@ -309,18 +333,19 @@ func (c *client) readHunt() (version uint64) {
 // edit repeatedly changes the hunt. Some edits are based on an outdated version, to simulate a
 // slow editor.
 func (c *client) edit(ctx context.Context) {
-	var before uint64
+	var previous uint64 // the version of the last read
 	for number := 1 + c.id - c.Clients; c.wait(ctx, c.Edits); {
 		onto := c.readHunt()
 		if onto == 0 {
 			continue
 		}
-		if old := before; old != 0 && c.rng.IntN(4) == 0 {
-			before = onto
-			onto = old
-		} else {
-			before = onto
+
+		current := onto
+		if previous != 0 && c.rng.IntN(4) == 0 {
+			onto = previous
 		}
+		previous = current
+
 		// Each document is sent only once, so a read of it identifies the call.
 		op := Op{Kind: Edit, Node: c.node(), Number: number, BaseVersion: onto}
 		number += c.Editors
@@ -355,6 +380,7 @@ func (c *client) observe(ctx context.Context) {
 func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
 	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
 	c.joinAll(ctx, cluster, Op{Kind: Register, Node: slices.Min(nodes)})
+
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
@@ -371,6 +397,7 @@ func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []
 		})
 	}
 	all.Wait()
+
 	for _, node := range nodes {
 		c.callUntilOK(ctx, Op{Kind: ReadHunt, Node: node}, func(ctx context.Context, op *Op) (err error) {
 			op.Version, op.Number, err = cluster.Hunt(ctx, op.Node)
@@ -382,6 +409,7 @@ func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []
 			return err
 		})
 	}
+
 	c.callUntilOK(ctx, Op{Kind: Hashes, Node: slices.Min(nodes)}, func(ctx context.Context, op *Op) (err error) {
 		op.Hashes, err = cluster.Hashes(ctx, op.Node)
 		return err
@@ -400,16 +428,16 @@ func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context
 		cancel()
 		op.Return = c.log.Now()
 
-		// An error such as NotFound is an answer. Waiting for another one until the end would leave the
-		// rest of the audit without time.
-		answer, definite := errors.AsType[*fsm.Error](err)
-		definite = definite && !answer.Kind.Public().Info().Transient && answer.Kind != fsm.OutcomeUnknown
+		// An error such as NotFound is a definite response. Waiting for another one until the end would leave
+		// the rest of the audit without time.
+		response, definite := errors.AsType[*fsm.Error](err)
+		definite = definite && !response.Kind.Public().Info().Transient && response.Kind != fsm.OutcomeUnknown
 		switch {
 		case err == nil:
 			op.Outcome = OK
 		case definite && op.Return-began >= c.Timeout:
 			op.Outcome = Unexpected
-			op.Code = answer.Kind.String()
+			op.Code = response.Kind.String()
 			op.Text += err.Error()
 		case !delay.Sleep(ctx, 100*time.Millisecond):
 			op.Outcome = Unknown

@@ -48,7 +48,13 @@ type pair struct {
 // New creates a network of n hosts without faults. This process is on the last host. The seed
 // determines random loss and jitter.
 func New(n int, seed uint64) *Network {
-	w := &Network{hosts: n, seed: seed, pairs: make([]pair, n*n), closed: make(chan struct{}), open: map[io.Closer]bool{}}
+	w := &Network{
+		hosts:  n,
+		seed:   seed,
+		pairs:  make([]pair, n*n),
+		closed: make(chan struct{}),
+		open:   map[io.Closer]bool{},
+	}
 	for i := range w.pairs {
 		w.pairs[i].link.Store(&netns.Link{})
 	}

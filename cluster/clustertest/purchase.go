@@ -12,7 +12,7 @@ var vaults = [...]fsm.ClueID{"vault-1", "vault-2", "vault-3", "vault-4"}
 
 // purchase is the model's record of a bought vault.
 type purchase struct {
-	key      string // of the request; empty if the team has not bought the vault
+	key      string // the idempotency key of the request; empty if the team has not bought the vault
 	response Effect
 }
 
@@ -26,6 +26,7 @@ func addKeys[Object ~map[string]any](doc Object, list []Object) {
 	doc["clues"] = list
 }
 
+// balance returns the keys that the team can spend.
 func (s teamState) balance() int64 {
 	keys := 1 + s.grantedKeys - int64(len(s.bought()))
 	if s.clues[free].solved {
@@ -47,8 +48,8 @@ func (s teamState) bought() (list []ClueState) {
 func (s teamState) buy(r *Request) (teamState, Effect, string) {
 	p := &s.purchases[slices.Index(vaults[:], r.Clue)] // s is a copy
 	switch keys := s.balance(); {
-	case p.key == r.Key:
-	case p.key != "":
+	case p.key == r.Key: // a retry
+	case p.key != "": // bought by another request, so it is not charged again
 		return s, Effect{Keys: keys}, ""
 	case keys < 1:
 		return s, Effect{}, fsm.NotEnoughKeys.String()
