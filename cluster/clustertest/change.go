@@ -197,7 +197,7 @@ func (s teamState) takeHint(r *Request, at fsm.Time) (teamState, Effect, string)
 		return s, c.hint, ""
 	case !s.unlocked(i):
 		return s, Effect{}, fsm.ClueLocked.String()
-	case s.away(i):
+	case s.notArrived(i):
 		return s, Effect{}, fsm.NotArrived.String()
 	case c.hintKey != "": // taken under another idempotency key, so it is not charged again
 		return s, Effect{Score: s.score}, ""

@@ -23,29 +23,29 @@ var checkers = []struct {
 	needs []Kind // calls of the audit; without their results, the checker would find faults in a correct cluster
 }{
 	{"linear", checkLinear, []Kind{History}},
-	{"recent", plain(checkRecent), nil},
-	{"durable", plain(checkDurable), []Kind{History}},
-	{"once", plain(checkOnce), nil},
-	{"registered", plain(checkRegistered), nil},
-	{"points", plain(checkPoints), []Kind{History}},
-	{"listed", plain(checkListed), nil},
-	{"board", plain(checkBoard), []Kind{History, FinalBoard}},
-	{"table", plain(checkTable), []Kind{ReadTable}},
-	{"versions", plain(checkVersions), []Kind{ReadHunt}},
-	{"hashes", plain(checkHashes), []Kind{Hashes}},
-	{"media", plain(checkMedia), []Kind{FinalFile}},
-	{"backups", plain(checkBackups), nil},
-	{"restores", plain(checkRestores), append(
+	{"recent", withoutDiagrams(checkRecent), nil},
+	{"durable", withoutDiagrams(checkDurable), []Kind{History}},
+	{"once", withoutDiagrams(checkOnce), nil},
+	{"registered", withoutDiagrams(checkRegistered), nil},
+	{"points", withoutDiagrams(checkPoints), []Kind{History}},
+	{"listed", withoutDiagrams(checkListed), nil},
+	{"board", withoutDiagrams(checkBoard), []Kind{History, FinalBoard}},
+	{"table", withoutDiagrams(checkTable), []Kind{ReadTable}},
+	{"versions", withoutDiagrams(checkVersions), []Kind{ReadHunt}},
+	{"hashes", withoutDiagrams(checkHashes), []Kind{Hashes}},
+	{"media", withoutDiagrams(checkMedia), []Kind{FinalFile}},
+	{"backups", withoutDiagrams(checkBackups), nil},
+	{"restores", withoutDiagrams(checkRestores), append(
 		[]Kind{History, RestoredTeam, RestoredFile, RestoredHunt, RestoredLate}, prizeAuditKinds...,
 	)},
-	{"prizes", plain(checkPrizes), prizeAuditKinds},
-	{"responses", plain(checkResponses), nil},
+	{"prizes", withoutDiagrams(checkPrizes), prizeAuditKinds},
+	{"responses", withoutDiagrams(checkResponses), nil},
 }
 
 var prizeAuditKinds = []Kind{FinalPrizes, FinalWinners, SolvePrize, ReadPrizes, ResumePrize}
 
-// plain adapts a checker that writes no diagrams.
-func plain(check func(*history) []string) func(*history, string) []string {
+// withoutDiagrams adapts a checker that writes no diagrams.
+func withoutDiagrams(check func(*history) []string) func(*history, string) []string {
 	return func(h *history, _ string) []string { return check(h) }
 }
 

@@ -31,7 +31,7 @@ func checkDurable(h *history) (findings []string) {
 		}
 
 		findings = append(findings, checkSequence(team, first)...)
-		findings = append(findings, h.compare(team, first)...)
+		findings = append(findings, h.checkAttempts(team, first)...)
 		findings = append(findings, h.checkTimeline(team, first)...)
 	}
 	return findings
@@ -62,8 +62,8 @@ func checkSequence(team fsm.TeamID, results []Result) (findings []string) {
 	return findings
 }
 
-// compare checks a team's attempts against its recorded submissions.
-func (h *history) compare(team fsm.TeamID, results []Result) (findings []string) {
+// checkAttempts checks a team's attempts against its recorded submissions.
+func (h *history) checkAttempts(team fsm.TeamID, results []Result) (findings []string) {
 	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
 
 	kept := byKey(results) // what remains in it after the loop was never sent

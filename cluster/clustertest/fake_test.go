@@ -107,7 +107,7 @@ func (t *fakeCluster) Submit(
 	switch {
 	case !team.state.unlocked(i):
 		return Result{}, fsm.Errorf(fsm.ClueLocked, "locked")
-	case team.state.away(i) && answer != millCode:
+	case team.state.notArrived(i) && answer != millCode:
 		return Result{}, fsm.Errorf(fsm.NotArrived, "away")
 	case team.state.closed(i):
 		return Result{}, fsm.Errorf(fsm.ClueClosed, "skipped")
@@ -176,7 +176,7 @@ func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request)
 		before.grantedKeys++
 	}
 	if t.bug == "refunds nothing" {
-		before.mistakes = nil
+		before.wrongGuesses = nil
 	}
 	if t.bug == "ignores the time of a solve" {
 		r.At = 0

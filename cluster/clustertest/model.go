@@ -12,12 +12,12 @@ import (
 // returns to earlier states, so a step works on a copy: methods with a value receiver return the next state.
 type teamState struct {
 	totals
-	adjustments []adjustment // shared between states, so never modified in place
-	mistakes    []mistake    // likewise
+	adjustments  []adjustment // shared between states, so never modified in place
+	wrongGuesses []wrongGuess // likewise
 }
 
-// mistake is a wrong answer that has a price.
-type mistake struct {
+// wrongGuess is a wrong answer that has a price.
+type wrongGuess struct {
 	clue int
 	at   fsm.Time
 }
@@ -30,7 +30,8 @@ type solve struct {
 }
 
 func (s teamState) equal(o teamState) bool {
-	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments) && slices.Equal(s.mistakes, o.mistakes)
+	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments) &&
+		slices.Equal(s.wrongGuesses, o.wrongGuesses)
 }
 
 // totals is the comparable part of a teamState.
@@ -65,8 +66,8 @@ type clueModel struct {
 	skipAt  fsm.Time
 }
 
-// worth returns the part of the score that comes from clue i. What follows its solve is free.
-func (s teamState) worth(i int) (sum int64) {
+// clueScore returns the part of the score that comes from clue i. What follows its solve is free.
+func (s teamState) clueScore(i int) (sum int64) {
 	c := s.clues[i]
 	charge := func(cost int64, at fsm.Time) {
 		if !c.solved || at <= c.solvedAt {
@@ -76,7 +77,7 @@ func (s teamState) worth(i int) (sum int64) {
 
 	charge(c.hint.Cost, c.hintAt)
 	charge(c.skip.Cost, c.skipAt)
-	for _, m := range s.mistakes {
+	for _, m := range s.wrongGuesses {
 		if m.clue == i {
 			charge(wrongCost, m.at)
 		}
@@ -97,9 +98,9 @@ func (s *teamState) setSolve(i int, to solve) {
 	}
 
 	// The time of the solve decides which charges count, so the clue's whole score is computed again.
-	s.score -= s.worth(i)
+	s.score -= s.clueScore(i)
 	s.clues[i].solve = to
-	s.score += s.worth(i)
+	s.score += s.clueScore(i)
 }
 
 // scanned returns the clue that a scan of the station is for.
@@ -110,17 +111,19 @@ func (s teamState) scanned() int {
 	return outward
 }
 
-// had reports whether the team has already sent a wrong answer.
-func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
+// hasWrong reports whether the team has already sent a wrong answer.
+func (c clueModel) hasWrong(answer string) bool {
+	return strings.Contains("\n"+c.wrong, "\n"+answer+"\n")
+}
 
 // unlocked reports whether the team can see clue i.
 func (s teamState) unlocked(i int) bool {
 	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
 }
 
-// away reports whether the team has yet to arrive at clue i. A team that has worked on the clue keeps its
+// notArrived reports whether the team has yet to arrive at clue i. A team that has worked on the clue keeps its
 // prompt, even if the adjustment that admitted it is undone.
-func (s teamState) away(i int) bool {
+func (s teamState) notArrived(i int) bool {
 	c := s.clues[i]
 	return i == distant && !c.arrived && c.admissions == 0 && !c.solved && c.attempts == 0 && c.hintKey == ""
 }
@@ -166,7 +169,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 		r.Verdict = "already_solved"
 	case m.op.Answer == millCode:
 		r.Verdict = "arrived"
-		c.arrived = c.arrived || s.away(distant)
+		c.arrived = c.arrived || s.notArrived(distant)
 	case m.match == matches && m.clue == paired && c.part == "":
 		r.Verdict = "partial"
 		c.part = m.op.Answer
@@ -176,7 +179,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 		r.Verdict = "correct"
 		r.Points = points[m.clue]
 		s.setSolve(m.clue, solve{solved: true, solvedAt: m.at})
-	case c.had(m.op.Answer):
+	case c.hasWrong(m.op.Answer):
 		r.Verdict = "duplicate"
 	default:
 		r.Verdict = "incorrect"
@@ -185,7 +188,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 		if pricesWrong(m.clue) {
 			r.Points = -wrongCost
 			s.score -= wrongCost
-			s.mistakes = append(slices.Clip(s.mistakes), mistake{m.clue, m.at})
+			s.wrongGuesses = append(slices.Clip(s.wrongGuesses), wrongGuess{m.clue, m.at})
 		}
 	}
 
@@ -209,7 +212,7 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 	}
 
 	// The submission was recorded, so the rules must allow it. The scan of the mill is the arrival itself.
-	beforeArrival := s.away(m.clue) && m.op.Answer != millCode
+	beforeArrival := s.notArrived(m.clue) && m.op.Answer != millCode
 	if !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue) || beforeArrival {
 		return false, s
 	}
@@ -226,7 +229,7 @@ func (s teamState) rejects(clue int, code string) bool {
 	case fsm.ClueLocked.String():
 		return !s.unlocked(clue)
 	case fsm.NotArrived.String():
-		return s.away(clue)
+		return s.notArrived(clue)
 	case fsm.ClueClosed.String():
 		return s.closed(clue)
 	case fsm.AttemptsExhausted.String():

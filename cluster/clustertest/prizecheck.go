@@ -13,15 +13,15 @@ import (
 // never is later than every operation.
 const never = time.Duration(math.MaxInt64)
 
-// retried summarizes the attempts of one request.
-type retried struct {
+// requestTimes summarizes the attempts of one request.
+type requestTimes struct {
 	sent  time.Duration // the first call that may have had an effect, or never
 	acked time.Duration // the first acknowledgement, or never
 }
 
-var notSent = retried{never, never}
+var notSent = requestTimes{never, never}
 
-func (a *retried) add(op *Op) {
+func (a *requestTimes) add(op *Op) {
 	// A raise that was not applied stays in the client's document, so the next edit may still apply it.
 	if op.Outcome != NotApplied || op.Kind == RaisePrize {
 		a.sent = min(a.sent, op.Call)
@@ -40,8 +40,8 @@ type observation struct {
 // entrant is the history of one team and one prize.
 type entrant struct {
 	id            fsm.TeamID
-	solve, revoke retried
-	reset         retried
+	solve, revoke requestTimes
+	reset         requestTimes
 	won, missed   time.Duration // when the team was first shown that state, or never; a revocation is not a miss
 	seen          []observation
 	final         *Award // from the audit
@@ -51,7 +51,7 @@ type entrant struct {
 type prizeHistory struct {
 	prizeSpec
 	entrants      []*entrant // sorted
-	raise, resume retried
+	raise, resume requestTimes
 	lists         []*Op // the successful reads of its winners
 	backup        *Op   // from which the cluster was restored, or nil
 	findings      []string
@@ -140,7 +140,7 @@ func CheckPrizes(ops []Op) (findings []string) {
 
 	for _, spec := range prizeSpecs {
 		p := newPrizeHistory(spec, original)
-		p.checkPromises()
+		p.checkGuarantees()
 		p.checkNoneLost()
 		findings = append(findings, p.findings...)
 
@@ -150,7 +150,7 @@ func CheckPrizes(ops []Op) (findings []string) {
 			}
 			restored := newPrizeHistory(spec, restoredOps(ops, &backup))
 			restored.backup = &backup
-			restored.checkPromises()
+			restored.checkGuarantees()
 			restored.checkSuspended()
 			for _, f := range restored.findings {
 				findings = append(findings, fmt.Sprintf("backup %s: %s", backup.Backup, f))
@@ -191,8 +191,8 @@ func restoredOps(ops []Op, backup *Op) (out []Op) {
 	return out
 }
 
-// checkPromises runs the checks that apply to both the original cluster and a restored one.
-func (p *prizeHistory) checkPromises() {
+// checkGuarantees runs the checks that apply to both the original cluster and a restored one.
+func (p *prizeHistory) checkGuarantees() {
 	p.checkCount()
 	p.checkCodes()
 	for _, e := range p.entrants {
@@ -300,8 +300,8 @@ func (p *prizeHistory) checkSettled(e *entrant) {
 
 // additions returns the requests that each make one more prize available. A revocation does so only for a
 // prize without codes, because a code is not issued again.
-func (p *prizeHistory) additions() []retried {
-	list := []retried{p.raise}
+func (p *prizeHistory) additions() []requestTimes {
+	list := []requestTimes{p.raise}
 	if !p.codes {
 		for _, e := range p.entrants {
 			list = append(list, e.revoke)

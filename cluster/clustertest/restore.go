@@ -16,7 +16,7 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 	backup.Outcome = OK
 	log.Add(backup)
 
-	c := newClient(w, &shared{}, cluster, log, mediaClient(w)+1)
+	c := newClient(w, &knownVersion{}, cluster, log, mediaClient(w)+1)
 	c.joinAll(ctx, cluster, Op{Kind: RestoredLate, Backup: backup.Backup})
 
 	last := map[fsm.TeamID]*Op{} // each team's last submission that the backup must contain

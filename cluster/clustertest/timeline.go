@@ -22,7 +22,7 @@ type timeline struct {
 	Summary       Summary
 	Width, Height int
 	Bars          []bar
-	Lanes         []lane
+	Lanes         []faultBox
 	Marks         []mark
 	Findings      []string
 	Peak          int
@@ -31,8 +31,8 @@ type timeline struct {
 // bar counts the outcomes of the calls that ended in one time bucket.
 type bar struct{ X, W, OK, None, Unknown, OKTop, NoneTop, UnknownTop int }
 
-// lane is the box of one fault.
-type lane struct {
+// faultBox is the box of one fault.
+type faultBox struct {
 	X, Y, W int
 	Text    string
 	Seconds float64
@@ -57,7 +57,7 @@ func WriteTimeline(w io.Writer, title string, ops []Op, results []CheckResult) e
 	t.Bars, t.Peak = bars(ops, end)
 	for i := range ops {
 		if op := &ops[i]; op.Kind == Fault {
-			t.Lanes = append(t.Lanes, lane{
+			t.Lanes = append(t.Lanes, faultBox{
 				X:       x(op.Call),
 				Y:       barsHeight + 20 + len(t.Lanes)*(laneHeight+laneGap),
 				W:       max(2, x(op.Return)-x(op.Call)),

@@ -75,12 +75,12 @@ type Workload struct {
 // change of that constant fails the checkers.
 const maxBoardAge = time.Second
 
-// shared is the state common to the clients of one Run: the newest known version of the hunt in
+// knownVersion is the state common to the clients of one Run: the newest known version of the hunt in
 // the upper 32 bits, and its document number in the lower.
-type shared struct{ newest atomic.Uint64 }
+type knownVersion struct{ newest atomic.Uint64 }
 
 // learn records a version and its document number, unless a newer version is known.
-func (p *shared) learn(version uint64, number int) {
+func (p *knownVersion) learn(version uint64, number int) {
 	for now := version<<32 | uint64(number); ; {
 		if old := p.newest.Load(); now <= old || p.newest.CompareAndSwap(old, now) {
 			return
@@ -88,7 +88,7 @@ func (p *shared) learn(version uint64, number int) {
 	}
 }
 
-func (p *shared) number() int { return int(uint32(p.newest.Load())) }
+func (p *knownVersion) number() int { return int(uint32(p.newest.Load())) }
 
 // Teams returns the total number of teams.
 func (w Workload) Teams() int { return w.activeTeams() * w.Rounds }
@@ -106,7 +106,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 	defer cancel()
 
 	var all sync.WaitGroup
-	p := &shared{}
+	p := &knownVersion{}
 	for i := w.First; i < min(w.First+n, w.Clients); i++ {
 		all.Go(func() { newClient(w, p, c, log, i).play(ctx) })
 		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors+2+i).change(ctx, i) })
@@ -117,7 +117,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 		for i := range w.Editors {
 			all.Go(func() { newClient(w, p, c, log, w.Clients+i).edit(ctx) })
 		}
-		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).observe(ctx) })
+		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).pollTables(ctx) })
 		id := 2*w.Clients + w.Editors + 2
 		all.Go(func() { newClient(w, p, c, log, id+2).pollBoard(ctx, DefaultBoard, (*client).defaultBoard) })
 		if w.BoardPoll > 0 {
@@ -132,7 +132,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 // client is a player, an editor or an observer.
 type client struct {
 	Workload
-	*shared
+	*knownVersion
 	cluster Cluster
 	log     *Log
 	id      int
@@ -151,16 +151,16 @@ func (c *client) randomClue() int {
 	return i
 }
 
-func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
+func newClient(w Workload, p *knownVersion, c Cluster, log *Log, id int) *client {
 	return &client{
-		Workload: w,
-		shared:   p,
-		cluster:  c,
-		log:      log,
-		id:       id,
-		rng:      rand.New(rand.NewPCG(w.Seed, uint64(id))),
-		begin:    log.Now(),
-		joined:   map[int]bool{},
+		Workload:     w,
+		knownVersion: p,
+		cluster:      c,
+		log:          log,
+		id:           id,
+		rng:          rand.New(rand.NewPCG(w.Seed, uint64(id))),
+		begin:        log.Now(),
+		joined:       map[int]bool{},
 	}
 }
 
@@ -359,8 +359,8 @@ func (c *client) edit(ctx context.Context) {
 	}
 }
 
-// observe polls every node's partition table.
-func (c *client) observe(ctx context.Context) {
+// pollTables polls every node's partition table.
+func (c *client) pollTables(ctx context.Context) {
 	for c.wait(ctx, c.TablePoll) {
 		for node := range c.cluster.Nodes() {
 			c.call(Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
@@ -378,7 +378,7 @@ func (c *client) observe(ctx context.Context) {
 // the earlier responses. It retries until ctx is done. If a read is unanswered by then, Check reports
 // the run as Unverified.
 func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
-	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
+	c := newClient(w, &knownVersion{}, cluster, log, w.Clients+w.Editors+1)
 	c.joinAll(ctx, cluster, Op{Kind: Register, Node: slices.Min(nodes)})
 
 	var all sync.WaitGroup
