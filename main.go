@@ -1,5 +1,9 @@
 // Command cairn runs a node of a treasure-hunt cluster, and is also the command-line client of
 // a running cluster. Start with "cairn help" or "cairn demo".
+//
+// This file only connects the process (arguments, standard streams, signals and the exit code) to
+// package httpapi/cli, which has the commands. The command that runs a node passes its flags to package
+// httpapi/server, which opens a [cairn/cluster.Node] and serves the REST API on top of it.
 package main
 
 import (
@@ -13,30 +17,46 @@ import (
 	"cairn/httpapi/cli"
 )
 
+// docs holds the example hunts. They are embedded here because go:embed cannot name a file above its package.
+//
 //go:embed docs/examples/*/*
 var docs embed.FS
 
 func main() {
 	examples, _ := fs.Sub(docs, "docs/examples") // fails only for an invalid path
 	app := cli.New(cli.Config{
-		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Examples: examples,
+		Stdin:    os.Stdin,
+		Stdout:   os.Stdout,
+		Stderr:   os.Stderr,
+		Getenv:   os.Getenv,
+		Examples: examples,
 	})
+
+	// The first Ctrl-C, SIGTERM or hangup cancels ctx, which asks the command to shut down in order.
 	ctx, stop := signal.NotifyContext(untilHangup(app.Reload), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
-		// Ctrl-C also terminates the reader of a pipe, such as tee. Catch SIGPIPE, which would
-		// otherwise kill this process before it has shut down.
+		// Ctrl-C also terminates the reader of a pipe, such as tee. The next write to that pipe raises
+		// SIGPIPE, which would kill this process before it has shut down.
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-		stop() // restore the default action, so that a second signal kills the process
+
+		// Restore the default action, so that a second signal kills a shutdown that hangs.
+		stop()
 	})
+
 	os.Exit(app.Run(ctx, os.Args[1:]))
 }
 
-// untilHangup returns a context that is canceled by a SIGHUP that reload does not handle, unless the
-// signal was ignored (nohup). The handler stays installed because both the shell and the kernel may
-// send the signal.
+// untilHangup returns a context that is canceled when a SIGHUP asks the process to stop.
+//
+// By convention SIGHUP means either "reload the configuration" or "the terminal has closed". So each one is
+// first passed to reload, which returns true if the running command has handled it. Otherwise the context
+// is canceled, unless the process was started with the signal ignored, as by nohup.
 func untilHangup(reload func() bool) context.Context {
-	ignored := signal.Ignored(syscall.SIGHUP)
+	ignored := signal.Ignored(syscall.SIGHUP) // read first: Notify stops ignoring the signal
 	ctx, cancel := context.WithCancel(context.Background())
+
+	// When a terminal closes, both the shell and the kernel may send the signal. The handler is never
+	// removed, because the second signal would then kill the process during its shutdown.
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	go func() {
@@ -47,5 +67,6 @@ func untilHangup(reload func() bool) context.Context {
 			}
 		}
 	}()
+
 	return ctx
 }

@@ -92,7 +92,7 @@ type Config struct {
 	Logger *slog.Logger
 	// Fatal is called with an unrecoverable error and must end the process.
 	Fatal func(error)
-	// Waiting, if set, receives what Open is waiting for, in words that anyone may read.
+	// Waiting, if set, receives what Open is waiting for. The text is safe to show to anonymous clients.
 	Waiting func(reason string)
 	// Left, if set, is called once when this node is no longer a member.
 	Left func()
@@ -122,6 +122,8 @@ func (c Config) WithDefaults() Config {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+
+	// A custom dialer may have addresses that DNS does not know. This check must precede the default of Dial.
 	if c.Resolve == nil {
 		c.Resolve = bootstrap.ResolveDNS
 		if c.Dial != nil {
@@ -131,6 +133,7 @@ func (c Config) WithDefaults() Config {
 	if c.Dial == nil {
 		c.Dial = transport.DialTCP
 	}
+
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

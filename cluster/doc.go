@@ -1,20 +1,18 @@
-// Package cluster assembles a node from the packages below it. [Node] only wires them together,
-// starts and stops them, and reports readiness; no component refers back to it.
+// Package cluster assembles a node, which is one process of a Cairn cluster, from the packages below it.
 //
-//	application <-- engine.Hooks ------------------+
-//	    | engine.Engine                            |
-//	    v                                          |
-//	admission --> replica.Client --> rpc --> replica.Set --> raftgroup --> store
-//	                                  |
-//	                                  +--> transport --> other nodes
+// A cluster's state is divided among Raft groups. Each partition is a group that holds the teams of a
+// range of slots. The controller is one more group, which holds the members, the partition table and the
+// catalog of hunts. A node has a replica of the controller and of some partitions, and accepts requests
+// for all of them. It replicates commands without interpreting them: the game is an application that is
+// attached through package engine.
 //
-//	membership, auth, admin, coordinator --> meta (the controller group)
-//	meta --> replica.Manager, replica.Reconciler
-//	replica.Set --> heartbeat --> coordinator (on the controller's leader)
+// Where to start reading:
 //
-// A node serves Raft traffic as soon as its groups are open, because it may be needed for a quorum.
-// It serves partition requests only after it has announced its address and seen a current
-// controller state.
+//	the components, their start and stop   node.go, then wiring.go
+//	the path of a submission               engine.go
+//	what happens when a leader fails       internal/replica/failover.go
+//	how a partition splits                 internal/replica/split.go
+//	how replicas follow the table          internal/replica/doc.go
 //
-// The tests of this package run whole clusters in virtual time.
+// Package clustertest/simulation tests whole clusters in virtual time.
 package cluster

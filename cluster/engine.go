@@ -14,6 +14,32 @@ import (
 )
 
 // nodeEngine implements engine.Engine: it admits a request and routes it to a partition.
+//
+// A submission is a command, and takes this path. Its result returns the same way.
+//
+// On the node that receives the request:
+//
+//  1. Admission. nodeEngine.Propose finds the team's partition in the local copy of the table, and
+//     admission.Scheduler.Do waits for a permit. Under overload, the request is shed here.
+//  2. Routing. replica.Client.route searches for the partition's leader. It retries through elections,
+//     and follows the team to another partition after a split.
+//  3. Forwarding. If the leader is another node, rpc.Forwarder sends the command in one batch with all
+//     others that wait for that partition. replica.Set.serveCommands receives the batch.
+//
+// On the leader:
+//
+//  4. Preparation. replica.Replica.execute calls engine.Hooks.Prepare, in which the application brings
+//     the command in line with the hunt's current rules.
+//  5. Proposal. raftgroup.Queue puts all waiting commands into one log entry, which Raft commits once a
+//     majority of the voters has it on disk.
+//
+// On every replica:
+//
+//  6. Apply. replica.Machine.Apply passes the entry to partition.Machine.Apply. For each command, that
+//     returns the earlier result if it knows the idempotency key, and otherwise runs the game's rule.
+//
+// A read takes steps 1 and 2 in the same way (replica.Client.Read), and is evaluated by
+// replica.Set.serveQuery.
 type nodeEngine struct {
 	scheduler *admission.Scheduler
 	client    *replica.Client
@@ -26,20 +52,24 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
-	p, err := e.partitionOf(ctx, cmd.Ref(), fsm.SlotOf(cmd.Hunt, cmd.Team))
+	id, err := e.partitionOf(ctx, cmd.Ref(), fsm.SlotOf(cmd.Hunt, cmd.Team))
 	if err != nil {
 		return res, err
 	}
+
+	// A command that this node can already reject takes no permit.
 	if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 		return res, err
 	}
-	if err := e.checkSpace(p, cmd); err != nil {
+	if err := e.checkSpace(id, cmd); err != nil {
 		return res, err
 	}
-	err = e.scheduler.Do(ctx, admission.Request{
-		Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: p,
-	}, func() (err error) {
-		res, err = e.client.Propose(ctx, p, cmd)
+
+	// The permit is held until the result is back. The scheduler therefore measures the latency of the whole
+	// path, and a slow leader lowers the limit of every node that forwards to it.
+	req := admission.Request{Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: id}
+	err = e.scheduler.Do(ctx, req, func() (err error) {
+		res, err = e.client.Propose(ctx, id, cmd)
 		return err
 	})
 	return res, err
@@ -53,20 +83,20 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 }
 
 func (e *nodeEngine) Read(
-	ctx context.Context, key engine.Key, c engine.Consistency, query []byte,
+	ctx context.Context, key engine.Key, consistency engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {
 	hash := fsm.SlotOf(key.Hunt.ID, key.Team)
 	if key.Hash != nil {
 		hash = *key.Hash
 	}
-	p, err := e.partitionOf(ctx, key.Hunt, hash)
+	id, err := e.partitionOf(ctx, key.Hunt, hash)
 	if err != nil {
 		return nil, 0, err
 	}
-	err = e.scheduler.Do(ctx, admission.Request{
-		Class: readClass(c), Hunt: key.Hunt.ID, Team: key.Team, Partition: p,
-	}, func() (err error) {
-		resp, age, err = e.client.Read(ctx, key.Hunt, hash, c, query)
+
+	req := admission.Request{Class: readClass(consistency), Hunt: key.Hunt.ID, Team: key.Team, Partition: id}
+	err = e.scheduler.Do(ctx, req, func() (err error) {
+		resp, age, err = e.client.Read(ctx, key.Hunt, hash, consistency, query)
 		return err
 	})
 	return resp, age, err
@@ -75,11 +105,13 @@ func (e *nodeEngine) Read(
 func (e *nodeEngine) Scatter(
 	ctx context.Context, hunt fsm.HuntRef, c engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
 ) error {
+	// A small hunt lives in one partition, so its read competes only with the requests for that partition.
 	req := admission.Request{Class: readClass(c), Hunt: hunt.ID, Partition: admission.AllPartitions}
 	st := e.metadata.State()
 	if layout := st.Layout(hunt); layout.Small {
 		req.Partition = st.PartitionOf(layout.Home)
 	}
+
 	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, each) })
 }
 
@@ -115,13 +147,18 @@ func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
 
 func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 
-// partitionOf returns the partition that a request is admitted for. It may move on to another one.
+// partitionOf returns the partition that owns a team's hash according to this node's table. The table may be
+// stale, so the result is only what the request is admitted for, and where routing starts.
 func (e *nodeEngine) partitionOf(ctx context.Context, hunt fsm.HuntRef, hash fsm.Slot) (fsm.PartitionID, error) {
 	st, err := e.metadata.Table(ctx)
-	if err == nil && st.Predates(hunt.Incarnation) { // without the layout, a team would be reported missing
+
+	// The hunt may have been created a moment ago through another node. Without its layout, the request would go
+	// to the partition of the team's hash instead of the hunt's home, and the team would be reported missing.
+	if err == nil && st.Predates(hunt.Incarnation) {
 		err = e.metadata.ReadIndex(ctx)
 		st = e.metadata.State()
 	}
+
 	return st.PartitionOf(st.Layout(hunt).Slot(hash)), err
 }
 
@@ -130,8 +167,8 @@ type metadata struct {
 	*meta.Group
 	version   string
 	clock     *clock.Clock
-	opened    time.Time // when Open returned
-	fullNodes func() []fsm.NodeID
+	opened    time.Time           // when Open returned
+	fullNodes func() []fsm.NodeID // those whose disks are full
 }
 
 func (m *metadata) Leads() bool     { return m.Raft().Leads() }
@@ -144,6 +181,7 @@ func (m *metadata) AwaitStartup(ctx context.Context) {
 	if m.Synced() || left <= 0 {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, left)
 	defer cancel()
 	_ = m.ReadIndex(ctx) // without a quorum, the local copy is the best there is

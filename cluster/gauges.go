@@ -54,8 +54,10 @@ func (n *Node) Gauges() Gauges {
 	st := n.meta.State()
 	g := Gauges{
 		ControllerContact: n.meta.Raft().SinceLeaderContact(),
-		Partitions:        len(st.Partitions()), TableVersion: st.TableVersion(),
-		Nodes: map[string]int{}, WantReplicas: st.Replicas(),
+		Partitions:        len(st.Partitions()),
+		TableVersion:      st.TableVersion(),
+		Nodes:             map[string]int{},
+		WantReplicas:      st.Replicas(),
 	}
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.HuntsAhead = len(n.logTimes.hunts())
@@ -68,17 +70,20 @@ func (n *Node) Gauges() Gauges {
 	g.Blobs = n.blobs.Stats()
 	g.Backups = n.backups.Stats()
 	g.Free, _ = n.conf.Dir.Free()
+
 	g.StoreFailing = map[string]bool{}
 	for _, s := range n.storeResults() {
 		g.StoreFailing[s.Use] = s.Error != ""
 	}
 	g.ForeignPeers = len(n.foreign.Warnings()) > 0
+
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0
 	}
 	for _, m := range st.Members() {
-		switch s, known := n.coordinator.NodeState(m.ID); {
-		case known && m.State == controller.Alive && s != health.Alive:
+		// Only the controller's leader runs the failure detector, so no other node counts suspects.
+		switch detected, known := n.coordinator.NodeState(m.ID); {
+		case known && m.State == controller.Alive && detected != health.Alive:
 			g.Nodes[admin.StatusSuspect]++
 		case m.State == controller.Alive && m.AdminState != controller.Serving:
 			g.Nodes[admin.StatusDraining]++
@@ -86,10 +91,15 @@ func (n *Node) Gauges() Gauges {
 			g.Nodes[m.State.String()]++
 		}
 	}
+
 	for _, r := range n.replicas.All() {
 		g.Replicas = append(g.Replicas, ReplicaGauges{
-			Partition: strconv.Itoa(int(r.ID())), Group: r.Raft().Name(), Leads: r.Raft().Leads(),
-			Applied: r.Raft().Applied(), Depth: r.Queue().Depth(), Contact: r.Raft().SinceLeaderContact(),
+			Partition: strconv.Itoa(int(r.ID())),
+			Group:     r.Raft().Name(),
+			Leads:     r.Raft().Leads(),
+			Applied:   r.Raft().Applied(),
+			Depth:     r.Queue().Depth(),
+			Contact:   r.Raft().SinceLeaderContact(),
 		})
 	}
 	return g

@@ -34,6 +34,7 @@ func (s *LogSink) run(w io.Writer, report func(dropped int)) {
 	defer close(s.done)
 	for line := range s.lines {
 		w.Write(line)
+
 		s.mu.Lock()
 		dropped := s.dropped
 		s.dropped = 0
@@ -51,6 +52,7 @@ func (s *LogSink) Write(line []byte) (int, error) {
 	if s.closed {
 		return len(line), nil
 	}
+
 	select {
 	case s.lines <- append([]byte(nil), line...):
 	default:
@@ -68,6 +70,7 @@ func (s *LogSink) Close() {
 		close(s.lines)
 	}
 	s.mu.Unlock()
+
 	select {
 	case <-s.done:
 	case <-time.After(sinkFlushTimeout):

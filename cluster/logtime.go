@@ -22,13 +22,18 @@ const (
 )
 
 // logTimeMonitor reports the hunts whose log time in a local replica is ahead of the node's clock.
-// It is safe for concurrent use.
+//
+// A hunt's log time is the latest timestamp of its commands. After one command from a leader with a fast clock,
+// it stands still until the real time catches up or an operator repairs it.
+//
+// The monitor is safe for concurrent use.
 type logTimeMonitor struct {
 	mu     sync.Mutex
 	ahead  []fsm.HuntID // sorted
 	logged time.Time
 }
 
+// update finds the hunts that are ahead, and logs them if they have changed or timeLogInterval has passed.
 func (t *logTimeMonitor) update(replicas []*replica.Replica, now fsm.Time, log *slog.Logger) {
 	times := map[fsm.HuntID]fsm.Time{}
 	for _, r := range replicas {
@@ -39,11 +44,13 @@ func (t *logTimeMonitor) update(replicas []*replica.Replica, now fsm.Time, log *
 		})
 	}
 	ahead := slices.Sorted(maps.Keys(times))
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if slices.Equal(ahead, t.ahead) && time.Since(t.logged) < timeLogInterval {
 		return
 	}
+
 	if len(ahead) == 0 && len(t.ahead) > 0 {
 		log.Info("no hunt's time is ahead of the clock any more")
 	}

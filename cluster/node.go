@@ -31,32 +31,72 @@ import (
 	"cairn/fsm/controller"
 )
 
-// Node is a running member of a cluster. It is safe for concurrent use.
+// Node is a running member of a cluster. It creates the components (see wiring.go), starts and stops them,
+// and reports readiness. It has no logic of the cluster itself, and no component refers back to it. It is
+// safe for concurrent use.
+//
+// The data plane serves requests. An arrow is a call.
+//
+//	application (the game)
+//	  | engine.Engine
+//	  v
+//	nodeEngine --> admission.Scheduler            waits for a permit, or sheds the request
+//	  |
+//	  v
+//	replica.Client --> rpc.Router                 finds the partition's leader, and retries
+//	                     |      |
+//	        on this node |      | on another node
+//	                     |      v
+//	                     |    transport.Link <--> other nodes
+//	                     |      |        ^
+//	                     v      v        | Raft's messages
+//	                   replica.Set --> raftgroup --> store
+//	                     | engine.Hooks
+//	                     v
+//	                   application                prepares commands, evaluates queries
+//
+// The control plane decides where replicas run. An arrow is a flow of data, and the flow is a loop.
+//
+//	replica.Set --> heartbeat.Sender --> coordinator      acts only on the controller's leader
+//	  ^                                    |
+//	  |                                    v commands
+//	  |                                  meta.Group <---- admin, auth, membership, rotation, upgrade
+//	  |                                    |
+//	  |                                    v the partition table, on every node
+//	  +--- replica.Manager <---------------+              starts and drops the local replicas
+//	  +--- replica.Reconciler <------------+              changes the voters of the groups led here
 type Node struct {
 	conf  Config
 	clock *clock.Clock
 	id    *identity.Identity
 	log   *slog.Logger
 
-	ctx     context.Context
+	ctx     context.Context // ends when the node stops
 	cancel  context.CancelFunc
-	running sync.WaitGroup
-	tasks   *engine.Tasks // of the application
+	running sync.WaitGroup // the node's own goroutines
+	tasks   *engine.Tasks  // the application's goroutines
 
+	// Communication with other nodes.
 	link        *transport.Link
-	book        *identity.AddressBook
-	router      *rpc.Router
-	scheduler   *admission.Scheduler
-	meta        *meta.Group
-	replicas    *replica.Set
-	client      *replica.Client
-	manager     *replica.Manager
-	leadership  *replica.Leadership
-	blobs       *blobs.Service
-	engine      *nodeEngine
-	hooks       engine.Hooks
-	auth        *auth.Service
+	addressBook *identity.AddressBook // the members' addresses; also the allow-list of the node port
 	certs       *rotation.Certificates
+	router      *rpc.Router
+
+	// The Raft groups on this node.
+	meta       *meta.Group  // the controller
+	replicas   *replica.Set // the partitions
+	manager    *replica.Manager
+	leadership *replica.Leadership
+
+	// The path of a request.
+	engine    *nodeEngine
+	hooks     engine.Hooks
+	scheduler *admission.Scheduler
+	client    *replica.Client
+	blobs     *blobs.Service
+
+	// The control plane.
+	auth        *auth.Service
 	rotation    *rotation.Service
 	membership  *membership.Service
 	heartbeats  *heartbeat.Sender
@@ -66,6 +106,7 @@ type Node struct {
 	upgrades    *upgrade.Service
 	exchange    *Exchange
 
+	// Observations for readiness checks, warnings and metrics.
 	disk        diskProbe
 	quarantined atomic.Bool // the last result of Dir.HasQuarantine
 	logTimes    logTimeMonitor
@@ -84,12 +125,17 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}
-	if len(conf.Join) > 0 { // the port is served before the node has an identity
+
+	// Nodes that look for a cluster poll each other's node port. So the port must be served before this
+	// node has an identity, which the transport needs, and the listener gets two users.
+	if len(conf.Join) > 0 {
 		conf.Listener = transport.Share(conf.Listener)
 	}
+
 	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.tasks = engine.NewTasks(n.ctx)
+
 	err := n.start(ctx)
 	if err == nil && n.id.Bootstrapping {
 		err = n.bootstrap(ctx, deliver)
@@ -99,12 +145,18 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 		conf.Listener.Close() // in case the transport was never created
 		return nil, err
 	}
+
 	n.engine.metadata.opened = time.Now()
 	return n, nil
 }
 
+// start opens the node's Raft groups and starts its background work. After an error, the caller must call stop.
+//
+// The node serves Raft's messages as soon as its groups are open, because a quorum may depend on it. It serves
+// requests for partitions only later, once it has seen a current controller state; see syncWithController.
 func (n *Node) start(ctx context.Context) (err error) {
-	if n.book, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
+	// The identity comes from the data directory. On the first start, obtaining one may mean joining a cluster.
+	if n.addressBook, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
 		return fmt.Errorf("read the member list: %w", err)
 	}
 	if n.id, err = membership.Establish(ctx, n.membershipConfig()); err != nil {
@@ -116,12 +168,19 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.conf.Name = n.id.Name
 	n.conf.Zone = n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
+
 	if err := n.build(); err != nil {
 		return err
 	}
+
+	// A process on a copy of this data directory would be a second voter under the same name. That must be
+	// ruled out before any replica here can vote.
 	if err := n.membership.CheckNotRunning(n.ctx); err != nil {
 		return err
 	}
+
+	// The node port admits only members. The stored member list may be out of date, so the nodes in the
+	// controller's Raft configuration are admitted too.
 	if err := n.meta.Open(ctx, n.membership.Renew); err != nil {
 		return err
 	}
@@ -133,22 +192,46 @@ func (n *Node) start(ctx context.Context) (err error) {
 			n.conf.Fatal(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
+
 	if err := n.replicas.Open(n.hooks); err != nil {
 		return err
 	}
 	n.leadership.Start()
+
+	n.startLoops()
+	return nil
+}
+
+// startLoops starts the node's background work, which runs until n.ctx ends.
+func (n *Node) startLoops() {
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
-	for _, loop := range []func(context.Context){
-		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run, n.purgeLog,
-		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.awaitCopy, n.blobs.Run, n.backups.Run,
-		n.watchSpace, n.upgrades.Run, n.backups.ExpireUpgradeBackups, n.backups.LogWarnings, n.replicas.RecordSpreads,
-	} {
+	loops := []func(context.Context){
+		n.meta.Run,                     // sends the controller's commit index to its followers without delay
+		n.followController,             // completes the startup, then starts and drops replicas
+		n.membership.Discover,          // refreshes a stale member list from other nodes
+		n.rotation.Run,                 // renews the certificate and rotates the cluster's secrets
+		reconciler.Run,                 // changes voters and leaders, and continues splits
+		n.purgeLog,                     // removes erased data from the disk
+		n.coordinator.Run,              // detects failures and plans placement
+		n.maintain,                     // calls the application's periodic work
+		n.heartbeats.Run,               // reports this node's state to the controller's leader
+		n.awaitRemoval,                 // reports that this node is no longer a member
+		n.exitIfDuplicate,              // exits if this process runs on a copy of another's directory
+		n.blobs.Run,                    // repairs, verifies and collects uploaded files
+		n.backups.Run,                  // takes scheduled backups
+		n.watchSpace,                   // checks the free disk space
+		n.upgrades.Run,                 // finalizes upgrades that are due
+		n.backups.ExpireUpgradeBackups, // deletes old backups that upgrades have taken
+		n.backups.LogWarnings,          // logs problems with backups
+		n.replicas.RecordSpreads,       // records hunts that have outgrown their home slot
+	}
+	for _, loop := range loops {
 		n.running.Go(func() { loop(n.ctx) })
 	}
+
 	for _, m := range n.stores {
 		n.running.Go(func() { m.run(n.ctx, n.log) })
 	}
-	return nil
 }
 
 // bootstrap creates a new cluster on this node and passes its tokens to deliver.
@@ -162,7 +245,9 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error)
 		},
 		Start: n.replicas.Bootstrap,
 		Deliver: func(tokens InitialTokens) error {
-			n.heartbeats.Send(n.ctx) // the previous one may lack some partitions, which would appear lost
+			// Whoever gets the tokens may ask for the status at once. The last heartbeat may predate some
+			// partitions, which would then appear to be lost.
+			n.heartbeats.Send(n.ctx)
 			return deliver(tokens)
 		},
 	})
@@ -170,7 +255,8 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error)
 
 // awaitRemoval calls Config.Left once this node is no longer a member.
 func (n *Node) awaitRemoval(ctx context.Context) {
-	if n.membership.AwaitRemoval(ctx, func() bool { return len(n.replicas.All()) == 0 }) {
+	hasNoReplicas := func() bool { return len(n.replicas.All()) == 0 }
+	if n.membership.AwaitRemoval(ctx, hasNoReplicas) {
 		n.log.Info(
 			"this node has left the cluster or was removed; to join again, use a new data directory and keep this one until all partitions are ok",
 		)
@@ -187,6 +273,7 @@ func (n *Node) purgeLog(ctx context.Context) {
 			return
 		case <-time.After(n.conf.PurgeDelay): // not aligned, so that the nodes do not all write at once
 		}
+
 		logs, err := n.conf.Dir.Logs()
 		if err == nil {
 			err = logs.Purge()
@@ -197,8 +284,9 @@ func (n *Node) purgeLog(ctx context.Context) {
 	}
 }
 
-// awaitCopy ends the process if a copy of this node has been running for longer.
-func (n *Node) awaitCopy(ctx context.Context) {
+// exitIfDuplicate ends the process if another one runs as the same node, on a copy of the data directory, and has
+// been running for longer.
+func (n *Node) exitIfDuplicate(ctx context.Context) {
 	if err := n.membership.AwaitCopy(ctx); err != nil {
 		n.conf.Fatal(err)
 	}
@@ -239,8 +327,9 @@ func (n *Node) Close() error {
 	return nil
 }
 
-// stop stops whatever start has started, in reverse order.
+// stop stops whatever start has started. Since start may have failed at any point, any component may be nil.
 func (n *Node) stop() {
+	// End all work first. Closing the groups and the connections fails the calls that goroutines are blocked in.
 	n.cancel()
 	if n.replicas != nil {
 		n.replicas.Close()
@@ -252,6 +341,8 @@ func (n *Node) stop() {
 		n.link.Close()
 		n.router.Wait()
 	}
+
+	// Then wait for the goroutines, so that none uses the data directory after Close has returned.
 	n.running.Wait()
 	n.tasks.Wait()
 	if n.blobs != nil {
@@ -289,10 +380,24 @@ type Internals struct {
 // Internals is for tests only.
 func (n *Node) Internals() Internals {
 	return Internals{
-		Config: n.conf, Identity: n.id, Clock: n.clock, Link: n.link, Book: n.book, Router: n.router,
-		Scheduler: n.scheduler,
-		Meta:      n.meta, Replicas: n.replicas, Client: n.client, Manager: n.manager, Leadership: n.leadership,
-		Engine: n.engine, Hooks: n.hooks, Membership: n.membership, Heartbeats: n.heartbeats,
-		Coordinator: n.coordinator, Cancel: n.cancel, Stop: n.stop,
+		Config:      n.conf,
+		Identity:    n.id,
+		Clock:       n.clock,
+		Link:        n.link,
+		Book:        n.addressBook,
+		Router:      n.router,
+		Scheduler:   n.scheduler,
+		Meta:        n.meta,
+		Replicas:    n.replicas,
+		Client:      n.client,
+		Manager:     n.manager,
+		Leadership:  n.leadership,
+		Engine:      n.engine,
+		Hooks:       n.hooks,
+		Membership:  n.membership,
+		Heartbeats:  n.heartbeats,
+		Coordinator: n.coordinator,
+		Cancel:      n.cancel,
+		Stop:        n.stop,
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"cairn/fsm/partition"
 )
 
+// ProposeAll takes the path that is described on nodeEngine, with a slice of commands for each partition.
 func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
 	results := make([]partition.Result, len(cmds))
 	st, err := e.metadata.Table(ctx)
@@ -20,24 +21,29 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 		}
 		return results
 	}
-	indexes := map[fsm.PartitionID][]int{}
+
+	// Group the commands by partition. They are referred to by index, which is also that of their result.
+	byPartition := map[fsm.PartitionID][]int{}
 	for i, cmd := range cmds {
-		p := st.PartitionOf(st.SlotOf(cmd.Ref(), cmd.Team))
+		id := st.PartitionOf(st.SlotOf(cmd.Ref(), cmd.Team))
 		if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 			results[i].Err = fsm.AsError(err)
 			continue
 		}
-		if err := e.checkSpace(p, cmd); err != nil {
+		if err := e.checkSpace(id, cmd); err != nil {
 			results[i].Err = err
 			continue
 		}
-		indexes[p] = append(indexes[p], i)
+		byPartition[id] = append(byPartition[id], i)
 	}
+
+	// The partitions proceed concurrently, each with one request at a time.
 	var wg sync.WaitGroup
-	for p, all := range indexes {
+	for id, remaining := range byPartition {
 		wg.Go(func() {
-			for len(all) > 0 {
-				all = all[e.proposeTo(ctx, p, all, cmds, results):]
+			for len(remaining) > 0 {
+				done := e.proposeTo(ctx, id, remaining, cmds, results)
+				remaining = remaining[done:]
 			}
 		})
 	}
@@ -53,32 +59,41 @@ const bytesPerCommand = 512
 // proposeTo admits as many of the commands at the given indexes as fit into one request, commits them,
 // stores their results at the same indexes, and returns their number.
 func (e *nodeEngine) proposeTo(
-	ctx context.Context, p fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result,
+	ctx context.Context, id fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result,
 ) int {
-	own := make([]*partition.Command, 0, min(len(indexes), rpc.MaxBatch))
+	batch := make([]*partition.Command, 0, min(len(indexes), rpc.MaxBatch))
 	weight := 0
-	for len(own) < len(indexes) && weight < rpc.MaxBatch {
-		cmd := cmds[indexes[len(own)]]
-		own = append(own, cmd)
-		weight = weight + (cmd.Size()+bytesPerCommand-1)/bytesPerCommand
+	for len(batch) < len(indexes) && weight < rpc.MaxBatch {
+		cmd := cmds[indexes[len(batch)]]
+		batch = append(batch, cmd)
+		weight += (cmd.Size() + bytesPerCommand - 1) / bytesPerCommand
+	}
+
+	// All commands of a call have the same hunt and class.
+	req := admission.Request{
+		Class:     admission.Class(batch[0].Class),
+		Hunt:      batch[0].Hunt,
+		Partition: id,
+		Commands:  weight,
 	}
 	admitted := false
-	err := e.scheduler.Do(ctx, admission.Request{
-		Class: admission.Class(own[0].Class), Hunt: own[0].Hunt, Partition: p, Commands: weight,
-	}, func() (err error) {
+	err := e.scheduler.Do(ctx, req, func() (err error) {
 		admitted = true
-		for i, res := range e.client.ProposeAll(ctx, p, own) {
+		for i, res := range e.client.ProposeAll(ctx, id, batch) {
 			results[indexes[i]] = res
+			// The scheduler measures only requests that succeed. Without this error, a vain wait for a
+			// leader would count as latency and lower the concurrency limit.
 			if res.Err != nil {
-				err = res.Err // keeps a wait for a leader from being sampled as latency
+				err = res.Err
 			}
 		}
 		return err
 	})
+
 	if !admitted {
-		for _, at := range indexes[:len(own)] {
+		for _, at := range indexes[:len(batch)] {
 			results[at].Err = fsm.AsError(err)
 		}
 	}
-	return len(own)
+	return len(batch)
 }

@@ -48,7 +48,11 @@ func (n *Node) Ready() []Check {
 		n.disk.check(n.conf.Dir),
 		check("address", !n.heartbeats.LastResponse().Unreachable,
 			"other nodes cannot reach this one at "+n.conf.Advertise),
-		c.calls, n.checkClock(), n.logTimes.check(), c.adminState, c.stopping,
+		c.calls,
+		n.checkClock(),
+		n.logTimes.check(),
+		c.adminState,
+		c.stopping,
 	}
 }
 
@@ -67,17 +71,26 @@ func (n *Node) Serving() error {
 
 // servingChecks are the checks that Ready and Serving share.
 type servingChecks struct {
-	controller, calls, adminState, stopping Check
-	controllerDown                          bool
+	controller Check // this node hears from the controller's leader, or no node does
+	calls      Check // this node can call the controller's leader
+	adminState Check // no operator has drained this node
+	stopping   Check // the node is not shutting down
+
+	controllerDown bool // the result of controllerDownForAll
 }
 
 func (n *Node) servingChecks() servingChecks {
 	hasLeader := time.Since(n.meta.Raft().LastContact()) < heartbeat.LeaderlessTimeout
 	controllerDown := !hasLeader && n.controllerDownForAll()
 	self, _ := n.meta.State().Member(n.id.Node)
+
+	// A node whose outgoing connections are blocked still receives the leader's appends, so only the lack of
+	// responses to its heartbeats shows that it cannot forward requests.
+	canCall := !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State())
+
 	return servingChecks{
 		controller: check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
-		calls: check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
+		calls: check("calls", canCall,
 			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
 		adminState: check("admin_state", self.AdminState == controller.Serving,
 			"the node is "+self.AdminState.String()),
@@ -91,8 +104,9 @@ func (n *Node) servingChecks() servingChecks {
 // Hints to a live one arrive every second or two.
 const leaderHintTTL = 3 * time.Second
 
-// controllerDownForAll distinguishes a controller without a leader from the isolation of this node.
-// No peer knows a leader either, and some partition here is in contact with other nodes.
+// controllerDownForAll tells two situations apart in which this node hears from no controller leader. If the node
+// is isolated, it should get no traffic. If the controller has no leader at all, the partitions still work.
+// It is the latter if no peer names a leader either, and some partition here is in contact with other nodes.
 func (n *Node) controllerDownForAll() bool {
 	if time.Since(n.router.ControllerLeaderSeen()) <= leaderHintTTL {
 		return false
@@ -130,9 +144,10 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 	if n.hasLostAllData() {
 		return check("replicas", false, `all data of this node is corrupt or lost: see "cairn partitions recover --help"`)
 	}
+
 	lagging := n.laggingReplicas(retained)
-	return check("replicas", lagging == 0 ||
-		controllerDown, fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging))
+	detail := fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging)
+	return check("replicas", lagging == 0 || controllerDown, detail)
 }
 
 // hasLostAllData reports whether all of this node's replicas are corrupt, or have been replaced with
@@ -145,6 +160,8 @@ func (n *Node) hasLostAllData() bool {
 	if len(n.replicas.Damaged()) > 0 {
 		return true
 	}
+
+	// Every replica here is empty. That is normal on a new node, unless no partition has a quorum to fill it.
 	return len(open) > 0 && len(n.heartbeats.LastResponse().Lost) == len(n.meta.State().Partitions())
 }
 
@@ -155,13 +172,14 @@ func (n *Node) laggingReplicas(retained map[fsm.PartitionID]bool) (count int) {
 	// The state shows failed nodes. Quorums lost to corruption are known only from heartbeats.
 	up := heartbeat.Up(st)
 	lost := n.heartbeats.LastResponse().Lost
+
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
 			if t.Replica.Node != n.id.Node || retained[row.ID] || slices.Contains(lost, row.ID) {
 				continue
 			}
-			if heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) &&
-				!n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
+			hasQuorum := heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up)
+			if hasQuorum && !n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
 				count++
 			}
 		}
@@ -194,14 +212,17 @@ type diskProbe struct {
 func (p *diskProbe) check(dir *store.Dir) Check {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// A full disk is not probed, because the probe would use up the space that is set aside for deletions.
 	space := dir.Space()
-	if space != store.SpaceFull && time.Since(p.at) > time.Second { // a probe must not use up the ballast
+	if space != store.SpaceFull && time.Since(p.at) > time.Second {
 		p.err = dir.WriteFile("probe", []byte(time.Now().UTC().Format(time.RFC3339Nano)))
 		p.at = time.Now()
 		if store.IsDiskFull(p.err) {
 			p.err = nil
 		}
 	}
+
 	if p.err != nil {
 		return check("disk", false, p.err.Error())
 	}
@@ -212,11 +233,13 @@ func (p *diskProbe) check(dir *store.Dir) Check {
 func (n *Node) Live() []Check {
 	ctx, cancel := context.WithTimeout(n.ctx, time.Second)
 	defer cancel()
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		n.replicas.All()
 	}()
+
 	select {
 	case <-done:
 		return []Check{check("process", true, "")}

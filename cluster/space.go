@@ -53,6 +53,7 @@ func (m *metadata) outOfSpace() bool {
 	if len(full) == 0 {
 		return false
 	}
+
 	conf, err := m.Raft().Configuration()
 	if err != nil {
 		return false // the node is stopping
@@ -66,12 +67,14 @@ func (m *metadata) outOfSpace() bool {
 	return heartbeat.OutOfSpace(m.State(), voters, full)
 }
 
-// watchSpace keeps space set aside, and logs each change of the disk's state, until ctx ends.
+// watchSpace refills the disk space that is set aside for a full disk, and logs each change of the disk's state,
+// until ctx ends.
 func (n *Node) watchSpace(ctx context.Context) {
 	previous := store.SpaceOK
 	for {
 		n.conf.Dir.Preallocate()
 		n.quarantined.Store(n.conf.Dir.HasQuarantine())
+
 		space := n.conf.Dir.Space()
 		switch space {
 		case previous:
@@ -81,6 +84,7 @@ func (n *Node) watchSpace(ctx context.Context) {
 			n.log.Error(spaceWarnings[space] + `; "cairn status" shows the consequences`)
 		}
 		previous = space
+
 		select {
 		case <-ctx.Done():
 			return

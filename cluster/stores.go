@@ -56,18 +56,21 @@ func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		result := heartbeat.Store{Use: m.store.Use, URL: m.store.URL, Checked: true}
 		wait := storeCheckInterval
 		if err != nil {
 			result.Error = err.Error()
 			wait = storeRetryInterval
 		}
+
 		wasFailing := m.last.Swap(&result).Error != ""
 		if err != nil && !wasFailing {
 			log.Error("an external store is failing; the node keeps running", "use", result.Use, "err", err)
 		} else if err == nil && wasFailing {
 			log.Info("an external store works again", "use", result.Use)
 		}
+
 		if !delay.Sleep(ctx, wait) {
 			return
 		}

@@ -19,39 +19,47 @@ const (
 // followController completes the startup, and then applies the controller's state to the member list
 // and the replicas, after every change and every SyncInterval.
 func (n *Node) followController(ctx context.Context) {
-	if !n.catchUp(ctx) {
+	if !n.syncWithController(ctx) {
 		return
 	}
-	checked := false
+
+	settingsChecked := false
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-n.meta.Changed():
-		case <-n.replicas.Split():
+		case <-n.replicas.SplitApplied(): // the new partition's teams are waiting for its replica
 		case <-n.clock.Tick(SyncInterval):
 		}
+
 		n.meta.RestartIfStuck()
 		st := n.meta.State()
 		if !st.Bootstrapped() || n.leadership.Draining() {
 			continue
 		}
-		if !checked {
+		if !settingsChecked {
 			n.warnIgnoredSettings(st)
-			checked = true
+			settingsChecked = true
 		}
+
 		n.clock.SetAlone(hasOneMember(st))
-		// Finalizing stamps the directories of the members at that time. This covers a new node.
+
+		// The data directory is stamped with the cluster's feature level, so that an older release cannot open
+		// it. Finalizing an upgrade stamps the members at that time; this covers the nodes that join later.
 		_ = n.conf.Dir.RaiseStamp(uint32(st.Level()), n.conf.Version) // on a full disk, the next round retries
+
 		n.membership.UpdateMembers(st)
 		n.manager.Sync(ctx, st)
 	}
 }
 
-// catchUp announces the node, waits for a current controller state and then lets the replicas serve.
-// A restarted node replays its log, and must not act on the old states that it passes through.
+// syncWithController announces the node, waits for a current controller state and then lets the replicas serve.
 // It returns false if the node is stopping.
-func (n *Node) catchUp(ctx context.Context) bool {
+//
+// A restarted node replays the controller's log, and so passes through old states. If it acted on one, it could
+// delete a replica that it still needs, or serve one that an unsafe recovery has since abandoned.
+func (n *Node) syncWithController(ctx context.Context) bool {
 	ok, err := n.membership.Announce(ctx)
 	if err != nil {
 		n.conf.Fatal(err)
@@ -59,16 +67,22 @@ func (n *Node) catchUp(ctx context.Context) bool {
 	if !ok {
 		return false
 	}
+
 	for attempt := 0; n.meta.ReadIndex(ctx) != nil; attempt++ {
 		if !delay.Backoff(ctx, attempt) {
 			return false
 		}
 	}
+
+	// The state is now current. Discard what belongs to histories that unsafe recoveries have superseded.
 	n.membership.ResetMembers(n.meta.State())
 	n.meta.DropSavedCopy()
 	n.manager.DropFenced(n.meta.State())
+
 	n.clock.SetAlone(hasOneMember(n.meta.State()))
 	n.clock.StartSettling()
+
+	// This comes last, because it lets the replicas serve requests.
 	n.meta.MarkSynced()
 	return true
 }
@@ -85,10 +99,6 @@ func hasOneMember(st *controller.State) bool {
 
 // warnIgnoredSettings logs the flags that differ from the cluster's settings.
 func (n *Node) warnIgnoredSettings(st *controller.State) {
-	warn := func(flag string, requested, actual any) {
-		n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag,
-			"requested", requested, "actual", actual)
-	}
 	if token := n.conf.InitialAdminToken; token != "" {
 		if _, ok := st.TokenByHash(transport.HashToken(token)); !ok {
 			n.log.Warn(
@@ -96,12 +106,15 @@ func (n *Node) warnIgnoredSettings(st *controller.State) {
 			)
 		}
 	}
-	for flag, pair := range map[string][2]time.Duration{
+
+	type setting struct{ requested, actual time.Duration }
+	for flag, s := range map[string]setting{
 		"--node-timeout":   {n.conf.NodeTimeout, time.Duration(st.Settings().NodeTimeout) * time.Microsecond},
 		"--reassign-after": {n.conf.ReassignAfter, time.Duration(st.Settings().ReassignAfter) * time.Microsecond},
 	} {
-		if pair[0] != 0 && pair[0] != pair[1] {
-			warn(flag, pair[0], pair[1])
+		if s.requested != 0 && s.requested != s.actual {
+			n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag,
+				"requested", s.requested, "actual", s.actual)
 		}
 	}
 }

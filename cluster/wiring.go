@@ -29,40 +29,55 @@ import (
 	"cairn/fsm"
 )
 
-// build creates all components and registers their RPC handlers.
+// build creates all components and registers their RPC handlers. It starts none of them. The comment on
+// [Node] has a graph of the result.
+//
+// Some components call each other in a cycle. The one that is created first then gets a closure, which
+// looks up the other in n when it is called.
 func (n *Node) build() error {
 	n.foreign = membership.NewForeignPeers(n.log)
 	for _, s := range n.conf.Stores {
 		n.stores = append(n.stores, newStoreMonitor(s))
 	}
+
 	if err := n.buildDataPlane(); err != nil {
 		return err
 	}
 	n.buildControlPlane()
-	n.exchange = newExchange(n.router, n.book)
+	n.exchange = newExchange(n.router, n.addressBook)
+
 	n.scheduler = admission.NewScheduler(admission.Config{
 		Admitted: n.conf.Events.Admitted,
 		Rejected: n.conf.Events.Rejected,
 		Tenant:   func(id fsm.HuntID) string { return n.meta.State().Tenant(id) },
 	})
 	n.engine = &nodeEngine{
-		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
-		metadata: &metadata{Group: n.meta, version: n.conf.Version, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
-		keyring:  n.auth, blobs: n.blobs, tasks: n.tasks,
+		scheduler: n.scheduler,
+		client:    n.client,
+		replicas:  n.replicas,
+		metadata:  &metadata{Group: n.meta, version: n.conf.Version, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
+		keyring:   n.auth,
+		blobs:     n.blobs,
+		tasks:     n.tasks,
 	}
+
+	// The application needs the engine to create its hooks, and the engine needs the hooks to serve requests.
 	n.hooks = n.conf.Attach(n.engine)
 	n.engine.hooks = n.hooks
 	return nil
 }
 
-// buildDataPlane creates the transport, the router, the controller group and the replica set, none of
-// them started. The transport is created first, so its callbacks look up their targets when called.
-func (n *Node) buildDataPlane() (err error) {
-	n.certs = rotation.NewCertificates(n.id, n.clock, n.book.Allows, n.log)
+// buildTransport creates the node port. It precedes the components that it delivers messages to.
+func (n *Node) buildTransport() (err error) {
+	n.certs = rotation.NewCertificates(n.id, n.clock, n.addressBook.Allows, n.log)
+
 	events := transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) })
 	events.ForeignCaller = n.foreign.CalledBy
+
 	n.link, err = n.certs.NewLink(transport.Config{
-		Listener: n.conf.Listener, Dial: n.conf.Dial, Resolve: n.book.Resolve,
+		Listener:   n.conf.Listener,
+		Dial:       n.conf.Dial,
+		Resolve:    n.addressBook.Resolve,
 		ProbeKinds: []uint8{uint8(rpc.IDPing)},
 		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
 			return n.router.Serve(ctx, from, method, group, body)
@@ -84,70 +99,156 @@ func (n *Node) buildDataPlane() (err error) {
 			},
 		},
 		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
-		Member: n.book.Allows, Events: events,
+		Member: n.addressBook.Allows,
+		Events: events,
 	})
 	if err != nil {
 		return fmt.Errorf("open the node port: %w", err)
 	}
-	locator := &replica.Locator{Members: n.book}
+	return nil
+}
+
+// buildDataPlane creates the transport, the router, the controller group, and the partitions' replica set
+// with the components that operate on it.
+func (n *Node) buildDataPlane() (err error) {
+	if err := n.buildTransport(); err != nil {
+		return err
+	}
+
+	// The router looks up leaders in the replica set, which in turn needs the router. So the locator is
+	// completed below.
+	locator := &replica.Locator{Members: n.addressBook}
 	n.router = rpc.NewRouter(n.ctx, rpc.Config{
-		Self: n.id.Node, Link: n.link, Locator: locator, Member: n.book.Allows, Logger: n.log,
-		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
+		Self:         n.id.Node,
+		Link:         n.link,
+		Locator:      locator,
+		Member:       n.addressBook.Allows,
+		Logger:       n.log,
+		Forwarded:    n.conf.Events.Forwarded,
+		Unresponsive: n.conf.Events.Unresponsive,
 	})
+
 	n.meta = meta.New(n.ctx, meta.Config{
-		Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Restart,
+		Dir:      n.conf.Dir,
+		Identity: n.id,
+		Router:   n.router,
+		Raft:     n.raftConfig(meta.Name),
+		Restart:  n.conf.Restart,
 	})
 	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
-		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
-		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed,
-		Rejected: n.conf.Events.Rejected,
+		Dir:       n.conf.Dir,
+		Identity:  n.id,
+		Clock:     n.clock,
+		Router:    n.router,
+		Meta:      n.meta,
+		Raft:      n.raftConfig,
+		Tracer:    n.conf.Tracer,
+		Logger:    n.log,
+		Fatal:     n.conf.Fatal,
+		Committed: n.conf.Events.Committed,
+		Rejected:  n.conf.Events.Rejected,
 	})
 	if err != nil {
 		return err
 	}
 	locator.Set = n.replicas
+
 	n.client = replica.NewClient(n.replicas)
 	n.leadership = replica.NewLeadership(n.replicas)
-	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
+	lostPartitions := func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost }
+	n.manager = replica.NewManager(n.replicas, lostPartitions)
+
 	n.blobs, err = blobs.New(n.ctx, blobs.Config{
-		Dir: n.conf.Dir, Cluster: n.id.Cluster, Router: n.router, Meta: n.meta, Replicas: n.replicas, Clock: n.clock,
-		Log: n.log, Objects: n.conf.Objects,
+		Dir:      n.conf.Dir,
+		Cluster:  n.id.Cluster,
+		Router:   n.router,
+		Meta:     n.meta,
+		Replicas: n.replicas,
+		Clock:    n.clock,
+		Log:      n.log,
+		Objects:  n.conf.Objects,
 	})
 	return err
 }
 
 // buildControlPlane creates the components that run on top of the controller group and the replicas.
 func (n *Node) buildControlPlane() {
+	// Who belongs to the cluster, and who may use it.
 	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
 	n.membership = membership.New(n.membershipConfig(), membership.Components{
-		Identity: n.id, Link: n.link, Router: n.router, Meta: n.meta, Auth: n.auth, Foreign: n.foreign,
+		Identity:       n.id,
+		Link:           n.link,
+		Router:         n.router,
+		Meta:           n.meta,
+		Auth:           n.auth,
+		Foreign:        n.foreign,
 		CheckRemovable: func(ctx context.Context, id fsm.NodeID) error { return n.admin.CheckRemovable(ctx, id) },
 	})
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
+
+	// Failure detection and placement, both automatic and on an operator's request.
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
-		Stores: n.storeResults, Warnings: n.warnings, WantReplicas: n.conf.Replicas,
-		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
+		Meta:          n.meta,
+		Router:        n.router,
+		Clock:         n.clock,
+		Dir:           n.conf.Dir,
+		Source:        n.replicas,
+		Bar:           n.leadership.Bar,
+		Stores:        n.storeResults,
+		Warnings:      n.warnings,
+		WantReplicas:  n.conf.Replicas,
+		MinPartitions: n.conf.Partitions,
+		MaxPartitions: n.conf.MaxPartitions,
+		Advertise:     n.conf.Advertise,
+		Log:           n.log,
 	})
-	poller := heartbeat.NewPoller(n.heartbeats, n.book)
+	poller := heartbeat.NewPoller(n.heartbeats, n.addressBook)
 	n.coordinator = coordinator.New(coordinator.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Leadership: n.leadership,
-		RaftHeartbeat: n.conf.Timing.Heartbeat, Reassigned: n.conf.Events.Reassigned,
-		Split: n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
+		Meta:          n.meta,
+		Router:        n.router,
+		Clock:         n.clock,
+		Poller:        poller,
+		Leadership:    n.leadership,
+		RaftHeartbeat: n.conf.Timing.Heartbeat,
+		Reassigned:    n.conf.Events.Reassigned,
+		Split:         n.client.Split,
+		DidSplit:      n.conf.Events.Split,
+		Log:           n.log,
 	})
 	n.admin = admin.New(admin.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas,
+		Meta:     n.meta,
+		Router:   n.router,
+		Clock:    n.clock,
+		Poller:   poller,
+		Replicas: n.replicas,
 		Diverged: n.conf.Events.Diverged,
-		Split:    n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
+		Split:    n.client.Split,
+		DidSplit: n.conf.Events.Split,
+		Log:      n.log,
 	})
+
+	// Maintenance of the cluster as a whole.
 	n.backups = backup.New(n.ctx, backup.Config{
-		Dir: n.conf.Dir, Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs,
-		Clock: n.clock, Auth: n.auth,
-		Version: n.conf.Version, Schedule: n.conf.Backups, Log: n.log,
+		Dir:      n.conf.Dir,
+		Link:     n.link,
+		Router:   n.router,
+		Meta:     n.meta,
+		Replicas: n.replicas,
+		Blobs:    n.blobs,
+		Clock:    n.clock,
+		Auth:     n.auth,
+		Version:  n.conf.Version,
+		Schedule: n.conf.Backups,
+		Log:      n.log,
 	})
 	n.upgrades = upgrade.New(n.router, upgrade.Config{
-		Controller: n.meta, Leads: func() bool { return n.meta.Raft().Leads() && n.meta.Synced() },
-		Backup: n.backups.SaveForUpgrade, Dir: n.conf.Dir, Clock: n.clock, Version: n.conf.Version, Log: n.log,
+		Controller: n.meta,
+		Leads:      func() bool { return n.meta.Raft().Leads() && n.meta.Synced() },
+		Backup:     n.backups.SaveForUpgrade,
+		Dir:        n.conf.Dir,
+		Clock:      n.clock,
+		Version:    n.conf.Version,
+		Log:        n.log,
 	})
 }
 
@@ -169,18 +270,40 @@ func (n *Node) membershipConfig() membership.Config {
 	c := n.conf
 	shared, _ := c.Listener.(*transport.SharedListener) // see Open
 	return membership.Config{
-		Dir: c.Dir, Book: n.book, Clock: n.clock, Dial: c.Dial, Log: n.log,
-		Name: c.Name, Zone: c.Zone, Advertise: c.Advertise, HTTP: c.HTTP, Version: c.Version,
-		Join: c.Join, JoinToken: c.JoinToken, ExpectCluster: c.ExpectCluster, Resolve: c.Resolve, Waiting: c.Waiting,
-		Secret: c.Secret, Listener: shared, BootstrapExpect: c.BootstrapExpect, InitialAdminToken: c.InitialAdminToken,
+		Dir:               c.Dir,
+		Book:              n.addressBook,
+		Clock:             n.clock,
+		Dial:              c.Dial,
+		Log:               n.log,
+		Name:              c.Name,
+		Zone:              c.Zone,
+		Advertise:         c.Advertise,
+		HTTP:              c.HTTP,
+		Version:           c.Version,
+		Join:              c.Join,
+		JoinToken:         c.JoinToken,
+		ExpectCluster:     c.ExpectCluster,
+		Resolve:           c.Resolve,
+		Waiting:           c.Waiting,
+		Secret:            c.Secret,
+		Listener:          shared,
+		BootstrapExpect:   c.BootstrapExpect,
+		InitialAdminToken: c.InitialAdminToken,
 	}
 }
 
 // raftConfig returns the settings and callbacks that all Raft groups of the node share.
 func (n *Node) raftConfig(name string) raftgroup.Config {
 	return raftgroup.Config{
-		Link: n.link, Unsent: transport.ErrUnsent, Timing: n.conf.Timing, Trailing: n.conf.Trailing,
-		Now: n.clock.Now, Phase: n.conf.Phase, Logger: n.log, Fatal: n.conf.Fatal, PurgeDelay: n.conf.PurgeDelay,
+		Link:       n.link,
+		Unsent:     transport.ErrUnsent,
+		Timing:     n.conf.Timing,
+		Trailing:   n.conf.Trailing,
+		Now:        n.clock.Now,
+		Phase:      n.conf.Phase,
+		Logger:     n.log,
+		Fatal:      n.conf.Fatal,
+		PurgeDelay: n.conf.PurgeDelay,
 		OnLeader: func(leads bool, term uint64) {
 			n.log.Info("leadership changed", "group", name, "leads", leads, "term", term)
 			n.conf.Events.LeaderChanged(name, leads)
@@ -196,6 +319,7 @@ const rejectionLogInterval = time.Second
 
 // transportEvents logs the transport's events and reports closed connections to disconnected.
 func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.EventListener {
+	// At most one rejection is logged per rejectionLogInterval, with the number of those that were not.
 	var loggedAt, suppressed atomic.Int64 // loggedAt is in Unix nanoseconds
 	rejected := func(remote string, err error) {
 		level := slog.LevelWarn
@@ -205,18 +329,22 @@ func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.
 		if !log.Enabled(context.Background(), level) {
 			return
 		}
+
 		last := loggedAt.Load()
 		now := time.Now().UnixNano()
-		if now-last < int64(rejectionLogInterval) || !loggedAt.CompareAndSwap(last, now) {
+		tooSoon := now-last < int64(rejectionLogInterval)
+		if tooSoon || !loggedAt.CompareAndSwap(last, now) {
 			suppressed.Add(1)
 			return
 		}
 		log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err,
 			"suppressed", suppressed.Swap(0))
 	}
+
 	return transport.EventListener{
 		DialFailed: func(node fsm.NodeID, err error) {
 			log.Debug("member is unreachable", "member", node, "err", err)
+			// Unlike an outage, an incompatible release does not heal by itself, so it is logged as a warning.
 			if errors.Is(err, transport.ErrWireVersion) {
 				rejected(string(node), err)
 			}

@@ -16,7 +16,7 @@ type HuntBackup struct {
 	Cipher     *atrest.Cipher   // of the cluster that took the backup
 	States     []partition.Hunt // of the partitions that have installed it
 	Blobs      []partition.Blob // the permanent references
-	// ReadFiles passes the content of those Blobs that the backup has to write. If reading one fails, write must
-	// return that error, and may then be called for it again.
+	// ReadFiles calls write with the content of each of the Blobs that the backup contains. If reading the content
+	// fails, write must return that error, and may then be called for the same file again.
 	ReadFiles func(write func(hash [sha256.Size]byte, content io.Reader) error) error
 }

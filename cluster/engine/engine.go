@@ -6,9 +6,10 @@
 // interpreting them. The application calls it through [Engine]; the engine
 // calls the application through [Hooks].
 //
-// A hunt's partitions are those that its fsm.Layout can give a team: one while it is
-// small, and otherwise all. A request for a team first waits until this node's catalog has
-// its hunt. Any other request for an unknown hunt is routed as if that had spread.
+// A new hunt is small: all of its teams live in one partition. When it outgrows that, it spreads, and
+// later teams may live in any partition; see fsm.Layout. "The hunt's partitions" below are therefore one or
+// all. A request for a team first waits until this node's catalog has its hunt. Any other request for an
+// unknown hunt is routed as if that had spread.
 //
 // Every method honors its context's deadline and returns an *fsm.Error, or an
 // error that wraps one. A write that has no definite result by the deadline
@@ -40,7 +41,8 @@ const (
 	Stale
 )
 
-// Barrier is the last read barrier that a request has passed; see WithBarrier.
+// Barrier is the last read barrier that a request has passed; see WithBarrier. A read barrier is the wait of a
+// linearizable read for a log entry that was proposed after the read arrived.
 type Barrier struct {
 	Partition fsm.PartitionID
 	Index     uint64 // of its log; 0 if there was none
@@ -66,7 +68,7 @@ func BarrierOf(ctx context.Context) *Barrier {
 // is zero for a linearizable read.
 type Staleness time.Duration
 
-// Key selects the partition of a request and its queue in admission control.
+// Key is the routing key of a request. It selects its partition, and its queue in admission control.
 type Key struct {
 	Hunt fsm.HuntRef
 	Team fsm.TeamID
@@ -103,10 +105,10 @@ type Engine interface {
 	// request of the hunt. The reads of one call must be sequential, and their consistency
 	// refers to the first.
 	//
-	// A read fails with Moved if the partition has split or the hunt has spread. each must
-	// return that error and keep nothing that it has read; it is then called for each of the
-	// new partitions. So the calls that succeed cover every team exactly once. [Gather]
-	// follows this rule; prefer it.
+	// A read fails with Moved if the partition has split or the hunt has spread. The function each
+	// must then return that error and keep nothing that it has read. It is called again for each of
+	// the new partitions, so the calls that succeed cover every team exactly once. [Gather] follows
+	// this rule; prefer it.
 	Scatter(ctx context.Context, hunt fsm.HuntRef, c Consistency, each func(fsm.Range, ReadFunc) error) error
 	// Aggregate calls Hooks.Aggregate on the hunt's aggregator, which is the leader of its home
 	// partition, and returns the result. It bypasses admission control. The request must be
@@ -188,10 +190,13 @@ type Replica interface {
 type Hooks interface {
 	// NewHunt is the partition.Game that the replicas run.
 	NewHunt(state []byte) (partition.Hunt, error)
-	// Prepare runs on a partition's leader and returns the command to propose in
-	// place of cmd, which it must not modify. If the state machine rejects the
-	// result as Stale, the engine refreshes its metadata and calls Prepare again.
-	// The first call gets a Preparation that cannot wait, and is repeated if it fails.
+	// Prepare runs on a partition's leader and returns the command to propose in place of cmd, which it
+	// must not modify. It may be called several times for one command:
+	//
+	//   - The first call gets a Preparation whose waits fail at once, so that this command does not delay
+	//     the others of its batch. If that call fails, a second one gets a Preparation that can wait.
+	//   - If the state machine rejects the prepared command as Stale, the hunt has changed meanwhile. The
+	//     engine refreshes its metadata and starts again.
 	Prepare(ctx context.Context, r Replica, cmd *partition.Command, p Preparation) (*partition.Command, error)
 	// Contents decodes the body of a command for feature.Check. It is called only while an upgrade is pending.
 	Contents(cmd *partition.Command) (any, error)

@@ -27,9 +27,13 @@ func Gather[T any](
 			}
 			return resp, staleness, err
 		})
-		if moved != nil { // even if read has replaced or ignored it
+
+		// Scatter repeats a call only if it returns Moved. The function read may have replaced or ignored
+		// that error, and its result would then silently lack teams.
+		if moved != nil {
 			return moved
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		mu.Lock()

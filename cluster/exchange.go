@@ -19,13 +19,13 @@ type sharedValue struct {
 // Exchange lets each member offer one small value to the others, without a quorum. Values are
 // neither replicated nor durable, and only members can read them.
 type Exchange struct {
-	router *rpc.Router
-	book   *identity.AddressBook
-	value  atomic.Pointer[[]byte]
+	router      *rpc.Router
+	addressBook *identity.AddressBook
+	value       atomic.Pointer[[]byte]
 }
 
 func newExchange(router *rpc.Router, book *identity.AddressBook) *Exchange {
-	x := &Exchange{router: router, book: book}
+	x := &Exchange{router: router, addressBook: book}
 	x.Share(nil)
 	readShared.Handle(router, func(context.Context, fsm.NodeID, uint32, struct{}) (sharedValue, error) {
 		return sharedValue{*x.value.Load()}, nil
@@ -44,7 +44,7 @@ func (x *Exchange) Shared(ctx context.Context) map[fsm.NodeID][]byte {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	values := map[fsm.NodeID][]byte{}
-	for _, id := range x.book.Peers(x.router.Self()) {
+	for _, id := range x.addressBook.Peers(x.router.Self()) {
 		wg.Go(func() {
 			if resp, err := readShared.CallNode(ctx, x.router, id, rpc.ControllerGroup, struct{}{}); err == nil {
 				mu.Lock()
