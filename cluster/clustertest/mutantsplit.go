@@ -31,7 +31,7 @@ var splitMutants = []Mutant{
 	{
 		"split-discards", "the parent discards its copy before a majority has the child",
 		[]Change{{"cluster/internal/replica/split.go", "	case outgoing:\n", `	case outgoing && mutant.On("split-discards"):
-		err = r.finishSplit(ctx, out)
+		err = r.discardOutgoing(ctx, out)
 	case outgoing:
 `}},
 	},
@@ -46,7 +46,7 @@ var splitMutants = []Mutant{
 	},
 	{
 		"split-starts-empty", "a replica of the child starts empty if the local parent has not applied the split",
-		[]Change{{"cluster/internal/replica/seed.go", "row.ID)\n	if state == nil {\n", `row.ID)
+		[]Change{{"cluster/internal/replica/split.go", "row.ID)\n	if state == nil {\n", `row.ID)
 	if state == nil && mutant.On("split-starts-empty") {
 		_, _ = m.set.Create(row.ID, name)
 	}

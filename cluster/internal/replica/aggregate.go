@@ -13,7 +13,8 @@ type aggregateRequest struct {
 	Body []byte   `cbor:"2,keyasint,omitempty"`
 }
 
-// aggregateResponse carries the error of the hook, which the router must not take for a missing leader.
+// aggregateResponse carries the error of the hook as a value. Returned as the call's error, an Unavailable from
+// the hook would look like a missing leader, and the router would retry it.
 type aggregateResponse struct {
 	Body []byte     `cbor:"1,keyasint,omitempty"`
 	Err  *fsm.Error `cbor:"2,keyasint,omitempty"`
@@ -25,6 +26,7 @@ var aggregateMethod = rpc.Method[aggregateRequest, aggregateResponse]{ID: rpc.ID
 func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
 	req := aggregateRequest{Home: c.set.conf.Meta.State().Layout(hunt).Home, Body: request}
 	group := rpc.GroupOf(c.Locate(req.Home).ID)
+
 	var resp aggregateResponse
 	call := func(ctx context.Context, to fsm.NodeID) (err error) {
 		resp, err = aggregateMethod.Await(ctx, c.router, to, group, req)
@@ -38,12 +40,14 @@ func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte
 			return group
 		},
 	})
+
 	if err == nil && resp.Err != nil {
 		err = resp.Err
 	}
 	return resp.Body, rpc.ReadError(err)
 }
 
+// serveAggregate calls the application's aggregator, if this replica leads the hunt's home partition.
 func (s *Set) serveAggregate(
 	ctx context.Context, _ fsm.NodeID, group uint32, req aggregateRequest,
 ) (resp aggregateResponse, _ error) {
@@ -51,12 +55,15 @@ func (s *Set) serveAggregate(
 	if err != nil {
 		return resp, err
 	}
+
 	err = r.whileLeading(ctx, func(ctx context.Context) (err error) {
+		// The caller's table may predate a split that has moved the home slot.
 		owned := false
 		r.View(func(m *partition.Machine) { owned = m.Info().Range.Contains(req.Home) })
 		if !owned {
 			return partition.ErrMoved
 		}
+
 		if resp.Body, err = r.hooks.Aggregate(ctx, req.Body); err != nil {
 			resp.Err = fsm.AsError(err)
 		}

@@ -22,7 +22,11 @@ type Client struct {
 
 // NewClient returns a client that uses the set's replicas and router.
 func NewClient(s *Set) *Client {
-	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
+	return &Client{
+		set:       s,
+		router:    s.conf.Router,
+		forwarder: rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected),
+	}
 }
 
 // Read evaluates a query on the partition of the teams of a hunt whose fsm.SlotOf is hash. The error is
@@ -32,11 +36,14 @@ func (c *Client) Read(
 ) ([]byte, engine.Staleness, error) {
 	slotOf := func(st *controller.State) fsm.Slot { return st.Layout(hunt).Slot(hash) }
 	barrier := engine.BarrierOf(ctx)
+
 	for ctx.Err() == nil {
 		st := c.set.conf.Meta.State()
 		slot := slotOf(st)
 		id := st.PartitionOf(slot)
 		group := rpc.GroupOf(id)
+
+		// An earlier read of the same request may have passed a read barrier on this partition, which saves another.
 		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
 		if barrier.Partition == id {
 			req.After = barrier.Index
@@ -45,9 +52,12 @@ func (c *Client) Read(
 		if err == nil && consistency != engine.Stale {
 			*barrier = engine.Barrier{Partition: id, Index: resp.Index}
 		}
+
 		if fsm.KindOf(err) != fsm.Moved {
 			return resp.Body, resp.Age, err
 		}
+
+		// The partition has split or the hunt has spread. Wait for a table that shows it.
 		c.relocate(ctx, group, slotOf)
 	}
 	return nil, 0, errSplitting
@@ -57,6 +67,7 @@ func (c *Client) Read(
 func (c *Client) Scatter(
 	ctx context.Context, hunt fsm.HuntRef, consistency engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
 ) error {
+	// A small hunt needs only its home partition. Moved means that it has spread.
 	err := c.atHome(ctx, hunt, func(id fsm.PartitionID, home fsm.Slot) error {
 		slots := fsm.Range{First: home, Last: home}
 		return each(slots, c.reader(ctx, id, consistency, queryRequest{Slots: slots, Small: hunt}))
@@ -64,6 +75,8 @@ func (c *Client) Scatter(
 	if fsm.KindOf(err) != fsm.Moved {
 		return err
 	}
+
+	// Each partition must have exactly the expected slots, or a team could be missed or counted twice.
 	return c.Cover(ctx, func(row controller.Partition) error {
 		return each(row.Range, c.reader(ctx, row.ID, consistency, queryRequest{Slots: row.Range, Exact: true}))
 	})
@@ -91,6 +104,7 @@ func (c *Client) read(
 	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
 ) (resp queryResponse, err error) {
 	defer func() { admission.Spend(ctx, resp.Work) }()
+
 	req.Stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
@@ -102,6 +116,7 @@ func (c *Client) read(
 			}
 		}
 	}
+
 	resp, err = queryMethod.CallLeader(ctx, c.router, group, req)
 	return resp, rpc.ReadError(err)
 }

@@ -9,6 +9,23 @@
 //
 // Commands and queries are opaque; the application takes part through [engine.Hooks].
 //
+// Each protocol is explained at the top of its file:
+//
+//	propose.go, execute.go    a command, on the node that routes it and on the leader
+//	failover.go               replacing a failed leader
+//	split.go                  splitting a partition
+//	recover.go, salvage.go    unsafe recovery of a partition without a quorum, and corrupt replicas
+//	feed.go, subscription.go  subscriptions to changes, on the leader and on the subscriber
+//
+// Terms:
+//
+//   - A row of the controller's partition table holds a partition's slots and its target, which is the
+//     set of replicas that it should have. The group's Raft configuration holds those that it does have.
+//   - A replica's name is its node and an incarnation. The controller takes all incarnations from one
+//     counter, so they also show which of two replicas was assigned first.
+//   - A replica is damaged if its data is corrupt or gone. It is fenced if an unsafe recovery has started
+//     a new history of its partition, which makes its own log obsolete.
+//
 // Invariants:
 //  1. A replica name (node and incarnation) is never opened again once its data is gone. An empty
 //     replica could vote twice in a term, and would forget entries that it has acknowledged.

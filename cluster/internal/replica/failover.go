@@ -16,17 +16,41 @@ import (
 	"cairn/fsm"
 )
 
-// Raft replaces a failed leader after an election timeout. Two mechanisms are faster. When a process
-// exits, its connections are reset and its port refuses new ones; followers that see both campaign at
-// once. When a node falls silent, a node that detects this nominates a follower in each group.
+// Failover
+//
+// Raft replaces a failed leader by itself, but only after an election timeout, during which the partition's
+// teams wait. This file starts the election sooner. It affects only how long an outage lasts: the election
+// itself is Raft's, so a wrong suspicion costs a leader change and never data.
+//
+// A leader's process has exited. The operating system then resets its connections:
+//
+//  1. The transport reports the closed connection to Leadership.Disconnected, on each follower's node.
+//  2. replaceIfExited confirms that the node's port is closed.
+//  3. campaignInTurn starts an election in each group that the node led. The followers take turns.
+//
+// A leader's node is silent, as after a power failure, a pause or a network partition. No connection ends,
+// so only missing messages show it:
+//
+//  1. The controller's leader misses the node's heartbeats (coordinator.monitorNodes). If the silent node is
+//     that leader itself, the controller's other voters detect it (coordinator.checkLeader).
+//  2. The detecting node chooses the follower with the longest log in each group (Candidates.Consider), and
+//     asks it to campaign (Leadership.Nominate).
+//  3. serveNominate starts the election on that follower.
+//
+// Requests in flight are retried on the new leader by rpc.Router. The failed node's replicas are replaced much
+// later, when the coordinator changes the partitions' targets and the Reconciler follows them. A node that
+// stops in order needs none of this, because it transfers its leadership first; see leadership.go.
 
 const (
+	// A node whose connection has ended is pinged up to probeAttempts times.
 	probeAttempts = 3
 	probeInterval = 60 * time.Millisecond // longer than the transport's first redial delay
+
 	// The first follower campaigns after campaignDelay, and the others at intervals of campaignGap.
 	campaignDelay = 20 * time.Millisecond
 	campaignGap   = 250 * time.Millisecond
-	rankTimeout   = campaignGap / 2
+	// lastIndexTimeout limits the call for another voter's last log index.
+	lastIndexTimeout = campaignGap / 2
 
 	nominateTimeout = heartbeat.DefaultInterval / 2
 	// RecentContact is how recently a leader must have been heard to count as alive. It is shorter
@@ -47,6 +71,8 @@ func (l *Leadership) Start() {
 func (l *Leadership) Disconnected(node fsm.NodeID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	// Several connections of one node may end together, and one probe covers them all.
 	if !l.started || l.probing[node] || l.Draining() || l.ctx.Err() != nil {
 		return
 	}
@@ -59,11 +85,14 @@ func (l *Leadership) Disconnected(node fsm.NodeID) {
 	})
 }
 
+// replaceIfExited campaigns in the groups that a node leads, if its process has exited. A connection also ends
+// for other reasons, which must not depose a healthy leader.
 func (l *Leadership) replaceIfExited(node fsm.NodeID) {
 	led := slices.DeleteFunc(l.set.Groups(), func(g *raftgroup.Group) bool { return g.Leader().Node != node })
 	if len(led) == 0 || !l.refusesConnections(node) {
 		return
 	}
+
 	var wg sync.WaitGroup
 	for _, g := range led {
 		wg.Go(func() { l.campaignInTurn(g, node) })
@@ -71,8 +100,8 @@ func (l *Leadership) replaceIfExited(node fsm.NodeID) {
 	wg.Wait()
 }
 
-// refusesConnections reports whether a node's port is closed. A timeout proves nothing, and is left
-// to the failure detector.
+// refusesConnections reports whether a node's port is closed, which means that its host is up and its process is
+// gone. A timeout proves nothing, and is left to the failure detector.
 func (l *Leadership) refusesConnections(node fsm.NodeID) bool {
 	for range probeAttempts {
 		err := l.router.Ping(l.ctx, node)
@@ -86,8 +115,8 @@ func (l *Leadership) refusesConnections(node fsm.NodeID) bool {
 	return false
 }
 
-// campaignInTurn campaigns after a delay that depends on the replica's rank among the voters, to
-// avoid split votes.
+// campaignInTurn campaigns in a group whose leader has exited. All followers notice that at the same moment, and
+// would split the vote if they all campaigned at once. So each first waits for the voters ahead of it.
 func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
 	leader := g.Leader()
 	term := g.Term()
@@ -98,23 +127,28 @@ func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
 	if self, _ := conf.Has(g.Replica()); !self.Voter || !delay.Sleep(l.ctx, campaignDelay) {
 		return
 	}
-	start := time.Now()
-	if turn := time.Duration(rank(g, conf, leader)) * campaignGap; !delay.Sleep(l.ctx, turn-time.Since(start)) {
+
+	start := time.Now() // the calls of votersAhead count toward the wait
+	turn := time.Duration(votersAhead(g, conf, leader)) * campaignGap
+	if !delay.Sleep(l.ctx, turn-time.Since(start)) {
 		return
 	}
-	// If another voter is campaigning, doing so now would depose it just after it has won.
+
+	// A new term means that another voter is campaigning. Doing so now would depose it just after it has won.
 	if g.Term() != term && !delay.Sleep(l.ctx, campaignGap) {
 		return
 	}
+
+	// Campaign does nothing if the group has found a new leader in the meantime.
 	if g.Campaign(term, leader) {
 		l.log.Info("the leader's process has exited; campaigning", "group", g.Name(), "term", term, "leader", leader)
 	}
 }
 
-// rank returns how many voters should campaign before this one. Longer logs go first, because a
+// votersAhead returns how many voters should campaign before this one. Longer logs go first, because a
 // shorter one cannot win, and under load one follower's log is always shorter. Names break ties, and
 // decide if a voter does not respond.
-func rank(g *raftgroup.Group, conf raftgroup.Configuration, leader fsm.Replica) int {
+func votersAhead(g *raftgroup.Group, conf raftgroup.Configuration, leader fsm.Replica) int {
 	var ahead atomic.Int32
 	var wg sync.WaitGroup
 	own := g.Last()
@@ -123,15 +157,17 @@ func rank(g *raftgroup.Group, conf raftgroup.Configuration, leader fsm.Replica) 
 			continue
 		}
 		wg.Go(func() {
-			last, err := g.LastOf(s.Replica, rankTimeout)
+			last, err := g.LastOf(s.Replica, lastIndexTimeout)
 			if err != nil {
 				last = own
 			}
-			if last > own || last == own && s.Replica.String() < g.Replica().String() {
+			winsTie := last == own && s.Replica.String() < g.Replica().String()
+			if last > own || winsTie {
 				ahead.Add(1)
 			}
 		})
 	}
+
 	wg.Wait()
 	return int(ahead.Load())
 }
@@ -141,9 +177,18 @@ type Candidates map[uint32]heartbeat.Replica
 
 // Consider keeps r if it is a voter that follows the silent node and has the longest log so far.
 func (c Candidates) Consider(group uint32, r heartbeat.Replica, silent fsm.NodeID) {
-	if b, ok := c[group]; r.Voter && r.Leader.Node == silent &&
-		(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last),
-			-cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
+	if !r.Voter || r.Leader.Node != silent {
+		return
+	}
+
+	// Several nodes may choose at the same time. The node ID breaks ties, so that they choose the same replica.
+	best, found := c[group]
+	order := cmp.Or(
+		cmp.Compare(r.Term, best.Term),
+		cmp.Compare(r.Last, best.Last),
+		cmp.Compare(best.Replica.Node, r.Replica.Node),
+	)
+	if !found || order > 0 {
 		c[group] = r
 	}
 }
@@ -161,10 +206,11 @@ var nominateMethod = rpc.Method[nomination, struct{}]{ID: rpc.IDNominate}
 func (l *Leadership) Nominate(ctx context.Context, silent fsm.NodeID, best Candidates) {
 	ctx, cancel := context.WithTimeout(ctx, nominateTimeout)
 	defer cancel()
+
 	var wg sync.WaitGroup
 	for group, r := range best {
 		wg.Go(func() {
-			n := (nomination{r.Term, r.Leader})
+			n := nomination{Term: r.Term, Leader: r.Leader}
 			if r.Replica.Node == l.set.self {
 				_, _ = l.serveNominate(ctx, l.set.self, group, n)
 			} else {
@@ -173,11 +219,14 @@ func (l *Leadership) Nominate(ctx context.Context, silent fsm.NodeID, best Candi
 		})
 	}
 	wg.Wait()
+
 	if len(best) > 0 {
 		l.log.Warn("a node is silent; nominated new leaders for its groups", "member", silent, "groups", len(best))
 	}
 }
 
+// serveNominate campaigns in a group whose leader another node has found to be silent, unless this replica
+// still hears from that leader.
 func (l *Leadership) serveNominate(
 	_ context.Context, _ fsm.NodeID, group uint32, n nomination,
 ) (none struct{}, _ error) {
@@ -185,20 +234,25 @@ func (l *Leadership) serveNominate(
 	switch {
 	case g == nil:
 		return none, nil
-	case n.Leader == g.Replica(): // relayed by a follower, see below
+
+	case n.Leader == g.Replica():
+		// This replica is the supposedly silent leader. A follower has relayed its nomination; see the next case.
 		if g.Leads() && g.Term() == n.Term {
 			l.Bar("the controller's leader receives no heartbeats from this node")
 		}
 		return none, nil
+
 	case g.Leader() == n.Leader && time.Since(g.LastContact()) < RecentContact:
-		// The leader is alive and only cut off from the controller. Under load it always has the
-		// longest log, so it would be deposed and reelected forever. Ask it to transfer instead.
+		// The leader is alive, and only cut off from the controller. Under load it always has the longest log,
+		// so it would be deposed and reelected forever. Relay the nomination, which makes it transfer its
+		// leadership instead. If it cannot be reached, campaign after all.
 		ctx, cancel := context.WithTimeout(l.ctx, rpc.PingTimeout)
 		defer cancel()
 		if _, err := nominateMethod.Send(ctx, l.router, n.Leader.Node, group, n); err == nil {
 			return none, nil
 		}
 	}
+
 	if g.Campaign(n.Term, n.Leader) {
 		l.log.Info("the leader's node is silent; campaigning", "group", g.Name(), "term", n.Term, "leader", n.Leader)
 	}

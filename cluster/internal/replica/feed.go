@@ -14,6 +14,9 @@ import (
 	"cairn/fsm/partition"
 )
 
+// This file is the leader's side of subscriptions; subscription.go is the subscriber's. A subscriber opens a
+// session, sends the topics that it wants, and receives their changes by long polling.
+
 const (
 	// maxBacklog bounds the changes that wait for one session. A subscriber that falls further behind
 	// loses its session.
@@ -67,13 +70,15 @@ func (f *feed) add(changes []partition.Change) {
 	if len(f.topics) == 0 {
 		return
 	}
+
+	// A session can want the whole hunt, the team, or both. It gets each change once.
 	for _, c := range changes {
-		all := interest{Hunt: c.Hunt.Incarnation}
-		for s := range f.topics[all] {
+		wholeHunt := interest{Hunt: c.Hunt.Incarnation}
+		for s := range f.topics[wholeHunt] {
 			f.enqueue(s, c)
 		}
 		for s := range f.topics[interest{c.Hunt.Incarnation, c.Team}] {
-			if !s.topics[all] {
+			if !s.topics[wholeHunt] {
 				f.enqueue(s, c)
 			}
 		}
@@ -88,10 +93,14 @@ func (f *feed) enqueue(s *feedSession, c partition.Change) {
 		f.end(s)
 		return
 	}
+
+	// The ID shares memory with the whole log entry, which a backlog would keep alive. Consecutive changes
+	// usually have the same hunt, so they share one copy.
 	if c.Hunt.ID != f.hunt {
 		f.hunt = fsm.HuntID(strings.Clone(string(c.Hunt.ID)))
 	}
 	c.Hunt.ID = f.hunt
+
 	s.backlog = append(s.backlog, c)
 	signal(s.ready)
 }
@@ -104,9 +113,13 @@ func (f *feed) open(only partition.Tags) uint64 {
 		f.sessions = map[uint64]*feedSession{}
 		f.topics = map[interest]map[*feedSession]bool{}
 	}
+
 	id := rand.Uint64()
 	f.sessions[id] = &feedSession{
-		id: id, only: only, topics: map[interest]bool{}, ready: make(chan struct{}, 1),
+		id:     id,
+		only:   only,
+		topics: map[interest]bool{},
+		ready:  make(chan struct{}, 1),
 		expiry: time.AfterFunc(sessionTimeout, func() { f.close(id) }),
 	}
 	return id
@@ -119,6 +132,7 @@ func (f *feed) update(req interestRequest) error {
 	if s == nil {
 		return errNoSession
 	}
+
 	for _, topic := range req.Remove {
 		f.unregister(s, topic)
 	}
@@ -149,6 +163,7 @@ func (f *feed) take(id uint64) (changes []partition.Change, ready <-chan struct{
 		return nil, nil, errNoSession
 	}
 	s.expiry.Reset(sessionTimeout)
+
 	n := min(len(s.backlog), maxFeedBatch)
 	changes = s.backlog[:n:n]
 	s.backlog = s.backlog[n:]
@@ -184,7 +199,7 @@ func (f *feed) close(id uint64) {
 	}
 }
 
-// reset ends all sessions. It follows a snapshot or a split.
+// reset ends all sessions. It follows a snapshot, whose changes are unknown, and a split, which removes teams.
 func (f *feed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -257,6 +272,8 @@ func (s *Set) serveSubscribe(
 	if err := r.queue.Read(ctx); err != nil {
 		return resp, err
 	}
+
+	// The session is opened between two entries, so that no split can separate it from the slots that it reports.
 	r.View(func(m *partition.Machine) {
 		if info := m.Info(); info.Initialized {
 			resp = subscribeResponse{Node: s.self, Session: r.machine.feed.open(req.Only), Slots: info.Range}

@@ -30,7 +30,7 @@ const (
 // hasher hashes a replica's state at each consistency check, concurrently with Apply. The hashes are not
 // persisted: a reopened replica has those of the consistency checks that it replays.
 type hasher struct {
-	slots chan struct{} // Limits.Hashes
+	permits chan struct{} // a semaphore; see Limits.Hashes
 
 	mu      sync.Mutex
 	known   []hashed  // oldest first
@@ -53,8 +53,8 @@ type pending struct {
 	state *partition.Frozen
 }
 
-func newHasher(slots chan struct{}) *hasher {
-	return &hasher{slots: slots, stop: make(chan struct{})}
+func newHasher(permits chan struct{}) *hasher {
+	return &hasher{permits: permits, stop: make(chan struct{})}
 }
 
 // add queues the state at a consistency check, dropping the oldest if necessary. It does not block.
@@ -73,12 +73,12 @@ func (h *hasher) add(index uint64, state *partition.Frozen) {
 	h.notify()
 }
 
-// run hashes until the queue is empty. It acquires a slot before it dequeues, so that the oldest
+// run hashes until the queue is empty. It acquires a permit before it dequeues, so that the oldest
 // state is the one dropped while it waits.
 func (h *hasher) run() {
 	for {
 		select {
-		case h.slots <- struct{}{}:
+		case h.permits <- struct{}{}:
 		case <-h.stop:
 			return
 		}
@@ -86,7 +86,7 @@ func (h *hasher) run() {
 		if ok {
 			h.remember(hashed{next.index, next.state.Hash()})
 		}
-		<-h.slots
+		<-h.permits
 		if !ok {
 			return
 		}
@@ -146,10 +146,13 @@ func (h *hasher) lookup(index uint64) (Hash, HashState, <-chan struct{}) {
 			return k.hash, HashKnown, nil
 		}
 	}
+
 	queued := slices.ContainsFunc(h.waiting, func(p pending) bool { return p.index == index })
-	if h.closed || index != h.busy && !queued {
+	inProgress := queued || index == h.busy
+	if h.closed || !inProgress {
 		return Hash{}, HashNone, nil
 	}
+
 	if h.changed == nil {
 		h.changed = make(chan struct{})
 	}

@@ -93,6 +93,7 @@ func (l *Leadership) Bar(reason string) {
 	if now.After(l.barredUntil) {
 		l.log.Warn("this node is barred from leading; transferring its groups", "reason", reason)
 	}
+
 	if now.Sub(l.transferred) >= BarDuration {
 		l.transferred = now
 		l.tasks.Go(l.transferAll)
@@ -148,18 +149,22 @@ func (l *Leadership) servePing(context.Context, fsm.NodeID, uint32, struct{}) (p
 func (l *Leadership) transferAll() {
 	ctx, cancel := context.WithTimeout(l.ctx, transferAllTimeout)
 	defer cancel()
+
 	select {
 	case l.transferring <- struct{}{}:
 		defer func() { <-l.transferring }()
 	case <-ctx.Done():
 		return
 	}
+
+	// A transfer cannot be canceled, so the rounds run in a goroutine that the timeout can abandon.
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for attempt := 0; l.transferRound() && delay.Backoff(ctx, attempt); attempt++ {
 		}
 	}()
+
 	select {
 	case <-done:
 	case <-ctx.Done():
@@ -169,7 +174,8 @@ func (l *Leadership) transferAll() {
 	}
 }
 
-// transferRound reports whether another round could make progress.
+// transferRound tries once to transfer each group that this node leads. It reports whether another round could
+// make progress.
 func (l *Leadership) transferRound() bool {
 	views := map[*raftgroup.Group]placement.Group{}
 	followers := map[fsm.NodeID]bool{}
@@ -186,8 +192,11 @@ func (l *Leadership) transferRound() bool {
 			followers[m.Replica.Node] = true
 		}
 	}
+
+	// Each node is asked once, however many groups it shares with this one.
 	delete(followers, l.set.self)
 	fitness := l.pollFitness(followers)
+
 	var again atomic.Bool
 	var wg sync.WaitGroup
 	for g, v := range views {
@@ -225,9 +234,11 @@ func (l *Leadership) transfer(g *raftgroup.Group, v placement.Group, fitness map
 	for i := range v.Members {
 		m := v.Members[(i+int(g.ID()))%len(v.Members)] // spreads the groups over the nodes
 		f := fitness[m.Replica.Node]
-		if !m.Voter || !m.Alive || f == Absent || f == Unfit && !l.Draining() {
+		fitEnough := f != Absent && (f != Unfit || l.Draining())
+		if !m.Voter || !m.Alive || !fitEnough {
 			continue
 		}
+
 		eligible = true
 		if m.CaughtUp && (!found || f > fitness[best.Replica.Node]) {
 			best = m
@@ -237,6 +248,7 @@ func (l *Leadership) transfer(g *raftgroup.Group, v placement.Group, fitness map
 	if !found {
 		return eligible
 	}
+
 	if err := g.TransferTo(best.Replica); err != nil {
 		l.log.Warn("leadership transfer failed", "group", g.Name(), "to", best.Replica, "err", err)
 	}

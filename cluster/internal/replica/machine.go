@@ -20,11 +20,11 @@ type Machine struct {
 
 	mu     sync.RWMutex
 	m      *partition.Machine
-	opened fsm.Time            // earlier entries are replays and do not count as load
-	rate   heartbeat.RateMeter // applied commands
-	sample heartbeat.SlotSampler
-	median stateMedian
-	hashes *hasher // nil for a machine that is not part of a running replica
+	opened fsm.Time              // when the replica was opened; earlier entries are replays and do not count as load
+	rate   heartbeat.RateMeter   // applied commands
+	sample heartbeat.SlotSampler // the slots of recent changes, to split by load
+	median stateMedian           // to split by size
+	hashes *hasher               // nil for a machine that is not part of a running replica
 	feed   feed
 
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
@@ -36,22 +36,29 @@ type Machine struct {
 // NewMachine returns an empty machine.
 func NewMachine(game partition.Game) *Machine { return &Machine{game: game, m: partition.New(game)} }
 
-// Apply applies a batch of commands and returns their []partition.Result.
+// Apply applies a batch of commands and returns their []partition.Result. It also passes what the entry has
+// caused to the parts of the node that react to it. None of that is replicated state.
 func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	defer p.observeSplit(p.m.Outgoing())
+
+	defer p.observeSplit(p.m.Outgoing()) // the arguments are evaluated now, before the entry
 	slots := p.m.Info().Range
 	spreads := p.m.Spreads()
 	results, err := p.m.Apply(entry)
+
 	if p.m.Spreads() != spreads {
 		signal(p.spread)
 	}
+
+	// A subscriber's session is valid for one range of slots, so a split ends all sessions.
 	if p.m.Info().Range != slots {
 		p.feed.reset()
 	} else if err == nil {
 		p.feed.add(p.m.Changes())
 	}
+
+	// A restarted replica replays its log at full speed, which would look like a burst of load.
 	if p.m.Timestamp() >= p.opened {
 		p.rate.Add(len(results))
 		for _, c := range p.m.Changes() {
@@ -61,8 +68,10 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 			}
 		}
 	}
-	if err == nil && p.hashes != nil &&
-		slices.ContainsFunc(results, func(r partition.Result) bool { return r.ConsistencyCheck }) {
+
+	// Hashing the state takes long, so only the freeze happens between the entries.
+	isCheck := func(r partition.Result) bool { return r.ConsistencyCheck }
+	if err == nil && p.hashes != nil && slices.ContainsFunc(results, isCheck) {
 		p.hashes.add(index, p.m.Freeze())
 	}
 	return results, err
@@ -88,7 +97,7 @@ func (p *Machine) child(split uint64, id fsm.PartitionID) (*partition.Frozen, *p
 	return p.m.Child(split, id)
 }
 
-// describe sets what the heartbeat of a leader has for the planning of splits, given its Rate.
+// describe fills in the part of a leader's heartbeat from which splits are planned. out.Rate must be set.
 func (p *Machine) describe(out *heartbeat.Replica) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -98,6 +107,8 @@ func (p *Machine) describe(out *heartbeat.Replica) {
 	out.Teams = size.Teams
 	_, out.Outgoing = p.m.Outgoing()
 	out.LogTime = p.m.LogTime()
+
+	// The median is the slot at which to split. It halves the state of a large partition, or the load of a hot one.
 	if placement.Oversized(size.Bytes, size.Teams) {
 		out.Median = p.median.of(p.m)
 	} else if out.Rate > placement.HotRate {
@@ -134,6 +145,7 @@ func (p *Machine) Restore(r io.Reader) (err error) {
 			return err
 		}
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.observeSplit(p.m.Outgoing())

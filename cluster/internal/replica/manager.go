@@ -35,6 +35,8 @@ func NewManager(s *Set, lost func() []fsm.PartitionID) *Manager {
 // bootstrapped, and at least as new as a ReadIndex of this process.
 func (m *Manager) Sync(ctx context.Context, st *controller.State) {
 	m.set.incarnations.rebuild(st)
+
+	// The replicas that the table assigns to this node.
 	desired := map[fsm.PartitionID]fsm.Replica{}
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
@@ -43,37 +45,58 @@ func (m *Manager) Sync(ctx context.Context, st *controller.State) {
 			}
 		}
 	}
+
+	// The child of a split comes before the slow work below, because its teams are waiting. Other new replicas
+	// come after it, because an old replica of the same partition may have to be dropped first.
 	m.DropFenced(st)
-	m.startMissing(ctx, st, desired, true) // first, because their teams are waiting
+	m.startMissing(ctx, st, desired, true)
+	m.syncDamaged(ctx, st, desired)
+	m.syncRunning(ctx, st, desired)
+	for _, row := range st.Partitions() {
+		if !row.Bootstrapped && row.Bootstrapper().Node == m.set.self {
+			m.recreate(ctx, row) // on an operator's command, because no copy has survived
+		}
+	}
+	m.startMissing(ctx, st, desired, false)
+}
+
+// syncDamaged drops the damaged replicas that have been replaced. Damaged data may still be the last copy of a
+// partition, so it is kept in every other case.
+func (m *Manager) syncDamaged(ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica) {
 	for p, name := range m.set.Damaged() {
 		row, listed := st.Partition(p)
+		renewedHere := desired[p].Incarnation > name.Incarnation
+		movedAway := desired[p].IsZero()
+
 		switch {
-		case !listed: // see Replica.restoreRow
+		case !listed:
+		// A recovery of the controller has lost the row, and the partition's leader will add it again;
+		// see Replica.restoreRow.
 		case name == row.Adopt:
-			m.adopt(row)
+			m.adopt(row) // an unsafe recovery has chosen it as the survivor
 		case m.retained(p, row, name):
-		case desired[p].Incarnation > name.Incarnation && m.quarantineIfLast(ctx, p),
-			desired[p].IsZero() && m.Excluded(ctx, row, name) != nil:
+		case renewedHere && m.quarantineIfLast(ctx, p), movedAway && m.Excluded(ctx, row, name) != nil:
 			m.drop(p, "it is damaged and has been replaced")
 		}
 	}
+}
+
+// syncRunning drops the running replicas that are no longer needed, and restarts those that are stuck.
+func (m *Manager) syncRunning(ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica) {
 	for _, r := range m.set.All() {
 		name := r.group.Replica()
 		row, _ := st.Partition(r.id)
+		leftTarget := desired[r.id] != name && row.Bootstrapped
+
 		switch {
 		case name == row.Adopt:
-			m.adopt(row)
-		case desired[r.id] != name && row.Bootstrapped && m.dropIfExcluded(ctx, r, row):
+			m.adopt(row) // an unsafe recovery has chosen it as the survivor
+		case leftTarget && m.dropIfExcluded(ctx, r, row):
+		// The table only says that the replica should go. It has run until its leader removed it (invariant 2).
 		default:
 			m.restartIfWedged(ctx, r)
 		}
 	}
-	for _, row := range st.Partitions() {
-		if !row.Bootstrapped && row.Bootstrapper().Node == m.set.self {
-			m.recreate(ctx, row)
-		}
-	}
-	m.startMissing(ctx, st, desired, false)
 }
 
 // startMissing starts the desired replicas of either the Splitting partitions or all others.
@@ -82,7 +105,7 @@ func (m *Manager) startMissing(
 ) {
 	for _, p := range slices.Sorted(maps.Keys(desired)) {
 		row, _ := st.Partition(p)
-		// Shutdown also empties the set.
+		// Shutdown also empties the set, which must not be taken for missing replicas.
 		if row.Splitting() == splitting && ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() {
 			m.start(row, desired[p])
 		}
@@ -120,6 +143,7 @@ func (m *Manager) DropFenced(st *controller.State) {
 	for p, r := range m.set.unsaved { // the survivor of an earlier recovery
 		local[p] = r.group.Replica()
 	}
+
 	for p, name := range local {
 		if row, _ := st.Partition(p); row.Fenced(name) && name != row.Adopt && m.set.quarantineState(p, name) {
 			m.drop(p, "its partition was recovered without it; its last state is in the data directory's quarantine/")
@@ -155,14 +179,17 @@ func (m *Manager) leaderConfig(
 	return configMethod.CallLeader(ctx, m.set.conf.Router, rpc.GroupOf(p), struct{}{})
 }
 
+// start starts a desired replica that does not exist here. It begins empty, and is filled by its leader, unless
+// it is one of the first replicas after an unsafe recovery or a split.
 func (m *Manager) start(row controller.Partition, name fsm.Replica) {
 	if name == row.Adopter() {
 		m.adopt(row) // must not start empty
 		return
 	}
-	if row.Splitting() && m.seed(row, name) {
+	if row.Splitting() && m.seedChild(row, name) {
 		return
 	}
+
 	m.log.Info("starting a replica", "partition", row.ID, "replica", name)
 	if _, err := m.set.Create(row.ID, name); err != nil {
 		m.log.Error("cannot start a replica; will retry", "partition", row.ID, "err", err)
@@ -184,6 +211,7 @@ func (m *Manager) adopt(row controller.Partition) {
 func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
+
 	began := time.Now()
 	name := row.Bootstrapper()
 	r, err := m.set.recreate(row.ID, name)
@@ -196,6 +224,7 @@ func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
 	if err == nil {
 		_, err = m.set.conf.Meta.Propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
 	}
+
 	if err != nil {
 		m.log.Error("cannot recreate a partition; will retry", "partition", row.ID, "as", name, "err", err)
 		return
@@ -241,9 +270,8 @@ func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row controller
 // a fenced history is ignored.
 func (m *Manager) Excluded(ctx context.Context, row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
 	conf, err := m.leaderConfig(ctx, row.ID, rpc.AttemptTimeout)
-	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, func(s raftgroup.Server) bool {
-		return row.Fenced(s.Replica)
-	}) {
+	fenced := func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }
+	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, fenced) {
 		return nil
 	}
 	if _, member := conf.Has(name); member {

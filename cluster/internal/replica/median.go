@@ -22,11 +22,14 @@ type stateMedian struct {
 func (c *stateMedian) of(m *partition.Machine) fsm.Slot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	slots := m.Info().Range
 	bytes := m.Size().Bytes
-	if slots == c.slots && max(bytes-c.bytes, c.bytes-bytes) < bytes/16 {
+	change := max(bytes-c.bytes, c.bytes-bytes)
+	if slots == c.slots && change < bytes/16 {
 		return c.at
 	}
+
 	weights := make([]int64, slots.Width())
 	for i, size := range m.SizeBySlot() {
 		weights[i] = int64(size.Teams)
@@ -34,6 +37,7 @@ func (c *stateMedian) of(m *partition.Machine) fsm.Slot {
 			weights[i] = size.Bytes
 		}
 	}
+
 	c.slots = slots
 	c.bytes = bytes
 	c.at = placement.WeightedMedian(slots.First, weights)

@@ -15,6 +15,9 @@ import (
 	"cairn/fsm/partition"
 )
 
+// This file routes commands to the leaders of their partitions, on the node that has received the request.
+// execute.go continues on the leader.
+
 // proposal is a command on its way to the log.
 type proposal struct {
 	cmd *partition.Command
@@ -51,8 +54,10 @@ func failAll(ps []*proposal, err error) {
 }
 
 // SetLevel raises cmd.Level to the cluster's feature level, or returns Conflict if the command needs a higher
-// one. The node that creates a command must call it, because the leader may be too old to decode the command.
+// one. During a rolling upgrade the leader may run a release that cannot decode the command, so the node that
+// creates the command must make this check.
 func SetLevel(ctx context.Context, m *meta.Group, hooks engine.Hooks, cmd *partition.Command) error {
+	// At the latest level, this build cannot create anything that is too new, which saves decoding the body.
 	if m.State().Level() < feature.Latest {
 		contents, err := hooks.Contents(cmd)
 		if err != nil {
@@ -83,7 +88,9 @@ func (c *Client) ProposeAll(ctx context.Context, id fsm.PartitionID, cmds []*par
 		all[i] = newProposal(cmd)
 		pending[i] = &all[i]
 	}
+
 	c.route(ctx, rpc.GroupOf(id), pending, 0)
+
 	results := make([]partition.Result, len(cmds))
 	for i := range all {
 		results[i] = all[i].result()
@@ -92,14 +99,19 @@ func (c *Client) ProposeAll(ctx context.Context, id fsm.PartitionID, cmds []*par
 }
 
 func newProposal(cmd *partition.Command) proposal {
+	// Only its idempotency key keeps a team's command from being applied twice. Without one, it must not be
+	// repeated after an unknown outcome.
 	return proposal{cmd: cmd, history: rpc.History{Once: cmd.ForTeam() && cmd.Key == ""}}
 }
 
-// route retries the proposals until each has its outcome. It overwrites pending. moves is the number
-// of earlier rejections as Moved.
+// route sends proposals to the leader of a group, and retries until each has its outcome. The commands of one
+// attempt can fare differently, so each has its own rpc.History, and only those without an outcome are sent again.
+//
+// It overwrites pending. moves is the number of earlier rejections as Moved.
 func (c *Client) route(ctx context.Context, group uint32, pending []*proposal, moves int) {
+	// One attempt, on the node that the router takes for the leader. It leaves a result or an error in each
+	// proposal.
 	attempted := false
-	moved := false
 	call := rpc.Call{
 		Local: func(ctx context.Context) error {
 			r, err := c.set.ServingGroup(group)
@@ -116,20 +128,28 @@ func (c *Client) route(ctx context.Context, group uint32, pending []*proposal, m
 			return attemptError(pending)
 		},
 	}
-	inTime := c.router.Retry(ctx, group, call, func(err error) bool {
+
+	// After each attempt, keep only the proposals that need another.
+	moved := false
+	again := func(err error) bool {
+		// An attempt can fail before it reaches the proposals, for example if no replica is known.
 		if !attempted {
 			failAll(pending, err)
 		}
 		attempted = false
+
 		pending = slices.DeleteFunc(pending, func(p *proposal) bool {
 			var retry bool
 			retry, p.err = p.history.Record(p.err)
 			moved = moved || p.failedWith(fsm.Moved)
 			return !retry && !p.failedWith(fsm.Moved)
 		})
+
+		// Moved means that the partition has split or the hunt has spread, so a retry here cannot help.
 		return len(pending) > 0 && !moved
-	})
-	if !inTime {
+	}
+
+	if inTime := c.router.Retry(ctx, group, call, again); !inTime {
 		timeOut(pending)
 	} else if moved {
 		c.reroute(ctx, group, pending, moves)
@@ -157,24 +177,32 @@ func timeOut(ps []*proposal) {
 	}
 }
 
-// reroute continues route after the group from has rejected some of the proposals as Moved.
+// reroute continues route after the group from has rejected some of the proposals as Moved. Those go to the
+// partitions that now own their teams, and the others are retried where they were.
 func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, moves int) {
+	// A partition rejects its lost slots before this node's table shows their new owner. The first moved
+	// proposal waits for the table, and the others use it as it is then.
 	groups := map[uint32][]*proposal{}
 	waited := false
 	for _, p := range pending {
-		group := from
 		slot := func(st *controller.State) fsm.Slot { return st.SlotOf(p.cmd.Ref(), p.cmd.Team) }
-		if p.failedWith(fsm.Moved) && waited {
-			group = rpc.GroupOf(c.Locate(slot(c.set.conf.Meta.State())).ID)
-		} else if p.failedWith(fsm.Moved) {
+		var group uint32
+		switch {
+		case !p.failedWith(fsm.Moved):
+			group = from
+		case !waited:
 			group = c.relocate(ctx, from, slot)
 			waited = true
+		default:
+			group = rpc.GroupOf(c.Locate(slot(c.set.conf.Meta.State())).ID)
 		}
 		groups[group] = append(groups[group], p)
 	}
+
 	var wg sync.WaitGroup
 	for group, ps := range groups {
 		wg.Go(func() {
+			// If the table still names the same group, an immediate retry would only be rejected again.
 			if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
 				timeOut(ps)
 				return
@@ -189,10 +217,13 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 // several if one is too small.
 func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []*proposal) {
 	for len(ps) > 0 {
+		// Take as many commands as fit into one entry. The leader adds the timestamps.
 		var b partition.Batch
 		b.Grow(len(ps) * ps[0].cmd.Size() / 2)
 		for b.Len() < len(ps) && b.Add(0, ps[b.Len()].cmd) {
 		}
+
+		// If not even the first command fits, it fails alone, and the loop continues with the next.
 		n := max(b.Len(), 1)
 		if b.Len() == 0 {
 			failAll(ps[:n], fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes",

@@ -66,11 +66,15 @@ func (rc *Reconciler) Run(ctx context.Context) {
 			return
 		case <-rc.set.conf.Clock.Tick(ReconcileInterval):
 		}
-		synced := rc.meta.Synced() // an old table may name replicas that no longer exist
+
+		// Read in this order, a true synced implies a current table. An old one may name replicas that no
+		// longer exist.
+		synced := rc.meta.Synced()
 		st := rc.meta.State()
 		if rc.leadership.Draining() || !st.Bootstrapped() {
 			continue
 		}
+
 		var wg sync.WaitGroup
 		wg.Go(func() { rc.reconcileController(ctx, st) })
 		for _, r := range rc.set.All() {
@@ -86,16 +90,19 @@ func (rc *Reconciler) Run(ctx context.Context) {
 	}
 }
 
+// reconcilePartition continues a split of a partition that r leads, or else moves its configuration toward row.
 func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row controller.Partition) {
 	select {
 	case r.reconfiguring <- struct{}{}:
 		defer func() { <-r.reconfiguring }()
 	default:
-		return
+		return // serveSplit is running, and the next round will see its result
 	}
+
 	if rc.set.continueSplit(ctx, r) {
 		return
 	}
+
 	desired := make([]placement.DesiredReplica, len(row.Target))
 	for i, t := range row.Target {
 		desired[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}
@@ -115,10 +122,15 @@ func (rc *Reconciler) reconcileController(ctx context.Context, st *controller.St
 		if err != nil {
 			return
 		}
-		isVoter := func(r fsm.Replica) bool { s, ok := conf.Has(r); return ok && s.Voter }
+
+		isVoter := func(r fsm.Replica) bool {
+			s, ok := conf.Has(r)
+			return ok && s.Voter
+		}
 		nodes := controllerNodes(st, rc.unfit())
-		if !rc.step(ctx, g, placement.DesiredControllerMembers(nodes, isVoter),
-			placement.ControllerPreferred(nodes, isVoter, g.Replica())) {
+		desired := placement.DesiredControllerMembers(nodes, isVoter)
+		preferred := placement.ControllerPreferred(nodes, isVoter, g.Replica())
+		if !rc.step(ctx, g, desired, preferred) {
 			return
 		}
 	}
@@ -131,9 +143,13 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 			continue
 		}
 		nodes = append(nodes, placement.ControllerNode{
-			Replica: fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}, Zone: m.Zone, Joined: m.Joined,
-			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.AdminState == controller.Draining,
-			Leaving: m.AdminState == controller.Leaving,
+			Replica:  fsm.Replica{Node: m.ID, Incarnation: m.Incarnation},
+			Zone:     m.Zone,
+			Joined:   m.Joined,
+			Alive:    m.State == controller.Alive,
+			Unfit:    unfit[m.ID],
+			Draining: m.AdminState == controller.Draining,
+			Leaving:  m.AdminState == controller.Leaving,
 		})
 	}
 	return nodes
@@ -145,8 +161,11 @@ func (rc *Reconciler) step(
 	ctx context.Context, g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID,
 ) bool {
 	s, view, err := rc.plan(g, desired, preferred)
+
+	// The plan knows only what Raft knows. Before a transfer, the successor is asked whether it is draining or
+	// barred, and would hand the group straight back.
 	if err == nil && s.Action == placement.Transfer {
-		// A leader behind a slow link needs longer than rpc.PingTimeout for the response.
+		// The timeout is long, because a leader behind a slow link needs more than rpc.PingTimeout.
 		if rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) < requiredFitness(g, desired) {
 			return false
 		}
@@ -155,13 +174,17 @@ func (rc *Reconciler) step(
 		}
 		s, view, err = rc.plan(g, desired, preferred) // the group may have changed during the wait
 	}
+
+	// A promotion can raise the quorum. If the new voter has just failed, the group could lose it.
 	if err == nil && s.Action == placement.Promote &&
 		rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) == Absent {
-		return false // promoting a node that has just failed could cost the quorum
+		return false
 	}
 	if err != nil || rc.leadership.Draining() || ctx.Err() != nil {
 		return false
 	}
+
+	// Each change names the configuration that it was planned from, and fails if that has changed since.
 	switch s.Action {
 	case placement.AddNonvoter:
 		err = g.AddNonvoter(s.Replica, view.ConfigIndex)
@@ -176,6 +199,7 @@ func (rc *Reconciler) step(
 	default:
 		return false
 	}
+
 	if errors.Is(err, ErrNotCaughtUp) {
 		rc.set.log.Debug("reconciliation step postponed", "group", g.Name(), "step", s.Action, "err", err)
 		return false
@@ -189,13 +213,17 @@ func (rc *Reconciler) step(
 	return s.Action != placement.Transfer
 }
 
-// changeVoters takes a step through the guard: a new voter must have all of the partition's data,
-// and so must the live voters that remain when a live one goes. Removing a dead member loses nothing.
+// changeVoters takes a step that adds or removes a voter.
+//
+// Uploaded files are not in the log, so a replica that has caught up with the log may still lack some. The guard
+// postpones the step until the holders have them all: a new voter, or the live voters that remain when a live one
+// goes. Removing a dead member loses nothing.
 func (rc *Reconciler) changeVoters(
 	ctx context.Context, g *raftgroup.Group, view placement.Group, s placement.Step,
 	apply func(fsm.Replica, uint64) error,
 ) error {
 	change := func() error { return apply(s.Replica, view.ConfigIndex) }
+
 	var live, remaining, holders []fsm.NodeID
 	for _, m := range view.Members {
 		if m.Voter && m.Alive {
@@ -210,6 +238,7 @@ func (rc *Reconciler) changeVoters(
 	} else if len(remaining) < len(live) {
 		holders = remaining
 	}
+
 	if g.ID() == rpc.ControllerGroup || holders == nil {
 		return change()
 	}
@@ -255,14 +284,23 @@ func Observe(g *raftgroup.Group) (placement.Group, error) {
 	if err != nil {
 		return placement.Group{}, err
 	}
+
 	v := placement.Group{
-		Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed,
+		Self:           g.Replica(),
+		ConfigIndex:    conf.Index,
+		Committed:      conf.Committed,
 		KeepLiveVoters: g.ID() != rpc.ControllerGroup,
 	}
 	last := g.Last()
 	for _, s := range conf.Servers {
+		// These values describe the leader itself. A follower's come from its responses.
 		m := placement.Member{
-			Replica: s.Replica, Voter: s.Voter, Alive: true, Stable: true, CaughtUp: true, Match: last,
+			Replica:  s.Replica,
+			Voter:    s.Voter,
+			Alive:    true,
+			Stable:   true,
+			CaughtUp: true,
+			Match:    last,
 		}
 		if s.Replica != g.Replica() {
 			peer := g.Peer(s.Replica)
@@ -292,22 +330,29 @@ type transfer struct {
 	backoff time.Duration
 }
 
-// reserve returns how long to wait before a transfer. It fails if that is longer than one round.
+// reserve returns how long to wait before a transfer. It fails if that is longer than one round, or if the
+// group is still backing off from that node.
 func (t *transferLimiter) reserve(group uint32, to fsm.NodeID, now time.Time) (wait time.Duration, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	prev := t.byGroup[group]
 	at := t.last.Add(transferGap)
 	if at.Before(now) {
 		at = now
 	}
-	if at.Sub(now) > ReconcileInterval || prev.to == to && now.Sub(prev.at) < prev.backoff {
+	backingOff := prev.to == to && now.Sub(prev.at) < prev.backoff
+	if at.Sub(now) > ReconcileInterval || backingOff {
 		return 0, false
 	}
+
+	// The backoff doubles while the group keeps returning from the same node. It starts over for another node, or
+	// after a long pause.
 	backoff := min(max(minTransferBackoff, 2*prev.backoff), maxTransferBackoff)
 	if prev.to != to || now.Sub(prev.at) > 2*maxTransferBackoff {
 		backoff = minTransferBackoff
 	}
+
 	t.last = at
 	t.byGroup[group] = transfer{to, at, backoff}
 	return at.Sub(now), true

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io/fs"
 	"time"
@@ -14,9 +15,15 @@ import (
 	"cairn/store"
 )
 
-// An unsafe recovery starts a new history for a partition that has lost its quorum. One node adopts
-// its surviving replica under a new name, or recreates the partition empty. All other replicas are
-// fenced; their state is moved to quarantine/, because it may be more complete than the survivor's.
+// Unsafe recovery of a partition
+//
+// A partition that has lost a majority of its voters for good can never commit again. On an operator's
+// command (see package admin), the controller then starts a new history of it, with a single replica under a
+// new name. That replica's node adopts the data of its surviving replica, or recreates the partition empty if
+// there is none. The Reconciler then adds further replicas as usual.
+//
+// All replicas of the old history are fenced. Their state is moved to quarantine/ instead of being deleted,
+// because it may have writes that the survivor lacks.
 
 // QuarantineRetry is the interval between attempts to save a fenced replica on a full disk.
 const QuarantineRetry = time.Minute
@@ -27,9 +34,12 @@ func (s *Set) adopt(row controller.Partition) error {
 	p := row.ID
 	old := row.Adopt
 	as := row.Adopter()
+
 	if err := s.stopAndSave(p, s.Get(p)); err != nil {
 		return err
 	}
+
+	// Renaming the log is the last step. If it has the new name, an earlier attempt was complete.
 	logs, err := s.conf.Dir.Logs()
 	if err != nil {
 		return err
@@ -41,6 +51,7 @@ func (s *Set) adopt(row controller.Partition) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
+
 	log, snaps, err := s.openStorage(p, old, false)
 	if errors.Is(err, store.ErrCorrupt) {
 		return s.salvage(row)
@@ -52,16 +63,22 @@ func (s *Set) adopt(row controller.Partition) error {
 	if err != nil {
 		return err
 	}
+
 	if err := s.incarnations.record(p, as); err != nil {
 		return err
 	}
 	err = s.startHistory(row, raftgroup.Config{
-		Name: Name(p), Replica: old, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps,
-		Fatal: s.conf.Fatal,
+		Name:      Name(p),
+		Replica:   old,
+		Machine:   NewMachine(s.hooks.NewHunt),
+		Logs:      log,
+		Snapshots: snaps,
+		Fatal:     s.conf.Fatal,
 	})
 	if err != nil {
 		return err
 	}
+
 	if err := logs.Rename(rpc.GroupOf(p), old.String(), as.String()); err != nil {
 		return err
 	}
@@ -82,6 +99,8 @@ func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
 	if last > 0 || len(snaps) > 0 {
 		return raftgroup.ForceSingleVoter(c, row.Adopter())
 	}
+
+	// The survivor is empty. If the partition is the child of a split, its parent may still have the teams.
 	switch state, err := s.inherited(row); {
 	case err != nil:
 		return err
@@ -100,10 +119,17 @@ func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
 func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
 	at := row.Range.First
 	for _, r := range s.All() {
+		// A parent either has the slots in its outgoing state, or has missed the split and still owns them.
 		owned := r.slots()
-		if out, ok := r.outgoing(); ok && out.Slots.First != at || !ok && (at <= owned.First || at > owned.Last) {
+		isParent := owned.First < at && at <= owned.Last
+		if out, outgoing := r.outgoing(); outgoing {
+			isParent = out.Slots.First == at
+		}
+		if !isParent {
 			continue
 		}
+
+		// The running parent may change only through its log, so the split is applied to a copy.
 		var snapshot bytes.Buffer
 		if _, err := r.machine.Frozen().WriteTo(&snapshot); err != nil {
 			return nil, err
@@ -112,16 +138,43 @@ func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		var b partition.Batch
 		b.Add(0, partition.Split(1, owned, at)) // rejected if the parent has split already
 		if _, err := parent.Apply(b.Bytes()); err != nil {
 			return nil, err
 		}
+
 		out, _ := parent.Outgoing()
 		_, child := parent.Child(out.Split, row.ID)
 		return child, nil
 	}
 	return nil, nil
+}
+
+// restoreRow adds the leader's partition to the table. The row is missing if the controller was recovered from
+// a copy that lacked the split which created the partition.
+func (r *Replica) restoreRow(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+
+	conf, err := r.group.Configuration()
+	if err == nil {
+		err = r.queue.Read(ctx) // a deposed leader must not publish its configuration
+	}
+	if err == nil {
+		_, err = r.meta.Propose(ctx, &controller.RestorePartition{
+			Partition: r.id,
+			First:     r.slots().First,
+			Voters:    voters(conf),
+			Leader:    r.group.Replica().Node,
+		})
+	}
+	if err != nil {
+		r.log.Warn("a partition is missing from the table; will retry", "partition", r.id, "err", err)
+		return
+	}
+	r.log.Warn("restored a partition that was missing from the table", "partition", r.id)
 }
 
 // recreate opens the empty first replica of a recreated partition, unless it is running. The name
@@ -130,6 +183,7 @@ func (s *Set) recreate(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
 	if r := s.Get(p); r != nil && r.group.Replica() == name {
 		return r, nil
 	}
+
 	if damaged := s.Damaged()[p]; !damaged.IsZero() {
 		if !s.quarantineState(p, damaged) {
 			return nil, errors.New("the data of a damaged replica has not been quarantined yet")
@@ -138,6 +192,7 @@ func (s *Set) recreate(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
 			return nil, err
 		}
 	}
+
 	if err := s.incarnations.record(p, name); err != nil {
 		return nil, err
 	}
@@ -157,17 +212,20 @@ func (s *Set) stopAndSave(p fsm.PartitionID, r *Replica) error {
 		r.close()
 		s.unsaved[p] = r
 	}
+
 	r = s.unsaved[p]
 	if r == nil {
 		return nil
 	}
+
 	snaps, err := s.conf.Dir.Snapshots(Name(p))
 	if err == nil && errors.Is(snaps.Verify(0, 0), store.ErrCorrupt) {
 		err = r.group.RewriteSnapshot()
 	}
 	if store.IsDiskFull(err) {
-		return err
+		return err // the replica stays in unsaved, because its memory may be the only intact copy
 	}
+
 	delete(s.unsaved, p)
 	if err != nil {
 		s.log.Error("cannot rewrite a replica's snapshot", "partition", p, "err", err)
@@ -197,6 +255,7 @@ func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
 	if time.Now().Before(s.retryAt[p]) {
 		return false
 	}
+
 	r := s.Get(p)
 	switch {
 	case r != nil || s.unsaved[p] != nil:
@@ -206,6 +265,9 @@ func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
 	case s.Damaged()[p].IsZero():
 		return false // the set was closed
 	}
+
+	// Only snapshots are quarantined, so the log is first folded into one. A full disk is worth a retry. After
+	// any other error, the snapshot that exists is all that can be kept.
 	err := s.stopAndSave(p, r)
 	if err == nil {
 		err = s.compact(p, name)
@@ -214,6 +276,7 @@ func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
 		s.log.Warn("only the newest snapshot of a fenced replica can be kept", "partition", p, "err", err)
 		err = nil
 	}
+
 	if err == nil {
 		err = s.conf.Dir.KeepSnapshots(Name(p))
 	}

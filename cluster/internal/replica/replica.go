@@ -24,11 +24,12 @@ type Replica struct {
 	group   *raftgroup.Group
 	queue   *raftgroup.Queue
 	machine *Machine
-	tenure  *tenure
+	tenure  *tenure             // ends the calls of whileLeading
 	reads   heartbeat.RateMeter // linearizable reads served
 
 	opened time.Time
-	// reconfiguring is a lock that keeps splits and changes of the configuration apart.
+	// reconfiguring is a lock that keeps splits and changes of the configuration apart. It is a channel so that
+	// a caller can give up waiting.
 	reconfiguring chan struct{}
 
 	log    *slog.Logger
@@ -79,6 +80,7 @@ func (r *Replica) Initialize(ctx context.Context, row controller.Partition) erro
 	cmd := partition.Init(row.ID, row.Range, row.Epoch)
 	for attempt := 0; ; attempt++ {
 		res, err := r.queue.Do(ctx, cmd)
+		// Conflict means that an earlier attempt has been applied.
 		if err == nil && (res.Err == nil || res.Err.Kind == fsm.Conflict) {
 			return nil
 		}
@@ -103,13 +105,22 @@ func (r *Replica) StateHash(ctx context.Context, index uint64) (Hash, HashState)
 // Status describes the replica for a heartbeat.
 func (r *Replica) Status() heartbeat.Replica {
 	out := heartbeat.Replica{
-		Partition: r.id, Replica: r.group.Replica(), Leads: r.group.Leads(),
-		Term: r.group.Term(), Applied: r.group.Applied(), Last: r.group.Last(), Leader: r.group.Leader(),
+		Partition: r.id,
+		Replica:   r.group.Replica(),
+		Leads:     r.group.Leads(),
+		Term:      r.group.Term(),
+		Applied:   r.group.Applied(),
+		Last:      r.group.Last(),
+		Leader:    r.group.Leader(),
 	}
+
 	rate := r.machine.rate.Read(time.Now())
 	out.Rate = rate.Recent
 	out.Steady = rate.Steady
 	out.Reads = r.reads.Read(time.Now()).Recent
+
+	// While a partition has no leader, its followers' heartbeats must show whether it can still elect one, and
+	// which log an unsafe recovery should keep. Otherwise the last term and the voters are omitted.
 	if out.Leader.IsZero() {
 		out.LastTerm = r.group.LastTerm()
 	}
@@ -123,11 +134,18 @@ func (r *Replica) Status() heartbeat.Replica {
 			}
 		}
 	}
+
 	if s := r.group.LastSnapshot(); s != nil {
 		out.Snapshot = &controller.Snapshot{
-			Partition: r.id, Replica: r.group.Replica(), Index: s.Index, Term: s.Term, Size: s.Size,
+			Partition: r.id,
+			Replica:   r.group.Replica(),
+			Index:     s.Index,
+			Term:      s.Term,
+			Size:      s.Size,
 		}
 	}
+
+	// Only the leader reports the partition's size and the progress of its members.
 	if !out.Leads {
 		return out
 	}
@@ -138,7 +156,11 @@ func (r *Replica) Status() heartbeat.Replica {
 	}
 	for _, m := range v.Members {
 		out.Members = append(out.Members, heartbeat.Member{
-			Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace,
+			Replica:  m.Replica,
+			Voter:    m.Voter,
+			Alive:    m.Alive,
+			Match:    m.Match,
+			CaughtUp: m.CaughtUp || m.KeepsPace,
 		})
 	}
 	return out

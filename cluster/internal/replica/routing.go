@@ -12,6 +12,11 @@ import (
 	"cairn/fsm/partition"
 )
 
+// A node routes by its own copy of the partition table, which lags behind the partitions: a parent gives up its
+// slots before the table names the child, and the same holds when a hunt spreads. A partition therefore checks
+// every request, and rejects it as Moved if it does not own the slots. The functions in this file then wait for
+// a newer table and try again, so that the client does not see the rejection.
+
 var errSplitting = &fsm.Error{
 	Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second,
 }
@@ -44,18 +49,19 @@ func (c *Client) atHome(ctx context.Context, hunt fsm.HuntRef, f func(fsm.Partit
 		if err := f(id, layout.Home); fsm.KindOf(err) != fsm.Moved {
 			return err
 		}
+
 		st = c.awaitTable(ctx, func(st *controller.State) bool {
 			return st.PartitionOf(layout.Home) != id || !st.Layout(hunt).Small
 		})
 		if st.PartitionOf(layout.Home) == id {
-			break
+			break // no split explains the rejection, so the hunt has spread or is about to
 		}
 	}
 	return partition.ErrMoved
 }
 
-// awaitTable returns the controller's state once it satisfies changed, or after delay.MaxBackoff. The
-// wait is bounded because after an unsafe recovery it is the partition that must catch up.
+// awaitTable returns the controller's state once it satisfies changed, or after delay.MaxBackoff. The wait is
+// bounded because the table may be right: after an unsafe recovery it is the partition that must catch up.
 func (c *Client) awaitTable(ctx context.Context, changed func(*controller.State) bool) *controller.State {
 	ctx, cancel := context.WithTimeout(ctx, delay.MaxBackoff)
 	defer cancel()
@@ -79,13 +85,18 @@ func (c *Client) Cover(ctx context.Context, f func(controller.Partition) error) 
 	return c.cover(ctx, st, fsm.Range{Last: fsm.Slots - 1}, f)
 }
 
+// cover is Cover for a range of slots, starting from the table in st.
 func (c *Client) cover(
 	ctx context.Context, st *controller.State, slots fsm.Range, f func(controller.Partition) error,
 ) error {
 	rows := st.Covering(slots)
+
+	// The range was once that of a partition. Partitions only split, so later rows fit into it exactly, unless a
+	// recovery of the controller has lost a split. A wider row would cover some teams twice.
 	if rows[0].Range.First != slots.First || rows[len(rows)-1].Range.Last != slots.Last {
-		return errSplitting // ranges only shrink, unless the controller has been recovered
+		return errSplitting
 	}
+
 	errs := make([]error, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {
@@ -93,6 +104,8 @@ func (c *Client) cover(
 			if errs[i] = f(row); fsm.KindOf(errs[i]) != fsm.Moved {
 				return
 			}
+
+			// The partition has split. Cover its former range again, with the table that has the child.
 			next := c.awaitTable(ctx, func(st *controller.State) bool {
 				return st.PartitionOf(row.Range.Last) != row.ID
 			})
@@ -103,6 +116,7 @@ func (c *Client) cover(
 		})
 	}
 	wg.Wait()
+
 	for _, err := range errs {
 		if err != nil {
 			return err
@@ -111,9 +125,14 @@ func (c *Client) cover(
 	return nil
 }
 
-// Broadcast commits an InstallHunt or a DeleteHunt for every slot of its hunt. A partition that splits after
-// it has applied the command passes the effect on to its child. If the catalog records later that the hunt has
-// spread, the other partitions install it from a catalog that has the change.
+// Broadcast commits an InstallHunt or a DeleteHunt for every slot of its hunt.
+//
+// These commands name no team, so a partition that has just split accepts them instead of returning Moved. Its
+// result says which slots it had, and if some are missing, the command is repeated for their new owner. A
+// partition that splits after it has applied the command passes the effect on to its child.
+//
+// A small hunt needs only its home partition. If the catalog records later that the hunt has spread, the other
+// partitions install it from a catalog that has the change.
 func (c *Client) Broadcast(ctx context.Context, cmd *partition.Command) error {
 	err := c.atHome(ctx, cmd.Ref(), func(id fsm.PartitionID, home fsm.Slot) error {
 		res, err := c.Propose(ctx, id, cmd)
@@ -125,6 +144,7 @@ func (c *Client) Broadcast(ctx context.Context, cmd *partition.Command) error {
 	if fsm.KindOf(err) != fsm.Moved {
 		return err
 	}
+
 	return c.Cover(ctx, func(row controller.Partition) error {
 		res, err := c.Propose(ctx, row.ID, cmd)
 		if err == nil && res.Slots.Last < row.Range.Last {

@@ -62,11 +62,16 @@ func (s *Set) scanDamaged() error {
 		if err = errors.Join(err, data.Close()); err != nil {
 			return fmt.Errorf("scan the damaged replica of partition %d: %w", p, err)
 		}
+
 		if last.Index > 0 {
 			s.mu.Lock()
 			s.salvageable[p] = heartbeat.Replica{
-				Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: contiguous,
-				Covered: covered,
+				Partition: p,
+				Replica:   name,
+				Last:      last.Index,
+				LastTerm:  last.Term,
+				Applied:   contiguous,
+				Covered:   covered,
 			}
 			s.mu.Unlock()
 		}
@@ -82,6 +87,7 @@ func (s *Set) salvage(row controller.Partition) error {
 	p := row.ID
 	as := row.Adopter()
 	dir := s.conf.Dir
+
 	logs, err := dir.Logs()
 	if err == nil {
 		err = logs.Quarantine(rpc.GroupOf(p)) // needed if the corruption was found after startup
@@ -94,8 +100,12 @@ func (s *Set) salvage(row controller.Partition) error {
 		return err
 	}
 	defer data.Close()
+
+	// Replay what is readable into memory.
 	m := &salvageMachine{
-		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, catalog: s.conf.Meta.State(),
+		Machine: NewMachine(s.hooks.NewHunt),
+		rules:   s.hooks.Rules,
+		catalog: s.conf.Meta.State(),
 	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))
@@ -106,6 +116,8 @@ func (s *Set) salvage(row controller.Partition) error {
 	if err != nil {
 		return err
 	}
+
+	// Write that state as the first snapshot of the new history, and then create its empty log.
 	if err := data.QuarantineCorruptSnapshots(); err != nil {
 		return err
 	}
@@ -122,6 +134,7 @@ func (s *Set) salvage(row controller.Partition) error {
 	if err := data.Release(); err != nil {
 		return err
 	}
+
 	s.clearDamaged(p)
 	s.log.Warn("partition salvaged from a damaged replica", "partition", p, "from", row.Adopt, "as", as,
 		"last", have.Index, "missing", missing, "rejected", m.rejected, "took", time.Since(began))
@@ -142,6 +155,8 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The commands are applied one by one, so that an installation can be inserted between two.
 	for _, c := range commands {
 		res, err := m.applyOne(c.Now, &c.Command)
 		if isStale(res) && c.Command.NeedsHunt() {

@@ -13,6 +13,7 @@ import (
 	"cairn/fsm/partition"
 )
 
+// register registers the handlers of Raft's messages and of the partitions' methods.
 func (s *Set) register() {
 	router := s.conf.Router
 	for kind := range raftgroup.KindEnd {
@@ -25,6 +26,7 @@ func (s *Set) register() {
 				return local.Serve(ctx, from, kind, body)
 			})
 	}
+
 	router.Handle(rpc.IDCommands, s.serveCommands)
 	queryMethod.Handle(router, s.serveQuery)
 	aggregateMethod.Handle(router, s.serveAggregate)
@@ -57,6 +59,7 @@ func (s *Set) serveConfig(
 	if err != nil {
 		return conf, err
 	}
+
 	term := r.group.Term() // read first: the term may end right after the confirmation
 	if err := r.queue.Read(ctx); err != nil {
 		return conf, err
@@ -66,15 +69,18 @@ func (s *Set) serveConfig(
 	return conf, err
 }
 
+// queryRequest is a query, with what the caller has assumed about the partition. If an assumption no longer holds,
+// the response is Moved.
 type queryRequest struct {
-	Stale bool      `cbor:"1,keyasint,omitempty"`
+	Stale bool      `cbor:"1,keyasint,omitempty"` // any replica may serve it, without a read barrier
 	Slots fsm.Range `cbor:"2,keyasint,omitempty"` // that the partition must own
 	Exact bool      `cbor:"3,keyasint,omitempty"` // and it must own no others
 	// After, unless it is 0, is the index of an earlier linearizable response. A replica that has
 	// applied it needs no read barrier.
 	After uint64 `cbor:"4,keyasint,omitempty"`
 	Body  []byte `cbor:"5,keyasint,omitempty"`
-	// Small, unless it is zero, is a hunt whose home slot must not be full.
+	// Small, unless it is zero, is a hunt that the caller reads only here, because its catalog shows it as
+	// small. The hunt's home slot must not be full, or other partitions may have teams of it.
 	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
 }
 
@@ -99,6 +105,8 @@ func (s *Set) serveQuery(
 	if err != nil {
 		return resp, err
 	}
+
+	// A stale read must report the age of its state. A replica that cannot bound it sends the caller to the leader.
 	if req.Stale {
 		age, ok := r.group.Staleness(clock.MaxSkew)
 		if !ok {
@@ -111,6 +119,9 @@ func (s *Set) serveQuery(
 		}
 		r.reads.Add(1)
 	}
+
+	// A long query calls view several times, and entries are applied in between. Any of them may be a split, so
+	// the caller's assumptions are checked in each call.
 	view := func(f func(*partition.Machine) error) (err error) {
 		r.View(func(m *partition.Machine) {
 			layout, installed := m.Layout(req.Small)
@@ -122,6 +133,7 @@ func (s *Set) serveQuery(
 		})
 		return err
 	}
+
 	// The caller's account may be on another node, so the work is counted here and charged there.
 	var counted admission.Account
 	resp.Body, err = r.hooks.Query(admission.WithAccount(ctx, &counted), view, req.Body)

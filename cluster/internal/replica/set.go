@@ -64,7 +64,7 @@ type Set struct {
 	hooks        engine.Hooks // set by Open
 	pacer        *raftgroup.Pacer
 	incarnations *incarnations
-	split        chan struct{} // see Split
+	split        chan struct{} // see SplitApplied
 	spread       chan struct{} // signaled when a replica has filled a hunt's home slot
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
@@ -87,23 +87,34 @@ func NewSet(ctx context.Context, conf Config) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Set{
-		Limits: Limits{make(chan struct{}, maxSnapshotSends), make(chan struct{}, maxHashing)},
-		conf:   conf, ctx: ctx, self: conf.Identity.Node, log: conf.Logger, pacer: raftgroup.NewPacer(),
+		Limits: Limits{
+			SnapshotSends: make(chan struct{}, maxSnapshotSends),
+			Hashes:        make(chan struct{}, maxHashing),
+		},
+		conf:         conf,
+		ctx:          ctx,
+		self:         conf.Identity.Node,
+		log:          conf.Logger,
+		pacer:        raftgroup.NewPacer(),
 		incarnations: inc,
 		split:        make(chan struct{}, 1),
 		spread:       make(chan struct{}, 1),
-		unsaved:      map[fsm.PartitionID]*Replica{}, retryAt: map[fsm.PartitionID]time.Time{},
-		open: map[fsm.PartitionID]*Replica{}, damaged: map[fsm.PartitionID]fsm.Replica{},
-		salvageable: map[fsm.PartitionID]heartbeat.Replica{}, recovering: map[fsm.PartitionID]bool{},
+		unsaved:      map[fsm.PartitionID]*Replica{},
+		retryAt:      map[fsm.PartitionID]time.Time{},
+		open:         map[fsm.PartitionID]*Replica{},
+		damaged:      map[fsm.PartitionID]fsm.Replica{},
+		salvageable:  map[fsm.PartitionID]heartbeat.Replica{},
+		recovering:   map[fsm.PartitionID]bool{},
 	}
 	s.register()
 	return s, nil
 }
 
-// Split receives a value after a replica has applied a split, from which the Manager can now seed the
+// SplitApplied receives a value after a replica has applied a split, from which the Manager can now seed the
 // child. Notifications are coalesced, and there must be only one receiver.
-func (s *Set) Split() <-chan struct{} { return s.split }
+func (s *Set) SplitApplied() <-chan struct{} { return s.split }
 
 // Get returns the open replica of a partition, or nil.
 func (s *Set) Get(p fsm.PartitionID) *Replica {
@@ -204,12 +215,14 @@ func (s *Set) Heartbeat(m *heartbeat.Message) {
 func (s *Set) Ready(p fsm.PartitionID, target controller.TargetReplica, maxSilence time.Duration) bool {
 	r := s.Get(p)
 	established := r != nil && r.group.Replica() == target.Replica && hasRole(r.group, target)
+
 	s.mu.Lock()
 	if established {
 		delete(s.recovering, p)
 	}
 	recovering := s.recovering[p]
 	s.mu.Unlock()
+
 	if !established {
 		return !recovering
 	}
@@ -230,6 +243,7 @@ func (s *Set) Close() {
 	s.closed = true
 	s.open = map[fsm.PartitionID]*Replica{}
 	s.mu.Unlock()
+
 	var wg sync.WaitGroup
 	for _, r := range open {
 		wg.Go(r.close)

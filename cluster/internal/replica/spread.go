@@ -8,12 +8,13 @@ import (
 	"cairn/fsm/partition"
 )
 
-// spreadInterval is how often a leader looks for a hunt that an earlier one has not recorded, and how long
+// spreadInterval is how often a leader looks for a spread that an earlier leader has not recorded, and how long
 // one attempt may take.
 const spreadInterval = 2 * time.Second
 
-// RecordSpreads copies the layouts of hunts whose home slot is full to the catalog, until ctx ends. Until then
-// requests for their new teams are Moved.
+// RecordSpreads takes the second step of spreading a hunt (see fsm.Layout), until ctx ends: once a hunt's home
+// slot is full, its leader copies the layout to the catalog. Until that is done, requests for the hunt's new teams
+// are rejected as Moved.
 func (s *Set) RecordSpreads(ctx context.Context) {
 	for {
 		select {
@@ -22,6 +23,7 @@ func (s *Set) RecordSpreads(ctx context.Context) {
 		case <-s.spread:
 		case <-s.conf.Clock.Tick(spreadInterval):
 		}
+
 		for _, cmd := range s.unrecordedSpreads() {
 			short, cancel := context.WithTimeout(ctx, spreadInterval)
 			_, err := s.conf.Meta.Propose(short, cmd)

@@ -39,6 +39,8 @@ func (s *Set) Open(hooks engine.Hooks) error {
 
 var errQuarantined = errors.New("quarantined at an earlier start")
 
+// openAll starts the stored replicas. Corruption damages only the replicas that it affects, and does not keep the
+// node from starting.
 func (s *Set) openAll() error {
 	logs, err := s.conf.Dir.Logs()
 	if errors.Is(err, store.ErrCorrupt) {
@@ -47,6 +49,7 @@ func (s *Set) openAll() error {
 	if err != nil {
 		return fmt.Errorf("open the partitions' log: %w", err)
 	}
+
 	for _, info := range logs.Groups() {
 		p := rpc.PartitionOf(info.Group)
 		name, err := fsm.ParseReplica(info.Replica)
@@ -57,6 +60,7 @@ func (s *Set) openAll() error {
 			s.markDamaged(p, name, cmp.Or(info.Err, errQuarantined))
 			continue
 		}
+
 		err = s.start(p, name, false)
 		if errors.Is(err, store.ErrCorrupt) {
 			s.markDamaged(p, name, err)
@@ -65,6 +69,7 @@ func (s *Set) openAll() error {
 		if err != nil {
 			return err
 		}
+
 		s.mu.Lock()
 		s.recovering[p] = true
 		s.mu.Unlock()
@@ -79,9 +84,11 @@ func (s *Set) deleteOrphanedSnapshots() error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, store.ErrCorrupt) {
 		return nil // opening the logs reports the problem
 	}
-	if err != nil || len(registered) == 0 { // an empty registry may have replaced a corrupt one
+	// An empty registry may have replaced a corrupt one. The snapshots could then be the only data that is left.
+	if err != nil || len(registered) == 0 {
 		return err
 	}
+
 	names, err := dir.SnapshotGroups()
 	if err != nil {
 		return err
@@ -94,6 +101,7 @@ func (s *Set) deleteOrphanedSnapshots() error {
 		if slices.ContainsFunc(registered, func(info store.GroupInfo) bool { return info.Group == rpc.GroupOf(p) }) {
 			continue
 		}
+
 		s.log.Info("deleting the snapshots of a dropped replica", "partition", p)
 		if err := dir.DropSnapshots(name); err != nil {
 			return err
@@ -120,15 +128,17 @@ func (s *Set) Create(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
 // create starts a replica under a name that has not run before. seed, if not nil, writes its first
 // snapshot.
 //
-// The name is recorded only once the storage is in place, so that a crash or a full disk does not use
-// it up. The first replicas of a partition that a split creates are voters from the start, and a new
-// name could be assigned only by a quorum of the others.
+// The order matters after a crash or on a full disk. The snapshot comes first, and counts for nothing until the
+// log exists, so the next attempt starts over. The name is recorded last, because a recorded name without data
+// can never run again. That would be fatal for the child of a split: its first replicas are voters from the
+// start, and only a quorum of the others could add a new name to the group.
 func (s *Set) create(p fsm.PartitionID, name fsm.Replica, seed func(*store.Snapshots) error, up startup) error {
 	// Reuse is safe while bootstrapping, because the cluster has acknowledged nothing.
 	if s.incarnations.used(p, name) && !s.conf.Identity.Bootstrapping {
 		s.markDamaged(p, name, errUsed)
 		return errUsed
 	}
+
 	dir := s.conf.Dir
 	logs, err := dir.Logs()
 	if err != nil {
@@ -144,6 +154,7 @@ func (s *Set) create(p fsm.PartitionID, name fsm.Replica, seed func(*store.Snaps
 	if err != nil {
 		return err
 	}
+
 	log, err := logs.Create(rpc.GroupOf(p), name.String())
 	if err != nil {
 		return fmt.Errorf("create the log of partition %d: %w", p, err)
@@ -151,6 +162,7 @@ func (s *Set) create(p fsm.PartitionID, name fsm.Replica, seed func(*store.Snaps
 	if err := s.incarnations.ensure(p, name); err != nil {
 		return errors.Join(err, logs.Drop(rpc.GroupOf(p))) // it would block the next attempt
 	}
+
 	return s.run(p, name, log, snaps, up)
 }
 
@@ -168,6 +180,7 @@ func (s *Set) openStorage(p fsm.PartitionID, name fsm.Replica, create bool) (*st
 		}
 		open = logs.Create
 	}
+
 	log, err := open(rpc.GroupOf(p), name.String())
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the log of partition %d: %w", p, err)
@@ -176,6 +189,7 @@ func (s *Set) openStorage(p fsm.PartitionID, name fsm.Replica, create bool) (*st
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the snapshots of partition %d: %w", p, err)
 	}
+
 	if err := raftgroup.VerifyStorage(log, snaps); err != nil {
 		return nil, nil, fmt.Errorf("verify partition %d: %w", p, err)
 	}
@@ -194,22 +208,25 @@ func (s *Set) start(p fsm.PartitionID, name fsm.Replica, create bool) error {
 // startup holds what speeds up the start of a partition that a split has created.
 type startup struct {
 	restored *partition.Machine // in the state of the newest snapshot; may be nil
-	campaign bool
+	campaign bool               // start an election at once
 }
 
+// run starts the Raft group of a replica on its open storage, and adds the replica to the set.
 func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snaps *store.Snapshots, up startup) error {
 	if err := s.incarnations.ensure(p, name); err != nil {
 		return err
 	}
+
 	m := NewMachine(s.hooks.NewHunt)
 	m.opened = s.conf.Clock.Time()
 	m.hashes = newHasher(s.Limits.Hashes)
 	m.restored = up.restored
 	m.split = s.split
 	m.spread = s.spread
+
 	conf := s.conf.Raft(Name(p))
 	conf.Campaign = up.campaign
-	conf.SnapshotDue = m.shrunk.Load
+	conf.SnapshotDue = m.shrunk.Load // the last snapshot still holds the outgoing state of a split
 	conf.ID = rpc.GroupOf(p)
 	conf.Name = Name(p)
 	conf.Replica = name
@@ -225,6 +242,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		log.RequestPurge()
 		return snaps.Purge()
 	}
+
 	leading := new(tenure)
 	onLeader := conf.OnLeader
 	conf.OnLeader = func(leads bool, term uint64) {
@@ -233,18 +251,30 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		}
 		onLeader(leads, term)
 	}
+
 	group, err := raftgroup.Open(conf)
 	if err != nil {
 		m.hashes.close()
 		return err
 	}
 	queue := raftgroup.NewQueue(group, s.pacer, raftgroup.QueueEvents{
-		Committed: s.conf.Committed, Rejected: s.conf.Rejected,
+		Committed: s.conf.Committed,
+		Rejected:  s.conf.Rejected,
 	})
 	r := &Replica{
-		id: p, group: group, queue: queue, machine: m, opened: time.Now(), reconfiguring: make(chan struct{}, 1),
-		tenure: leading, log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,
+		id:            p,
+		group:         group,
+		queue:         queue,
+		machine:       m,
+		opened:        time.Now(),
+		reconfiguring: make(chan struct{}, 1),
+		tenure:        leading,
+		log:           s.log,
+		meta:          s.conf.Meta,
+		hooks:         s.hooks,
+		tracer:        s.conf.Tracer,
 	}
+
 	s.mu.Lock()
 	closed := s.closed
 	if !closed {

@@ -17,6 +17,12 @@ import (
 	"cairn/fsm/partition"
 )
 
+// This file is the subscriber's side of subscriptions; feed.go is the leader's.
+//
+// Changes are not stored for a subscriber. Whenever one may have been missed, the subscriber reports a gap for
+// the topic instead, and the application reads the current state. So a topic begins with a gap, and gets another
+// with each new session.
+
 const (
 	// feedInterval is the minimum time between a subscriber's polls of one partition, and between its
 	// updates. It bounds their rate when busy, and delays neither a first change nor a backlog.
@@ -60,7 +66,11 @@ func (c *Client) Subscribe(
 	only partition.Tags, handle func(context.Context, engine.Changes) error,
 ) engine.Subscription {
 	return &subscription{
-		client: c, only: only, handle: handle, topics: topicSet{}, sources: map[fsm.PartitionID]*source{},
+		client:  c,
+		only:    only,
+		handle:  handle,
+		topics:  topicSet{},
+		sources: map[fsm.PartitionID]*source{},
 	}
 }
 
@@ -111,11 +121,13 @@ func (s *subscription) Await(ctx context.Context, t engine.Topic) {
 			handled, has := src.topics[t]
 			pending = pending || has && !handled
 		}
+
 		if s.registered == nil {
 			s.registered = make(chan struct{})
 		}
 		registered := s.registered
 		s.mu.Unlock()
+
 		if !pending {
 			return
 		}
@@ -134,12 +146,19 @@ func (s *subscription) assign(st *controller.State, t engine.Topic) {
 		if src == nil {
 			ctx, stop := context.WithCancel(s.client.set.ctx)
 			src = &source{
-				sub: s, group: rpc.GroupOf(id), stop: stop, dirty: make(chan struct{}, 1),
-				topics: topicSet{}, added: topicSet{}, removed: topicSet{}, handling: make(chan struct{}, 1),
+				sub:      s,
+				group:    rpc.GroupOf(id),
+				stop:     stop,
+				dirty:    make(chan struct{}, 1),
+				topics:   topicSet{},
+				added:    topicSet{},
+				removed:  topicSet{},
+				handling: make(chan struct{}, 1),
 			}
 			s.sources[id] = src
 			go src.run(ctx)
 		}
+
 		if _, has := src.topics[t]; !has {
 			src.topics[t] = false
 			src.added[t] = true
@@ -180,12 +199,15 @@ func (s *subscription) followTable(ctx context.Context, st *controller.State) {
 	}
 }
 
+// reassign gives each topic the sources that st requires. It requires s.mu. A hunt that is not in the catalog has
+// no known layout, so its topics stay where they are.
 func (s *subscription) reassign(st *controller.State) {
 	for t := range s.topics {
 		if _, exists := st.HuntByIncarnation(t.Hunt.Incarnation); exists {
 			s.assign(st, t)
 		}
 	}
+
 	for id, src := range s.sources {
 		for t := range src.topics {
 			_, exists := st.HuntByIncarnation(t.Hunt.Incarnation)
@@ -201,6 +223,7 @@ func (src *source) run(ctx context.Context) {
 	for attempt := 0; ; attempt++ {
 		began := time.Now()
 		src.follow(ctx)
+		// Only sessions that fail at once are backed off.
 		if time.Since(began) > time.Second {
 			attempt = 0
 		}
@@ -216,6 +239,8 @@ func (src *source) follow(ctx context.Context) {
 	short, cancel := context.WithTimeout(ctx, feedTimeout)
 	defer cancel()
 	session, err := subscribeMethod.CallLeader(short, s.client.router, src.group, subscribeRequest{s.only})
+
+	// A new session has no topics, so all of them must be sent again, and each gets a gap.
 	s.mu.Lock()
 	all := slices.Collect(maps.Keys(src.topics))
 	clear(src.removed)
@@ -223,6 +248,7 @@ func (src *source) follow(ctx context.Context) {
 		src.added[t] = true
 	}
 	s.mu.Unlock()
+
 	if ctx.Err() != nil {
 		return
 	}
@@ -230,6 +256,7 @@ func (src *source) follow(ctx context.Context) {
 		_ = s.handle(ctx, engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
 		return
 	}
+
 	loops, ctx := errgroup.WithContext(ctx)
 	loops.Go(func() error { return src.sendUpdates(ctx, session) })
 	loops.Go(func() error { return src.poll(ctx, session) })
@@ -268,12 +295,16 @@ func (src *source) sendUpdates(ctx context.Context, session subscribeResponse) e
 			}
 			continue
 		}
+
 		next := time.Now().Add(feedInterval)
 		req := interestRequest{Session: session.Session, Add: interests(added), Remove: interests(removed)}
 		if _, err := interestMethod.CallNode(ctx, s.client.router, session.Node, src.group, req); err != nil {
 			return err
 		}
-		// A leader reports its split before the table does. The teams that have left get another source.
+
+		// From now on the session has every change of these topics, so this is the time for their gap. But a
+		// leader applies its split before the table shows it. The teams that have left get their gap from
+		// another source, once the table has caught up.
 		st := s.client.set.conf.Meta.State()
 		added = slices.DeleteFunc(added, func(t engine.Topic) bool {
 			return t.Team != "" && !session.Slots.Contains(st.SlotOf(t.Hunt, t.Team))
@@ -282,6 +313,7 @@ func (src *source) sendUpdates(ctx context.Context, session subscribeResponse) e
 			return err
 		}
 		src.markHandled(added)
+
 		delay.Sleep(ctx, time.Until(next))
 	}
 	return ctx.Err()
@@ -312,6 +344,7 @@ func (src *source) report(ctx context.Context, session subscribeResponse, c engi
 			queryRequest{Stale: true, Slots: session.Slots, Body: query})
 		return resp.Body, resp.Age, err
 	}
+
 	src.handling <- struct{}{}
 	defer func() { <-src.handling }()
 	return src.sub.handle(ctx, c)

@@ -22,6 +22,9 @@ import (
 	"cairn/fsm/wire"
 )
 
+// This file commits commands on a partition's leader. They come from Client.route on this node, or in a batch
+// from another node.
+
 const (
 	// lookupTimeout limits how long a forwarded batch waits for the controller when this node does
 	// not know a hunt's version yet. The whole batch is delayed, so it is better to let the
@@ -52,19 +55,23 @@ func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partitio
 	return p.res, p.err
 }
 
-// execute prepares and commits commands as the leader. If a hunt's version changes between the two
-// steps, the state machine rejects the command as Stale and execute prepares it again. Unless
-// maxLookup is 0, it limits each of the two waits for the controller.
+// execute prepares and commits commands as the leader, and leaves each outcome in its proposal.
+//
+// Preparing a command, such as matching a guess, depends on the version of its hunt. If that changes before the
+// command is applied, the state machine rejects it as Stale, and execute prepares it again. Unless maxLookup is
+// 0, it limits the wait for the controller in each preparation, and the total wait of those retries.
 func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
 	r.commit(ctx, ps, maxLookup)
 	ps = staleOf(ps)
 	if len(ps) == 0 {
 		return
 	}
+
 	lookup, cancel := limit(ctx, maxLookup)
 	defer cancel()
 	for attempt := 0; len(ps) > 0; attempt++ {
-		// A previous leader had a newer catalog, or the hunt was deleted.
+		// This node's catalog may be behind the partition: a previous leader had a newer one, or the hunt
+		// was deleted. Preparing again from the same catalog would give the same rejection.
 		if err := r.meta.ReadIndex(lookup); err != nil {
 			failAll(ps, err)
 			return
@@ -73,6 +80,7 @@ func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Du
 			failAll(ps, errHuntChanged)
 			return
 		}
+
 		r.commit(ctx, ps, maxLookup)
 		ps = staleOf(ps)
 	}
@@ -97,19 +105,24 @@ func staleOf(ps []*proposal) (stale []*proposal) {
 	return stale
 }
 
-// commit prepares and proposes commands once. Those that can be prepared without waiting are queued
-// first, so that the others do not delay them; the others share one read barrier.
+// commit prepares and proposes commands once.
+//
+// Most commands can be prepared at once, but a few must wait for the controller or for a read barrier. So that
+// those do not delay the whole batch, a first pass queues every command that needs no wait. The others get a
+// second pass, in which they share one read barrier.
 func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
 	if !r.group.Leads() {
 		failAll(ps, r.notLeader())
 		return
 	}
+
 	first, slow := r.start(ctx, ps, withoutWaiting)
 	if len(slow) > 0 {
 		lookup, cancel := limit(ctx, maxLookup)
 		defer cancel()
 		second, _ := r.start(ctx, slow, engine.Preparation{
-			Lookup: lookup, Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) }),
+			Lookup:  lookup,
+			Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) }),
 		})
 		second.wait()
 	}
@@ -122,15 +135,17 @@ type queued struct {
 	future    *raftgroup.Future
 }
 
-// start prepares commands and queues them together. It also returns those that Prepare has failed.
+// start prepares commands and queues them together. It also returns those for which Prepare has failed.
 func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Preparation) (q queued, failed []*proposal) {
 	ready := make([]*partition.Command, 0, len(ps))
 	for _, p := range ps {
 		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
-		if err == nil && cmd != p.cmd { // this node has created it
+		// A command that Prepare has replaced was created on this node, which must therefore check its level.
+		if err == nil && cmd != p.cmd {
 			err = SetLevel(prep.Lookup, r.meta, r.hooks, cmd)
 		}
-		p.res = (partition.Result{})
+
+		p.res = partition.Result{}
 		p.err = err
 		if err == nil {
 			ready = append(ready, cmd)
@@ -138,6 +153,8 @@ func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Prepara
 			failed = append(failed, p)
 		}
 	}
+
+	// The results will be matched to q.proposals by position, so the failed ones must be left out.
 	q.proposals = ps
 	if len(failed) > 0 {
 		q.proposals = slices.DeleteFunc(slices.Clone(ps), func(p *proposal) bool { return p.err != nil })
@@ -145,6 +162,7 @@ func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Prepara
 	if len(ready) == 0 {
 		return queued{}, failed
 	}
+
 	var err error
 	if q.future, err = r.queue.Start(ctx, ready); err != nil {
 		failAll(q.proposals, err)
@@ -157,6 +175,7 @@ func (q queued) wait() {
 	if q.future == nil {
 		return
 	}
+
 	out := q.future.Wait()
 	for i, p := range q.proposals {
 		p.setResult(out.Results[i])
@@ -176,6 +195,7 @@ func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, bod
 	if !r.group.Leads() {
 		return nil, r.notLeader()
 	}
+
 	all, err := r.decodeBatch(ctx, body)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Internal, "malformed batch of forwarded commands: %v", err)
@@ -184,25 +204,36 @@ func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, bod
 	for i := range all {
 		ps[i] = &all[i]
 	}
+
 	r.execute(ctx, ps, lookupTimeout)
+	return encodeResults(ps), nil
+}
+
+// encodeResults returns the response to a forwarded batch, and ends the spans of its sampled commands.
+func encodeResults(ps []*proposal) []byte {
 	size := 0
 	for _, p := range ps {
 		size += len(p.res.Body) + 16
 	}
+
 	w := wire.Writer{B: make([]byte, 0, min(size, transport.MaxBody))}
 	for _, p := range ps {
 		before := len(w.B)
 		res := p.result()
 		partition.AppendResult(&w, &res)
+
+		// A response that exceeds the transport's limit would lose the results of the whole batch. A result that
+		// does not fit is reported as unknown instead, and a retry gets it by its idempotency key.
 		if len(w.B) > maxResultBytes {
 			w.B = w.B[:before]
 			partition.AppendResult(&w, &partition.Result{Err: errResultDropped})
 		}
+
 		if p.ctx != nil {
 			tracing.End(trace.SpanFromContext(p.ctx), p.err)
 		}
 	}
-	return w.B, nil
+	return w.B
 }
 
 // decodeBatch returns the commands of a forwarded batch. It starts a span for the first command of
@@ -212,6 +243,7 @@ func (r *Replica) decodeBatch(ctx context.Context, body []byte) ([]proposal, err
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]proposal, 0, len(requests))
 	for _, req := range requests {
 		cmds, err := partition.Decode(req.Body)
@@ -221,6 +253,7 @@ func (r *Replica) decodeBatch(ctx context.Context, body []byte) ([]proposal, err
 		if len(cmds) == 0 || len(all)+len(cmds) > rpc.MaxBatch {
 			return nil, fmt.Errorf("a request of %d commands follows %d others", len(cmds), len(all))
 		}
+
 		all = slices.Grow(all, len(cmds))
 		for i := range cmds {
 			all = append(all, proposal{cmd: &cmds[i].Command})
