@@ -45,6 +45,8 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	if b.n == 0 {
 		b.w.B = append(b.w.B[:0], firstLevel)
 	}
+
+	// The encoded size is known only afterwards, so a command that does not fit is cut off again.
 	before := len(b.w.B)
 	now = max(now, b.now)
 	b.w.Uvarint(uint64(now - b.now))
@@ -53,6 +55,7 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 		b.w.B = b.w.B[:before]
 		return false
 	}
+
 	b.n++
 	b.now = now
 	b.w.B[0] = max(b.w.B[0], uint8(c.Level))
@@ -90,6 +93,7 @@ func decode(entry []byte, out []Timed) ([]Timed, error) {
 	if len(entry) > MaxEntry {
 		r.Fail("entry of %d bytes exceeds the limit of %d", len(entry), MaxEntry)
 	}
+
 	var now fsm.Time
 	for len(r.B) > 0 {
 		if len(out) == MaxBatch {
@@ -103,6 +107,7 @@ func decode(entry []byte, out []Timed) ([]Timed, error) {
 		now += fsm.Time(delta)
 		out = append(out, Timed{now, r.command()})
 	}
+
 	if err := r.Done(); err != nil {
 		return nil, err
 	}

@@ -116,7 +116,7 @@ func (s *blobs) add(b Blob) {
 	}
 }
 
-// remove deletes the reference with key's hash and owner, if there is one.
+// remove deletes the reference with the hash and owner of key, if there is one.
 func (s *blobs) remove(key Blob) {
 	if b, ok := s.refs.Delete(key); ok {
 		s.byOwner.Delete(b)
@@ -191,6 +191,7 @@ func (s *blobs) applyAdd(owner fsm.TeamID, slot fsm.Slot, body addBlobBody, memo
 	if body.Slot != nil && *body.Slot != slot {
 		return Result{Err: ErrMoved}
 	}
+
 	existing, found, err := s.admit(b, body.Quota, memory)
 	switch {
 	case err != nil:
@@ -283,6 +284,7 @@ func (m *Machine) Blobs() iter.Seq[Blob] {
 			trees = append(trees, refs)
 		}
 	}
+
 	return func(yield func(Blob) bool) {
 		more := true
 		for i := 0; more && i < len(trees); i++ {

@@ -2,10 +2,12 @@ package partition
 
 import "cairn/fsm"
 
-// A hunt's budget is divided among the partitions by their slots, so each enforces its share without
-// coordination. A split divides only what is still free, as in escrow transactions (O'Neil, 1986):
-// each part keeps what it uses. The shares therefore add up to the budget however the teams are spread.
-// The home slot has more teams than any other, so a part of the budget is set aside for it.
+// A hunt has one budget of memory, but its teams live in several partitions, which cannot consult each other
+// while they apply a command. So the budget is divided among the partitions by their slots, and each enforces its
+// share alone. The home slot has more teams than any other, so a part of the budget is set aside for it.
+//
+// A split divides only what is still free, as in escrow transactions (O'Neil, 1986): each part keeps what it
+// uses. The shares therefore add up to the budget however the teams are spread.
 
 const (
 	// A share is at least 1/minShareDivisor of the budget or maxMinShare bytes, whichever is less, so
@@ -87,7 +89,8 @@ func (h *hunt) charged(slots fsm.Range) int64 {
 	return used
 }
 
-// splitShare gives h and child, which was split from it, free space in proportion to their slots.
+// splitShare gives h and child, which was split from it, free space in proportion to their slots. What one
+// offset gains the other loses, so the sum of the shares does not change.
 func (h *hunt) splitShare(child *hunt, kept, moved fsm.Range) {
 	if h.incarnation == 0 {
 		return

@@ -23,7 +23,7 @@ type Cell struct {
 	Name    string   `cbor:"1,keyasint,omitempty"`
 	Version uint64   `cbor:"2,keyasint,omitempty"`
 	Data    []byte   `cbor:"3,keyasint,omitempty"`
-	Writes  []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the keys of the latest writes, oldest first
+	Writes  []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the latest writes' idempotency keys, oldest first
 }
 
 // FeatureLevel returns the level from which a team may have cells.
@@ -80,6 +80,8 @@ func (j *Journal) bytes() int64 { return int64(len(j.log) + j.CellsSize()) }
 func (tx *Tx) SetCell(c Cell, tags Tags) {
 	j := tx.journal
 	c = Cell{strings.Clone(c.Name), c.Version, slices.Clone(c.Data), slices.Clone(c.Writes)}
+
+	// A snapshot may share the current cells, so they are replaced and not modified.
 	next := &cells{size: j.CellsSize() - j.Cell(c.Name).Size() + c.Size()}
 	if j.cells != nil {
 		next.list = slices.Clone(j.cells.list)

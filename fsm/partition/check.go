@@ -18,22 +18,26 @@ func (m *Machine) Check() error {
 	if err != nil {
 		return err
 	}
+
 	if restored.Hash() != m.Hash() {
 		return fmt.Errorf("the snapshot restores to a different state")
 	}
 	if restored.Size() != m.Size() {
 		return fmt.Errorf("the size is %v, but %v after a restore", m.Size(), restored.Size())
 	}
+
 	if m.outgoing != nil && m.outgoing.live != nil {
 		if err := m.outgoing.live.Check(); err != nil {
 			return fmt.Errorf("outgoing state: %w", err)
 		}
 	}
+
+	// The game's derived state is not in a snapshot, so equal hashes say nothing about it.
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		if h.incarnation == 0 {
 			return true
 		}
-		if err = h.checkKeys(); err == nil {
+		if err = h.checkJournals(); err == nil {
 			err = h.state.Verify(restored.Hunt(id, h.incarnation))
 		}
 		if err != nil {
@@ -44,7 +48,7 @@ func (m *Machine) Check() error {
 	return err
 }
 
-func (h *hunt) checkKeys() error {
+func (h *hunt) checkJournals() error {
 	for _, j := range h.teams {
 		if err := j.Validate(); err != nil {
 			return fmt.Errorf("team %s: %w", j.team, err)

@@ -140,6 +140,7 @@ func (c *Command) append(w *wire.Writer, previous *audit.Act) {
 		w.U8(uint8(prefixAct))
 		w.Tagged(c.Act)
 	}
+
 	w.U8(uint8(c.Kind))
 	w.String(string(c.Hunt))
 	w.Uvarint(uint64(c.Incarnation))
@@ -187,6 +188,7 @@ func (r *reader) command() Command {
 	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindExpireBlobs) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
+
 	c.Hunt = fsm.HuntID(r.str())
 	c.Incarnation = fsm.Incarnation(r.Uvarint())
 	c.Version = r.Uvarint()
@@ -228,7 +230,7 @@ func readBody(r *wire.Reader) []byte {
 type Result struct {
 	Err      *fsm.Error `cbor:"1,keyasint,omitempty"` // the command was rejected and changed only the log time
 	Body     []byte     `cbor:"-"`                    // the game's response
-	Replayed bool       `cbor:"2,keyasint,omitempty"` // the key was known, and the command was not executed again
+	Replayed bool       `cbor:"2,keyasint,omitempty"` // the idempotency key was known, so this is an earlier result
 
 	// ConsistencyCheck asks the caller of Apply to freeze the machine after this entry
 	// and to hash the frozen state, so that Apply does not wait for the hash.
@@ -246,7 +248,8 @@ type Result struct {
 // They take one byte if none is set, as for an accepted submission.
 func AppendResult(w *wire.Writer, r *Result) {
 	w.Bytes(r.Body)
-	if r.Err == nil && !r.Replayed && !r.ConsistencyCheck && r.Slots == (fsm.Range{}) && r.Steps == 0 {
+	onlyBody := r.Err == nil && !r.Replayed && !r.ConsistencyCheck && r.Slots == (fsm.Range{}) && r.Steps == 0
+	if onlyBody {
 		w.Bytes(nil)
 	} else {
 		w.Tagged(*r)

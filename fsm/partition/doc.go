@@ -4,7 +4,8 @@
 // A [Command] is an [Envelope] and an opaque body. The machine checks the
 // envelope (slot range, hunt incarnation, version of the rules, idempotency
 // key) and passes the command to the installed [Hunt]. The hunt either rejects
-// it or commits one opaque record to the team's [Journal].
+// it or commits one opaque record to the team's [Journal]. To follow a command,
+// start at [Machine.Apply].
 //
 // Journals are the only durable state of a team. A snapshot consists of the
 // installed rules and the journals; [Restore] rebuilds everything else by

@@ -18,11 +18,11 @@ type Hunt interface {
 	// before any call of Fold.
 	Install(now fsm.Time, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
 
-	// Execute handles a command whose key is new. It changes the team's journal
-	// through tx, which it must not retain.
+	// Execute handles a command whose idempotency key is new. It changes the team's
+	// journal through tx, which it must not retain.
 	Execute(now fsm.Time, c *Command, tx *Tx) (res Result, fatal error)
 
-	// Replay responds to a command whose kind and key are those of rec.
+	// Replay returns the result of a retry: a command whose kind and idempotency key are those of rec.
 	Replay(c *Command, rec Record) (res Result, fatal error)
 
 	// Fold updates derived state with the last record of a team's journal. It

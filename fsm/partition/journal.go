@@ -13,7 +13,7 @@ import (
 // journal and must not be modified.
 type Record struct {
 	Kind Kind   `cbor:"1,keyasint,omitempty"` // of the command
-	Key  []byte `cbor:"2,keyasint,omitempty"` // of the command; empty if it had none
+	Key  []byte `cbor:"2,keyasint,omitempty"` // the command's idempotency key; empty if it had none
 	Data []byte `cbor:"3,keyasint,omitempty"` // opaque
 }
 
@@ -27,8 +27,8 @@ func readRecord(r *wire.Reader) Record {
 // Journal is the sequence of a team's records, each encoded as kind u8, key bytes,
 // data bytes. It only grows; see Tx.Replace for removing records.
 //
-// Keys are found by scanning their hashes. The index takes 8 bytes per record, a
-// fraction of a map's, and is as fast as a map up to several hundred records.
+// Idempotency keys are found by scanning their hashes. The index takes 8 bytes per record,
+// a fraction of a map's, and is as fast as a map up to several hundred records.
 type Journal struct {
 	// Derived is for the game, which may keep the team's folded state in it to save a lookup.
 	Derived any
@@ -71,8 +71,8 @@ func (j *Journal) Mark(i int) uint32 { return j.index[i].mark }
 // stored, so only Hunt.Fold may call it.
 func (j *Journal) MarkLast(bits uint32) { j.index[len(j.index)-1].mark |= bits }
 
-// Find returns the record of the command with this kind and key. An empty key
-// matches nothing.
+// Find returns the record of the command with this kind and idempotency key. An empty
+// key matches nothing.
 func (j *Journal) Find(kind Kind, key string) (Record, bool) {
 	if key == "" {
 		return Record{}, false
@@ -129,6 +129,7 @@ func (j *Journal) append(kind Kind, key string, data []byte) {
 // refold makes the records of log those of j, which must be empty, and calls fold after each. log
 // must be well formed, and is not retained.
 func (j *Journal) refold(log []byte, records int, fold func() error) error {
+	// The whole log is copied once, and then revealed record by record, because fold reads the last one.
 	j.log = slices.Clone(log)[:0]
 	j.index = make([]indexEntry, 0, records)
 	for r := (wire.Reader{B: log}); len(r.B) > 0; {
@@ -155,7 +156,7 @@ func Grow[E any](s []E, n int) []E {
 	return append(slices.Grow([]E(nil), len(s)+len(s)/4+n+1), s...)
 }
 
-// Validate returns Invalid if j is empty, repeats a key, or has a record of a reserved kind.
+// Validate returns Invalid if j is empty, repeats an idempotency key, or has a record of a reserved kind.
 func (j *Journal) Validate() *fsm.Error {
 	type scopedKey struct {
 		kind Kind
@@ -164,6 +165,7 @@ func (j *Journal) Validate() *fsm.Error {
 	if j.Len() == 0 {
 		return fsm.Errorf(fsm.Invalid, "the journal is empty")
 	}
+
 	seen := make(map[scopedKey]bool, j.Len())
 	for i := range j.Len() {
 		rec := j.At(i)

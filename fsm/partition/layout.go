@@ -7,17 +7,23 @@ import (
 	"cairn/fsm"
 )
 
-// A small hunt is installed only in the partition of its home slot; see fsm.Layout. That partition pins each
-// new team, until the slot is full. Every partition gets the final layout with the rules, from the catalog. So
-// while the catalog shows a hunt as small, a change of it needs to reach only one partition.
+// A new hunt is small: all of its teams live in its home slot, and it is installed only in the partition of that
+// slot; see fsm.Layout. That partition pins each new team, which means that the team stays in the home slot
+// for good. When the slot is full, its layout is copied to the controller's catalog, and the other partitions get
+// it from there together with the rules. So while the catalog shows a hunt as small, a change of it needs to
+// reach only one partition.
 
-// pin is called after a command has stored something of a team.
+// pin keeps the command's team in the home slot of a small hunt. It is called after the command has stored
+// something of that team.
 func (m *Machine) pin(h *hunt, c *Command) {
 	if !h.layout.Small {
 		return
 	}
 	h.layout = h.layout.Pin(fsm.SlotOf(c.Hunt, c.Team))
-	if !h.layout.Final().Small && h.layout.Used == 0 {
+
+	// Used is 0 until the slot is full, and at least 1 afterwards.
+	justFilled := !h.layout.Final().Small && h.layout.Used == 0
+	if justFilled {
 		h.layout.Used = max(h.usage(m.info.Range).Used, 1)
 		m.spreads++
 	}

@@ -22,7 +22,7 @@ import (
 //
 //  1. The slot of every team, and of every blob's owner, is in the partition's range.
 //  2. A hunt's installed incarnation is later than its deleted one.
-//  3. A journal is not empty, and has at most one record per kind and key.
+//  3. A journal is not empty, and has at most one record per kind and idempotency key.
 //  4. The game's state equals the fold of the journals under the installed rules.
 //  5. Memory that a Frozen reads is never written again.
 //  6. The slots of an outgoing state follow the partition's, and it has no outgoing state of its own.
@@ -59,11 +59,11 @@ type Info struct {
 type hunt struct {
 	deleted     fsm.Incarnation // the latest deleted incarnation, or 0
 	deletion    uint64          // orders the hunts that are not installed; see maxDeleted
-	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
-	version     uint64
+	incarnation fsm.Incarnation // the installed one; if 0, the fields below are zero
+	version     uint64          // of the rules
 	rules       []byte
 	layout      fsm.Layout
-	now         fsm.Time                // log time
+	now         fsm.Time                // log time; see time.go
 	teams       map[fsm.TeamID]*Journal // nothing may depend on the order of iteration
 	bytes       int64                   // of all journals
 	shareOffset int64                   // added to the slots' share of the budget; 0 in sum over all partitions
@@ -90,17 +90,22 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	m.cmds = cmds[:0]
 	m.changes = m.changes[:0]
 	m.discarded = false
+
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.stamp = cmds[i].Now
 		if results[i], err = m.apply(&cmds[i].Command); err != nil {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
 		}
+
+		// A team's token is invalid after its erasure. Its command is rejected, but the entry still holds the
+		// player's data, which must be purged from the log like the rest.
 		if rejected := results[i].Err; rejected != nil && rejected.Kind == fsm.Unauthenticated {
-			m.discarded = true // the team may have been erased, and the entry holds the player's data
+			m.discarded = true
 		}
 	}
 	m.flushActs()
+
 	if invariants {
 		if err := m.Check(); err != nil {
 			panic(fmt.Sprintf("partition: invariant violated: %v", err))
@@ -113,10 +118,12 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 // earlier snapshots, still hold it.
 func (m *Machine) Discarded() bool { return m.discarded }
 
+// apply applies one command. A rejection is part of the result, and an error is fatal; see Apply.
 func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	if m.info.Initialized {
 		m.level = max(m.level, c.Level)
 	}
+
 	switch {
 	case c.Kind == KindInit:
 		return applyBody(c, func(info Info) Result { return Result{Err: m.init(info, c.Level)} })
@@ -140,8 +147,10 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	return res, fatal
 }
 
-// applyBody passes the decoded body of c to apply. An unknown field is fatal, because a later release may
-// accept it. A body that is malformed in another way is rejected.
+// applyBody passes the decoded body of c to apply.
+//
+// An unknown field is fatal: a replica of a later release may accept the command, so rejecting it here would
+// make the replicas diverge. A body that is malformed in another way is rejected, as every release does.
 func applyBody[T any](c *Command, apply func(T) Result) (res Result, fatal error) {
 	var body T
 	switch err := wire.UnmarshalStrict(c.Body, &body); {
@@ -192,12 +201,13 @@ func (m *Machine) applyInstall(c *Command) (Result, error) {
 	return res, errors.Join(fatal, fatalInstall)
 }
 
-// install replaces an earlier incarnation even if its deletion has not arrived:
-// the controller reuses a hunt id only after deleting the hunt.
+// install applies an InstallHunt. Several nodes may send one, and it may arrive late or more than once.
 func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fatal error) {
 	if err := validateHunt(c); err != nil {
 		return err, nil
 	}
+
+	// h is a copy, so that a rejection leaves the stored hunt unchanged.
 	h := *m.hunt(c.Hunt)
 	switch {
 	case c.Version == 0:
@@ -208,24 +218,35 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 		return fsm.Errorf(fsm.Internal, "hunt %s: malformed layout", c.Hunt), nil
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
+
 	case c.Incarnation > h.incarnation && in.Layout.Small && !m.info.Range.Contains(in.Layout.Home):
-		return nil, nil
+		return nil, nil // a small hunt is installed only in its home partition
+
 	case c.Incarnation > h.incarnation:
+		// An earlier incarnation is replaced even if its deletion has not arrived, because the controller
+		// reuses a hunt id only after deleting the hunt.
 		m.discarded = m.discarded || h.incarnation != 0
 		h = hunt{
-			deleted: h.deleted, incarnation: c.Incarnation, layout: in.Layout,
-			teams: map[fsm.TeamID]*Journal{}, blobs: newBlobs(),
+			deleted:     h.deleted,
+			incarnation: c.Incarnation,
+			layout:      in.Layout,
+			teams:       map[fsm.TeamID]*Journal{},
+			blobs:       newBlobs(),
 		}
 		if h.state, fatal = m.game(nil); fatal != nil {
 			return nil, fatal
 		}
+
 	case c.Version < h.version:
 		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d",
 			c.Hunt, c.Version, h.version), nil
+
 	case c.Version == h.version:
+		// A hunt keeps its version when it spreads, so a repetition may still bring a new layout.
 		m.hunt(c.Hunt).layout = m.mergeLayouts(h.layout, in.Layout)
 		return nil, nil
 	}
+
 	h.layout = m.mergeLayouts(h.layout, in.Layout)
 	previousTime := h.now
 	previousRewind := h.state.LastRewind().Number
@@ -235,12 +256,16 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 	}
 	h.version = c.Version
 	h.rules = bytes.Clone(in.Rules)
+
+	// An operator repairs a log time that is ahead of the clock by a new version that carries a rewind.
 	if r := h.state.LastRewind(); r.Number > previousRewind && r.Affects(previousTime) {
 		// The rules are installed even if this fails: the hunt then remains ahead, and the replica runs on.
 		if err := m.rewind(&h, r); err != nil {
 			rejected = fsm.Errorf(fsm.Conflict, "the times of hunt %s cannot be moved: %v", c.Hunt, err)
 		}
 	}
+
+	// The id shares memory with the whole entry, so the state keeps a copy.
 	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
 	return rejected, nil
 }
@@ -249,6 +274,9 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 	if err := validateHunt(c); err != nil {
 		return err
 	}
+
+	// The deletion is remembered even if the hunt was never installed here, so that a delayed installation is
+	// rejected. A later incarnation is not affected.
 	h := m.hunt(c.Hunt)
 	h.deleted = max(h.deleted, c.Incarnation)
 	if h.incarnation <= c.Incarnation && h.deletion == 0 {
@@ -282,6 +310,7 @@ func (m *Machine) nextDeletion() uint64 {
 		}
 		return true
 	})
+
 	if count >= maxDeleted {
 		m.hunts.Delete(oldest)
 	}
@@ -298,19 +327,21 @@ func validateHunt(c *Command) *fsm.Error {
 	return nil
 }
 
-// execute checks the envelope of a game or blob command and passes it to its hunt. Stale
-// asks the leader to install the current rules and to propose the command again.
-// A known key is replayed whatever the version.
+// execute checks the envelope of a game or blob command and passes it to its hunt.
+//
+// The engine handles two rejections itself. On Moved, the sender looks for the team's partition again. On Stale,
+// the leader installs the current rules, and prepares and proposes the command again.
 func (m *Machine) execute(c *Command) (Result, error) {
 	h := m.hunt(c.Hunt)
 	switch {
 	case len(c.Hunt) > fsm.MaxID:
-		return Result{Err: ErrMoved}, nil
+		return Result{Err: ErrMoved}, nil // no partition owns an overlong id
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.NotFound, "hunt %s no longer exists", c.Hunt)}, nil
 	case c.Incarnation > h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
 	case !m.owns(h, c.Hunt, c.Team):
+		// The sender's table is out of date, or a split was committed while this command was queued.
 		return Result{Err: ErrMoved}, nil
 	case h.awaitsSpread(c):
 		return Result{Err: ErrMoved}, nil
@@ -319,36 +350,50 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	case c.Kind == KindAddBlob && h.state.Deleted(c.Team): // during its upload
 		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
-		before := h.blobs.refs.Len()
-		res, fatal := h.blobs.apply(c, h.slotOf(c.Hunt, c.Team), h.usage(m.info.Range))
-		m.record(c, h.blobs.refs.Len() != before)
-		if h.blobs.refs.Len() > before {
-			m.pin(h, c)
-		}
-		return res, fatal
+		return m.executeBlob(h, c)
 	}
+
 	h.advance(m.stamp)
+
+	// The journal of an unknown team is stored only if the game appends a record to it.
 	j, exists := h.teams[c.Team]
 	if !exists {
 		j = &Journal{team: fsm.TeamID(strings.Clone(string(c.Team)))}
 	}
+
+	// A known idempotency key marks a retry, which gets the result of the first attempt. This precedes the check
+	// of the version, because that result stands even if the rules have changed since.
 	if rec, known := j.Find(c.Kind, c.Key); known {
 		res, fatal := h.state.Replay(c, rec)
 		res.Replayed = res.Err == nil
 		return res, fatal
 	}
+
+	// A guess is matched before it is proposed. If an edit of the hunt has overtaken it, the match may be wrong.
 	if c.Version != 0 && c.Version != h.version {
 		return Result{
 			Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version),
 		}, nil
 	}
+
 	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
 	res, fatal := h.state.Execute(h.now, c, &m.tx)
-	m.record(c, m.tx.changed)
+	m.recordAct(c, m.tx.changed)
 	if !exists && m.tx.changed {
 		m.pin(h, c)
 	}
 	m.tx = Tx{}
+	return res, fatal
+}
+
+// executeBlob applies a command that adds, removes or expires references to files.
+func (m *Machine) executeBlob(h *hunt, c *Command) (Result, error) {
+	before := h.blobs.refs.Len()
+	res, fatal := h.blobs.apply(c, h.slotOf(c.Hunt, c.Team), h.usage(m.info.Range))
+	m.recordAct(c, h.blobs.refs.Len() != before)
+	if h.blobs.refs.Len() > before {
+		m.pin(h, c)
+	}
 	return res, fatal
 }
 
@@ -360,8 +405,8 @@ type actRun struct {
 	last  fsm.Time
 }
 
-// record adds the command's act, if it has one, to the audit log by the end of the entry.
-func (m *Machine) record(c *Command, changed bool) {
+// recordAct adds the command's act, if it has one, to the audit log by the end of the entry.
+func (m *Machine) recordAct(c *Command, changed bool) {
 	if c.Act == nil || !changed {
 		return
 	}

@@ -44,6 +44,7 @@ func (s *snapshotReader) restore() error {
 	if string(magic) != snapshotMagic {
 		return fmt.Errorf("%w: magic string is %q, want %q", wire.ErrMalformed, magic, snapshotMagic)
 	}
+
 	if err := s.state(); err != nil {
 		return err
 	}
@@ -52,30 +53,37 @@ func (s *snapshotReader) restore() error {
 			return fmt.Errorf("outgoing state: %w", err)
 		}
 	}
+
 	if _, err := s.in.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: trailing data (%v)", wire.ErrMalformed, err)
 	}
 	return nil
 }
 
+// outgoing reads the state that an unfinished split has set aside for its child.
 func (s *snapshotReader) outgoing() error {
 	r, err := s.frame(maxHeaderFrame)
 	if err != nil {
 		return err
 	}
 	split := r.U64()
-	child := &snapshotReader{in: s.in, m: New(s.m.game)}
 	if err := r.Done(); err != nil {
 		return err
 	}
+
+	child := &snapshotReader{in: s.in, m: New(s.m.game)}
 	if err := child.state(); err != nil {
 		return err
 	}
+
+	// The child's slots must directly follow the parent's (invariant 6). First is 0 if the parent's end at the
+	// last slot, and the sum has wrapped around.
 	want := s.m.info
 	want.Range = fsm.Range{First: want.Range.Last + 1, Last: child.m.info.Range.Last}
 	if child.m.info != want || want.Range.First == 0 || child.splitting {
 		return fmt.Errorf("%w: it does not continue the partition's slots", wire.ErrMalformed)
 	}
+
 	s.m.outgoing = &outgoing{split: split, frozen: child.m.Freeze(), live: child.m}
 	return nil
 }
@@ -107,6 +115,7 @@ func (s *snapshotReader) frame(limit uint32) (*wire.Reader, error) {
 	if n > limit {
 		return nil, fmt.Errorf("%w: frame of %d bytes exceeds the limit of %d", wire.ErrMalformed, n, limit)
 	}
+
 	for s.buf = s.buf[:0]; len(s.buf) < int(n); {
 		at := len(s.buf)
 		step := min(int(n)-len(s.buf), 1<<20)
@@ -127,6 +136,7 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	if err := s.m.level.CheckSupported(); err != nil {
 		return 0, err
 	}
+
 	initialized := s.m.level > 0
 	var header snapshotHeader
 	r.Tagged(&header)
@@ -135,7 +145,9 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	s.m.info = info
 	hunts = header.Hunts
 	s.splitting = header.Splitting
-	if !initialized && (info != Info{} || hunts > 0 || s.splitting) || info.Range.First > info.Range.Last {
+
+	hasState := info != Info{} || hunts > 0 || s.splitting
+	if !initialized && hasState || info.Range.First > info.Range.Last {
 		r.Fail("state without a valid slot range")
 	}
 	return hunts, r.Done()
@@ -150,11 +162,13 @@ func (s *snapshotReader) audit() error {
 	return r.Done()
 }
 
+// hunt reads a hunt's header, and then its teams and blobs.
 func (s *snapshotReader) hunt() error {
 	r, err := s.frame(maxHuntFrame)
 	if err != nil {
 		return err
 	}
+
 	var header huntHeader
 	r.Tagged(&header)
 	id := header.ID
@@ -165,14 +179,17 @@ func (s *snapshotReader) hunt() error {
 		header.Teams > MaxTeams || header.Blobs > MaxBlobs {
 		r.Fail("hunt %.64q exceeds a limit", id)
 	}
+
 	h := &hunt{deleted: header.Deleted, deletion: header.Deletion, incarnation: header.Incarnation}
 	s.m.hunts.Set(id, h)
 	if h.incarnation == 0 {
+		// Only the deletion is remembered, so all other fields must be zero.
 		if h.deleted == 0 || !reflect.DeepEqual(header, huntHeader{ID: id, Deleted: h.deleted, Deletion: h.deletion}) {
 			r.Fail("hunt %s is neither installed nor deleted", id)
 		}
 		return r.Done()
 	}
+
 	h.now = header.Now
 	h.version = header.Version
 	h.rules = header.Rules
@@ -188,6 +205,8 @@ func (s *snapshotReader) hunt() error {
 	if err := r.Done(); err != nil {
 		return err
 	}
+
+	// The rules come first, because the teams' records are folded under them.
 	if err := h.restoreState(s.m.game, header.State); err != nil {
 		return fmt.Errorf("rules of %s: %w", id, err)
 	}
@@ -196,6 +215,7 @@ func (s *snapshotReader) hunt() error {
 			return fmt.Errorf("team %d of %d: %w", i+1, header.Teams, err)
 		}
 	}
+
 	h.blobs = newBlobs()
 	for i := range header.Blobs {
 		if err := s.blob(id, h); err != nil {
@@ -239,6 +259,7 @@ func (h *hunt) restoreState(g Game, state []byte) (err error) {
 	return nil
 }
 
+// team reads a team's journal and cells, and rebuilds the game's state of it.
 func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	r, err := s.frame(maxTeamFrame)
 	if err != nil {
@@ -258,6 +279,8 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	if err := r.Done(); err != nil {
 		return err
 	}
+
+	// refold trusts its input, so the records are checked and counted first.
 	records := 0
 	for r = wire.NewReader(log); len(r.B) > 0; records++ {
 		if rec := readRecord(r); rec.Kind < FirstGameKind || records == MaxRecords {
@@ -267,6 +290,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
+
 	if err := j.refold(log, records, func() error { return h.state.Fold(h.now, j.team, j) }); err != nil {
 		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
 	}

@@ -111,6 +111,7 @@ func (m *Machine) view() *Frozen {
 		f.split = m.outgoing.split
 		f.outgoing = m.outgoing.frozen
 	}
+
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
 		fh.deletion = h.deletion
@@ -216,8 +217,17 @@ func (s *snapshotWriter) state(f *Frozen) {
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {
 	header := huntHeader{
-		ID: h.id, Deleted: h.deleted, Deletion: h.deletion, Incarnation: h.incarnation, Now: h.now, Version: h.version,
-		Rules: h.rules, State: h.state, ShareOffset: h.shareOffset, Teams: uint32(len(h.teams)), Layout: h.layout,
+		ID:          h.id,
+		Deleted:     h.deleted,
+		Deletion:    h.deletion,
+		Incarnation: h.incarnation,
+		Now:         h.now,
+		Version:     h.version,
+		Rules:       h.rules,
+		State:       h.state,
+		ShareOffset: h.shareOffset,
+		Teams:       uint32(len(h.teams)),
+		Layout:      h.layout,
 	}
 	if h.incarnation != 0 {
 		header.Blobs = uint32(h.blobs.Len())
@@ -227,11 +237,14 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	if h.incarnation == 0 {
 		return
 	}
+
+	// Other goroutines may read the same Frozen, so the teams are sorted in a copy.
 	teams := slices.Clone(h.teams)
 	slices.SortFunc(teams, func(a, b frozenTeam) int { return cmp.Compare(a.id, b.id) })
 	for _, t := range teams {
 		s.team(t)
 	}
+
 	h.blobs.Scan(func(b Blob) bool {
 		s.w.Tagged(b)
 		s.frame(nil)
@@ -241,6 +254,7 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 
 func (s *snapshotWriter) team(t frozenTeam) {
 	s.w.String(string(t.id))
+	// Without cells, the journal ends the frame, and is written without being copied.
 	if t.cells == nil {
 		s.w.Uvarint(uint64(len(t.log)))
 		s.frame(t.log)

@@ -6,10 +6,13 @@ import (
 	"cairn/fsm/wire"
 )
 
-// A split moves the upper slots of a partition, the parent, to a new one, the child. Between Split
-// and FinishSplit the parent no longer owns those slots, but keeps their state, unchanged, as part
-// of its own. Every replica of the parent can therefore seed a replica of the child, even if it
-// received the parent as a snapshot, and the data is always on a majority of one of the two groups.
+// This file has the parent's part of a split, which is the first and the last of its five steps. The whole
+// protocol is described in cluster/internal/replica/split.go.
+//
+// A split moves the upper slots of a partition, the parent, to a new one, the child. Between Split and
+// FinishSplit the parent no longer owns those slots, but keeps their state, unchanged, as the outgoing part of
+// its own. Every replica of the parent can therefore seed a replica of the child, even if it received the parent
+// as a snapshot, and the data is always on a majority of one of the two groups.
 
 // Outgoing describes the slots that a partition has given up and still keeps the state of.
 type Outgoing struct {
@@ -17,9 +20,9 @@ type Outgoing struct {
 	Slots fsm.Range
 }
 
-// outgoing is the state of a child.
+// outgoing is the first state of a child, which its parent keeps.
 type outgoing struct {
-	split  uint64
+	split  uint64 // the id of the split
 	frozen *Frozen
 	live   *Machine // equal to frozen, or nil once Child has returned it; not part of the state
 }
@@ -46,6 +49,7 @@ func FinishSplit(id uint64) *Command {
 	return &Command{Kind: KindFinishSplit, Body: wire.Marshal(splitBody{ID: id})}
 }
 
+// split applies a Split. Every replica divides its state at the same log index, so all get the same child.
 func (m *Machine) split(body splitBody) *fsm.Error {
 	slots := body.Slots
 	at := body.At
@@ -53,16 +57,22 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 	case at <= slots.First || at > slots.Last:
 		return fsm.Errorf(fsm.Invalid, "cannot split slots %d to %d at %d", slots.First, slots.Last, at)
 	case slots != owned:
+		// The request was planned from an old table, or is a retry of a split that has been applied.
 		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d",
 			m.info.Partition, owned.First, owned.Last, slots.First, slots.Last)
 	case m.outgoing != nil:
 		return fsm.Errorf(fsm.Conflict, "partition %d has not finished its previous split", m.info.Partition)
 	}
+
+	// The child has the parent's id for now. The controller assigns its own later; see Child.
 	child := New(m.game)
 	child.info = m.info
 	child.level = m.level
 	child.info.Range.First = at
 	m.info.Range.Last = at - 1
+
+	// A small hunt lives in one slot, so it goes to one side as a whole. Any other hunt is divided by team, and
+	// both sides get its rules.
 	all := m.hunts
 	m.hunts = ordered.NewMap[fsm.HuntID, *hunt]()
 	all.Scan(func(id fsm.HuntID, h *hunt) bool {
@@ -77,6 +87,7 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 		child.hunts.Load(id, moved)
 		return true
 	})
+
 	m.outgoing = &outgoing{split: body.ID, frozen: child.Freeze(), live: child}
 	return nil
 }
@@ -91,12 +102,14 @@ func (m *Machine) keepSmall(id fsm.HuntID, h *hunt) {
 	}
 }
 
-// split moves teams and their blobs to a copy of h.
+// split moves the teams for which moves returns true, and their blobs, to a copy of h, which it returns.
 func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	child := *h
 	if h.incarnation == 0 {
-		return &child
+		return &child // both sides remember a deletion
 	}
+
+	// A journal moves as it is, with its idempotency keys and cells.
 	child.teams = make(map[fsm.TeamID]*Journal, len(h.teams)/2)
 	child.bytes = 0
 	for id, j := range h.teams {
@@ -107,6 +120,7 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 		}
 	}
 	h.bytes -= child.bytes
+
 	refs := h.blobs.refs
 	h.blobs = newBlobs()
 	child.blobs = newBlobs()
@@ -118,14 +132,20 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 		}
 		return true
 	})
+
 	child.state = h.state.Split(moves)
 	return &child
 }
 
+// finishSplit applies a FinishSplit. A delayed one must not discard the outgoing state of a later split, hence
+// the id.
 func (m *Machine) finishSplit(body splitBody) Result {
 	if m.outgoing != nil && m.outgoing.split == body.ID {
 		m.outgoing = nil
-		m.discarded = true // an erasure in the child does not reach this log
+
+		// This log and its snapshots still hold the child's teams. A later erasure of one reaches only the
+		// child, so they must be purged now.
+		m.discarded = true
 	}
 	return Result{}
 }
@@ -145,6 +165,7 @@ func (m *Machine) Child(split uint64, p fsm.PartitionID) (*Frozen, *Machine) {
 	if m.outgoing == nil || m.outgoing.split != split {
 		return nil, nil
 	}
+
 	live := m.outgoing.live
 	m.outgoing.live = nil
 	if live != nil {
@@ -160,36 +181,4 @@ func (f *Frozen) As(p fsm.PartitionID) *Frozen {
 	out.split = 0
 	out.outgoing = nil
 	return &out
-}
-
-// Size is the amount of state in a partition, without Outgoing.
-type Size struct {
-	Teams int   // including deleted ones
-	Bytes int64 // of their journals and cells
-}
-
-// Size takes constant time per hunt.
-func (m *Machine) Size() (s Size) {
-	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
-		if h.incarnation != 0 {
-			s = Size{s.Teams + len(h.teams), s.Bytes + h.bytes}
-		}
-		return true
-	})
-	return s
-}
-
-// SizeBySlot returns the Size of each slot of the partition's range, in order. It visits every team.
-func (m *Machine) SizeBySlot() []Size {
-	first := m.info.Range.First
-	sizes := make([]Size, m.info.Range.Width())
-	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		for team, j := range h.teams {
-			s := &sizes[h.slotOf(id, team)-first]
-			s.Teams++
-			s.Bytes += j.bytes()
-		}
-		return true
-	})
-	return sizes
 }

@@ -7,8 +7,9 @@ import (
 	"cairn/fsm"
 )
 
-// Each hunt has its own log time, so that a wrong timestamp affects only the hunt of its command.
-// A log time moves backward only by an fsm.Rewind.
+// Apply must give the same result on every replica, so it reads no clock. The leader stamps each command instead,
+// and a hunt's log time is the latest stamp of its commands. Each hunt has its own, so that a wrong timestamp
+// affects only the hunt of its command. A log time moves backward only by an fsm.Rewind.
 
 // advance moves the log time to a command's timestamp. While the log time is far ahead of the
 // timestamps, each command takes a microsecond, so that events keep their order.
@@ -54,17 +55,21 @@ func (m *Machine) rewind(h *hunt, r fsm.Rewind) error {
 		}
 		return r.Apply(t)
 	}
+
+	// Build a new hunt from the moved records, as Restore would, and switch to it only at the end.
 	next := *h
 	next.now = max(r.Apply(h.now), m.stamp)
 	next.teams = make(map[fsm.TeamID]*Journal, len(h.teams))
 	if err := next.restoreState(m.game, h.state.RetimeState(move)); err != nil {
 		return err
 	}
+
 	var ids []fsm.TeamID
 	for id := range h.teams {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
+
 	for _, id := range ids {
 		old := h.teams[id]
 		j := &Journal{team: id, cells: old.cells}
@@ -78,6 +83,7 @@ func (m *Machine) rewind(h *hunt, r fsm.Rewind) error {
 		next.teams[id] = j
 		next.bytes += int64(len(j.log) - len(old.log))
 	}
+
 	*h = next
 	return nil
 }

@@ -27,13 +27,14 @@ func (tx *Tx) Journal() *Journal { return tx.journal }
 // Derived returns that field of the team's journal, which is nil for an unknown team.
 func (tx *Tx) Derived() any { return tx.journal.Derived }
 
-// Append adds a record with the command's kind and key to the team's journal, and folds it. It may
-// be called once, and returns TooLarge if the journal is full or the hunt has too many teams.
+// Append adds a record with the command's kind and idempotency key to the team's journal, and folds it.
+// It may be called once, and returns TooLarge if the journal is full or the hunt has too many teams.
 func (tx *Tx) Append(data []byte, tags Tags) *fsm.Error {
 	return tx.append(tx.cmd.Kind, tx.cmd.Key, data, tags)
 }
 
-// AppendUnkeyed is Append for a record from which no retry is answered. It may be called several times.
+// AppendUnkeyed is Append for a record without an idempotency key, which no retry finds. It may be called
+// several times.
 func (tx *Tx) AppendUnkeyed(kind Kind, data []byte, tags Tags) *fsm.Error {
 	return tx.append(kind, "", data, tags)
 }
@@ -42,13 +43,14 @@ func (tx *Tx) append(kind Kind, key string, data []byte, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
 	}
+
 	j := tx.journal
 	size := len(tx.journal.log)
 	if err := j.Append(kind, key, data); err != nil {
 		return err
 	}
 	tx.mustFold(tx.fold())
-	if size == 0 {
+	if size == 0 { // the team's first record
 		tx.hunt.teams[j.team] = j
 	}
 	tx.hunt.bytes += int64(len(j.log) - size)
@@ -58,8 +60,8 @@ func (tx *Tx) append(kind Kind, key string, data []byte, tags Tags) *fsm.Error {
 
 // Replace makes a copy of j the team's journal: it calls Hunt.Forget, and then Hunt.Fold for each
 // record, which must accept them all. Later snapshots contain nothing of the old journal, and its
-// keys are unknown again. The error is Invalid if j is empty or repeats a key, and TooLarge if the
-// hunt has too many teams. The team keeps its cells.
+// idempotency keys are unknown again. The error is Invalid if j is empty or repeats such a key, and
+// TooLarge if the hunt has too many teams. The team keeps its cells.
 func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
@@ -67,6 +69,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	if err := j.Validate(); err != nil {
 		return err
 	}
+
 	old := tx.journal
 	if old.Len() > 0 {
 		tx.hunt.state.Forget(old.team)
@@ -80,7 +83,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 }
 
 // Remove deletes any team of the hunt, and returns the references that it owned. Nothing of the team
-// remains, so its id and its keys are unknown again. The audit log does not record it.
+// remains, so its id and its idempotency keys are unknown again. The audit log does not record it.
 func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
 	h := tx.hunt
 	h.state.Forget(team)

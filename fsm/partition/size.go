@@ -1,0 +1,35 @@
+package partition
+
+import "cairn/fsm"
+
+// Size is the amount of state in a partition, without Outgoing.
+type Size struct {
+	Teams int   // including deleted ones
+	Bytes int64 // of their journals and cells
+}
+
+// Size takes constant time per hunt.
+func (m *Machine) Size() (s Size) {
+	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
+		if h.incarnation != 0 {
+			s = Size{s.Teams + len(h.teams), s.Bytes + h.bytes}
+		}
+		return true
+	})
+	return s
+}
+
+// SizeBySlot returns the Size of each slot of the partition's range, in order. It visits every team.
+func (m *Machine) SizeBySlot() []Size {
+	first := m.info.Range.First
+	sizes := make([]Size, m.info.Range.Width())
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		for team, j := range h.teams {
+			s := &sizes[h.slotOf(id, team)-first]
+			s.Teams++
+			s.Bytes += j.bytes()
+		}
+		return true
+	})
+	return sizes
+}
