@@ -1,11 +1,14 @@
-// Package coordinator runs the control loops of the controller's leader. It collects
-// heartbeats, marks nodes down and up, changes the partition table, starts splits, completes
-// decommissions and records snapshots. The loops run on every node and are
-// idle unless it leads the controller; only the loop that detects a failed leader runs on followers.
+// Package coordinator runs the control loops of the controller's leader. It collects heartbeats, marks nodes
+// down and up, changes the partition table, starts splits, completes decommissions and records snapshots.
+// The loops run on every node, and are idle unless it leads the controller. The exception is the loop that
+// detects a failed controller leader, which runs on its followers.
 //
-// The decisions are pure functions in packages health and placement. This package gathers
-// their input and commits their output to the controller's log. It persists nothing itself, so
-// a new leader starts with a grace period, and it moves and splits nothing while any node is suspect.
+// The decisions are pure functions in packages health and placement. This package gathers their input and
+// commits their output to the controller's log. It does not carry them out: the partitions' leaders read the
+// table and follow it; see package replica.
+//
+// Heartbeats are not replicated, and this package persists nothing. A new leader therefore knows nothing
+// about the nodes, and gives each a grace period. It moves and splits nothing while any node is suspect.
 package coordinator
 
 import (
@@ -32,7 +35,7 @@ type Leadership interface {
 	Draining() bool
 	// Bar transfers this node's leaderships, and declines new ones for a while. It does not block.
 	Bar(reason string)
-	// Nominate asks the candidates to campaign in the groups that silent leads.
+	// Nominate asks the candidates to campaign in the groups that the silent node leads.
 	Nominate(ctx context.Context, silent fsm.NodeID, best replica.Candidates)
 }
 
@@ -83,10 +86,13 @@ type arrival struct {
 // New returns a Coordinator and registers its RPC handlers.
 func New(conf Config) *Coordinator {
 	c := &Coordinator{
-		conf: conf, started: time.Now(), received: map[fsm.NodeID]arrival{},
-		monitor: &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
-		splits:  &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
+		conf:     conf,
+		started:  time.Now(),
+		received: map[fsm.NodeID]arrival{},
+		monitor:  &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
+		splits:   &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
 	}
+
 	heartbeat.SendMethod.Handle(conf.Router,
 		func(_ context.Context, from fsm.NodeID, _ uint32, m heartbeat.Message) (heartbeat.Response, error) {
 			if m.Node != from {
@@ -103,11 +109,13 @@ func New(conf Config) *Coordinator {
 func (c *Coordinator) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { c.monitorNodes(ctx) })
+
 	wg.Go(func() {
 		for c.wait(ctx, heartbeat.DefaultInterval/checksPerHeartbeat) {
 			c.checkLeader(ctx)
 		}
 	})
+
 	wg.Go(func() {
 		for c.wait(ctx, planInterval) {
 			if st := c.conf.Meta.State(); c.active(st) {
@@ -117,11 +125,13 @@ func (c *Coordinator) Run(ctx context.Context) {
 			}
 		}
 	})
+
 	wg.Go(func() {
 		for c.wait(ctx, snapshotInterval) {
 			c.registerSnapshots()
 		}
 	})
+
 	wg.Wait()
 	c.splits.wg.Wait()
 }
@@ -156,10 +166,14 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	if !c.conf.Meta.Raft().Leads() {
 		return heartbeat.Response{}, c.conf.Meta.NotLeader()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
 	c.received[m.Node] = arrival{m, now}
+
+	// Every node learns from the response what only the leader sees: which partitions have lost their quorum,
+	// and which disks are full.
 	resp := c.monitor.record(m, now)
 	resp.Node = c.conf.Router.Self()
 	resp.Clock = fsm.TimeOf(c.conf.Clock.Wall())
@@ -191,10 +205,14 @@ func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) 
 	if !m.Raft().Leads() {
 		return heartbeat.TableResponse{}, m.NotLeader()
 	}
-	for waited := time.Duration(0); waited < limit && m.Raft().Leads() &&
-		!c.monitor.warmedUp(m.State(), time.Now()); waited += step {
+
+	for waited := time.Duration(0); waited < limit; waited += step {
+		if !m.Raft().Leads() || c.monitor.warmedUp(m.State(), time.Now()) {
+			break
+		}
 		time.Sleep(step)
 	}
+
 	table := c.Heartbeats()
 	unfit := c.Unfit()
 	for id, h := range table {
@@ -219,24 +237,29 @@ func (c *Coordinator) registerSnapshots() {
 	if !c.conf.Meta.Raft().Leads() {
 		return
 	}
+
 	st := c.conf.Meta.State()
-	known := map[fsm.PartitionID]uint64{}
+	registered := map[fsm.PartitionID]uint64{}
 	for _, s := range st.Snapshots() {
-		known[s.Partition] = s.Index
+		registered[s.Partition] = s.Index
 	}
+
 	newest := map[fsm.PartitionID]controller.Snapshot{}
 	for _, h := range c.Heartbeats() {
 		for _, r := range h.Message.Replicas {
 			row, _ := st.Partition(r.Partition)
 			s := r.Snapshot
-			if s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] &&
-				s.Index > newest[r.Partition].Index {
+			if s == nil || row.Fenced(r.Replica) {
+				continue
+			}
+			if s.Index > registered[r.Partition] && s.Index > newest[r.Partition].Index {
 				dated := *s // the message is shared
 				dated.Taken = h.Message.Clock
 				newest[r.Partition] = dated
 			}
 		}
 	}
+
 	if len(newest) > 0 {
 		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int {
 			return cmp.Compare(a.Partition, b.Partition)

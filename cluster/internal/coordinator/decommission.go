@@ -17,17 +17,22 @@ func (c *Coordinator) finishDecommissions(st *controller.State) {
 	if c.monitor.undecided() || !c.monitor.warmedUp(st, time.Now()) {
 		return // a node without a heartbeat may hold the only copy of an entry
 	}
+
 	holds := replicaHolders(c.conf.Meta.State(), c.Heartbeats())
 	for _, m := range st.Members() {
-		if m.State == controller.Left || m.AdminState != controller.Leaving || holds[m.ID] || hasTarget(st, m.ID) {
+		leaving := m.State != controller.Left && m.AdminState == controller.Leaving
+		if !leaving || holds[m.ID] || hasTarget(st, m.ID) {
 			continue
 		}
 		if m.ID == c.conf.Router.Self() {
 			continue // this node transfers its leadership, and the next leader removes it
 		}
+		// A node with a new disk replaces its former member, and becomes ready when that has left. Readiness
+		// lets the operator replace the next disk, so it must wait until all groups have their voters again.
 		if m.Replaced() && !c.rebuiltWithout(st, m.ID) {
-			continue // its successor becomes ready when it leaves, and then the next disk may be replaced
+			continue
 		}
+
 		if err := c.commit(&controller.RemoveMember{Now: c.conf.Clock.Time(), Node: m.ID}); err != nil {
 			c.conf.Log.Warn("failed to remove a decommissioned node; retrying", "member", m.Name, "err", err)
 			continue
@@ -39,6 +44,7 @@ func (c *Coordinator) finishDecommissions(st *controller.State) {
 // rebuiltWithout reports whether every group that has a leader has its full number of voters,
 // without a node that holds no partition replica.
 func (c *Coordinator) rebuiltWithout(st *controller.State, id fsm.NodeID) bool {
+	// The controller. An even number of voters means that it is in the middle of a change.
 	conf, err := c.conf.Meta.Raft().Configuration()
 	voters := 0
 	for _, s := range conf.Servers {
@@ -52,6 +58,8 @@ func (c *Coordinator) rebuiltWithout(st *controller.State, id fsm.NodeID) bool {
 	if err != nil || !conf.Committed || voters%2 == 0 {
 		return false
 	}
+
+	// The partitions.
 	leaders := c.Heartbeats().Leaders()
 	return !slices.ContainsFunc(st.Partitions(), func(row controller.Partition) bool {
 		leader, ok := leaders[row.ID]
@@ -73,6 +81,7 @@ func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]
 			holds[id] = true
 		}
 	}
+
 	leaders := table.Leaders()
 	up := heartbeat.Up(st)
 	for _, row := range st.Partitions() {
@@ -82,6 +91,8 @@ func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]
 			}
 			continue
 		}
+
+		// Without a leader, the configuration is unknown.
 		voters := table.Voters(row)
 		if table.HasQuorum(voters, up) {
 			for _, m := range st.Members() {
@@ -89,6 +100,8 @@ func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]
 			}
 			return holds
 		}
+
+		// The quorum is lost.
 		for _, r := range voters {
 			holds[r.Node] = true
 		}

@@ -12,8 +12,11 @@ import (
 	"cairn/fsm/controller"
 )
 
-// monitorNodes acts on the failure detector's verdicts. Transitions to down and up become log
-// entries, and a suspect node loses its leaderships immediately.
+// This file detects silent nodes. The top of failover.go in package replica describes the whole failover.
+
+// monitorNodes acts on the failure detector's findings. A node that has missed a few heartbeats is suspect, and
+// loses its leaderships at once, because an election is cheap. Only a longer silence marks it as down, by an
+// entry in the controller's log, and only that can lead to the replacement of its replicas.
 func (c *Coordinator) monitorNodes(ctx context.Context) {
 	leaderless := false
 	for c.wait(ctx, heartbeat.Interval(c.conf.Meta.State())/checksPerHeartbeat) {
@@ -25,6 +28,7 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 			c.monitor.reset()
 			continue
 		}
+
 		verdict, depose, unreachable := c.monitor.check(st, time.Now())
 		if unreachable {
 			c.conf.Leadership.Bar(
@@ -34,6 +38,7 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 		for _, id := range depose {
 			c.depose(ctx, id)
 		}
+
 		if len(verdict.Down) > 0 {
 			c.mark("down", verdict.Down, &controller.NodeDown{Now: c.conf.Clock.Time(), Nodes: verdict.Down})
 		}
@@ -44,15 +49,15 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 }
 
 // logLeaderless returns whether the controller is leaderless, and logs if that has changed.
-func (c *Coordinator) logLeaderless(before bool) bool {
-	now := c.conf.Meta.Raft().SinceLeaderContact() >= heartbeat.LeaderlessTimeout
+func (c *Coordinator) logLeaderless(was bool) bool {
+	leaderless := c.conf.Meta.Raft().SinceLeaderContact() >= heartbeat.LeaderlessTimeout
 	switch {
-	case now && !before:
+	case leaderless && !was:
 		c.conf.Log.Warn("no controller leader is known: check that a majority of its voters is running and reachable")
-	case before && !now:
+	case was && !leaderless:
 		c.conf.Log.Info("the controller has a leader again")
 	}
-	return now
+	return leaderless
 }
 
 func (c *Coordinator) mark(state string, nodes []fsm.NodeID, cmd controller.Command) {
@@ -97,21 +102,28 @@ func (c *Coordinator) checkLeader(ctx context.Context) {
 	if self, _ := conf.Has(g.Replica()); err != nil || !self.Voter {
 		return
 	}
+
+	// Ask all members for their view, the leader included.
 	poll, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
 	defer cancel()
 	peers := c.conf.Poller.Poll(poll)
 	if _, responded := peers[silent]; responded {
 		return
 	}
+
 	// Wait even if the call failed at once. Several voters poll at about the same time, and they
 	// choose the same candidates only if none of them has started an election yet.
 	<-poll.Done()
 	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool {
 		return p.Silence >= threshold
 	})
-	if 2*agree <= voters || g.SinceLeaderContact() < threshold {
+	majorityAgrees := 2*agree > voters
+	leaderIsBack := g.SinceLeaderContact() < threshold
+	if !majorityAgrees || leaderIsBack {
 		return
 	}
+
+	// The heartbeats went to the silent node, so the candidates are chosen from the responses to the poll.
 	best := replica.Candidates{}
 	for _, p := range peers {
 		best.Consider(rpc.ControllerGroup, p.Controller, silent)

@@ -42,11 +42,11 @@ type observations struct {
 	samples       map[fsm.NodeID]health.Sample // the latest of each node
 	pending       []fsm.NodeID                 // nodes whose sample is not classified yet
 	offsets       map[fsm.NodeID]time.Duration // how far each clock is ahead of this node's
-	slow          map[fsm.NodeID]bool
-	busy          map[fsm.NodeID]bool
-	suspects      map[fsm.NodeID]bool
-	deposed       map[fsm.NodeID]time.Time // the last elections in a silent node's groups
-	lastResponse  map[fsm.NodeID]time.Time // to an append to the controller's log
+	slow          map[fsm.NodeID]bool          // nodes that should lead nothing
+	busy          map[fsm.NodeID]bool          // nodes that should lead less
+	suspects      map[fsm.NodeID]bool          // at the last check
+	deposed       map[fsm.NodeID]time.Time     // the last elections in a silent node's groups
+	lastResponse  map[fsm.NodeID]time.Time     // to an append to the controller's log
 	lastHeartbeat map[fsm.NodeID]time.Time
 }
 
@@ -63,14 +63,20 @@ func (m *monitor) reset() {
 func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, depose []fsm.NodeID, unreachable bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
+	// The first check of a leadership starts the grace period.
 	if m.detector == nil {
 		m.observations = observations{
-			detector: health.New(health.Default(heartbeat.Interval(st), heartbeat.NodeTimeout(st)), now), since: now,
-			samples: map[fsm.NodeID]health.Sample{}, offsets: map[fsm.NodeID]time.Duration{},
-			deposed: map[fsm.NodeID]time.Time{}, lastResponse: map[fsm.NodeID]time.Time{},
+			detector:      health.New(health.Default(heartbeat.Interval(st), heartbeat.NodeTimeout(st)), now),
+			since:         now,
+			samples:       map[fsm.NodeID]health.Sample{},
+			offsets:       map[fsm.NodeID]time.Duration{},
+			deposed:       map[fsm.NodeID]time.Time{},
+			lastResponse:  map[fsm.NodeID]time.Time{},
 			lastHeartbeat: map[fsm.NodeID]time.Time{},
 		}
 	}
+
 	var members []health.Member
 	for _, member := range st.Members() {
 		if member.State != controller.Left {
@@ -79,24 +85,29 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, d
 	}
 	m.updateResponses(st, now)
 	v = m.detector.Check(members, now)
+
 	if m.selfUnreachable(st, v, now) {
 		m.pending = nil
 		m.suspects = map[fsm.NodeID]bool{m.self: true} // suspends placement, see undecided
 		return health.Result{}, nil, true
 	}
+
 	suspects := map[fsm.NodeID]bool{}
 	for _, id := range v.Suspects {
 		suspects[id] = true
 	}
 	for _, member := range members {
 		id := member.ID
-		if suspects[id] && !m.suspects[id] ||
-			(suspects[id] || member.Down) && now.Sub(m.deposed[id]) >= deposeInterval {
+		newlySuspect := suspects[id] && !m.suspects[id]
+		silent := suspects[id] || member.Down
+		if newlySuspect || silent && now.Sub(m.deposed[id]) >= deposeInterval {
 			depose = append(depose, id)
 			m.deposed[id] = now
 		}
 	}
 	m.suspects = suspects
+
+	// Compare the samples that have arrived since the last check with those of the other nodes.
 	m.prune(members)
 	if len(m.pending) > 0 {
 		slow, busy := m.detector.Classify(m.samples, m.pending, now)
@@ -131,11 +142,13 @@ func (m *monitor) updateResponses(st *controller.State, now time.Time) {
 	for _, s := range conf.Servers {
 		configured[s.Replica] = true
 	}
+
 	for _, member := range st.Members() {
 		r := fsm.Replica{Node: member.ID, Incarnation: member.Incarnation}
 		peer := g.Peer(r)
 		at := peer.LastResponse
-		if !configured[r] || peer.SendingSnapshot || member.ID == m.self || m.lastResponse[member.ID].IsZero() {
+		hadNoChance := !configured[r] || peer.SendingSnapshot || m.lastResponse[member.ID].IsZero()
+		if hadNoChance || member.ID == m.self {
 			at = now
 		}
 		if at.After(m.lastResponse[member.ID]) {
@@ -153,6 +166,7 @@ func (m *monitor) selfUnreachable(st *controller.State, v health.Result, now tim
 	if err != nil || len(v.Suspects) == 0 {
 		return false
 	}
+
 	peers := 0
 	oneWay := 0
 	successors := 0
@@ -161,10 +175,12 @@ func (m *monitor) selfUnreachable(st *controller.State, v health.Result, now tim
 			continue
 		}
 		peers++
+
 		r := fsm.Replica{Node: member.ID, Incarnation: member.Incarnation}
 		at := g.Peer(r).LastResponse
-		if slices.Contains(v.Suspects, member.ID) && now.Sub(at) < recentResponse &&
-			at.Sub(m.lastHeartbeat[member.ID]) > 2*heartbeat.Interval(st) {
+		responds := now.Sub(at) < recentResponse
+		respondedSinceLastHeartbeat := at.Sub(m.lastHeartbeat[member.ID]) > 2*heartbeat.Interval(st)
+		if slices.Contains(v.Suspects, member.ID) && responds && respondedSinceLastHeartbeat {
 			oneWay++
 			if s, _ := conf.Has(r); s.Voter {
 				successors++
@@ -193,29 +209,45 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 	if m.detector == nil {
 		return heartbeat.Response{}
 	}
+
 	id := msg.Node
 	if now.Sub(m.lastHeartbeat[id]) > heartbeat.MaxAge-recentResponse {
 		// After a gap, the node had no time to respond yet.
 		m.lastResponse[id] = now
 	}
 	m.lastHeartbeat[id] = now
-	// A node behind a wrong address or a firewall cannot serve, so it is treated as silent.
+
+	// A node behind a wrong address or a firewall can send heartbeats, but receives no appends. It cannot
+	// serve, so its heartbeat does not count and it is treated as silent.
 	if at, known := m.lastResponse[id]; known && now.Sub(at) >= heartbeat.MaxAge {
 		return heartbeat.Response{Unreachable: true}
 	}
 	m.detector.RecordHeartbeat(id, now)
+
+	// Offsets are comparable only if they were measured against the same clock. After a change of the leader, a
+	// heartbeat may still carry one against the previous leader's.
 	delete(m.offsets, id)
 	if msg.Against == m.self {
 		m.offsets[id] = msg.Offset
 	}
 	ahead, compared := m.clockAhead(id)
+
 	m.samples[id] = health.Sample{
-		Sync: msg.Sync, Stall: msg.Stall, MeanStall: msg.MeanStall, RoundTrip: msg.RoundTrip, CPU: msg.Load,
-		ClockOff: ahead != 0, DiskPressure: int(msg.Space),
+		Sync:         msg.Sync,
+		Stall:        msg.Stall,
+		MeanStall:    msg.MeanStall,
+		RoundTrip:    msg.RoundTrip,
+		CPU:          msg.Load,
+		ClockOff:     ahead != 0,
+		DiskPressure: int(msg.Space),
 	}
 	m.pending = append(m.pending, id)
+
 	return heartbeat.Response{
-		Slow: m.slow[id], Compared: compared, Ahead: ahead, TooFew: !compared && tooFewClocks(m.meta.State()),
+		Slow:     m.slow[id],
+		Compared: compared,
+		Ahead:    ahead,
+		TooFew:   !compared && tooFewClocks(m.meta.State()),
 	}
 }
 
@@ -273,7 +305,8 @@ func (m *monitor) warmedUp(st *controller.State, now time.Time) bool {
 		})
 }
 
-// dead calls [health.Detector.Dead].
+// dead reports whether a node has been down for long enough to have its replicas replaced; see
+// [health.Detector.Dead].
 func (m *monitor) dead(id fsm.NodeID, downFor time.Duration, now time.Time, reassignAfter time.Duration) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -18,24 +18,33 @@ const partitionsPerEntry = 512
 // plan starts the splits that are due, and commits one round of changes to the partition table.
 func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.Time) {
 	rows := st.Partitions()
-	if slices.ContainsFunc(rows, func(row controller.Partition) bool { return !row.Bootstrapped && row.Base == 0 }) {
+	beingCreated := func(row controller.Partition) bool { return !row.Bootstrapped && row.Base == 0 }
+	if slices.ContainsFunc(rows, beingCreated) {
 		return // the initial node is still creating the partitions
 	}
+
+	// Heartbeats carry each node's --replicas. After a change st is out of date, so planning waits for the next
+	// round. The command is rejected until an upgrade is finalized, which the cluster's status explains.
 	table := c.Heartbeats()
-	// The command is rejected until an upgrade is finalized, which the cluster's status explains.
 	if n := table.WantReplicas(st); n != st.Replicas() && c.commit(&controller.SetReplicas{Replicas: n}) == nil {
 		c.conf.Log.Info("changed the number of replicas per partition", "from", st.Replicas(), "to", n)
 		return
 	}
+
 	v := c.PlacementView(st, table, now)
 	c.publishLost(v)
+
+	// A suspect node may return or turn out to be down. A plan that assumes either could cost a quorum.
 	if c.monitor.undecided() {
 		return
 	}
+
+	// Repairs of damaged replicas come first. Splits and moves wait for a round without any.
 	changes := renewals(rows, table)
 	if len(changes) == 0 {
+		// Any node's heartbeat may carry a limit on the number of partitions, so all must have arrived.
 		var splitting []fsm.PartitionID
-		if c.monitor.warmedUp(st, now) { // any heartbeat may carry a limit
+		if c.monitor.warmedUp(st, now) {
 			splitting, v.Hold = c.splits.advance(ctx, rows, table.SplitView(st), now)
 		}
 		for _, p := range splitting {
@@ -63,10 +72,16 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	rows := st.Partitions()
 	n := len(rows)
 	v := placement.View{
-		Table: rows, Nodes: c.placementNodes(st, table, now), Replicas: st.Replicas(),
-		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n),
+		Table:        rows,
+		Nodes:        c.placementNodes(st, table, now),
+		Replicas:     st.Replicas(),
+		Lost:         make([]bool, n),
+		Moving:       make([]bool, n),
+		Missing:      make([][]fsm.NodeID, n),
+		Rate:         make([]float64, n),
 		LongTermRate: make([]float64, n),
 	}
+
 	leaders := table.Leaders()
 	rates := partitionRates(table)
 	up := heartbeat.Up(st)
@@ -74,6 +89,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	for i, row := range rows {
 		v.Rate[i] = rates[row.ID].Recent
 		v.LongTermRate[i] = rates[row.ID].Steady
+
 		leader, ok := leaders[row.ID]
 		switch {
 		case !row.Bootstrapped: // an unsafe recovery is recreating it
@@ -85,14 +101,16 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 		default:
 			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
 			for _, t := range row.Target {
-				// A split creates voters that have yet to start. One that left the target never would,
-				// although the quorum may need it until it is removed.
+				// A split creates voters that have yet to start. If one were moved out of the target now, it
+				// would never start, although the quorum may need it until it is removed.
 				h := table[t.Replica.Node]
 				pending := h.Fresh() && !h.Runs(t.Replica) && h.Message.Damaged[row.ID].IsZero()
 				v.Moving[i] = v.Moving[i] || pending
-				if pending || !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool {
+
+				hasData := slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool {
 					return m.Replica == t.Replica && (m.Voter || m.CaughtUp)
-				}) {
+				})
+				if pending || !hasData {
 					v.Missing[i] = append(v.Missing[i], t.Replica.Node)
 				}
 			}
@@ -101,6 +119,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	return v
 }
 
+// placementNodes describes the current members for the planner.
 func (c *Coordinator) placementNodes(
 	st *controller.State, table heartbeat.Table, now time.Time,
 ) (nodes []placement.Node) {
@@ -110,12 +129,16 @@ func (c *Coordinator) placementNodes(
 		if m.State == controller.Left {
 			continue
 		}
+
 		down := m.State == controller.Down
 		leaving := m.AdminState == controller.Leaving
 		// Time before this process started does not count: the whole cluster may have been stopped.
 		downFor := min(c.conf.Clock.Now().Sub(m.Since.Std()), now.Sub(c.started))
+
 		nodes = append(nodes, placement.Node{
-			ID: m.ID, Zone: m.Zone, Leaving: leaving,
+			ID:      m.ID,
+			Zone:    m.Zone,
+			Leaving: leaving,
 			// A node that has returned but is not marked up yet keeps its replicas.
 			Dead:   down && (leaving || !hasTarget(st, m.ID) || c.monitor.dead(m.ID, downFor, now, reassignAfter)),
 			Barred: down || m.AdminState == controller.Draining || slow[m.ID],
@@ -161,10 +184,12 @@ func renewals(rows []controller.Partition, table heartbeat.Table) (changes []pla
 			}
 		}
 	}
+
 	for _, row := range rows {
 		if !row.Bootstrapped || row.Splitting() {
 			continue
 		}
+
 		change := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, t := range row.Target {
 			change.Target = append(change.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
@@ -207,6 +232,7 @@ func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table,
 				reuse.Keep = append(reuse.Keep, controller.ReusedReplica{Partition: change.Partition, Replica: r})
 			}
 		}
+
 		var cmd controller.Command = reuse
 		if len(reuse.Keep) == 0 {
 			cmd = &controller.SetTargets{Changes: reuse.Changes}
@@ -217,6 +243,7 @@ func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table,
 			}
 			return
 		}
+
 		c.conf.Log.Info("changed the partition table", "partitions", len(batch), "reasons", reasons,
 			"reused", len(reuse.Keep))
 		for _, change := range batch {

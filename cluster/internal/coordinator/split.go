@@ -26,8 +26,9 @@ const (
 	maxHold = 10 * time.Second
 )
 
-// splitter executes the splits that package placement finds due, in rounds. A round runs in the
-// background, so that it does not delay repairs.
+// splitter starts the splits that package placement finds due, in rounds. A round runs in the background, so
+// that it does not delay repairs. The partitions' leaders carry out each split; split.go in package replica
+// describes how.
 type splitter struct {
 	split func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
 	done  func(reason string)
@@ -50,6 +51,7 @@ func (s *splitter) advance(
 ) (running []fsm.PartitionID, hold bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if v.Nodes != s.nodes {
 		s.notBefore = now.Add(joinPause)
 	}
@@ -58,6 +60,7 @@ func (s *splitter) advance(
 		s.partitions = len(rows)
 		s.grewAt = now
 	}
+
 	if len(s.running) == 0 && !now.Before(s.notBefore) {
 		due := placement.Splits(v)
 		for _, split := range due[:min(len(due), maxSplits)] {
@@ -65,9 +68,14 @@ func (s *splitter) advance(
 			s.wg.Go(func() { s.run(ctx, rows[split.Partition], split) })
 		}
 	}
-	return slices.Clone(s.running), len(rows) < v.Want() && now.Sub(s.grewAt) < maxHold
+
+	// The hold ends if the table stops growing, or a split that keeps failing would block all balancing.
+	hold = len(rows) < v.Want() && now.Sub(s.grewAt) < maxHold
+	return slices.Clone(s.running), hold
 }
 
+// run requests one split. An error need not be undone or retried here: a split that has begun completes by
+// itself, and one that has not is planned again if it is still due.
 func (s *splitter) run(ctx context.Context, row controller.Partition, split placement.Split) {
 	began := time.Now()
 	attempt, cancel := context.WithTimeout(ctx, splitTimeout)
@@ -82,6 +90,7 @@ func (s *splitter) run(ctx context.Context, row controller.Partition, split plac
 		s.log.Warn("a split was not confirmed; replanning", "partition", row.ID, "at", split.At,
 			"reason", split.Reason, "err", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.running = slices.DeleteFunc(s.running, func(p fsm.PartitionID) bool { return p == row.ID })

@@ -53,7 +53,7 @@ type Group struct {
 	raft    *raftgroup.Group
 
 	changed   chan struct{}                 // capacity 1
-	committed chan struct{}                 // capacity 1, see Run
+	committed chan struct{}                 // capacity 1; signaled when this node has committed an entry, see Run
 	next      atomic.Pointer[chan struct{}] // closed and replaced when the state changes
 	synced    atomic.Bool
 
@@ -68,7 +68,11 @@ type Group struct {
 // New returns an unopened group and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) *Group {
 	g := &Group{
-		conf: conf, log: conf.Raft.Logger, ctx: ctx, changed: make(chan struct{}, 1), committed: make(chan struct{}, 1),
+		conf:      conf,
+		log:       conf.Raft.Logger,
+		ctx:       ctx,
+		changed:   make(chan struct{}, 1),
+		committed: make(chan struct{}, 1),
 	}
 	g.next.Store(new(make(chan struct{})))
 	g.machine = newMachine(func() {
@@ -76,7 +80,8 @@ func New(ctx context.Context, conf Config) *Group {
 		close(*g.next.Swap(new(make(chan struct{}))))
 	})
 	g.valid, g.invalidate = context.WithCancel(ctx)
-	g.requests.slots = make(chan struct{}, maxRounds)
+	g.requests.permits = make(chan struct{}, maxRounds)
+
 	proposeMethod.Handle(conf.Router, g.servePropose)
 	readIndexMethod.Handle(conf.Router, g.serveReadIndex)
 	appliedMethod.Handle(conf.Router, g.serveApplied)
@@ -99,6 +104,8 @@ func (g *Group) Open(
 ) error {
 	id := g.conf.Identity
 	dir := g.conf.Dir
+
+	// A crash may have interrupted a recovery, which only the operator can repeat, or a renewal.
 	if id.Resuming > 0 {
 		return errors.New(
 			"the recovery of the controller from this node's copy was not completed: run \"cairn operator raft recover --accept-loss\" on this directory again",
@@ -107,6 +114,9 @@ func (g *Group) Open(
 	if err := g.finishRenewal(); err != nil {
 		return err
 	}
+
+	// replace starts over with an empty replica. The new name is saved before the old data is deleted, so that
+	// the old name is never used without its data.
 	replace := func(cause error) error {
 		incarnation, err := renew(ctx, cause)
 		if err != nil {
@@ -115,11 +125,13 @@ func (g *Group) Open(
 		id.Incarnation = incarnation
 		id.Renewing = true
 		id.Renew = 0
-		if err := id.Save(dir); err != nil { // first, so that the old name is never used without its data
+		if err := id.Save(dir); err != nil {
 			return err
 		}
 		return g.finishRenewal()
 	}
+
+	// Supersede has restarted the node. The old state is kept until the new history has arrived; see SavedName.
 	if id.Renew > 0 {
 		if err := SaveCopy(dir, id.Replica()); errors.Is(err, store.ErrCorrupt) {
 			g.log.Error("the superseded controller replica is corrupt and cannot be saved", "err", err)
@@ -130,6 +142,7 @@ func (g *Group) Open(
 			return err
 		}
 	}
+
 	log, snaps, err := OpenStorage(dir, id.Replica())
 	if errors.Is(err, store.ErrCorrupt) {
 		if err := replace(err); err != nil {
@@ -140,6 +153,7 @@ func (g *Group) Open(
 	if err != nil {
 		return err
 	}
+
 	conf := g.conf.Raft
 	conf.ID = rpc.ControllerGroup
 	conf.Name = Name
@@ -155,6 +169,7 @@ func (g *Group) Open(
 		g.conf.Raft.OnLeader(leads, term)
 		signal(g.changed)
 	}
+
 	if g.raft, err = raftgroup.Open(conf); err != nil || !id.Bootstrapping {
 		return err
 	}
@@ -168,12 +183,14 @@ func (g *Group) finishRenewal() error {
 	if !id.Renewing {
 		return nil
 	}
+
 	if err := dir.DropController(); err != nil {
 		return err
 	}
 	if err := dir.DropSnapshots(Name); err != nil {
 		return err
 	}
+
 	id.Renewing = false
 	return id.Save(dir)
 }
@@ -185,8 +202,8 @@ func (g *Group) Close() {
 	}
 }
 
-// Run follows each committed entry with an empty one until ctx ends. Followers learn the commit
-// index from the next append, which an idle leader delays; this way they have it in one round trip.
+// Run follows each committed entry with an empty one until ctx ends. Followers learn that an entry is committed
+// only from the next append, which an idle leader delays. The empty entry sends that append at once.
 func (g *Group) Run(ctx context.Context) {
 	for {
 		select {
@@ -219,6 +236,7 @@ func (g *Group) Changed() <-chan struct{} { return g.changed }
 
 // AwaitChange blocks until State no longer returns old, or ctx ends.
 func (g *Group) AwaitChange(ctx context.Context, old *controller.State) {
+	// The channel is loaded before the state is compared, so a change in between closes a channel that is held here.
 	for next := *g.next.Load(); g.State() == old; next = *g.next.Load() {
 		select {
 		case <-next:
@@ -256,9 +274,9 @@ func (g *Group) DescribeOutage() string {
 		text, voters/2+1, voters)
 }
 
-// Supersede restarts the node because member by knows its controller replica under the later name
-// as. Either the controller was recovered from another copy, or this node's data was rolled back.
-// The node cannot simply adopt that name: it may have voted under it before.
+// Supersede restarts the node because another member (by) knows its controller replica under a later name (as).
+// Either the controller was recovered from another copy, or this node's data was rolled back. The node cannot
+// simply adopt that name, because it may have voted under it before. It gets a new one when it opens again.
 func (g *Group) Supersede(as fsm.Replica, by fsm.NodeID) {
 	g.restart.Do(func() {
 		g.log.Warn("the controller replica is superseded; restarting with an empty one", "replica", as, "called_by", by)

@@ -37,7 +37,9 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 	if err = g.WaitApplied(ctx, at); !errors.Is(err, errLeaderChanged) {
 		return res, err
 	}
-	// The new leader may or may not continue the same history.
+
+	// The command is committed, but a new leader took over before this node applied it. After an ordinary election
+	// that changes nothing. After an unsafe recovery, the new history may not have the command.
 	if err = g.ReadIndex(ctx); err == nil {
 		err = g.checkHistory(at)
 	}
@@ -48,7 +50,8 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 	return res, err
 }
 
-// CheckLevel is feature.Check at the cluster's level. It rejects nothing on the basis of a stale state.
+// CheckLevel is feature.Check at the cluster's level. An upgrade may have been finalized a moment ago, so the
+// local state is brought up to date before anything is rejected.
 func (g *Group) CheckLevel(ctx context.Context, v any) error {
 	if feature.Check(v, max(g.State().Level(), 1)) == nil {
 		return nil
@@ -64,14 +67,18 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 	if err := g.CheckLevel(ctx, cmd); err != nil {
 		return at, res, err
 	}
+
 	entry := controller.Encode(cmd)
 	once := false
 	switch controller.Unwrap(cmd).(type) {
 	case *controller.SetHuntState, *controller.SetAdminState: // a retry could undo a later change
 		once = true
 	}
+
 	err = g.conf.Router.Route(ctx, rpc.ControllerGroup, rpc.Call{
-		Method: proposeMethod.ID, Body: wire.Marshal(Proposal{entry}), Once: once,
+		Method: proposeMethod.ID,
+		Body:   wire.Marshal(Proposal{entry}),
+		Once:   once,
 		Local: func(context.Context) (err error) {
 			var index uint64
 			index, res, err = g.proposeEntry(entry)
@@ -91,6 +98,7 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 			return rpc.Inconclusive(res.Err)
 		},
 	})
+
 	if err == nil && res.Err != nil {
 		err = res.Err
 	}
@@ -136,10 +144,13 @@ func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, p Pro
 	if !g.raft.Leads() {
 		return committed{}, g.NotLeader()
 	}
+
+	// An AddMember without a join token is a member's announcement of its own address.
 	cmd, _ := controller.Decode(p.Entry) // proposeEntry reports the error
 	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
 		return committed{}, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
 	}
+
 	index, res, err := g.proposeEntry(p.Entry)
 	if err != nil {
 		return committed{}, err

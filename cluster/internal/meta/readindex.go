@@ -11,9 +11,13 @@ import (
 	"cairn/fsm"
 )
 
-// A read index is the index of an empty entry that the leader proposes after the request arrives.
-// Requests are batched twice: callers on one node share a request, and the requests of all nodes
-// share an entry. A round is closed to new callers before it is sent.
+// A linearizable read of the controller must see every change that was acknowledged before it began. To that
+// end the leader commits an empty entry after the request has arrived, and returns its index, the read index.
+// The caller's node then waits until it has applied that index, and reads its own copy.
+//
+// One entry for each read would flood the log, so requests are batched twice: the callers on one node share a
+// request, and the requests of all nodes share an entry. A round is closed to new callers before it is sent. A
+// caller that joined later could miss a change that was acknowledged in between.
 
 const (
 	// ReadIndexTimeout limits one round of ReadIndex.
@@ -37,7 +41,7 @@ type round struct {
 
 // requestBatcher batches this node's calls of ReadIndex.
 type requestBatcher struct {
-	slots chan struct{} // semaphore of maxRounds
+	permits chan struct{} // a semaphore of maxRounds
 
 	mu      sync.Mutex
 	next    *round // the round that new callers join
@@ -68,12 +72,15 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 			Msg: "too many requests are waiting for the controller, which is not responding; the request was not applied",
 		}
 	}
+
 	b.waiters++
 	defer func() {
 		b.mu.Lock()
 		b.waiters--
 		b.mu.Unlock()
 	}()
+
+	// Join the round that has not been sent yet, or start one.
 	r := b.next
 	if r == nil {
 		r = &round{done: make(chan struct{})}
@@ -81,6 +88,7 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 		go g.runRequest(r)
 	}
 	b.mu.Unlock()
+
 	select {
 	case <-r.done:
 		return r.err
@@ -89,15 +97,19 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 	}
 }
 
+// runRequest sends one round to the leader and waits until its read index is applied. It serves several
+// callers, so it does not depend on the context of any.
 func (g *Group) runRequest(r *round) {
 	b := &g.requests
 	select {
-	case b.slots <- struct{}{}:
-		defer func() { <-b.slots }()
+	case b.permits <- struct{}{}:
+		defer func() { <-b.permits }()
 	case <-g.ctx.Done():
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, ReadIndexTimeout)
 	defer cancel()
+
+	// Let callers join for the rest of roundInterval, and then close the round.
 	b.mu.Lock()
 	wait := time.Until(b.sent.Add(roundInterval))
 	b.mu.Unlock()
@@ -106,6 +118,7 @@ func (g *Group) runRequest(r *round) {
 	b.next = nil
 	b.sent = time.Now()
 	b.mu.Unlock()
+
 	for attempt := 0; ; attempt++ {
 		var at Position
 		if at, r.err = readIndexMethod.CallLeader(ctx, g.conf.Router, rpc.ControllerGroup, struct{}{}); r.err == nil {
@@ -116,6 +129,7 @@ func (g *Group) runRequest(r *round) {
 		}
 		g.conf.Router.SetHint(rpc.ControllerGroup, "") // that node may lead a superseded history
 	}
+
 	if errors.Is(r.err, context.DeadlineExceeded) || errors.Is(r.err, context.Canceled) ||
 		errors.Is(r.err, errLeaderChanged) {
 		r.err = errTimeout
@@ -155,6 +169,7 @@ func (g *Group) runBarrier(r *round, wait time.Duration) {
 	b.next = nil
 	b.proposed = time.Now()
 	b.mu.Unlock()
+
 	r.index, _, r.err = g.raft.Propose(nil)
 	if r.err == nil {
 		signal(g.committed)

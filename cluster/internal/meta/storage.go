@@ -53,6 +53,7 @@ func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
 	if err != nil {
 		return err
 	}
+
 	own := NewMachine()
 	old := NewMachine()
 	have, err := raftgroup.Replay(raftgroup.Config{
@@ -61,11 +62,16 @@ func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
 	if err != nil {
 		return err
 	}
+
+	// A node can be superseded again before it has received the new history. Its replica is then empty or
+	// behind, and must not replace the copy from the first time.
 	saved.Machine = old
-	if _, err := raftgroup.Replay(saved); err == nil && !Newer(own.State(), old.State()) ||
-		!own.State().Bootstrapped() {
+	_, err = raftgroup.Replay(saved)
+	savedIsNewer := err == nil && !Newer(own.State(), old.State())
+	if savedIsNewer || !own.State().Bootstrapped() {
 		return nil
 	}
+
 	if err := dir.DropSnapshots(SavedName); err != nil {
 		return err
 	}

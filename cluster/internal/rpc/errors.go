@@ -25,7 +25,8 @@ func ReadError(err error) error {
 	return err
 }
 
-// History is what the attempts of one request have established. It enforces invariant 2.
+// History is what the attempts of one request have established. It enforces invariant 2 of the package: after an
+// attempt whose outcome is unknown, the failure of a later one does not prove that nothing was applied.
 type History struct {
 	Once         bool // see Call.Once
 	maybeApplied bool
@@ -37,16 +38,25 @@ func (h *History) Record(err error) (retry bool, final error) {
 	if err == nil {
 		return false, nil
 	}
+
 	switch kind := fsm.KindOf(err); {
 	case kind == fsm.OutcomeUnknown && h.Once:
 		return false, fsm.Errorf(fsm.OutcomeUnknown,
 			"the leader did not report the outcome; check whether the change was applied before repeating it")
+
 	case kind == fsm.OutcomeUnknown:
+		// The request is idempotent, so a retry finds out what has happened.
 		h.maybeApplied = true
 		return true, nil
-	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent),
-		h.maybeApplied && kind == fsm.Overloaded:
+
+	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent):
+		// This attempt had no effect, and another node or a later attempt may succeed.
 		return true, nil
+
+	case h.maybeApplied && kind == fsm.Overloaded:
+		// Overloaded normally goes back to the client, as "not applied". Here that could be false.
+		return true, nil
+
 	case h.maybeApplied && !conclusive(kind) && kind != fsm.Moved:
 		return false, fsm.Errorf(fsm.OutcomeUnknown,
 			"an earlier attempt may have been applied; the last one was rejected: %v", err)
@@ -62,8 +72,9 @@ func (h *History) Timeout() error {
 	return errNoLeader()
 }
 
-// conclusive reports whether a rejection also proves that no earlier attempt was applied. It does
-// not if it precedes deduplication, or if an earlier attempt may have caused it.
+// conclusive reports whether a rejection also proves that no earlier attempt was applied. Most do, because the
+// state machine would have returned the earlier attempt's result instead. That fails for a rejection that
+// precedes the lookup of the idempotency key, and for one that the earlier attempt may itself have caused.
 func conclusive(k fsm.Kind) bool {
 	return k != fsm.Unauthenticated && k != fsm.PreconditionFailed && k != fsm.Internal && k != fsm.Moved
 }

@@ -97,9 +97,14 @@ func (f *Forwarder[R]) Send(
 	ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int,
 ) (res []R, err error) {
 	req := &request[R]{
-		body: body, commands: commands, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now(),
+		body:     body,
+		commands: commands,
+		span:     tracing.RefOf(ctx),
+		done:     make(chan struct{}),
+		arrived:  time.Now(),
 	}
 	req.deadline, _ = ctx.Deadline()
+
 	dst := destination{to, group}
 	f.mu.Lock()
 	q := f.queues[dst]
@@ -114,6 +119,9 @@ func (f *Forwarder[R]) Send(
 			"too many commands are queued for this partition's leader; the request was not applied",
 		)
 	}
+
+	// Each goroutine of drain has one batch in flight. If all are running, the next one that is free takes this
+	// request along.
 	q.waiting = append(q.waiting, req)
 	q.commands += commands
 	start := q.calls < CallsPerQueue
@@ -124,6 +132,7 @@ func (f *Forwarder[R]) Send(
 	if start {
 		go f.drain(dst, q)
 	}
+
 	select {
 	case <-req.done:
 		return req.res, req.err
@@ -132,7 +141,8 @@ func (f *Forwarder[R]) Send(
 	}
 }
 
-// abandon withdraws a request and returns ErrUnsent, or ErrLost if it is too late for that.
+// abandon withdraws a request whose caller has given up. It returns ErrUnsent if the request was still queued,
+// and so is certainly not applied. Otherwise it returns ErrLost, which means that the outcome is unknown.
 func (f *Forwarder[R]) abandon(req *request[R], cause error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -149,6 +159,8 @@ func (f *Forwarder[R]) abandon(req *request[R], cause error) error {
 // drain sends batches until the queue is empty.
 func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
 	for {
+		// Finding the queue empty and leaving it happen under one lock. Otherwise Send could add a request in
+		// between, and count on a goroutine that is about to end.
 		f.mu.Lock()
 		batch, size := q.nextBatch()
 		if len(batch) == 0 {
@@ -161,12 +173,15 @@ func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
 		if len(batch) == 0 {
 			return
 		}
+
 		ctx, cancel := batchContext(f.ctx, batch)
 		err := f.router.callRemote(ctx, dst.group, dst.node, Call{
-			Method: IDCommands, Body: encodeBatch(batch, size),
+			Method: IDCommands,
+			Body:   encodeBatch(batch, size),
 			Decode: func(body []byte) error { return f.decodeResults(body, batch) },
 		})
 		cancel()
+
 		for _, req := range batch {
 			req.err = err
 			close(req.done)
@@ -185,7 +200,7 @@ func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
 		switch {
 		case req.abandoned:
 			q.commands -= req.commands
-		case len(batch) == 0,
+		case len(batch) == 0, // the oldest request is always taken, and sets the batch's timeout class
 			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes &&
 				req.timeoutClass() == batch[0].timeoutClass():
 			size += len(req.body)
@@ -196,6 +211,7 @@ func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
 			rest = append(rest, req)
 		}
 	}
+
 	q.commands -= commands
 	clear(q.waiting[len(rest):])
 	q.waiting = rest
@@ -222,6 +238,7 @@ func batchContext[R any](ctx context.Context, batch []*request[R]) (context.Cont
 			last = req.deadline
 		}
 	}
+
 	if time.Until(last) > AttemptTimeout { // the call times out first
 		return ctx, func() {}
 	}
@@ -248,6 +265,7 @@ func encodeBatch[R any](batch []*request[R], size int) []byte {
 			trailer.Sampled = append(trailer.Sampled, sampledRequest{uint(i), *req.span})
 		}
 	}
+
 	if trailer.Sampled == nil {
 		w.Bytes(nil)
 	} else {
@@ -261,6 +279,7 @@ func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
 	for _, req := range batch {
 		commands += req.commands
 	}
+
 	r := wire.NewReader(body)
 	results := make([]R, commands)
 	for i := range results {
@@ -293,6 +312,7 @@ func DecodeBatch(body []byte) ([]Forwarded, error) {
 	if err := r.Done(); err != nil || len(tagged) == 0 {
 		return batch, err
 	}
+
 	var trailer batchTrailer
 	if err := wire.Unmarshal(tagged, &trailer); err != nil {
 		return nil, err

@@ -101,6 +101,7 @@ func (m Method[Req, Resp]) Handle(
 	// A missing tag panics at startup, and not at the first call from another node.
 	wire.Marshal(new(Req))
 	wire.Marshal(new(Resp))
+
 	r.Handle(m.ID, func(ctx context.Context, from fsm.NodeID, group uint32, body []byte) ([]byte, error) {
 		var req Req
 		if len(body) > 0 { // a probe has no body
@@ -108,10 +109,12 @@ func (m Method[Req, Resp]) Handle(
 				return nil, fsm.Errorf(fsm.Internal, "decode a request for method %d: %v", m.ID, err)
 			}
 		}
+
 		resp, err := h(ctx, from, group, req)
 		if err != nil {
 			return nil, err
 		}
+
 		body = wire.Marshal(&resp)
 		if m.Large && len(body) > transport.MaxBody {
 			return compress(body)
@@ -161,6 +164,8 @@ func (m Method[Req, Resp]) Await(
 	if to == r.conf.Self {
 		return m.CallNode(ctx, r, to, group, req)
 	}
+
+	// The known leader may be stale and differ from the target from the start. Only a change of it is news.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	before := r.knownLeader(group)
@@ -200,7 +205,8 @@ func (m Method[Req, Resp]) call(r *Router, group uint32, req Req, resp *Resp) Ca
 		},
 		Remote: func(ctx context.Context, to fsm.NodeID) error {
 			return r.callRemote(ctx, group, to, Call{
-				Method: m.ID, Body: wire.Marshal(req),
+				Method: m.ID,
+				Body:   wire.Marshal(req),
 				Decode: func(body []byte) (err error) {
 					*resp, err = m.DecodeResponse(body)
 					return err

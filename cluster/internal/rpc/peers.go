@@ -75,13 +75,16 @@ func (r *Router) PickReplica(group uint32) fsm.NodeID {
 	if len(nodes) == 0 {
 		return ""
 	}
+
 	i := rand.IntN(len(nodes))
 	to := nodes[i]
 	if len(nodes) > 1 {
+		// The offset of 1 to len(nodes)-1 makes the second choice differ from the first.
 		if other := nodes[(i+1+rand.IntN(len(nodes)-1))%len(nodes)]; r.breakers.Less(other, to) {
 			to = other
 		}
 	}
+
 	if r.breakers.Open(to) {
 		return ""
 	}

@@ -36,10 +36,8 @@ func GroupOf(p fsm.PartitionID) uint32 { return uint32(p) + 1 }
 // PartitionOf is the inverse of GroupOf. The group must not be ControllerGroup.
 func PartitionOf(group uint32) fsm.PartitionID { return fsm.PartitionID(group - 1) }
 
-const (
-	// AttemptTimeout limits one attempt on another node.
-	AttemptTimeout = 3 * time.Second
-)
+// AttemptTimeout limits one attempt on another node.
+const AttemptTimeout = 3 * time.Second
 
 // Locator supplies the router's guesses. Its results may be stale. It must not block.
 type Locator interface {
@@ -118,10 +116,13 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 		retry, err = h.Record(outcome)
 		return retry
 	}
+
+	// Retry finds the leader of one group. This loop moves on to another group after a split.
 	for moves := 0; r.Retry(ctx, group, c, record); moves++ {
 		if err == nil || c.Relocate == nil || fsm.KindOf(err) != fsm.Moved {
 			return err
 		}
+
 		from := group
 		group = c.Relocate(ctx, from)
 		if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
@@ -139,11 +140,14 @@ func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(err
 	for {
 		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n, s.failed) })
 		err := r.try(ctx, group, to, c)
+
+		// Remember what the attempt shows about the leader, for this search and for later calls.
 		if err == nil {
 			r.SetHint(group, to)
 		} else if kind := fsm.KindOf(err); kind == fsm.NotLeader {
 			s.redirect(to, fsm.AsError(err).Leader)
-			if group == ControllerGroup && s.hint != "" && to != r.conf.Self {
+			peerNamesControllerLeader := group == ControllerGroup && s.hint != "" && to != r.conf.Self
+			if peerNamesControllerLeader {
 				r.controllerSeen.Store(time.Now().UnixNano())
 			}
 			r.SetHint(group, s.hint)
@@ -151,6 +155,7 @@ func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(err
 			r.SetHint(group, "")
 			s.failed = to
 		}
+
 		if !again(err) {
 			return true
 		}
@@ -166,6 +171,7 @@ func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (
 	if to == "" {
 		return fsm.Errorf(fsm.Unavailable, "no replica of this group is known yet")
 	}
+
 	ctx, span := tracing.Start(ctx, "attempt")
 	defer func() { tracing.End(span, err) }()
 	if span.IsRecording() {
@@ -174,6 +180,7 @@ func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (
 			span.SetAttributes(attribute.Int("cairn.partition", int(PartitionOf(group))))
 		}
 	}
+
 	switch {
 	case to == r.conf.Self:
 		return c.Local(ctx) // needs no timeout: a leader either commits or steps down
@@ -197,11 +204,13 @@ func (r *Router) guess(group uint32, n int, failed fsm.NodeID) fsm.NodeID {
 			return leader
 		}
 	}
+
 	nodes := r.conf.Locator.Candidates(group)
 	if len(nodes) == 0 {
 		return ""
 	}
-	// Each guess costs a pause, which would be wasted on a node that the call is not even sent to.
+
+	// Skip nodes whose breaker is open. A call to one is not even sent, but its failure would still cost a pause.
 	for i := range nodes {
 		if to := nodes[(n+i)%len(nodes)]; to != failed && !r.breakers.Open(to) {
 			return to
@@ -248,6 +257,7 @@ type search struct {
 
 const maxHops = 2
 
+// next returns the node for the next attempt. It calls guess with the number of earlier guesses.
 func (s *search) next(guess func(n int) fsm.NodeID) fsm.NodeID {
 	to := s.hint
 	s.hint = ""

@@ -136,20 +136,23 @@ func (s *Set) Wait() {
 func (s *Set) Do(ctx context.Context, to fsm.NodeID, limit time.Duration, call func(context.Context) error) error {
 	callCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	f := &activeCall{cancel: cancel}
-	n, started, err := s.begin(to, f)
+
+	active := &activeCall{cancel: cancel}
+	n, started, err := s.begin(to, active)
 	if err != nil {
 		return err
 	}
 	err = call(callCtx)
-	s.end(n, f, started, s.outcome(ctx, err))
+	s.end(n, active, started, s.outcome(ctx, err))
 	return err
 }
 
-func (s *Set) begin(to fsm.NodeID, f *activeCall) (*node, time.Time, error) {
+// begin registers a call, or returns ErrOpen.
+func (s *Set) begin(to fsm.NodeID, call *activeCall) (*node, time.Time, error) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	n := s.nodes[to]
 	if n == nil {
 		n = &node{id: to, calls: map[*activeCall]struct{}{}}
@@ -158,21 +161,23 @@ func (s *Set) begin(to fsm.NodeID, f *activeCall) (*node, time.Time, error) {
 	if n.state == open {
 		return nil, now, ErrOpen
 	}
+
+	// A node that had nothing to respond to was not silent.
 	if len(n.calls) == 0 {
 		n.silentSince = now
 	}
-	n.calls[f] = struct{}{}
+	n.calls[call] = struct{}{}
 	if n.timer == nil && !s.closed {
 		n.timer = time.AfterFunc(SuspectAfter, func() { s.checkSilence(n) })
 	}
 	return n, now, nil
 }
 
-func (s *Set) end(n *node, f *activeCall, started time.Time, out outcome) {
+func (s *Set) end(n *node, call *activeCall, started time.Time, out outcome) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(n.calls, f)
+	delete(n.calls, call)
 	switch out {
 	case failed:
 		s.markSuspect(n)
@@ -243,6 +248,7 @@ func (s *Set) markSuspect(n *node) {
 func (s *Set) probe(n *node) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
+
 	responses := make(chan time.Duration, 1)
 	for interval := minProbeInterval; ; interval = min(2*interval, maxProbeInterval) {
 		sent := time.Now()
@@ -255,6 +261,8 @@ func (s *Set) probe(n *node) {
 		if s.await(n, responses, probeFailed, s.probeTimeout(n)) {
 			return
 		}
+
+		// The probe has failed or is late. Open the breaker, or keep it open.
 		if !s.open(n, sent) {
 			return
 		}
@@ -262,6 +270,8 @@ func (s *Set) probe(n *node) {
 			s.forget(n)
 			return
 		}
+
+		// Pause before the next probe. A late response to an earlier one still closes the breaker.
 		if s.await(n, responses, nil, interval/2+rand.N(interval/2)) {
 			return
 		}
@@ -300,7 +310,8 @@ func (s *Set) await(n *node, responses <-chan time.Duration, probeFailed <-chan 
 	}
 }
 
-// recordProbeLatency repeats a slow probe, which may only have waited for the node to come back.
+// recordProbeLatency stores how long a probe took, which sets the timeout of the next. A slow probe is repeated
+// first: it may only have waited for a paused node to resume, and then says nothing about the distance.
 func (s *Set) recordProbeLatency(n *node, took time.Duration) {
 	if took > ProbeTimeout {
 		again := time.Now()
@@ -330,12 +341,14 @@ func (s *Set) open(n *node, sent time.Time) bool {
 		s.close(n)
 		return false
 	}
+
 	was := n.state
 	n.state = open
-	for f := range n.calls {
-		f.cancel()
+	for call := range n.calls {
+		call.cancel()
 	}
 	s.mu.Unlock()
+
 	if was != open {
 		s.conf.Opened(n.id)
 	}
@@ -397,6 +410,7 @@ func (s *Set) Less(a, b fsm.NodeID) bool {
 	return x.inFlight < y.inFlight
 }
 
+// decayedLatency halves the average for each latencyHalfLife since the last response.
 func (n *node) decayedLatency(now time.Time) time.Duration {
 	return n.latency >> min(max(now.Sub(n.lastResponse)/latencyHalfLife, 0), 62)
 }
