@@ -57,8 +57,15 @@ type Service struct {
 // New returns a Service and registers its RPC handlers.
 func New(c Config) *Service {
 	s := &Service{
-		meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas,
-		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log,
+		meta:     c.Meta,
+		router:   c.Router,
+		clock:    c.Clock,
+		poller:   c.Poller,
+		replicas: c.Replicas,
+		diverged: c.Diverged,
+		splitter: c.Split,
+		didSplit: c.DidSplit,
+		log:      c.Log,
 	}
 	markerMethod.Handle(c.Router, s.serveMarker)
 	hashMethod.Handle(c.Router, s.serveHash)
@@ -74,6 +81,8 @@ func (s *Service) Find(ctx context.Context, ref string) (controller.Member, erro
 	if ref == "self" {
 		ref = string(s.router.Self())
 	}
+
+	// An exact match wins over any prefix. The name of a member that has left may be in use again.
 	var matches []controller.Member
 	for _, m := range s.meta.State().Members() {
 		switch {
@@ -83,6 +92,7 @@ func (s *Service) Find(ctx context.Context, ref string) (controller.Member, erro
 			matches = append(matches, m)
 		}
 	}
+
 	switch len(matches) {
 	case 0:
 		return controller.Member{}, fsm.Errorf(fsm.NotFound, "there is no node %.80q", ref)

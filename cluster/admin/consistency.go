@@ -74,19 +74,22 @@ func (s *Service) CheckConsistency(ctx context.Context, ids []fsm.PartitionID) (
 	if err != nil {
 		return nil, err
 	}
+
+	// Stop before the caller does, so that it gets the results so far instead of a timeout.
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		left := time.Until(deadline)
 		ctx, cancel = context.WithTimeout(ctx, left-min(responseReserve, left/4))
 		defer cancel()
 	}
+
 	out := make([]Comparison, len(rows))
-	slots := make(chan struct{}, maxConcurrentChecks)
+	permits := make(chan struct{}, maxConcurrentChecks)
 	var wg sync.WaitGroup
 	for i, row := range rows {
-		slots <- struct{}{}
+		permits <- struct{}{}
 		wg.Go(func() {
-			defer func() { <-slots }()
+			defer func() { <-permits }()
 			out[i] = s.compare(ctx, row.ID)
 		})
 	}
@@ -94,11 +97,13 @@ func (s *Service) CheckConsistency(ctx context.Context, ids []fsm.PartitionID) (
 	return out, nil
 }
 
+// compare checks one partition.
 func (s *Service) compare(ctx context.Context, p fsm.PartitionID) Comparison {
 	mark, err := s.commitMarker(ctx, p)
 	if err != nil {
 		return Comparison{Partition: p, Err: err}
 	}
+
 	out := Comparison{Partition: p, Index: mark.Index, Replicas: make([]ReplicaHash, len(mark.Members))}
 	var wg sync.WaitGroup
 	for i, member := range mark.Members {
@@ -106,6 +111,7 @@ func (s *Service) compare(ctx context.Context, p fsm.PartitionID) Comparison {
 	}
 	wg.Wait()
 	slices.SortFunc(out.Replicas, func(a, b ReplicaHash) int { return cmp.Compare(a.Node, b.Node) })
+
 	markMinority(out.Replicas)
 	if nodes := out.Diverged(); len(nodes) > 0 {
 		s.diverged()
@@ -156,6 +162,7 @@ func (s *Service) serveMarker(
 	if err != nil {
 		return mark, err
 	}
+
 	index, res, err := r.Queue().DoAt(ctx, partition.ConsistencyCheck())
 	if err == nil && res.Err != nil {
 		err = res.Err
@@ -163,7 +170,10 @@ func (s *Service) serveMarker(
 	if err != nil {
 		return mark, err
 	}
-	_ = r.Queue().Read(ctx) // its append carries the new commit index to the followers
+
+	// A follower applies the marker only when the next append shows it to be committed. This sends one at once.
+	_ = r.Queue().Read(ctx)
+
 	conf, err := r.Raft().Configuration()
 	if err != nil {
 		return mark, err
@@ -214,7 +224,9 @@ func (s *Service) fetchHash(ctx context.Context, p fsm.PartitionID, req hashRequ
 			out.Missing = "it did not apply and hash the entry in time"
 			failingSince = time.Time{}
 		}
-		if !failingSince.IsZero() && time.Since(failingSince) >= unresponsiveTimeout || !delay.Backoff(ctx, attempt) {
+
+		givenUp := !failingSince.IsZero() && time.Since(failingSince) >= unresponsiveTimeout
+		if givenUp || !delay.Backoff(ctx, attempt) {
 			return out
 		}
 	}

@@ -25,12 +25,14 @@ func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bo
 	if !on {
 		return s.setAdminState(ctx, act, "node.undrain", id, controller.Serving)
 	}
+
 	switch m, _ := s.meta.State().Member(id); m.AdminState {
 	case controller.Leaving:
 		return fsm.Errorf(fsm.Conflict, "node %s is leaving; undrain it to cancel that", m.Name)
 	case controller.Draining:
 		return nil
 	}
+
 	v, err := s.View(ctx)
 	if err != nil {
 		return err
@@ -41,24 +43,32 @@ func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bo
 	return s.setAdminState(ctx, act, "node.drain", id, controller.Draining)
 }
 
-// setAdminState commits a member's admin state, and reverts it with Conflict if no other live
-// member does more work. Concurrent requests for all nodes each pass validation, but the last
-// one in the log sees the others.
+// setAdminState commits a member's admin state.
+//
+// Requests to drain every node, sent at the same time, each pass validation, because each sees the others still
+// serving. The last one in the log does see the others. So the check is repeated after the commit, and the state
+// is reverted with Conflict unless another live member is in a less restricted one.
 func (s *Service) setAdminState(
 	ctx context.Context, act audit.Act, action string, id fsm.NodeID, state controller.AdminState,
 ) error {
 	before, _ := s.meta.State().Member(id)
 	act = act.Describe(action, "node/"+string(id), before.Name)
 	_, err := s.meta.Propose(ctx, &controller.Audited{
-		Act: act, Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state},
+		Act:     act,
+		Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state},
 	})
-	if err != nil || state == controller.Serving ||
-		slices.ContainsFunc(s.meta.State().Members(), func(m controller.Member) bool {
-			return m.ID != id && m.State == controller.Alive && m.AdminState < state
-		}) {
+	if err != nil || state == controller.Serving {
 		return err
 	}
-	// The caller's deadline may be near.
+
+	lessRestricted := func(m controller.Member) bool {
+		return m.ID != id && m.State == controller.Alive && m.AdminState < state
+	}
+	if slices.ContainsFunc(s.meta.State().Members(), lessRestricted) {
+		return nil
+	}
+
+	// The revert must happen even if the caller's deadline is near.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.AttemptTimeout)
 	defer cancel()
 	revert := &controller.Audited{
@@ -75,15 +85,19 @@ func (s *Service) setAdminState(
 
 // checkDrain returns Conflict if no other node can take over a node's leaderships.
 func (v *View) checkDrain(id fsm.NodeID) error {
-	if !slices.ContainsFunc(v.Nodes, func(m NodeView) bool {
+	otherServing := func(m NodeView) bool {
 		return m.ID != id && m.State == controller.Alive && m.AdminState == controller.Serving
-	}) {
+	}
+	if !slices.ContainsFunc(v.Nodes, otherServing) {
 		return fsm.Errorf(fsm.Conflict, "no other node is serving: all nodes would fail their readiness checks")
 	}
+
 	for _, p := range v.Partitions {
 		target := heartbeat.TargetVoters(p.Partition)
 		otherVoter := slices.ContainsFunc(p.Members, func(m MemberView) bool { return m.Voter && m.Node != id })
-		if len(target) == 1 && target[0].Node == id || len(p.Members) > 0 && !otherVoter {
+		onlyInTarget := len(target) == 1 && target[0].Node == id
+		onlyInConfiguration := len(p.Members) > 0 && !otherVoter
+		if onlyInTarget || onlyInConfiguration {
 			return fsm.Errorf(fsm.Conflict,
 				"this node is the only voter of partition %d and cannot transfer its leadership: add a third node "+
 					"and wait until it has replicas, or let this node leave", p.ID)
@@ -155,6 +169,8 @@ func (s *Service) decommission(
 		if err := check(v, v.Nodes[i]); err != nil {
 			return err
 		}
+
+		// Only this check is retried; see quorumGrace.
 		if err = v.CheckQuorumsWithout(id); err == nil {
 			return s.setAdminState(ctx, act, action, id, controller.Leaving)
 		}
@@ -178,6 +194,7 @@ func (v *View) checkCapacityWithout(id fsm.NodeID) error {
 			live++
 		}
 	}
+
 	size := placement.RowSize(v.State.Replicas(), live+len(down))
 	if live >= size || size < controller.DefaultReplicas {
 		return nil
@@ -199,6 +216,7 @@ func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
 	if !others {
 		return fsm.Errorf(fsm.Conflict, "no other node is alive: the cluster would cease to exist")
 	}
+
 	var lost, endangered []string
 	for _, p := range v.Partitions {
 		switch {
@@ -209,6 +227,7 @@ func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
 			endangered = append(endangered, fmt.Sprint(p.ID))
 		}
 	}
+
 	if len(lost) > 0 {
 		return fsm.Errorf(fsm.Conflict,
 			"its replicas of %s cannot be moved without a quorum: start the nodes that are down, or run \"cairn partitions recover\" to see what a recovery would lose",
@@ -238,8 +257,10 @@ func (p *PartitionView) hasQuorumWithout(id fsm.NodeID, status map[fsm.NodeID]st
 	live := 0
 	for _, m := range p.Members {
 		involved = involved || m.Node == id
-		// A dead voter is removed once its replacement has caught up.
-		if m.Node == id || !m.Voter || !m.CaughtUp && !p.HasTarget(m.Node) {
+
+		// A dead voter that has left the target is removed once its replacement has caught up.
+		beingRemoved := !m.CaughtUp && !p.HasTarget(m.Node)
+		if m.Node == id || !m.Voter || beingRemoved {
 			continue
 		}
 		voters++
@@ -247,5 +268,7 @@ func (p *PartitionView) hasQuorumWithout(id fsm.NodeID, status map[fsm.NodeID]st
 			live++
 		}
 	}
-	return !involved || p.Leader != "" && (voters == 0 && p.Leader == id || live > voters/2)
+
+	onlyVoter := voters == 0 && p.Leader == id
+	return !involved || p.Leader != "" && (onlyVoter || live > voters/2)
 }

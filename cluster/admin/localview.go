@@ -19,7 +19,7 @@ type LocalView struct {
 	Silence   time.Duration // since this node's last contact with a controller leader
 }
 
-// QuorumLost table whether too few of the controller's voters responded to elect a leader.
+// QuorumLost reports whether too few of the controller's voters responded to elect a leader.
 func (l *LocalView) QuorumLost() bool { return 2*l.Reachable <= l.Voters }
 
 const (
@@ -33,6 +33,7 @@ const (
 // at most 1.5 s if the controller's quorum is unreachable from this node, and 8 s if not. It
 // returns Unavailable if ctx ends first, or if the node has not synced since it started.
 func (s *Service) StaleView(ctx context.Context) (v *View, err error) {
+	// The second, longer attempt is made only if a quorum responds, and so an election is likely to end soon.
 	for _, timeout := range []time.Duration{ViewTimeout, electionTimeout} {
 		attempt, cancel := context.WithTimeout(ctx, timeout)
 		v, err = s.View(attempt)
@@ -44,6 +45,7 @@ func (s *Service) StaleView(ctx context.Context) (v *View, err error) {
 			break
 		}
 	}
+
 	if err == nil && !s.meta.Synced() {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s",
 			s.meta.DescribeOutage())
@@ -51,6 +53,7 @@ func (s *Service) StaleView(ctx context.Context) (v *View, err error) {
 	return v, err
 }
 
+// localView builds a view without the controller's leader, from the members that respond to a poll.
 func (s *Service) localView(ctx context.Context) (*View, error) {
 	poll, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
 	defer cancel()
@@ -62,18 +65,23 @@ func (s *Service) localView(ctx context.Context) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := &View{
-		State: s.meta.State(), Local: &LocalView{Node: s.router.Self(), Silence: s.meta.Raft().SinceLeaderContact()},
+		State: s.meta.State(),
+		Local: &LocalView{Node: s.router.Self(), Silence: s.meta.Raft().SinceLeaderContact()},
 	}
 	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers,
 		func(heartbeat.PeerStatus) bool { return true })
+
 	table := heartbeat.Table{}
 	up := map[fsm.NodeID]bool{}
 	for id, p := range peers {
 		table[id] = heartbeat.Received{Message: p.Message}
 		up[id] = true
 	}
-	// A leader that lost its quorum steps down only when its lease ends.
+
+	// A leader that has lost its quorum steps down only when its lease ends. Until then, the view would show
+	// its partition as working.
 	own := table[s.router.Self()].Message.Replicas
 	for i, r := range own {
 		var voters []fsm.Replica
@@ -84,6 +92,7 @@ func (s *Service) localView(ctx context.Context) (*View, error) {
 		}
 		own[i].Leads = r.Leads && table.HasQuorum(voters, up)
 	}
+
 	v.fill(conf, table, up)
 	s.diagnose(v, table)
 	return v, nil

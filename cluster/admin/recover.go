@@ -13,6 +13,9 @@ import (
 	"cairn/fsm/controller"
 )
 
+// This file plans and commits the unsafe recovery of partitions. The chosen nodes carry it out; see recover.go in
+// package replica.
+
 // Recovery is the plan for one partition that has lost its quorum. The partition continues from
 // the survivor's log: later entries are lost, and all other replicas are fenced. Without a
 // survivor it is recreated empty, and all of its data is lost.
@@ -44,6 +47,7 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 	if err != nil {
 		return nil, err
 	}
+
 	up := heartbeat.Up(st)
 	explicit := len(ids) > 0
 	var plan []Recovery
@@ -55,6 +59,7 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 			}
 			continue
 		}
+
 		switch r, err := planPartition(row, st.Members(), table); {
 		case err == nil:
 			plan = append(plan, r)
@@ -64,6 +69,7 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 			skipped = err
 		}
 	}
+
 	if len(plan) == 0 {
 		return nil, skipped
 	}
@@ -144,8 +150,12 @@ func bestIntact(row controller.Partition, table heartbeat.Table) (best heartbeat
 			if r.Partition != row.ID || !h.Fresh() || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
 			}
-			if cmp.Or(cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(r.Last, best.Last),
-				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+			order := cmp.Or(
+				cmp.Compare(r.LastTerm, best.LastTerm),
+				cmp.Compare(r.Last, best.Last),
+				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation), // makes the choice deterministic
+			)
+			if order > 0 {
 				best = r
 			}
 		}
@@ -164,8 +174,13 @@ func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbe
 			if !intact.Replica.IsZero() && (r.Applied <= intact.Last || r.LastTerm < intact.LastTerm) {
 				continue
 			}
-			if cmp.Or(cmp.Compare(r.Covered, best.Covered), cmp.Compare(r.LastTerm, best.LastTerm),
-				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+
+			order := cmp.Or(
+				cmp.Compare(r.Covered, best.Covered),
+				cmp.Compare(r.LastTerm, best.LastTerm),
+				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation),
+			)
+			if order > 0 {
 				best = r
 			}
 		}
@@ -191,15 +206,16 @@ func checkAllReported(row controller.Partition, members []controller.Member, tab
 func planRecreation(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
 	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
 	fewest := 0
-	lacking := ""
+	lacking := "" // a live node that should have a replica and has none
 	for _, m := range members {
 		if m.State != controller.Alive {
 			continue
 		}
 		replicas := table[m.ID].Message.Replicas
-		switch i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool {
+		i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool {
 			return r.Partition == row.ID && !row.Fenced(r.Replica)
-		}); {
+		})
+		switch {
 		case i >= 0:
 			out.Empty = cmp.Or(out.Empty, replicas[i].Replica)
 		case row.HasTarget(m.ID):
@@ -209,6 +225,7 @@ func planRecreation(row controller.Partition, members []controller.Member, table
 			fewest = len(replicas)
 		}
 	}
+
 	switch {
 	case !out.Empty.IsZero():
 		out.RecreateOn = out.Empty.Node
@@ -220,6 +237,7 @@ func planRecreation(row controller.Partition, members []controller.Member, table
 		return Recovery{}, fsm.Errorf(fsm.Conflict, "no node is up and serving, so partition %d cannot be recreated",
 			row.ID)
 	}
+
 	for _, t := range row.Target {
 		out.Fenced = append(out.Fenced, t.Replica)
 	}
@@ -232,6 +250,8 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 	if len(plan) == 0 {
 		return nil
 	}
+
+	// A partition continues from a replica if it has one, even an empty one. Otherwise it is created again.
 	adopt := &controller.Recover{}
 	recreate := &controller.Recreate{}
 	var adopted, recreated []string
@@ -243,6 +263,7 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 			s.log.Warn("recovering a partition with data loss", "partition", r.Partition, "survivor", r.Survivor,
 				"last", r.Last, "fenced", fmt.Sprint(r.Fenced))
 		}
+
 		if from := cmp.Or(r.Empty, r.Survivor); !from.IsZero() {
 			adopt.Partitions = append(adopt.Partitions, controller.Recovery{
 				Partition: r.Partition, Epoch: r.Epoch, Survivor: from,
@@ -255,6 +276,7 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 			recreated = append(recreated, fmt.Sprint(r.Partition))
 		}
 	}
+
 	if len(adopt.Partitions) > 0 {
 		act := act.Describe("partition.recover", "", partitionList(adopted))
 		if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: adopt}); err != nil {
@@ -267,11 +289,15 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 			return err
 		}
 	}
+	return s.awaitRecovery(ctx, plan)
+}
+
+// awaitRecovery waits until every partition of a committed plan has a leader.
+func (s *Service) awaitRecovery(ctx context.Context, plan []Recovery) error {
 	for attempt := 0; ; attempt++ {
 		v, err := s.View(ctx)
-		if err == nil && !slices.ContainsFunc(plan, func(r Recovery) bool {
-			return v.Partitions[r.Partition].Leader == ""
-		}) {
+		leaderless := func(r Recovery) bool { return v.Partitions[r.Partition].Leader == "" }
+		if err == nil && !slices.ContainsFunc(plan, leaderless) {
 			return nil
 		}
 		if !delay.Backoff(ctx, 4+attempt) {

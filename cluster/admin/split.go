@@ -15,35 +15,40 @@ import (
 	"cairn/store"
 )
 
-// splitPatience is how long Split waits for other splits before its own, and afterwards for
+// splitWait is how long Split waits for other splits before its own, and afterwards for
 // heartbeats that show its own as finished.
-const splitPatience = 4 * time.Second
+const splitWait = 4 * time.Second
 
 // Split moves the slots from at upward out of a partition, into a new one, and returns both. If
-// the partition already ends just below at, it changes nothing, so a retry is safe.
+// the partition already ends just below at, it changes nothing, so a retry is safe. The protocol
+// is described in split.go of package replica.
 //
 // It returns Invalid if at does not divide the partition, Conflict if the partition is not healthy
 // or the table is in doubt, and OutcomeUnknown if ctx ends after the split may have begun.
 func (s *Service) Split(
 	ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot,
 ) (lower, upper PartitionView, _ error) {
-	v, err := s.awaitView(ctx, func(v *View) bool {
-		return int(p) >= len(v.Partitions) || v.unconfirmed == nil && !v.Partitions[p].busy
-	})
-	switch {
-	case err != nil:
+	missing := func(v *View) bool { return int(p) >= len(v.Partitions) }
+	settled := func(v *View) bool { return v.unconfirmed == nil && !v.Partitions[p].inSplit }
+
+	v, err := s.awaitView(ctx, func(v *View) bool { return missing(v) || settled(v) })
+	if err != nil {
 		return lower, upper, err
-	case int(p) >= len(v.Partitions):
+	}
+	if missing(v) {
 		return lower, upper, errNoPartition(p)
-	case int(v.Partitions[p].Range.Last)+1 != int(at):
+	}
+
+	if alreadySplit := int(v.Partitions[p].Range.Last)+1 == int(at); !alreadySplit {
 		if err := v.checkSplit(v.Partitions[p], at); err != nil {
 			return lower, upper, err
 		}
 		if err := s.split(ctx, act, v.Partitions[p].Partition, at); err != nil {
 			return lower, upper, err
 		}
-		v, err = s.awaitView(ctx, func(v *View) bool { return v.unconfirmed == nil && !v.Partitions[p].busy })
-		if err != nil {
+
+		// The split is published, but its last steps run in the background.
+		if v, err = s.awaitView(ctx, settled); err != nil {
 			return lower, upper, fsm.Errorf(fsm.OutcomeUnknown,
 				"partition %d was split, but its new state could not be read (%v)", p, err)
 		}
@@ -51,19 +56,21 @@ func (s *Service) Split(
 	return v.Partitions[p], v.Partitions[v.State.PartitionOf(at)], nil
 }
 
-// awaitView returns the first view that satisfies done, or the latest one after splitPatience.
+// awaitView returns the first view that satisfies done, or the latest one after splitWait.
 func (s *Service) awaitView(ctx context.Context, done func(*View) bool) (*View, error) {
-	patience, cancel := context.WithTimeout(ctx, splitPatience)
+	wait, cancel := context.WithTimeout(ctx, splitWait)
 	defer cancel()
 	for attempt := 4; ; attempt++ {
-		if v, err := s.View(ctx); err != nil || done(v) || !delay.Backoff(patience, attempt) {
+		if v, err := s.View(ctx); err != nil || done(v) || !delay.Backoff(wait, attempt) {
 			return v, err
 		}
 	}
 }
 
+// checkSplit returns why a partition cannot be split at a slot now, or nil.
 func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
 	full := slices.IndexFunc(v.Nodes, func(n NodeView) bool { return n.Space == store.SpaceFull && p.HasTarget(n.ID) })
+
 	switch r := p.Range; {
 	case r.First == r.Last:
 		return fsm.Errorf(fsm.Invalid, "partition %d has only one slot and cannot be split", p.ID)
@@ -74,7 +81,7 @@ func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
 	case len(v.Partitions) >= replica.MaxSplitPartitions:
 		return fsm.Errorf(fsm.Conflict, "the cluster has reached the limit of %d partitions",
 			replica.MaxSplitPartitions)
-	case p.busy || p.State != PartitionOK && p.State != PartitionSplitting:
+	case p.inSplit || p.State != PartitionOK && p.State != PartitionSplitting:
 		return fsm.Errorf(fsm.Conflict, "partition %d is %s: try again when its state is ok", p.ID, p.State)
 	case v.unconfirmed != nil:
 		return fsm.Errorf(fsm.Conflict, "nothing can be split while %v: try again when all partitions are ok",

@@ -51,6 +51,7 @@ func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
 	return nil
 }
 
+// setPreferred commits a partition's preferred leader. The current leader then transfers the leadership.
 func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.PartitionID, to fsm.NodeID) error {
 	for attempt := 0; ; attempt++ {
 		row, ok := s.meta.State().Partition(p)
@@ -60,16 +61,20 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 		if row.Preferred == to {
 			return nil
 		}
+
 		change, voter := withPreferred(row, to)
 		if !voter {
 			return fsm.Errorf(fsm.Conflict, "node %s is not a voter of partition %d", to, p)
 		}
+
+		// The compensation gives the previous leader another partition, so it must be able to lead.
 		changes := []controller.TargetChange{change}
 		if s.CheckCanLead(ctx, row.Preferred) == nil {
 			changes = append(changes, compensatingTransfers(s.meta.State().Partitions(), row, to)...)
 		}
+
 		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
-		// Conflict means that the row has changed.
+		// Conflict means that one of the rows has changed since it was read.
 		if err == nil || fsm.KindOf(err) != fsm.Conflict || !delay.Backoff(ctx, attempt) {
 			return err
 		}
@@ -86,10 +91,13 @@ func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.T
 	return change, voter
 }
 
-// compensatingTransfers returns the shortest chain of transfers from the receiving node back to the
-// previous leader, which leaves every node with as many leaderships as before. Without it, rebalancing
-// would undo the transfer. It returns nil if the receiving node stays within its share, or if there is
-// no chain. It prefers low epochs, which spares the partitions that the operator has just transferred.
+// compensatingTransfers returns the transfers that must accompany an operator's.
+//
+// Rebalancing evens out the number of leaderships, and so would undo a transfer that gives one node more than its
+// share. The result is therefore the shortest chain of transfers from the receiving node back to the previous
+// leader, which leaves every node with as many leaderships as before. It is nil if the receiving node stays within
+// its share, or if there is no chain. It prefers low epochs, which spares the partitions that the operator has
+// just transferred.
 func compensatingTransfers(
 	rows []controller.Partition, moved controller.Partition, to fsm.NodeID,
 ) []controller.TargetChange {
@@ -101,6 +109,8 @@ func compensatingTransfers(
 	if len(led[to]) < len(led[moved.Preferred]) {
 		return nil
 	}
+
+	// A breadth-first search, in which a node is linked to the voters of the partitions that it leads.
 	chains := map[fsm.NodeID][]controller.TargetChange{to: nil}
 	for queue := []fsm.NodeID{to}; len(queue) > 0; queue = queue[1:] {
 		from := queue[0]

@@ -47,7 +47,7 @@ type View struct {
 	Stores     []StoreView
 	Warnings   []heartbeat.Warning
 
-	unconfirmed error // the result of heartbeat.Table.Confirm
+	unconfirmed error // why the table may lack a split, or nil; see heartbeat.Table.Confirm
 }
 
 // NodeView is a member with the figures of its latest heartbeat.
@@ -77,7 +77,7 @@ type PartitionView struct {
 	Bytes int64
 	Teams int
 
-	busy bool // a split is in progress
+	inSplit bool // a split is in progress
 }
 
 // MemberView is one member of a partition's Raft configuration.
@@ -101,6 +101,7 @@ func (s *Service) View(ctx context.Context) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := &View{State: s.meta.State(), Leader: s.router.Hint(rpc.ControllerGroup)}
 	if s.meta.Raft().Leads() {
 		v.Leader = s.router.Self()
@@ -120,6 +121,7 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 			node.Status = localStatus(m, up[m.ID])
 		}
 		running[m.ID] = node.running()
+
 		server, _ := conf.Has(fsm.Replica{Node: m.ID, Incarnation: m.Incarnation})
 		switch {
 		case m.ID == v.Leader:
@@ -131,26 +133,30 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 		}
 		v.Nodes = append(v.Nodes, node)
 	}
+
 	rows := v.State.Partitions()
 	splitting := heartbeat.Splitting(rows, table.Leaders())
 	for _, row := range rows {
 		p := viewPartition(row, table, up)
-		// Nothing is copied while the table still assigns a replica to a node that is down.
-		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
-			return !running[t.Replica.Node]
-		}) {
+
+		// Nothing is being repaired while the table still assigns a replica to a node that is down.
+		notRunning := func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }
+		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, notRunning) {
 			p.State = PartitionDegraded
 		}
-		p.busy = splitting[row.ID]
-		if p.busy && (p.State == PartitionOK || p.State == PartitionRepairing) {
+
+		p.inSplit = splitting[row.ID]
+		if p.inSplit && (p.State == PartitionOK || p.State == PartitionRepairing) {
 			p.State = PartitionSplitting
 		}
 		v.Partitions = append(v.Partitions, p)
 	}
+
 	if v.Local != nil {
 		return // nothing is split without the controller's leader
 	}
 	v.unconfirmed = table.Confirm(rows)
+
 	// A script that waits for all partitions to be ok also waits for the splits that are due.
 	for _, due := range placement.Splits(table.SplitView(v.State)) {
 		v.Partitions[due.Partition].State = PartitionSplitting
@@ -162,6 +168,7 @@ func (v NodeView) running() bool { return v.Status == StatusAlive || v.Status ==
 // FailureTolerance returns how many more nodes, whichever they are, can fail before the
 // controller or a partition loses its quorum. It is 0 if one has lost it already.
 func (v *View) FailureTolerance() int {
+	// The controller.
 	running := map[fsm.NodeID]bool{}
 	voters := 0
 	live := 0
@@ -175,6 +182,8 @@ func (v *View) FailureTolerance() int {
 		}
 	}
 	tolerance := live - (voters/2 + 1)
+
+	// The partition with the smallest margin decides.
 	for _, p := range v.Partitions {
 		if p.State == PartitionQuorumLost {
 			return 0
@@ -196,9 +205,17 @@ func (v *View) FailureTolerance() int {
 
 func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 	v := NodeView{
-		Member: m, Status: status(m, h), Slow: h.Unfit, HasHeartbeat: h.Message.Node != "", Age: h.Age,
-		CPU: h.Message.CPU, Queue: h.Message.Queue, Wait: h.Message.Wait, Replicas: len(h.Message.Replicas),
-		Free: h.Message.Free, Space: h.Message.Space,
+		Member:       m,
+		Status:       status(m, h),
+		Slow:         h.Unfit,
+		HasHeartbeat: h.Message.Node != "",
+		Age:          h.Age,
+		CPU:          h.Message.CPU,
+		Queue:        h.Message.Queue,
+		Wait:         h.Message.Wait,
+		Replicas:     len(h.Message.Replicas),
+		Free:         h.Message.Free,
+		Space:        h.Message.Space,
 	}
 	for _, r := range h.Message.Replicas {
 		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader
@@ -221,8 +238,11 @@ func status(m controller.Member, h heartbeat.Received) string {
 	return StatusAlive
 }
 
+// viewPartition describes a partition from the heartbeats of its replicas.
 func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
 	v := PartitionView{Partition: row, State: PartitionRepairing}
+
+	// A deposed leader may not know it yet, so the highest term decides.
 	var leader heartbeat.Replica
 	applied := map[fsm.Replica]uint64{}
 	for id, h := range table {
@@ -237,6 +257,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 			}
 		}
 	}
+
 	v.Bytes = leader.Bytes
 	v.Teams = leader.Teams
 	caughtUp := true
@@ -244,6 +265,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 		v.Members = append(v.Members, MemberView{m.Replica.Node, m.Voter, applied[m.Replica], m.CaughtUp})
 		caughtUp = caughtUp && m.CaughtUp
 	}
+
 	if v.Leader == "" {
 		voters := table.Voters(row)
 		for _, r := range voters {
@@ -255,6 +277,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 	} else if caughtUp && leader.Converged(row.Target) {
 		v.State = PartitionOK
 	}
+
 	slices.SortFunc(v.Members, func(a, b MemberView) int { return cmp.Compare(a.Node, b.Node) })
 	return v
 }

@@ -49,6 +49,7 @@ func (v *View) checkDisks(table heartbeat.Table) {
 		v.warn("read_only", "Teams in %d of %d partitions cannot play until there is disk space. "+
 			"Reads and deletions still work.", readOnly, len(v.Partitions))
 	}
+
 	names := map[store.Space][]string{}
 	for _, n := range v.Nodes {
 		if table[n.ID].Fresh() {
@@ -84,6 +85,7 @@ func (v *View) checkNodes(table heartbeat.Table) {
 			names[w] = append(names[w], n.Name)
 		}
 	}
+
 	if len(corrupt) > 0 {
 		v.warn("corrupt_replica", "Replicas are corrupt on %s. They are rebuilt if their partitions have a quorum. "+
 			`Otherwise keep the data directory, and see "cairn partitions recover --help".`, joinWords(corrupt))
@@ -108,6 +110,7 @@ func (v *View) checkReplicas(table heartbeat.Table) {
 			differing = append(differing, n.Name)
 		}
 	}
+
 	switch {
 	case len(differing) > 0:
 		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value applies, "+

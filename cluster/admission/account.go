@@ -69,8 +69,8 @@ func Spend(ctx context.Context, work Work) {
 	}
 }
 
-// Pay is Spend for much work that is known in advance. It returns RateLimited instead if the caller's other requests
-// have exceeded its credit since this one was admitted.
+// Pay is Spend for a large amount of work that is known in advance. A caller's concurrent requests may have used
+// up its credit since this one was admitted. Pay then returns RateLimited, and the work must not be done.
 func Pay(ctx context.Context, work Work) error {
 	if work > RequestWork {
 		if debt := Debt(ctx); debt > 0 {
@@ -82,7 +82,7 @@ func Pay(ctx context.Context, work Work) error {
 	return nil
 }
 
-// UnlimitedCredit is that of an operator, who must be able to act whatever has been spent.
+// UnlimitedCredit is the credit of an operator, who must be able to act whatever has been spent.
 const UnlimitedCredit time.Duration = math.MaxInt64 / 2
 
 // IsOperator reports whether the account of ctx has UnlimitedCredit.
@@ -128,7 +128,7 @@ func (a *Account) SetCredit(credit time.Duration) {
 	a.credit = credit
 }
 
-// Credit returns the argument of SetCredit.
+// Credit returns the debt up to which the request may still start work.
 func (a *Account) Credit() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -142,14 +142,15 @@ func (a *Account) SetQuota(q *Quota) {
 	a.quota = q
 }
 
-// Quota returns the argument of SetQuota.
+// Quota returns the quota that is charged, or nil.
 func (a *Account) Quota() *Quota {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.quota
 }
 
-// Spend charges work. The quota pays for what exceeds includedWork.
+// Spend charges work. The first includedWork of a request was paid for when the request was allowed, so the
+// quota is charged only for what exceeds that.
 func (a *Account) Spend(work Work) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

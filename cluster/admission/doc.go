@@ -21,11 +21,12 @@
 // that kept latency near its minimum would keep log entries small. The cost is that a
 // cluster whose commits always take longer than the target runs at MinLimit.
 //
-// Requests are grouped into lanes by partition and class. A lane may hold only as many
-// permits as are still free (the dynamic threshold of Choudhury and Hahne, 1998). One
-// busy lane thus gets half of the limit and n busy lanes get 1/(n+1) each, so partitions
-// without a leader cannot take all permits, and no failure detection is needed. The same
-// rule keeps an import from starving players, and the reverse. A request with a slice of
+// Requests for a partition without a leader hold their permits until they time out, and
+// must not take all permits from the others. Requests are therefore grouped into lanes, one
+// for each partition and class, and a lane may hold only as many permits as are still free
+// (the dynamic threshold of Choudhury and Hahne, 1998). One busy lane thus gets half of the
+// limit and n busy lanes get 1/(n+1) each, without any failure detection. The same rule
+// keeps an import from starving players, and the reverse. A request with a slice of
 // commands takes one permit for every CommandsPerPermit of them.
 //
 // Within a lane, requests wait in a fair queue: round robin over tenants, their hunts and

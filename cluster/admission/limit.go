@@ -40,12 +40,16 @@ func (l *adaptiveLimit) observe(now time.Time, latency time.Duration, queued boo
 	if now.Sub(l.start) < limitWindow {
 		return
 	}
+
+	// The window is complete. More slow samples than fast ones put the median above the target. The limit rises
+	// only if it has held requests back, or it would drift to MaxLimit under a light load.
 	switch {
 	case l.slow > l.fast:
 		l.value = max(l.value*4/5, MinLimit)
 	case l.saturated:
 		l.value = min(l.value*5/4, MaxLimit)
 	}
+
 	l.fast = 0
 	l.slow = 0
 	l.saturated = false

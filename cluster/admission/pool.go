@@ -102,6 +102,7 @@ func NewPool(conf PoolConfig) *Pool {
 func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 	c.Units = max(c.Units, 1)
 	l := &Lease{pool: p, claim: c}
+
 	p.mu.Lock()
 	victims := p.makeRoom(&l.claim)
 	granted := !p.full()
@@ -113,10 +114,13 @@ func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 		l.queued = p.waiting.push(l, c.path()...)
 	}
 	p.mu.Unlock()
+
+	// The callbacks run without the lock, because a displaced holder may release its lease at once.
 	for _, v := range victims {
 		p.conf.Rejected(ReasonQueueFull)
 		v.claim.Displace()
 	}
+
 	if granted || p.conf.Wait > 0 && p.await(ctx, l) {
 		return l, nil
 	}
@@ -146,6 +150,8 @@ func (p *Pool) await(ctx context.Context, l *Lease) bool {
 	case <-time.After(p.conf.Wait):
 	case <-ctx.Done():
 	}
+
+	// The lease may have been granted between the timeout and the lock, so only its state is reliable.
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l.state == leaseInactive {
@@ -171,6 +177,7 @@ func (p *Pool) Evict() bool {
 		p.grantWaiting()
 	}
 	p.mu.Unlock()
+
 	if v != nil {
 		v.claim.Displace()
 	}
@@ -182,6 +189,7 @@ func (l *Lease) Release() {
 	if l == nil {
 		return
 	}
+
 	p := l.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -206,8 +214,13 @@ func (p *Pool) full() bool { return p.held >= p.conf.Size }
 func (p *Pool) makeRoom(c *Claim) (victims []*Lease) {
 	for p.full() && p.displaced < p.conf.Size {
 		v := p.shares.indexed().victimFor(c)
-		// A tenant that displaces its own leases must not use up the bound of invariant 1.
-		if v == nil || v.claim.Tenant == c.Tenant && 2*p.displaced >= p.conf.Size {
+		if v == nil {
+			break
+		}
+
+		// Only Size units may be displaced and not yet released (invariant 1). A tenant that keeps displacing
+		// its own leases may use half of that, so that other tenants can still displace it.
+		if v.claim.Tenant == c.Tenant && 2*p.displaced >= p.conf.Size {
 			break
 		}
 		p.displace(v)

@@ -3,8 +3,8 @@ package admission
 import "container/list"
 
 // fairQueue is a tree of round-robin queues whose leaves are waiters. A waiter is filed
-// under a path of keys, and each level takes turns among its children. The zero value
-// is an empty queue.
+// under a path, such as tenant, hunt and team, and each level takes turns among its
+// children. The zero value is an empty queue.
 type fairQueue[W any] struct {
 	size     int       // waiters in this subtree
 	turns    list.List // of *fairQueue[W], next turn first; no child is empty

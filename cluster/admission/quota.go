@@ -28,14 +28,14 @@ func (q *Quota) Spend(work Work) {
 		return
 	}
 	q.limiter.spent.Add(int64(work))
-	takes := q.limiter.refillTime(float64(work) / float64(RequestWork))
+	timeToPay := q.limiter.refillTime(float64(work) / float64(RequestWork))
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if now := time.Now(); q.paidAt.Before(now) {
 		q.paidAt = now
 	}
-	q.paidAt = q.paidAt.Add(takes)
+	q.paidAt = q.paidAt.Add(timeToPay)
 }
 
 // backlog returns how long the rate needs to pay for the work so far.
@@ -53,9 +53,11 @@ func (q *Quota) Debt() time.Duration {
 	return max(q.backlog()-q.limiter.window, 0)
 }
 
-// AwaitTurn blocks while a tenth of a second's worth of the principal's requests are being evaluated. Without it,
-// a burst of expensive requests would all start before the first has been charged. It returns false if ctx
-// ends first. Otherwise the caller must call EndTurn.
+// AwaitTurn limits how many of the principal's requests are evaluated at once. Work is charged only afterwards,
+// so a burst of expensive requests would otherwise all start before the first has been charged. The limit is what
+// the rate allows in a tenth of a second, and at least minTurns.
+//
+// It returns false if ctx ends first. Otherwise the caller must call EndTurn.
 func (q *Quota) AwaitTurn(ctx context.Context) bool {
 	q.mu.Lock()
 	if q.turns == nil {

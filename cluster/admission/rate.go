@@ -38,8 +38,11 @@ type bucket struct {
 func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
 	buckets, _ := simplelru.NewLRU[uint64, *bucket](MaxPrincipals, nil) // fails only for a size below 1
 	return &RateLimiter{
-		quota: quota, window: window, rate: rate.Limit(float64(quota) / window.Seconds()),
-		seed: maphash.MakeSeed(), buckets: buckets,
+		quota:   quota,
+		window:  window,
+		rate:    rate.Limit(float64(quota) / window.Seconds()),
+		seed:    maphash.MakeSeed(),
+		buckets: buckets,
 	}
 }
 
@@ -68,8 +71,8 @@ func (l *RateLimiter) TakeWork(principal string, credit time.Duration) (Decision
 		return d, &b.work
 	}
 
-	// The client is told of whichever runs out first. A request's share of the work takes as long to be paid for
-	// as the request, so the two differ only after large requests.
+	// The decision reports whichever runs out first, the requests or the work. An ordinary request uses up both
+	// at the same rate, so the two differ only after large requests.
 	b.work.Spend(RequestWork)
 	if backlog := b.work.backlog(); backlog > d.Reset+l.refillTime(1) {
 		d.Reset = backlog

@@ -48,11 +48,13 @@ func (b *backoff) reject(now time.Time, message string) error {
 	return reject(message, b.ceiling)
 }
 
+// advance adjusts the ceiling for the windows that have ended. Only the first of them can have had requests.
 func (b *backoff) advance(now time.Time) {
 	windows := now.Sub(b.start) / backoffWindow
 	if windows == 0 {
 		return
 	}
+
 	if b.rejected*admittedPerRejected > b.admitted {
 		b.ceiling = min(2*b.ceiling, maxCeiling)
 		windows--
@@ -60,6 +62,7 @@ func (b *backoff) advance(now time.Time) {
 	for ; windows > 0 && b.ceiling > minCeiling; windows-- {
 		b.ceiling = max(b.ceiling*3/4, minCeiling)
 	}
+
 	b.start = now
 	b.admitted = 0
 	b.rejected = 0

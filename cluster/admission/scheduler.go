@@ -125,9 +125,12 @@ func NewScheduler(conf Config) *Scheduler {
 	if conf.Tenant == nil {
 		conf.Tenant = func(fsm.HuntID) string { return "" }
 	}
+
 	return &Scheduler{
-		conf: conf, limit: adaptiveLimit{value: initialLimit}, backoff: backoff{ceiling: minCeiling},
-		lanes: map[laneKey]*lane{},
+		conf:    conf,
+		limit:   adaptiveLimit{value: initialLimit},
+		backoff: backoff{ceiling: minCeiling},
+		lanes:   map[laneKey]*lane{},
 	}
 }
 
@@ -158,7 +161,8 @@ func (s *Scheduler) Do(ctx context.Context, r Request, f func() error) error {
 	if err != nil {
 		return err
 	}
-	err = errPanicked
+
+	err = errPanicked // the outcome if f does not return
 	defer func() { permit.Release(err) }()
 	err = f()
 	return err
@@ -182,7 +186,9 @@ func WithWaited(ctx context.Context, waited time.Duration) context.Context {
 // has ended. The caller must release the permit exactly once.
 func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 	arrived := time.Now()
-	granted := arrived
+
+	// A request may have used up its time before it arrived here, for example while the node was too busy to
+	// read from its connection.
 	var waited time.Duration
 	if r.Class == Player || r.Class == StaleRead {
 		waited, _ = ctx.Value(waitedKey{}).(time.Duration)
@@ -192,6 +198,8 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 		defer s.mu.Unlock()
 		return Permit{}, s.reject(ReasonDeadline, arrived)
 	}
+
+	granted := arrived
 	l, w := s.enter(r, arrived)
 	if w != nil {
 		if err := s.await(ctx, w, MaxWait-waited); err != nil {
@@ -199,26 +207,31 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 		}
 		granted = time.Now()
 	}
+
 	if r.Class != Bulk {
 		s.conf.Admitted(waited + granted.Sub(arrived))
 	}
-	return Permit{s, l, r.permits(), granted}, nil
+	return Permit{scheduler: s, lane: l, weight: r.permits(), granted: granted}, nil
 }
 
 // enter grants a permit in the request's lane, or queues the request and returns its waiter.
 func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	key := laneKey{r.Partition, r.Class}
 	l := s.lanes[key]
 	if l == nil {
 		l = &lane{class: r.Class}
 		s.lanes[key] = l
 	}
+
+	// A lane below its cap has no waiters (invariant 2), so this overtakes none.
 	if s.belowCap(l) {
 		s.grant(l, r.permits(), now)
 		return l, nil
 	}
+
 	w := &waiter{lane: l, permits: r.permits(), result: make(chan error, 1)}
 	w.leaf = l.queue.push(w, s.conf.Tenant(r.Hunt), string(r.Hunt), string(r.Team))
 	if l.queue.size == 1 {
@@ -227,12 +240,16 @@ func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 	if l.class != Bulk {
 		s.queued++
 	}
+
+	// The request that is shed belongs to the largest sender, and need not be this one. So a sender that floods
+	// the queue cannot keep others out of it.
 	if s.queued > MaxQueued {
 		s.shed(s.longestLane().queue.victim(), ReasonQueueFull, now)
 	}
 	return l, w
 }
 
+// await blocks until a waiter gets a permit or a rejection. A Bulk waiter has no time limit besides ctx.
 func (s *Scheduler) await(ctx context.Context, w *waiter, limit time.Duration) error {
 	var timeout <-chan time.Time
 	if w.lane.class != Bulk {
@@ -240,17 +257,21 @@ func (s *Scheduler) await(ctx context.Context, w *waiter, limit time.Duration) e
 		defer t.Stop()
 		timeout = t.C
 	}
+
 	select {
 	case err := <-w.result:
 		return err
 	case <-timeout:
 	case <-ctx.Done():
 	}
+
+	// The wait is over, but a permit may have been granted before the lock was taken. It must then be
+	// returned to the caller, or it would never be released.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case w.leaf == nil: // granted or displaced in the meantime
-	case errors.Is(ctx.Err(), context.Canceled):
+	case errors.Is(ctx.Err(), context.Canceled): // the client has left, which is no sign of overload
 		s.dequeue(w)
 		return Reject("the request was canceled while queued and was not applied")
 	default:
@@ -273,13 +294,17 @@ func (p Permit) Release(err error) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	p.lane.inFlight -= p.weight
 	s.inFlight -= p.weight
+
 	// Failures are not sampled: a request that waited in vain for a leader says nothing
 	// about load.
 	if err == nil && p.lane.class != StaleRead {
 		s.limit.observe(now, now.Sub(p.granted), p.lane.queue.size > 0)
 	}
+
+	// A free permit raises the cap of every lane, so the next request may come from any of them.
 	for l := s.nextLane(); l != nil; l = s.nextLane() {
 		w := l.queue.next()
 		s.dequeue(w)

@@ -87,6 +87,7 @@ func (s *share) victim() *Lease {
 // victimFor returns the lease that c may displace, or nil. s must be the root. The victim's share
 // must exceed what the claim's would become, or two equal holders would displace each other forever.
 func (s *share) victimFor(c *Claim) *Lease {
+	// Descend the claim's own path. At each level, a larger sibling loses a lease first.
 	for _, key := range c.path() {
 		own := s.children[key]
 		wanted := c.Units
@@ -101,6 +102,8 @@ func (s *share) victimFor(c *Claim) *Lease {
 		}
 		s = own
 	}
+
+	// No other holder is large enough to lose a lease.
 	if c.Replace {
 		return s.victim()
 	}

@@ -26,9 +26,11 @@ type SignIn struct {
 	KeyHash    [32]byte   // see controller.Session
 }
 
-// SignIn returns the secret of a new session. Without a Role, that is for one of the returned hunts, whose
-// invitations the account has accepted. If there is none, the error is Forbidden, and nothing is proposed.
-// It is NotFound for an invitation that is not valid.
+// SignIn returns the secret of a new session.
+//
+// A person with a Role gets a session for all hunts. Anyone else needs an accepted invitation: the session is then
+// for one of the returned hunts, and without any the error is Forbidden and nothing is proposed. The error is
+// NotFound for an invitation that is not valid.
 func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts []fsm.HuntID, err error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return "", nil, err
@@ -38,6 +40,8 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 			return "", nil, err
 		}
 	}
+
+	// A session belongs to a token: the account's own if it has a role, and otherwise that of an invitation.
 	t := controller.Token{ID: controller.AccountToken(in.Account), Role: in.Role}
 	if in.Role == "" {
 		t, hunts = chooseInvitation(s.meta.State().Tokens(), in, s.clock.Time())
@@ -46,12 +50,19 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 		}
 	}
 	t.Name = in.Name
+
 	secret, session := s.newSession(t.ID, in.KeyHash)
 	session.Expires = fsm.TimeOf(session.Renewed.Std().Add(AccountSessionLifetime))
+
+	// The account's own token may not exist yet, so controller.SignIn stores it along with the session.
 	var cmd controller.Command = &controller.CreateSession{Token: t.ID, Session: session}
 	if in.Role != "" {
 		cmd = &controller.SignIn{
-			Account: in.Account, Name: in.Name, Role: in.Role, Hash: randomHash(), Session: session,
+			Account: in.Account,
+			Name:    in.Name,
+			Role:    in.Role,
+			Hash:    randomHash(),
+			Session: session,
 		}
 	}
 	if err := s.proposeAs(ctx, t, "token.sign_in", cmd); err != nil {
@@ -66,9 +77,13 @@ func (s *Service) acceptAsAccount(ctx context.Context, in SignIn) (fsm.HuntID, e
 	if t, ok := state.Token(invitedToken(in.Invitation)); ok && t.Account == in.Account {
 		return t.Hunt, nil
 	}
+
 	cmd := &controller.AcceptInvitation{
-		Now: s.clock.Time(), Invitation: transport.HashToken(in.Invitation), Hash: randomHash(),
-		Account: in.Account, Name: in.Name,
+		Now:        s.clock.Time(),
+		Invitation: transport.HashToken(in.Invitation),
+		Hash:       randomHash(),
+		Account:    in.Account,
+		Name:       in.Name,
 	}
 	t, rejection := cmd.Find(state)
 	if rejection != nil {
@@ -94,6 +109,7 @@ func chooseInvitation(tokens []controller.Token, in SignIn, now fsm.Time) (_ con
 			best[t.Hunt] = t
 		}
 	}
+
 	if t, ok := best[in.Hunt]; ok || len(hunts) == 0 {
 		return t, hunts
 	}

@@ -5,7 +5,7 @@
 //   - A session stands for one of those in a browser's cookie, and is stored in the same way.
 //   - An invitation authenticates nothing. It is exchanged once for an organizer or judge token.
 //   - The token of an account at an identity provider has no secret, only sessions.
-//   - Key tokens are signed with the cluster key, and prove access to a node's data directory.
+//   - A key token is signed with the cluster key, and proves access to a node's data directory.
 //
 // The application builds its own tokens on [Service.Sign], which any node verifies locally.
 //
@@ -87,6 +87,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 	case !hasRolePrefix(token) && !IsSession(token):
 		return nil, fsm.Errorf(fsm.Unauthenticated, "malformed token: Cairn's tokens begin with cairn_")
 	}
+
 	c, err := s.lookup(ctx, token)
 	if err != nil {
 		return nil, err
@@ -95,11 +96,14 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 		return nil, err
 	}
 	s.renew(ctx, c)
+
 	t := c.token
 	p := c.principal()
 	if t.Hunt == "" {
 		return p, nil
 	}
+
+	// The token names only the hunt's id, which can be reused. The principal is bound to the current incarnation.
 	p.Hunt, err = s.findHunt(ctx, t.Hunt)
 	switch {
 	case err != nil && fsm.KindOf(err) == fsm.NotFound:
@@ -121,10 +125,13 @@ func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Princip
 	if strings.HasPrefix(token, keyPrefix) {
 		return s.authenticateKey(token)
 	}
+
 	c, ok := s.find(token)
 	if ok && c.token.Role == RoleAdmin && c.checkExpiry(s.clock.Now()) == nil && s.meta.Synced() {
 		return c.principal(), nil
 	}
+
+	// Any other token needs the controller. If that is out of reach, the error says why.
 	ctx, cancel := context.WithTimeout(ctx, StaleTimeout)
 	defer cancel()
 	p, err := s.Authenticate(ctx, token)
@@ -146,6 +153,8 @@ func (s *Service) lookup(ctx context.Context, secret string) (credential, error)
 	if c, ok := s.find(secret); ok && bounded && age < Lease {
 		return c, nil
 	}
+
+	// The local copy is too old to rule out a revocation, or it may predate a token that was just created.
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return credential{}, err
 	}

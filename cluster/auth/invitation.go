@@ -49,6 +49,7 @@ func (s *Service) AcceptInvitation(
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return t, "", err
 	}
+
 	state := s.meta.State()
 	named, _ := state.Token(invitedToken(secret))
 	mac := hmac.New(sha256.New, []byte(secret))
@@ -56,17 +57,22 @@ func (s *Service) AcceptInvitation(
 	text = rolePrefix[named.Role] + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 
 	cmd := &controller.AcceptInvitation{
-		Now: s.clock.Time(), Invitation: transport.HashToken(secret), Hash: transport.HashToken(text),
+		Now:        s.clock.Time(),
+		Invitation: transport.HashToken(secret),
+		Hash:       transport.HashToken(text),
 	}
-	t, rejection := cmd.Find(state) // so that a stranger proposes nothing
+
+	// Anyone can call this, so the invitation is checked locally first. An invalid one must not cost a log entry.
+	t, rejection := cmd.Find(state)
 	switch {
 	case rejection != nil:
 		return t, "", rejection
 	case dryRun:
 		return t, "", nil
-	case !t.Pending():
+	case !t.Pending(): // a retry of the request that has accepted it
 		return t, text, nil
 	}
+
 	if err := s.proposeAs(ctx, t, "token.accept", cmd); err != nil {
 		return t, "", err
 	}

@@ -97,10 +97,13 @@ func (s *Service) renew(ctx context.Context, c credential) {
 	if c.session == nil || s.clock.Now().Sub(c.session.Renewed.Std()).Abs() < renewAfter {
 		return
 	}
+
+	// A browser sends many requests at once, and only one of them needs to renew the session.
 	if _, busy := s.renewing.LoadOrStore(c.session.Hash, true); busy {
 		return
 	}
 	defer s.renewing.Delete(c.session.Hash)
+
 	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
 	cmd := &controller.RenewSession{Now: s.clock.Time(), Token: c.token.ID, Hash: c.session.Hash}
@@ -118,6 +121,7 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
+
 	c, ok := s.find(secret)
 	if c.token.ID == "" {
 		return nil
@@ -125,6 +129,7 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 	if !ok { // an earlier attempt may have timed out before every member had the revocation
 		return s.awaitRevocation(ctx)
 	}
+
 	if _, err := s.meta.Propose(ctx, &controller.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
 		return err
 	}

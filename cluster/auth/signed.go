@@ -107,6 +107,7 @@ func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
 	if err := json.Unmarshal(raw, &id); err != nil || id.Cluster == "" {
 		return "", fmt.Errorf("%s does not belong to a cluster yet", dir)
 	}
+
 	if raw, err = store.ReadFile(dir, keys, identity.KeysFile); err != nil {
 		return "", fmt.Errorf("read the cluster key: %w", err)
 	}
@@ -114,14 +115,16 @@ func KeyToken(dir string, keys store.Keys, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var w wire.Writer
 	w.Varint(int64(fsm.TimeOf(now.Add(KeyTokenTTL))))
 	w.String(string(id.Node))
 	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(w.B, keyMAC(held.Latest, w.B)...)), nil
 }
 
-// syncKeys obtains the controller's current keys. A rotation does not wait for a member that is cut
-// off, which would otherwise accept a removed node's key token and act on it once it is reconnected.
+// syncKeys obtains the current cluster key from the controller. A rotation does not wait for a member that is cut
+// off. With the old key, such a member would accept the key token of a removed node, and carry out its request
+// once it is reconnected.
 func (s *Service) syncKeys(ctx context.Context) error {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return err
@@ -139,12 +142,15 @@ func (s *Service) authenticateKey(token string) (*Principal, error) {
 	if err != nil || !ok || !hmac.Equal(sum, keyMAC(s.id.Keys.Load().Latest, payload)) {
 		return nil, errKeyToken
 	}
+
 	r := wire.NewReader(payload)
 	expires := fsm.Time(r.Varint())
 	node := fsm.NodeID(r.String(controller.MaxName))
 	if r.Done() != nil {
 		return nil, errKeyToken
 	}
+
+	// The token's creator chooses the expiry, so one that is too far ahead is rejected too.
 	if left := expires.Std().Sub(s.clock.Now()); left <= 0 || left > 2*KeyTokenTTL {
 		return nil, fsm.Errorf(fsm.Unauthenticated,
 			"the token is expired or postdated by this node's clock: create it on the node's machine and use it immediately")

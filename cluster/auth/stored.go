@@ -66,9 +66,15 @@ func (s *Service) Generate(
 	if err != nil {
 		return t, "", err
 	}
+
 	now := s.clock.Now()
 	t = controller.Token{
-		ID: id, Role: role, Hunt: hunt, Hash: transport.HashToken(text), Created: fsm.TimeOf(now), Uses: uses,
+		ID:      id,
+		Role:    role,
+		Hunt:    hunt,
+		Hash:    transport.HashToken(text),
+		Created: fsm.TimeOf(now),
+		Uses:    uses,
 		Limited: uses > 0,
 	}
 	if ttl > 0 {
@@ -106,6 +112,7 @@ func (s *Service) CreateDelegated(
 	return s.store(ctx, act, t, text)
 }
 
+// store commits a generated token, as an act of act.Actor, and passes text through.
 func (s *Service) store(
 	ctx context.Context, act audit.Act, t controller.Token, text string,
 ) (controller.Token, string, error) {
@@ -114,18 +121,22 @@ func (s *Service) store(
 			return t, "", err
 		}
 	}
+
 	t.FromKey = s.fromKey(act.Actor)
 	if t.Dependent() {
 		t.Creator = act.Actor.Token
 	}
+
 	action := "token.create"
 	if t.Invited() {
 		action = "token.invite"
 	}
 	cmd := &controller.Audited{
-		Act: tokenAct(act, action, t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
+		Act:     tokenAct(act, action, t),
+		Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
 	}
 	_, err := s.meta.Propose(ctx, cmd)
+
 	// Despite an error, an attempt whose response was lost may have stored it.
 	if stored, ok := s.meta.State().Token(t.ID); ok && stored.Hash == t.Hash {
 		return stored, text, nil
@@ -162,28 +173,36 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return err
 	}
+
 	t, existed := s.meta.State().Token(id)
 	t.ID = id
 	cmd := &controller.Audited{
-		Act: tokenAct(act, "token.revoke", t), Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id},
+		Act:     tokenAct(act, "token.revoke", t),
+		Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id},
 	}
-	// If the token existed, NotFound comes from a retry after a lost response.
-	if _, err := s.meta.Propose(ctx, cmd); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
+	_, err := s.meta.Propose(ctx, cmd)
+
+	// The router repeats a proposal whose response was lost, and the repetition finds no token.
+	revokedByEarlierAttempt := existed && err != nil && fsm.KindOf(err) == fsm.NotFound
+	if err != nil && !revokedByEarlierAttempt {
 		return err
 	}
 	return s.awaitRevocation(ctx)
 }
 
-// awaitRevocation returns nil once no member can miss a revocation that this node has applied.
+// awaitRevocation returns nil once no member can miss a revocation that this node has applied. That is when
+// every member has applied it too, or after Lease, when no member trusts a copy from before it any longer.
 func (s *Service) awaitRevocation(ctx context.Context) error {
 	applied := s.meta.Raft().Applied()
 	if applied <= s.enforced.Load() {
 		return nil // a sign-out needs no valid session, so repeating it must not cost a call to every member
 	}
+
 	committed := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, Lease)
 	defer cancel()
 	s.awaitMembers(ctx, s.meta.Here(applied))
+
 	if ctx.Err() != nil && time.Since(committed) < Lease {
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"the token is revoked, but not every member confirmed that in time; it stops working everywhere within %v",

@@ -21,6 +21,9 @@ import (
 	"cairn/store"
 )
 
+// This file has the unsafe recovery of the controller. Without a quorum no node can commit anything, so it runs
+// offline, on the data directory of one stopped node.
+
 // ControllerCopy describes the controller replica of a stopped node, which is what an unsafe
 // recovery from that node would keep.
 type ControllerCopy struct {
@@ -96,6 +99,7 @@ func (c ControllerCopy) checkQuorumLost() error {
 			"the controller was recovered from node %s, which is reachable and will replicate to this node: start this node instead; no recovery is needed",
 			c.Voters[0].Name)
 	}
+
 	var available []string
 	for _, v := range c.Voters {
 		if v.Reachable || v.Self {
@@ -128,8 +132,10 @@ func OpenOffline(dir *store.Dir) (*Offline, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	o := &Offline{dir: dir, id: id, machine: meta.NewMachine()}
 	old := id.Replica()
+	// An interrupted recovery has saved the new incarnation, and kept the old one in Resuming.
 	if id.Resuming > 0 {
 		old.Incarnation = id.Resuming
 	}
@@ -139,19 +145,23 @@ func OpenOffline(dir *store.Dir) (*Offline, error) {
 			"this node stopped while its controller replica was being replaced, so the replica is unusable: choose another node",
 		))
 	}
+
 	snaps, err := dir.Snapshots(meta.Name)
 	if err != nil {
 		return nil, fmt.Errorf("open the controller's snapshots: %w", err)
 	}
 	o.conf.Snapshots = snaps
+
+	// After an interrupted recovery, the log may be the old one, the new one, or absent. If the new history's
+	// snapshot was written, that suffices. Otherwise the recovery starts over, from the old data.
 	if id.Resuming > 0 {
-		// The log may be the old one, the new one, or absent. The new history's snapshot suffices.
 		if o.disk, err = raftgroup.Replay(o.conf); err != nil || o.disk.HasOnly(id.Replica()) {
 			return o, err
 		}
 		o.machine = meta.NewMachine()
 		o.conf.Machine = o.machine
 	}
+
 	err = o.replayLog(snaps)
 	if err != nil && !errors.Is(err, store.ErrCorrupt) {
 		return nil, err
@@ -182,6 +192,7 @@ func (o *Offline) preferSaved(unusable error) error {
 	if err != nil {
 		return errors.Join(unusable, err)
 	}
+
 	m := meta.NewMachine()
 	conf.Machine = m
 	disk, err := raftgroup.Replay(conf)
@@ -193,6 +204,7 @@ func (o *Offline) preferSaved(unusable error) error {
 	case unusable == nil && meta.Newer(o.machine.State(), m.State()):
 		return nil
 	}
+
 	o.saved = true
 	o.machine = m
 	o.conf.Machine = m
@@ -203,14 +215,21 @@ func (o *Offline) preferSaved(unusable error) error {
 func (o *Offline) describe(ctx context.Context, dial transport.Dialer) ControllerCopy {
 	st := o.machine.State()
 	c := ControllerCopy{
-		Cluster: o.id.Cluster, Node: o.id.Node, Index: o.disk.Index, Term: o.disk.Term,
-		Hunts: len(st.Hunts()), Partitions: len(st.Partitions()), Incomplete: o.id.Resuming > 0, Saved: o.saved,
+		Cluster:    o.id.Cluster,
+		Node:       o.id.Node,
+		Index:      o.disk.Index,
+		Term:       o.disk.Term,
+		Hunts:      len(st.Hunts()),
+		Partitions: len(st.Partitions()),
+		Incomplete: o.id.Resuming > 0,
+		Saved:      o.saved,
 	}
 	for _, m := range st.Members() {
 		if m.State != controller.Left {
 			c.Members++
 		}
 	}
+
 	servers := o.disk.Configuration.Servers
 	if o.saved && o.id.Survivor != "" {
 		// The saved configuration is superseded on all of its members.
@@ -221,10 +240,14 @@ func (o *Offline) describe(ctx context.Context, dial transport.Dialer) Controlle
 		if s.Voter {
 			m, _ := st.Member(id)
 			c.Voters = append(c.Voters, ControllerVoter{
-				Node: id, Name: cmp.Or(m.Name, string(id)), Address: m.Address, Self: id == o.id.Node,
+				Node:    id,
+				Name:    cmp.Or(m.Name, string(id)),
+				Address: m.Address,
+				Self:    id == o.id.Node,
 			})
 		}
 	}
+
 	var wg sync.WaitGroup
 	for i := range c.Voters {
 		if v := &c.Voters[i]; !v.Self {
@@ -247,7 +270,9 @@ func probe(ctx context.Context, dial transport.Dialer, address string) bool {
 		return false
 	}
 	conn.Close()
-	return !transport.IsWaiting(ctx, dial, address) // a voter that has returned with an empty disk
+
+	// A voter that has returned with an empty disk accepts connections too, but cannot vote.
+	return !transport.IsWaiting(ctx, dial, address)
 }
 
 // recover replaces the replica by a snapshot and an empty log under a new incarnation.
@@ -255,11 +280,15 @@ func (o *Offline) recover(now time.Time) error {
 	if !o.machine.State().Bootstrapped() {
 		return errors.New("this node has no copy of the controller's state to recover from")
 	}
-	if !o.disk.HasOnly(o.id.Replica()) || o.id.Resuming == 0 {
+
+	// An interrupted attempt may have written the snapshot already.
+	written := o.id.Resuming > 0 && o.disk.HasOnly(o.id.Replica())
+	if !written {
 		if err := o.writeSnapshot(now); err != nil {
 			return err
 		}
 	}
+
 	if err := o.dir.DropController(); err != nil {
 		return err
 	}
@@ -271,6 +300,8 @@ func (o *Offline) recover(now time.Time) error {
 	if err := log.SetUint64([]byte("CurrentTerm"), o.disk.Term); err != nil {
 		return err
 	}
+
+	// The recovery is complete, and the node may start again.
 	o.id.Resuming = 0
 	if err := o.id.Save(o.dir); err != nil {
 		return err
@@ -293,6 +324,7 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 	if res.Err != nil {
 		return res.Err
 	}
+
 	o.id.Resuming = cmp.Or(o.id.Resuming, o.id.Incarnation)
 	if o.id.Renewing { // what remains of the log belongs to another incarnation
 		if err := o.dir.DropController(); err != nil {
@@ -305,7 +337,10 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 	if err := o.id.Save(o.dir); err != nil {
 		return err
 	}
-	if o.saved { // it replaces the replica's snapshots, and survives a crash here
+
+	// The new snapshot stems from the saved copy, and replaces the replica's own. The saved copy is still on
+	// the disk, so a crash here loses nothing.
+	if o.saved {
 		if err := o.dir.DropSnapshots(meta.Name); err != nil {
 			return err
 		}
