@@ -29,7 +29,7 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 			continue
 		}
 
-		verdict, depose, unreachable := c.monitor.check(st, time.Now())
+		result, depose, unreachable := c.monitor.check(st, time.Now())
 		if unreachable {
 			c.conf.Leadership.Bar(
 				"other nodes respond to this node but cannot reach it: check the address and the firewall",
@@ -39,11 +39,11 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 			c.depose(ctx, id)
 		}
 
-		if len(verdict.Down) > 0 {
-			c.mark("down", verdict.Down, &controller.NodeDown{Now: c.conf.Clock.Time(), Nodes: verdict.Down})
+		if len(result.Down) > 0 {
+			c.mark("down", result.Down, &controller.NodeDown{Now: c.conf.Clock.Time(), Nodes: result.Down})
 		}
-		if len(verdict.Up) > 0 {
-			c.mark("up", verdict.Up, &controller.NodeUp{Now: c.conf.Clock.Time(), Nodes: verdict.Up})
+		if len(result.Up) > 0 {
+			c.mark("up", result.Up, &controller.NodeUp{Now: c.conf.Clock.Time(), Nodes: result.Up})
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (m *monitor) reset() {
 
 // check runs the failure detector. depose lists the nodes that have just become suspect, or
 // have stayed silent for another deposeInterval. If this node is the unreachable one, there is
-// no verdict on the others.
+// no result for the others.
 func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, depose []fsm.NodeID, unreachable bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

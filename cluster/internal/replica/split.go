@@ -23,7 +23,7 @@ import (
 // The child starts on the nodes of the parent's voters, so no data crosses the network.
 //
 // A split is requested through Client.Split, by the coordinator (for the number of nodes, or for a partition's
-// size or load) or by an operator through package admin. The steps follow in this file, in order.
+// size or load) or by an operator through package admin. The function of each step is in this file.
 //
 //  1. beginSplit, on the parent's leader, commits partition.Split to the parent's log. Each replica then
 //     rejects the upper slots as Moved. It keeps their state, frozen, as the "outgoing" part of its own.
@@ -45,9 +45,9 @@ import (
 //     A node that has missed step 3 starts an empty replica, to which the child's leader sends a snapshot.
 //
 //  5. discardOutgoing, on the parent's leader, commits partition.FinishSplit to the parent's log, which
-//     deletes the outgoing part.
+//     deletes the outgoing part. Until then the parent cannot split again.
 //
-// Nothing is ever rolled back, and no node remembers a split in progress. serveSplit takes steps 1 and 2 for
+// Nothing is ever rolled back, and no node keeps a record of its progress. serveSplit takes steps 1 and 2 for
 // the request. From step 1 on, the replicated state alone shows which step is next: the Reconciler calls
 // continueSplit on every leader twice a second, and Manager.Sync finds the rows for step 3.
 //
