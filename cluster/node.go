@@ -179,11 +179,12 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 
-	// The node port admits only members. The stored member list may be out of date, so the nodes in the
-	// controller's Raft configuration are admitted too.
 	if err := n.meta.Open(ctx, n.membership.Renew); err != nil {
 		return err
 	}
+
+	// The node port admits only members. The stored member list may be out of date, so the nodes in the
+	// controller's Raft configuration are admitted too.
 	if err := n.membership.AllowConfigured(); err != nil {
 		return err
 	}
