@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/internal/api"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/operator"
 	"cairn/httpapi/client"
@@ -19,11 +20,15 @@ import (
 // advice returns a hint to print after an error, or "" if the error needs none.
 func advice(cmd *cobra.Command, err error) string {
 	if command.ExitCode(err) == command.ExitUsage {
+		if cmd.Name() == "api" && api.IsOperation(cmd.Flags().Arg(0)) {
+			return fmt.Sprintf("Run \"%s %s --help\" for its parameters.", cmd.CommandPath(), cmd.Flags().Arg(0))
+		}
 		return fmt.Sprintf("Run \"%s --help\" for its flags and examples.", cmd.CommandPath())
 	}
 	if errors.Is(err, dashboards.ErrChanged) {
 		return "Nothing was written. --force overwrites them."
 	}
+
 	switch fsm.KindOf(err) {
 	case fsm.Unavailable:
 		if errors.Is(err, client.ErrUnreachable) || cmd.Name() == "log" || cmd.Name() == "join" {

@@ -36,6 +36,7 @@ func (c ServeConfig) Restored(cluster, admin, join, web, peers string) error {
 	return c.outputTokens(heading, admin, join, web, peers)
 }
 
+// outputTokens stores or prints the tokens, and prints how to use the new cluster.
 func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error {
 	tokens := fmt.Sprintf(
 		"These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)",
@@ -43,7 +44,11 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 	)
 	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " +
 		command.SignInLink(c.PlayerURL(web), admin)
-	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON || c.InitialAdminToken != "" {
+
+	// If the tokens must not be printed, admin and join become shell expressions that produce them.
+	hideTokens := c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON ||
+		c.InitialAdminToken != ""
+	if hideTokens {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+term.ShellQuote(c.Data)); err != nil {
 			return err
@@ -51,6 +56,7 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		if join, err = storeToken(c.JoinTokenFile, join, "join"); err != nil {
 			return err
 		}
+
 		tokens = "No token is printed, because a token file or --log-format json was given."
 		if c.InitialAdminToken != "" {
 			tokens = "Use the admin token that was supplied. No token is printed."
@@ -59,6 +65,7 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " +
 			c.PlayerURL(web) + command.ConsolePath
 	}
+
 	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, peers)
 	if c.Secret != "" {
 		addNode = fmt.Sprintf("cairn serve --join %s --secret-file FILE --data DIR", peers)

@@ -9,8 +9,8 @@
 //   - The exit code identifies the kind of failure.
 //   - Color, progress bars and redrawing are used only on a terminal.
 //
-// The other commands are in internal/organizer, internal/operator and demo. They are built with
-// internal/command, and print through internal/term.
+// The other commands are in internal/organizer, internal/operator, internal/api and demo. They are built
+// with internal/command, and print through internal/term.
 package cli
 
 import (
@@ -26,6 +26,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/httpapi/cli/demo"
+	"cairn/httpapi/cli/internal/api"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/operator"
 	"cairn/httpapi/cli/internal/organizer"
@@ -88,6 +89,7 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 		Examples: c.cfg.Examples,
 		KeyToken: c.cfg.KeyToken,
 	}
+
 	root := c.root(a)
 	entered := watchEntry(root)
 	root.SetArgs(command.ProtectLastArgument(root, args))
@@ -95,10 +97,11 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	if err == nil {
 		return command.ExitOK
 	}
+
 	if _, ok := errors.AsType[loggedError](err); ok {
 		return command.ExitCode(err)
 	}
-	if !*entered {
+	if !*entered { // cobra's errors about flags and arguments have no type of their own
 		err = command.Usagef("%w", err)
 	}
 	fmt.Fprintf(a.Stderr, "cairn: %v\n", term.Printable(strings.ReplaceAll(err.Error(), "\t", "  ")))
@@ -125,6 +128,7 @@ even if a node fails.
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
+
 	root.SetVersionTemplate(versionLine("{{.Version}}"))
 	root.AddGroup(
 		&cobra.Group{ID: command.GroupNode, Title: "Run a node:"},
@@ -135,7 +139,7 @@ even if a node fails.
 	root.SetHelpCommandGroupID(command.GroupTools)
 	root.SetCompletionCommandGroupID(command.GroupTools)
 
-	root.AddCommand(c.serveCommand(a), c.joinCommand(a), demo.Command(a), versionCommand(a))
+	root.AddCommand(c.serveCommand(a), c.joinCommand(a), demo.Command(a), api.Command(a), versionCommand(a))
 	root.AddCommand(operator.Commands(a, c.cfg.RecoverController)...)
 	root.AddCommand(organizer.Commands(a)...)
 	a.SetUp(root)

@@ -39,6 +39,7 @@ func (c *ServeConfig) applyACMEDefaults(f *pflag.FlagSet) {
 			c.TLS.ACME.Domains[i] = ip.Unmap().String()
 		}
 	}
+
 	if !f.Changed("http") {
 		c.HTTP = ":443"
 	}

@@ -53,13 +53,16 @@ func (c *CLI) Reload() bool {
 func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error {
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
+
 	reloads := make(chan server.Config)
 	cfg.Reload = reloads
 	hadTerminal := term.IsTerminal(a.Stderr)
 	reload := func() bool {
+		// A closing terminal also sends SIGHUP. A node that runs in it should then stop, like any other command.
 		if hadTerminal && !term.IsTerminal(a.Stderr) {
 			return false
 		}
+
 		next, ignored, err := c.readAgain(a, cmd, cfg)
 		if err != nil {
 			slog.Error("keeping the previous settings", "err", err)
@@ -69,6 +72,7 @@ func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error
 			slog.Warn("some changed settings take effect only at the next start",
 				"settings", strings.Join(ignored, ","))
 		}
+
 		select {
 		case reloads <- next.Config:
 		case <-ctx.Done():
@@ -76,6 +80,7 @@ func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error
 		return true
 	}
 	c.reload.Store(&reload)
+
 	err := c.cfg.Serve(ctx, cfg)
 	if err != nil && cfg.LogFormat == server.LogJSON {
 		cfg.logger().Error("the node failed", "err", err)
@@ -94,6 +99,8 @@ func (e loggedError) Unwrap() error { return e.error }
 func (c *CLI) readAgain(
 	a *command.App, running *cobra.Command, cfg ServeConfig,
 ) (next ServeConfig, ignored []string, err error) {
+	// The running command's flags count as set, whatever their origin, so settings would not replace them.
+	// A new tree of commands has unset flags.
 	cmd, args, err := c.root(&command.App{}).Find(a.Args)
 	if err != nil {
 		return cfg, nil, err
@@ -104,6 +111,7 @@ func (c *CLI) readAgain(
 	if err := command.ApplySettings(cmd, a.Getenv); err != nil {
 		return cfg, nil, err
 	}
+
 	var reloadable pflag.FlagSet
 	reloadableFlags(&reloadable, &cfg)
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -55,6 +55,7 @@ func readSecret(name, path string, getenv func(string) string) (string, error) {
 	case value != "":
 		return "", fmt.Errorf("give either --%s-file or %s, not both", name, command.EnvName(name))
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return "", fmt.Errorf("--%s-file: %w", name, err)
@@ -64,6 +65,7 @@ func readSecret(name, path string, getenv func(string) string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--%s-file: %w", name, err)
 	}
+
 	value = strings.TrimSpace(string(raw))
 	if value == "" || len(raw) > maxSecretFile {
 		return "", fmt.Errorf("--%s-file %s must not be empty or larger than %d bytes", name, path, maxSecretFile)

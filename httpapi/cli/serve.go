@@ -76,6 +76,7 @@ func (c ServeConfig) Validate() error {
 	if c.Data == "" {
 		return errors.New("--data DIR is required: the directory for the node's durable state")
 	}
+
 	for _, a := range []struct{ flag, addr string }{
 		{"--http", c.HTTP},
 		{"--cluster", c.Cluster},
@@ -103,6 +104,7 @@ func (c ServeConfig) Validate() error {
 			return fmt.Errorf("%q is not the HOST:PORT of a member's --cluster address", addr)
 		}
 	}
+
 	if err := c.validateRates(); err != nil {
 		return err
 	}
@@ -121,6 +123,7 @@ func (c ServeConfig) Validate() error {
 	if err := c.Traces.Validate(); err != nil {
 		return fmt.Errorf("--traces: %w", err)
 	}
+
 	switch {
 	case len(c.Name) > maxNodeName || strings.ContainsFunc(c.Name, notGraphic):
 		return fmt.Errorf("--name must be at most %d bytes, without whitespace or control characters", maxNodeName)
@@ -201,6 +204,7 @@ from --config.`,
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.runServe(a, cmd, cfg) },
 	}
+
 	nodeFlags(cmd.Flags(), &cfg)
 	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil,
 		"cluster `ADDR[,ADDR...]` of members to join through; a DNS name stands for all its addresses")
@@ -224,6 +228,7 @@ simply starts. A directory of another cluster is rejected.`,
 			return c.runServe(a, cmd, cfg)
 		},
 	}
+
 	nodeFlags(cmd.Flags(), &cfg)
 	return cmd
 }
@@ -232,6 +237,7 @@ simply starts. A directory of another cluster is rejected.`,
 func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
 	command.KeyFileFlag(f, &cfg.KeyFile)
+
 	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
 	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
@@ -239,12 +245,14 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Admin, "admin", "",
 		"serve /metrics and the administration of the cluster at `HOST:PORT` instead of on the client port")
 	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics alone at `HOST:PORT`, and on no other port")
+
 	f.StringVar(&cfg.Traces.Collector,
 		"traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
 	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare,
 		"`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
 	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector")
 	f.StringVar(&cfg.Debug, "debug", "", "listen `HOST:PORT` for profiles (pprof); loopback only (default: none)")
+
 	f.StringVar(&cfg.Name, "name", "", "node `NAME` (default: the previous name, or the host name)")
 	f.StringVar(&cfg.Zone,
 		"zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
@@ -255,6 +263,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	oidcFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster,
 		"expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
+
 	f.IntVar(&cfg.Partitions, "partitions", 1,
 		"at least `N` partitions; they also split as the cluster grows, and never merge")
 	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions,
@@ -267,6 +276,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter,
 		"downtime after which a node's replicas are moved; fixed at bootstrap")
+
 	reloadableFlags(f, cfg)
 	f.StringVar(&cfg.LogFormat, "log-format", server.LogText, "`FORMAT` of the log on stderr: text or json")
 	f.StringVar(&cfg.Site.PublicURL,
@@ -274,6 +284,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringSliceVar(&cfg.Site.CORS, "cors", nil,
 		"let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
 	f.Var(&cfg.Geocoder, "geocoder", "let the editor search addresses at this `URL`, with {query}; it returns GeoJSON")
+
 	f.StringVar(&cfg.Media.URL,
 		"media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
 	f.StringVar(&cfg.Media.Endpoint,
@@ -282,6 +293,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
 	backupFlags(f, &cfg.Backups)
 	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
+
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections,
 		"at most `N` client connections; also limited by the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0,
@@ -289,6 +301,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.Var((*prefixes)(&cfg.WebhookNetworks),
 		"webhook-allow", "let webhooks reach the private networks `CIDR[,CIDR...]`; set it on every node")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")
+
 	f.StringVar(&cfg.AdminTokenFile,
 		"admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
 	f.StringVar(&cfg.JoinTokenFile,
@@ -336,11 +349,14 @@ func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) erro
 	if err := cfg.readSecrets(a.Getenv); err != nil {
 		return command.Usagef("%w", err)
 	}
+
+	// A join token shows that this node is meant to join a cluster. Without --join, it would bootstrap a second one.
 	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {
 		return command.Usagef(
 			"a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster",
 		)
 	}
+
 	f := cmd.Flags()
 	if !f.Changed("node-timeout") {
 		cfg.NodeTimeout = 0
@@ -353,6 +369,7 @@ func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) erro
 		return command.Usagef("--reassign-after must be at least %v, or every restart moves the node's replicas",
 			minReassignAfter)
 	}
+
 	cfg.Version = a.Version
 	cfg.Stderr = a.Stderr
 	cfg.Templates = a.Examples

@@ -28,19 +28,23 @@ func (c *Client) CreateBackup(ctx context.Context, in rest.NewBackup, w io.Write
 	defer cancel()
 	sum := &idleHash{sha256.New(), time.AfterFunc(backupIdle, cancel)}
 	defer sum.timer.Stop()
+
 	body := &download{w: io.MultiWriter(w, sum), generated: true}
-	k := newCall(rest.CreateBackup, nil, in)
+	k := newCall(rest.CreateBackup.Operation, nil, in)
 	k.download = body
 	r, err := c.do(transfer, k)
 	switch {
 	case body.err != nil:
 		return nil, body.err
-	case err != nil && transfer.Err() != nil && ctx.Err() == nil:
+	case err != nil && transfer.Err() != nil && ctx.Err() == nil: // the idle timer has fired
 		c.preferred.Add(1)
 		return nil, fmt.Errorf("%w: nothing arrived for %v", ErrBackupInterrupted, backupIdle)
 	case err != nil && (body.received == 0 || ctx.Err() != nil):
 		return nil, err
 	}
+
+	// The catalog is read even if the transfer broke off. A node cannot report an error in a response
+	// that has begun, but the catalog may have the cause.
 	catalog, listErr := Call(ctx, c, rest.ListBackups, nil, nil)
 	if listErr != nil {
 		return nil, fmt.Errorf("%w: cannot read the catalog: %w", ErrBackupInterrupted, listErr)
@@ -51,6 +55,7 @@ func (c *Client) CreateBackup(ctx context.Context, in rest.NewBackup, w io.Write
 			return &entry, nil
 		}
 	}
+
 	if f := catalog.LastFailure; f != nil && f.ID == id {
 		err = errors.New(f.Cause)
 	} else if err == nil {

@@ -54,6 +54,7 @@ func (c *Client) SubmitBatch(
 		}
 		return r.Error, nil
 	}
+
 	for i, l := range lines {
 		if err := b.add(i, l.Team, l); err != nil {
 			return 0, err
@@ -136,6 +137,7 @@ func (b *batch[R]) take() (lines []*batchLine, body []byte) {
 	return lines, body
 }
 
+// run sends the ready lines to path until every line has a result, or until it cannot retry.
 func (b *batch[R]) run(ctx context.Context, path string) error {
 	c := b.client
 	retry := c.newRetrier(&call{method: http.MethodPost})
@@ -143,6 +145,7 @@ func (b *batch[R]) run(ctx context.Context, path string) error {
 		lines, body := b.take()
 		at := c.preferred.Load()
 		results, failure := postLines[R](ctx, c, c.addr(at), path, body, len(lines))
+
 		for i, r := range results {
 			l := lines[i]
 			problem, err := b.check(l.index, r)
@@ -154,6 +157,7 @@ func (b *batch[R]) run(ctx context.Context, path string) error {
 				case err.Kind == fsm.Unauthenticated:
 					return err // the token was revoked, so all later lines would fail too
 				case definite(err), err.Kind == fsm.Internal && l.retries >= internalRetries:
+				// The error is the line's result.
 				case c.Attempts == 1:
 					failure = lessCertain(failure, err)
 				default:
@@ -164,6 +168,7 @@ func (b *batch[R]) run(ctx context.Context, path string) error {
 					continue
 				}
 			}
+
 			if err := b.result(l.index, r); err != nil {
 				return err
 			}
@@ -172,6 +177,8 @@ func (b *batch[R]) run(ctx context.Context, path string) error {
 			}
 			retry.reset()
 		}
+
+		// If the response ended early, the remaining lines are the first of the next request.
 		unanswered := lines[len(results):]
 		b.ready = slices.Insert(b.ready, 0, unanswered...)
 		if failure == nil || len(b.ready) == 0 {
@@ -180,7 +187,7 @@ func (b *batch[R]) run(ctx context.Context, path string) error {
 		if err := retry.wait(ctx, at, failure, !definite(failure)); err != nil {
 			return err
 		}
-		if !errors.Is(failure, ErrUnreachable) {
+		if !errors.Is(failure, ErrUnreachable) { // otherwise they were never sent
 			b.resent += len(unanswered)
 		}
 	}
@@ -214,9 +221,12 @@ func postLines[R any](ctx context.Context, c *Client, addr, path string, body []
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-ndjson")
+
+	// A batch may take any time as a whole, so the timeout applies to the wait for each result.
 	limit := 2 * c.timeout() // twice the cluster's timeout for one line
 	silence := time.AfterFunc(limit, func() { cancel(errSilent) })
 	defer silence.Stop()
+
 	resp, err := c.http().Do(req)
 	if err != nil {
 		return nil, sent.classify(addr, http.MethodPost, err)
@@ -232,6 +242,7 @@ func postLines[R any](ctx context.Context, c *Client, addr, path string, body []
 		}
 		return nil, problemError(resp, body)
 	}
+
 	scan := bufio.NewScanner(resp.Body)
 	scan.Buffer(nil, maxLine)
 	scan.Split(wholeLines)

@@ -17,26 +17,41 @@ import (
 func Call[Params, In, Out any](
 	ctx context.Context, c *Client, e rest.Endpoint[Params, In, Out], params Params, in In, options ...Option,
 ) (*Out, error) {
-	k := newCall(e, params, in)
 	var out *Out
 	if e.Out != nil {
 		out = new(Out)
+	}
+	if err := c.Do(ctx, e.Operation, params, in, out, options...); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// Do is [Call] without the compiler's check of the types. params and in are the endpoint's Params and In, and
+// out points to an Out, which receives the response's body if the operation has one.
+//
+// The compiler generates a generic function again for each endpoint, so the work is done here and not in Call.
+func (c *Client) Do(ctx context.Context, op *rest.Operation, params, in, out any, options ...Option) error {
+	k := newCall(op, params, in)
+	if op.Out != nil {
 		k.out = out
 	}
 	for _, apply := range options {
 		apply(&k)
 	}
+
 	r, err := c.do(ctx, k)
 	if err != nil {
-		return nil, err
+		return err
 	}
+
 	if k.etag != nil {
 		*k.etag = r.header.Get("ETag")
 	}
 	if k.created != nil {
 		*k.created = r.status == http.StatusCreated
 	}
-	return out, nil
+	return nil
 }
 
 // Pages returns the pages of a list, from the one that params selects to the last, or to the first error.
@@ -48,16 +63,21 @@ func Pages[Params, Out any](
 		next := params
 		for {
 			page, err := Call(ctx, c, e, next, nil)
-			if !yield(page, err) || page == nil {
+			if !yield(page, err) || page == nil || !selectNextPage(&next, page) {
 				return
 			}
-			token := reflect.ValueOf(page).Elem().FieldByName("NextPageToken")
-			if !token.IsValid() || token.IsZero() {
-				return
-			}
-			reflect.ValueOf(&next).Elem().FieldByName("PageToken").Set(token)
 		}
 	}
+}
+
+// selectNextPage copies the NextPageToken of *page to the PageToken of *params. It reports false after the last page.
+func selectNextPage(params, page any) bool {
+	token := reflect.ValueOf(page).Elem().FieldByName("NextPageToken")
+	if !token.IsValid() || token.IsZero() {
+		return false
+	}
+	reflect.ValueOf(params).Elem().FieldByName("PageToken").Set(token)
+	return true
 }
 
 // Download writes the body of a response to w, such as an archive or a leaderboard in CSV. It retries only
@@ -65,7 +85,11 @@ func Pages[Params, Out any](
 func Download[Params, Out any](
 	ctx context.Context, c *Client, e rest.Endpoint[Params, rest.None, Out], params Params, w io.Writer,
 ) error {
-	k := newCall(e, params, nil)
+	return c.download(ctx, e.Operation, params, w)
+}
+
+func (c *Client) download(ctx context.Context, op *rest.Operation, params any, w io.Writer) error {
+	k := newCall(op, params, nil)
 	k.download = &download{w: w, generated: true}
 	_, err := c.do(ctx, k)
 	return err
@@ -93,7 +117,10 @@ type call struct {
 	path    string // escaped, with the query
 	key     string // Idempotency-Key
 	ifMatch string
-	safe    bool // idempotent, so it can be retried after an unknown outcome
+	header  http.Header // further headers, which replace the client's own
+
+	idempotent bool // it can be retried after an unknown outcome
+	longPoll   bool // the node delays its response until something changes
 
 	body any               // encoded as JSON, or
 	raw  []byte            // sent unchanged, or
@@ -102,23 +129,31 @@ type call struct {
 	// These receive a successful response, unless they are nil.
 	out      any
 	download *download
+	stream   func(*http.Response) // reads the body itself, without a limit on its size
 	etag     *string
 	created  *bool
 }
 
-func newCall[Params, In, Out any](e rest.Endpoint[Params, In, Out], params Params, in In) call {
-	k := call{method: e.Method, path: e.URL(params), safe: e.Idempotent}
-	if e.Keyed {
-		k.key = rand.Text() // unguessable, because replaying the key can return a team's token
-	}
-	switch in := any(in).(type) {
-	case rest.None:
+// newCall describes a request to op. in is nil, or a value of the endpoint's In.
+func newCall(op *rest.Operation, params, in any) call {
+	k := newCallAt(op, rest.URL(op, params))
+	switch in := in.(type) {
+	case nil, rest.None:
 	case rest.Document:
 		k.raw = in
 	case *io.SectionReader:
 		k.file = in
 	default:
 		k.body = in
+	}
+	return k
+}
+
+// newCallAt describes a request to op without a body. path is escaped, and includes the query.
+func newCallAt(op *rest.Operation, path string) call {
+	k := call{method: op.Method, path: path, idempotent: op.Idempotent}
+	if op.Keyed {
+		k.key = rand.Text() // unguessable, because replaying the key can return a team's token
 	}
 	return k
 }

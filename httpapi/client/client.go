@@ -16,6 +16,7 @@
 // generated file, and [Client.DownloadMedia] and [Client.CreateBackup] also verify theirs.
 // [Client.StreamEvents] follows a hunt across failures of nodes, and [Client.OpenSocket] a team's [State].
 // [Client.SubmitBatch] and [Client.CreateTeams] import any number of lines, each exactly once.
+// [Client.Send] calls an operation that is chosen at run time, without its Go types.
 //
 // # Errors
 //
@@ -104,6 +105,7 @@ func New(addrs []string, token string) (*Client, error) {
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("client: no node address given")
 	}
+
 	base := make([]string, len(addrs))
 	for i, a := range addrs {
 		a = strings.TrimSpace(a)
@@ -116,6 +118,7 @@ func New(addrs []string, token string) (*Client, error) {
 		}
 		base[i] = strings.TrimRight(a, "/")
 	}
+
 	tlsConf := &tls.Config{}
 	return &Client{
 		Addrs: base,

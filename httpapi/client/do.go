@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -22,15 +23,16 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// reply holds the status and headers of a response.
+// reply is a response that has been read.
 type reply struct {
 	status int
 	header http.Header
+	body   []byte // nil if it was passed to a download or a stream
 }
 
-// replaced reports whether encoding/json replaced invalid UTF-8 in raw. It writes the escape
+// hasReplacedBytes reports whether encoding/json replaced invalid UTF-8 in raw. It writes the escape
 // \ufffd for such bytes and for nothing else.
-func replaced(raw []byte) bool {
+func hasReplacedBytes(raw []byte) bool {
 	for rest := raw; ; {
 		at := bytes.Index(rest, []byte(`\ufffd`))
 		if at < 0 {
@@ -50,7 +52,7 @@ func encode(v any) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: encode the request: %w", err)
 	}
-	if replaced(raw) {
+	if hasReplacedBytes(raw) {
 		return nil, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
 	}
 	return raw, nil
@@ -68,6 +70,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 		}
 		k.raw = raw
 	}
+
 	retry := c.newRetrier(&k)
 	for {
 		at := c.preferred.Load()
@@ -75,7 +78,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 		if err == nil {
 			return r, nil
 		}
-		if err := retry.wait(ctx, at, err, retryable(err, k.safe)); err != nil {
+		if err := retry.wait(ctx, at, err, retryable(err, k.idempotent)); err != nil {
 			return r, err
 		}
 	}
@@ -102,8 +105,8 @@ func (r *retrier) reset() {
 	*r = retrier{client: r.client, call: r.call, lost: r.lost, since: time.Now()}
 }
 
-// wait follows an attempt that failed on node at. It selects the next node and returns nil after the
-// backoff, or else returns the error to report.
+// wait is called after an attempt failed with err on the node with the index at. If the request should be
+// retried, it selects the next node and returns nil after the backoff. Otherwise it returns the error to report.
 func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool) error {
 	c := r.client
 	r.failures++
@@ -115,17 +118,22 @@ func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool)
 	case r.failures < len(c.Addrs):
 		r.skipped++
 	}
+
 	final := err
 	if r.nodeErr != nil && errors.Is(err, ErrUnreachable) {
 		final = r.nodeErr // more informative than another node being down
 	}
 	final = r.call.finalError(final, r.lost)
+
+	exhausted := c.GiveUp == 0 && r.failures-r.skipped >= cmp.Or(c.Attempts, DefaultAttempts)
 	switch {
-	case !mayRetry, ctx.Err() != nil, c.GiveUp == 0 && r.failures-r.skipped >= cmp.Or(c.Attempts, DefaultAttempts):
+	case !mayRetry, ctx.Err() != nil, exhausted:
 		return final
 	case c.GiveUp != 0 && time.Since(r.since) > c.GiveUp:
 		return fmt.Errorf("%w (%v; the last reason: %w)", ErrStalled, c.GiveUp, final)
 	}
+
+	// Concurrent calls often fail on the same node. If each advanced the index, they would skip healthy nodes.
 	c.preferred.CompareAndSwap(at, at+1)
 	if c.Retrying != nil {
 		c.Retrying(err)
@@ -140,11 +148,16 @@ func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool)
 // a last attempt that was not applied still leaves it unknown. The message includes the
 // idempotency key, with which a retry learns the outcome.
 func (k *call) finalError(err error, lost bool) error {
-	kind := fsm.KindOf(err)
-	if !lost || k.method == http.MethodGet ||
-		kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false) {
+	if !lost || k.method == http.MethodGet {
 		return err
 	}
+
+	kind := fsm.KindOf(err)
+	rejected := kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false)
+	if rejected {
+		return err
+	}
+
 	if kind != fsm.OutcomeUnknown {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "a response was lost, and the retry failed: %v", err)
 	}
@@ -156,11 +169,10 @@ func (k *call) finalError(err error, lost bool) error {
 
 func (c *Client) addr(i uint32) string { return c.Addrs[int(i)%len(c.Addrs)] }
 
-// retryable reports whether a request that failed with err may be retried. safe means that the
-// request is idempotent.
-func retryable(err error, safe bool) bool {
+// retryable reports whether a request that failed with err may be retried.
+func retryable(err error, idempotent bool) bool {
 	kind := fsm.KindOf(err)
-	return kind.Info().Transient || safe && kind == fsm.OutcomeUnknown
+	return kind.Info().Transient || idempotent && kind == fsm.OutcomeUnknown
 }
 
 // backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
@@ -184,16 +196,18 @@ func (c *Client) backoff(ctx context.Context, n int, err error) bool {
 func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(&k))
 	defer cancel()
+
 	var body io.Reader
 	if k.raw != nil {
 		body = bytes.NewReader(k.raw)
 	} else if k.file != nil {
-		body = io.NewSectionReader(k.file, 0, k.file.Size())
+		body = io.NewSectionReader(k.file, 0, k.file.Size()) // each attempt reads from the start
 	}
 	req, sent, err := c.request(ctx, addr, k, body)
 	if err != nil {
 		return reply{}, err
 	}
+
 	resp, err := c.http().Do(req)
 	if err != nil {
 		return reply{}, sent.classify(addr, k.method, err)
@@ -202,11 +216,18 @@ func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
 	if err := redirected(addr, k.method, resp); err != nil {
 		return reply{}, err
 	}
-	r := reply{resp.StatusCode, resp.Header}
+
+	r := reply{status: resp.StatusCode, header: resp.Header}
 	if k.download != nil && resp.StatusCode < 300 {
 		return r, k.download.receive(addr, resp)
 	}
+	if k.stream != nil && resp.StatusCode < 300 {
+		k.stream(resp)
+		return r, nil
+	}
+
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
+	r.body = data
 	switch {
 	case err != nil:
 		return r, sent.classify(addr, k.method, fmt.Errorf("read the response: %w", err))
@@ -245,6 +266,7 @@ func redirected(addr, method string, resp *http.Response) error {
 // may have been sent.
 type connected struct{ got bool }
 
+// classify wraps a transport error. Only a write that had a connection may have been applied.
 func (s *connected) classify(addr, method string, err error) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err // drop the method and URL from the message
@@ -255,6 +277,7 @@ func (s *connected) classify(addr, method string, err error) error {
 	return lost(addr, err)
 }
 
+// request builds one attempt of k. If sending it fails, the second result classifies the error.
 func (c *Client) request(ctx context.Context, addr string, k call, body io.Reader) (*http.Request, *connected, error) {
 	sent := &connected{}
 	// GotConn runs on the goroutine that calls Do, so a plain bool is safe.
@@ -265,12 +288,14 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	if err != nil {
 		return nil, nil, fmt.Errorf("client: %w", err)
 	}
+
 	for name, value := range map[string]string{"token": c.Token, "Idempotency-Key": k.key, "If-Match": k.ifMatch} {
 		if strings.ContainsFunc(value, unicode.IsControl) { // net/http would report this as a transport error
 			return nil, nil, fsm.Errorf(fsm.Invalid,
 				"the %s contains a control character, such as a newline; nothing was sent", name)
 		}
 	}
+
 	h := req.Header
 	if c.Token != "" {
 		h.Set("Authorization", "Bearer "+c.Token)
@@ -288,6 +313,7 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 		h.Set("Content-Type", "application/json")
 	}
 	k.setTransferHeaders(req)
+	maps.Copy(h, k.header)
 	return req, sent, nil
 }
 
@@ -303,36 +329,45 @@ func problemError(resp *http.Response, body []byte) error {
 
 	var p rest.Problem
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
-		kind := fsm.Internal
-		switch s := resp.StatusCode; {
-		case s == http.StatusUnauthorized && resp.Request.Method == http.MethodHead: // which has no body
-			kind = fsm.Unauthenticated
-		case s == http.StatusTooManyRequests:
-			kind = fsm.RateLimited
-		case s == http.StatusRequestEntityTooLarge:
-			return fsm.Errorf(fsm.TooLarge,
-				"a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)",
-				resp.Request.URL.Host)
-		case s == http.StatusServiceUnavailable,
-			(s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
-			kind = fsm.Unavailable
-		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus:
-			// The proxy may have forwarded it.
-			kind = fsm.OutcomeUnknown
-		}
-		e := fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
-		e.After = after
-		return e
+		return statusError(resp, after)
 	}
+
 	e := ProblemError(&p)
 	e.After = cmp.Or(e.After, after)
+	return e
+}
+
+// statusError classifies an error response by its status alone. after is the delay from Retry-After.
+func statusError(resp *http.Response, after time.Duration) error {
+	kind := fsm.Internal
+	switch s := resp.StatusCode; {
+	case s == http.StatusUnauthorized && resp.Request.Method == http.MethodHead: // which has no body
+		kind = fsm.Unauthenticated
+	case s == http.StatusTooManyRequests:
+		kind = fsm.RateLimited
+	case s == http.StatusRequestEntityTooLarge:
+		return fsm.Errorf(fsm.TooLarge,
+			"a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)",
+			resp.Request.URL.Host)
+	case s == http.StatusServiceUnavailable,
+		(s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
+		kind = fsm.Unavailable
+	case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus:
+		// The proxy may have forwarded the request before it lost the node.
+		kind = fsm.OutcomeUnknown
+	}
+
+	e := fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
+	e.After = after
 	return e
 }
 
 // ProblemError converts the problem in a response or batch line into an *fsm.Error.
 func ProblemError(p *rest.Problem) *fsm.Error {
 	e := &fsm.Error{
-		Kind: fsm.KindByCode(p.Code), Msg: p.Detail, After: time.Duration(p.RetryAfterMS) * time.Millisecond,
+		Kind:  fsm.KindByCode(p.Code),
+		Msg:   p.Detail,
+		After: time.Duration(p.RetryAfterMS) * time.Millisecond,
 	}
 	if e.Msg == "" {
 		e.Msg = p.Title

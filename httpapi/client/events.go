@@ -49,16 +49,18 @@ func (c *Client) StreamEvents(
 			stopped = handle(e)
 			return stopped == nil
 		})
-		attempts := max(cmp.Or(c.Attempts, DefaultAttempts), len(c.Addrs))
+
 		if stopped != nil {
 			return stopped
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		attempts := max(cmp.Or(c.Attempts, DefaultAttempts), len(c.Addrs))
 		if failures >= attempts || !retryable(err, true) {
 			return err
 		}
+
 		c.preferred.CompareAndSwap(at, at+1)
 		if c.Retrying != nil {
 			c.Retrying(err)
@@ -80,7 +82,8 @@ func (c *Client) streamEvents(
 	defer cancel()
 	watchdog := time.AfterFunc(c.timeout()+grace, cancel)
 	defer watchdog.Stop()
-	k := newCall(rest.StreamEvents, rest.EventsParams{Hunt: hunt, LastEventID: after}, nil)
+
+	k := newCall(rest.StreamEvents.Operation, rest.EventsParams{Hunt: hunt, LastEventID: after}, nil)
 	req, sent, err := c.request(ctx, addr, k, nil)
 	if err != nil {
 		return err
@@ -90,6 +93,7 @@ func (c *Client) streamEvents(
 		return sent.classify(addr, k.method, err)
 	}
 	defer resp.Body.Close()
+
 	if err := redirected(addr, k.method, resp); err != nil {
 		return err
 	}
@@ -97,6 +101,8 @@ func (c *Client) streamEvents(
 		body, _ := io.ReadAll(io.LimitReader(resp.Body, maxEvent)) // the status suffices
 		return problemError(resp, body)
 	}
+
+	// However the stream ends, it counts as an unreachable node, so that the caller resumes on the next one.
 	return unreachable(addr, readEvents(watchedReader{resp.Body, watchdog}, after, yield))
 }
 
@@ -119,6 +125,7 @@ var errStreamEnded = errors.New("the event stream ended")
 func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxEvent)
+
 	e := ServerEvent{ID: id}
 	for lines.Scan() {
 		field, value, _ := strings.Cut(lines.Text(), ":")
@@ -133,7 +140,7 @@ func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
 			if len(e.Data) > maxEvent {
 				return bufio.ErrTooLong
 			}
-		case len(lines.Bytes()) == 0:
+		case len(lines.Bytes()) == 0: // an empty line ends an event
 			if e.Data != nil && !yield(ServerEvent{e.Type, e.ID, bytes.TrimSuffix(e.Data, []byte{'\n'})}) {
 				return errStreamEnded
 			}

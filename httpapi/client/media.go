@@ -27,7 +27,7 @@ func transferTimeout(size int64) time.Duration {
 
 // HasMedia reports whether a hunt has a file that is visible to the token.
 func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
-	k := newCall(rest.DownloadMedia, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
+	k := newCall(rest.DownloadMedia.Operation, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
 	k.method = http.MethodHead
 	r, err := c.do(ctx, k)
 	if r.status == http.StatusNotFound {
@@ -41,9 +41,10 @@ func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool
 // After an error, w may have received part of the file, or wrong bytes.
 func (c *Client) DownloadMedia(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
 	sum := sha256.New()
-	k := newCall(rest.DownloadMedia, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
+	k := newCall(rest.DownloadMedia.Operation, rest.DownloadMediaParams{Hunt: hunt, Media: id}, nil)
 	k.download = &download{w: io.MultiWriter(w, sum)}
 	_, err := c.do(ctx, k)
+
 	if k.download.digest == "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":" {
 		return err
 	}
@@ -78,13 +79,16 @@ func (d *download) receive(addr string, resp *http.Response) (err error) {
 	if err == nil {
 		_, err = io.Copy(d, resp.Body)
 	}
-	if err != nil && d.err == nil && d.generated && d.received > 0 {
+
+	readFailed := err != nil && d.err == nil
+	switch {
+	case !readFailed:
+		return err
+	case d.generated && d.received > 0:
+		// This error is not retried: another attempt would append the end of a different file.
 		return fmt.Errorf("client: the response from %s was interrupted; try again: %w", addr, err)
 	}
-	if err != nil && d.err == nil {
-		return unreachable(addr, err)
-	}
-	return err
+	return unreachable(addr, err)
 }
 
 // attemptTimeout returns how long one attempt may take.
@@ -92,13 +96,15 @@ func (c *Client) attemptTimeout(k *call) time.Duration {
 	switch {
 	case k.file != nil:
 		return transferTimeout(k.file.Size())
-	case k.download != nil:
+	case k.download != nil, k.stream != nil:
 		return transferTimeout(maxMedia)
+	case k.longPoll:
+		return maxSilence
 	}
 	return c.timeoutOf(k) + grace
 }
 
-// expectFrom is the size from which an upload waits for the server's consent, so that a rejection
+// expectFrom is the size from which an upload waits for "100 Continue", so that a rejection
 // arrives before the body is sent.
 const expectFrom = 256 << 10
 

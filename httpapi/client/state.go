@@ -50,6 +50,7 @@ func (s State) Apply(c *rest.Changes) State {
 	if c.Rounds != nil {
 		s.Rounds = c.Rounds
 	}
+
 	s.Clues = merge(s.Clues, c.Clues, c.ClueIDs, func(c rest.Clue) fsm.ClueID { return c.ID })
 	for _, v := range c.Values {
 		if i := slices.IndexFunc(s.Clues, func(c rest.Clue) bool { return c.ID == v.ID }); i >= 0 {
@@ -57,9 +58,12 @@ func (s State) Apply(c *rest.Changes) State {
 			s.Clues[i].Solved = v.Solved
 		}
 	}
+
 	s.Notices = merge(s.Notices, c.Notices, c.NoticeIDs, func(n rest.Notice) string { return n.ID })
 	if len(c.Timeline) > 0 {
-		s.Timeline = slices.Concat(s.Timeline[:min(len(s.Timeline), int(c.Timeline[0].Seq)-1)], c.Timeline)
+		// Seq counts from 1. The new events replace any that the copy has from their position on.
+		kept := min(len(s.Timeline), int(c.Timeline[0].Seq)-1)
+		s.Timeline = slices.Concat(s.Timeline[:kept], c.Timeline)
 	}
 	return s
 }
@@ -106,14 +110,17 @@ func (c *Client) OpenSocket(ctx context.Context, params rest.StateParams) (*Sock
 	addr := c.addr(at)
 	ctx, cancel := context.WithTimeout(ctx, c.timeout()+grace)
 	defer cancel()
+
 	conn, resp, err := websocket.Dial(ctx, addr+rest.OpenSocket.URL(params), &websocket.DialOptions{
-		HTTPClient: c.http(), HTTPHeader: http.Header{"Authorization": {"Bearer " + c.Token}},
+		HTTPClient:      c.http(),
+		HTTPHeader:      http.Header{"Authorization": {"Bearer " + c.Token}},
 		CompressionMode: websocket.CompressionNoContextTakeover,
 	})
 	if err == nil {
 		conn.SetReadLimit(maxBody)
 		return &Socket{conn, addr}, nil
 	}
+
 	c.preferred.CompareAndSwap(at, at+1)
 	if resp == nil || resp.StatusCode == http.StatusSwitchingProtocols {
 		return nil, unreachable(addr, err)

@@ -39,6 +39,7 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
+
 	type result struct {
 		status *Status
 		err    error
@@ -50,6 +51,8 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 			results <- result{s, err}
 		})
 	}
+
+	// The timer starts only once a node has responded. Until then, even a late response is better than none.
 	var best result
 	end := time.Now().Add(statusWait)
 	var expired <-chan time.Time
@@ -85,12 +88,14 @@ func (c *Client) statusOf(ctx context.Context, addr string) (*Status, error) {
 			}
 		}
 	}
+
 	s := &Status{Cluster: &rest.Cluster{}, Partitions: &rest.Partitions{}}
 	stale := rest.Read{Consistency: rest.Stale}
 	partitions := make(chan error, 1)
-	go func() { partitions <- get(newCall(rest.ListPartitions, stale, nil), s.Partitions) }()
-	clusterErr := get(newCall(rest.GetCluster, stale, nil), s.Cluster)
+	go func() { partitions <- get(newCall(rest.ListPartitions.Operation, stale, nil), s.Partitions) }()
+	clusterErr := get(newCall(rest.GetCluster.Operation, stale, nil), s.Cluster)
 	partitionsErr := <-partitions
+
 	if clusterErr != nil {
 		return nil, clusterErr
 	}
@@ -112,8 +117,9 @@ func (c *Client) Ready(ctx context.Context) (string, error) {
 func (c *Client) checks(ctx context.Context, e rest.Endpoint[rest.CheckParams, rest.None, rest.Raw]) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout()+grace)
 	defer cancel()
+
 	addr := c.addr(c.preferred.Load())
-	req, sent, err := c.request(ctx, addr, newCall(e, rest.CheckParams{Verbose: "true"}, nil), nil)
+	req, sent, err := c.request(ctx, addr, newCall(e.Operation, rest.CheckParams{Verbose: "true"}, nil), nil)
 	if err != nil {
 		return "", err
 	}
@@ -122,6 +128,7 @@ func (c *Client) checks(ctx context.Context, e rest.Endpoint[rest.CheckParams, r
 		return "", sent.classify(addr, http.MethodGet, err)
 	}
 	defer resp.Body.Close()
+
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
 	if err != nil {
 		return "", sent.classify(addr, http.MethodGet, err)

@@ -35,6 +35,7 @@ func dialTLS(conf *tls.Config, addrs []string) func(ctx context.Context, network
 		u, _ := url.Parse(a) // New has validated it
 		hosts[i] = u.Hostname()
 	}
+
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		// The timeout includes the handshake.
 		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * dialTimeout}, Config: conf.Clone()}
@@ -45,6 +46,7 @@ func dialTLS(conf *tls.Config, addrs []string) func(ctx context.Context, network
 			if !isIP(hosts[0]) || !errors.As(err, new(x509.HostnameError)) {
 				return conn, err
 			}
+			// The certificate is not that of addrs[0], so verify it for the node's own address.
 			d.Config = conf
 		}
 		return d.DialContext(ctx, network, addr)

@@ -122,13 +122,15 @@ func paramsOf(t reflect.Type) (params []Param) {
 }
 
 // URL returns the escaped path and query of a request.
-func (e Endpoint[Params, In, Out]) URL(params Params) string { return e.url(reflect.ValueOf(params)) }
+func (e Endpoint[Params, In, Out]) URL(params Params) string { return URL(e.Operation, params) }
 
-func (op *Operation) url(params reflect.Value) string {
+// URL is [Endpoint.URL] for code that is not generic. params is the endpoint's Params, or a pointer to them.
+func URL(op *Operation, params any) string {
+	fields := reflect.Indirect(reflect.ValueOf(params))
 	path := op.Path
 	query := url.Values{}
 	for i, p := range op.Params {
-		field := params.Field(i)
+		field := fields.Field(i)
 		if p.InPath {
 			path = strings.Replace(path, "{"+p.Name+"}", url.PathEscape(formatParam(field)), 1)
 		} else if !field.IsZero() {

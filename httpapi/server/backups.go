@@ -59,6 +59,7 @@ func (c Config) ValidateBackups() error {
 	case b.Keep < 1 || b.Keep > maxBackupsKept:
 		return fmt.Errorf("--backup-keep must be 1 to %d", maxBackupsKept)
 	}
+
 	if _, err := format.ParseRecipients(b.Recipients); err != nil {
 		return fmt.Errorf("--backup-recipient: %w", err)
 	}
@@ -68,6 +69,7 @@ func (c Config) ValidateBackups() error {
 		}
 		return nil
 	}
+
 	data, dataErr := filepath.Abs(c.Data)
 	to, err := filepath.Abs(b.To)
 	if err := errors.Join(dataErr, err); err != nil {
@@ -121,6 +123,7 @@ func (b Backups) Open(ctx context.Context) (_ io.ReadSeekCloser, location string
 			return nil, "", err
 		}
 	}
+
 	if b.namesSeveral() {
 		var err error
 		if location, err = b.newest(ctx); err != nil {
@@ -131,6 +134,7 @@ func (b Backups) Open(ctx context.Context) (_ io.ReadSeekCloser, location string
 		f, err := os.Open(location)
 		return f, location, err
 	}
+
 	var key string
 	bucket.URL, key = path.Split(location)
 	objects, err := s3.New(bucket)
@@ -155,18 +159,20 @@ func (b Backups) namesSeveral() bool {
 	return err == nil && info.IsDir()
 }
 
-// newest does not choose between clusters: nodes that have lost their data may have formed an empty
-// one, whose backups are the newest.
+// newest returns the location of the newest scheduled backup. It fails if To has backups of several clusters:
+// nodes that have lost their data may have formed an empty one, whose backups are the newest.
 func (b Backups) newest(ctx context.Context) (location string, _ error) {
 	archives, err := b.List(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	byCluster := map[string]string{}
 	for _, a := range archives {
 		location = b.Location(a)
 		byCluster[a.Cluster] = location
 	}
+
 	switch len(byCluster) {
 	case 0:
 		return "", fmt.Errorf(

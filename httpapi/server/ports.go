@@ -57,12 +57,16 @@ type ports struct {
 // openPorts serves all configured ports. The caller must close them.
 func openPorts(conf Config, registry *prometheus.Registry, log *logger, fail context.CancelCauseFunc) (*ports, error) {
 	p := &ports{
-		conf: conf, log: log.Logger, fail: fail, startup: new(httpapi.Startup),
-		store: certs.NewStore(registry, log.Logger),
+		conf:    conf,
+		log:     log.Logger,
+		fail:    fail,
+		startup: new(httpapi.Startup),
+		store:   certs.NewStore(registry, log.Logger),
 	}
 	p.client = httpapi.NewSwitch(conf.Site.StripPrefix(p.startup))
 	p.admin = httpapi.NewSwitch(p.startup)
 	p.conns = pipeline.NewConns(registry, connectionLimit(conf.Connections))
+
 	for _, open := range []func() error{
 		p.loadCertificate, p.openClient, p.openAdmin, p.openRedirect,
 		func() error { return p.openMonitoring(log.recent, metrics.Handler(registry)) },
@@ -129,6 +133,7 @@ func (p *ports) openMonitoring(recent *debug.Log, metrics http.Handler) error {
 		}
 		p.serve(l, pipeline.Server("", metrics), limitConns(maxMetricsConns))
 	}
+
 	if p.conf.Debug != "" {
 		l, err := listen(p.conf.Debug, "profiles")
 		if err != nil {
@@ -167,11 +172,14 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.Templates = p.conf.Templates
 	api.HideMetrics = p.conf.Metrics != ""
 	api.SeparateAdmin = p.conf.Admin != ""
+
 	// Event streams leave room for other requests, and those leave room for new connections.
 	connections := connectionLimit(p.conf.Connections)
 	api.MaxEventStreams = max(1, connections*3/4)
 	api.MaxRequests = max(1, connections*9/10)
 	api.HijackedClosed = p.conns.Closed
+
+	// Shutdown waits for the requests in flight, so event streams must be ended explicitly.
 	var stop func()
 	api.Stopping, stop = context.WithCancel(context.Background())
 	p.api[0].RegisterOnShutdown(stop)

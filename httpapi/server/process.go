@@ -65,7 +65,11 @@ func (p *process) reload(conf Config) {
 
 func (c Config) limits() pipeline.Limits {
 	return pipeline.Limits{
-		Team: c.TeamRate, Staff: c.StaffRate, Address: c.AddressRate, Register: c.RegisterRate, Join: c.JoinRate,
-		Proxies: c.Proxies,
+		Team:     c.TeamRate,
+		Staff:    c.StaffRate,
+		Address:  c.AddressRate,
+		Register: c.RegisterRate,
+		Join:     c.JoinRate,
+		Proxies:  c.Proxies,
 	}
 }

@@ -40,6 +40,7 @@ func RecoverController(ctx context.Context, data DataDir, accept bool) (*Control
 		return nil, err
 	}
 	defer dir.Close()
+
 	var c admin.ControllerCopy
 	if accept {
 		c, err = admin.RecoverController(ctx, dir, nil, time.Now())
@@ -49,10 +50,18 @@ func RecoverController(ctx context.Context, data DataDir, accept bool) (*Control
 	if err != nil {
 		return nil, err
 	}
+
 	out := &ControllerCopy{
-		Cluster: c.Cluster, Node: string(c.Node), Index: c.Index, Term: c.Term,
-		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Incomplete && !accept,
-		Saved: c.Saved, Done: accept,
+		Cluster:     c.Cluster,
+		Node:        string(c.Node),
+		Index:       c.Index,
+		Term:        c.Term,
+		Members:     c.Members,
+		Partitions:  c.Partitions,
+		Hunts:       c.Hunts,
+		Interrupted: c.Incomplete && !accept,
+		Saved:       c.Saved,
+		Done:        accept,
 	}
 	for _, v := range c.Voters {
 		state := "unreachable"

@@ -33,10 +33,14 @@ func Restore(
 	if err != nil {
 		return nil, err
 	}
+
 	t.Path = data.Path
 	t.Now = time.Now()
 	t.Store = store.Options{
-		Keys: keys, HungAfter: restoreHungAfter, SnapshotsOf: cluster.SnapshotsOf, OnFatal: func(err error) {
+		Keys:        keys,
+		HungAfter:   restoreHungAfter,
+		SnapshotsOf: cluster.SnapshotsOf,
+		OnFatal: func(err error) {
 			fmt.Fprintf(stderr, "cairn: the restore did not finish, and can be repeated: %v\n", err)
 			os.Exit(exitFatal)
 		},

@@ -58,11 +58,13 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 	if conf.keys, err = store.ReadKeyFile(conf.KeyFile, conf.Data); err != nil {
 		return err
 	}
+
 	p := &process{observer: observer, stores: stores, log: newLogger(conf), limits: conf.limits()}
 	defer p.log.sink.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go p.applyReloads(ctx, conf.Reload)
+
 	for {
 		switch err := p.serve(ctx, conf); {
 		case !errors.Is(err, errRestart):
@@ -82,6 +84,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	registry := prometheus.NewRegistry()
 	metrics := metrics.NewNode(registry, conf.Version)
 
+	// Open the data directory and the listeners. The HTTP ports serve only health checks for now.
 	dir, err := p.openDir(conf, metrics.Store)
 	if err != nil {
 		return err
@@ -96,8 +99,13 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	if err != nil {
 		return err
 	}
+
+	// Connect the node to the process, and the hunt service to the node.
 	nodeConf := p.nodeConfig(conf, dir, web.clientAddr, peers)
-	nodeConf.Waiting = func(reason string) { web.startup.SetReason(reason); p.notify("STATUS=" + reason) }
+	nodeConf.Waiting = func(reason string) {
+		web.startup.SetReason(reason)
+		p.notify("STATUS=" + reason)
+	}
 	nodeConf.Logger = log
 	nodeConf.Fatal = fatal
 	nodeConf.Events = metrics.Events
@@ -112,17 +120,22 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	var service *hunt.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
 		service = hunt.New(e, hunt.Config{
-			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30,
-			WebhookNetworks: conf.WebhookNetworks, SpreadHunts: conf.SpreadHunts,
+			Logger:          log,
+			Rejected:        nodeConf.Events.Rejected,
+			PhotoQuota:      int64(conf.PhotoQuota) << 30,
+			WebhookNetworks: conf.WebhookNetworks,
+			SpreadHunts:     conf.SpreadHunts,
 		})
 		return service.Hooks()
 	}
-	node, err := cluster.Open(ctx, nodeConf, func(f cluster.InitialTokens) error {
+
+	// Open blocks while the node bootstraps or joins a cluster.
+	node, err := cluster.Open(ctx, nodeConf, func(tokens cluster.InitialTokens) error {
 		notify := p.observer.Bootstrapped
-		if f.Restored {
+		if tokens.Restored {
 			notify = p.observer.Restored
 		}
-		return notify(f.Cluster, f.AdminToken, f.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
+		return notify(tokens.Cluster, tokens.AdminToken, tokens.JoinToken, nodeConf.HTTP, nodeConf.Advertise)
 	})
 	if errors.Is(err, context.Canceled) && parent.Err() != nil { // stopped while it waited for its peers
 		return nil
@@ -132,18 +145,24 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	defer node.Close()
 	metrics.Watch(node)
+
 	stopRenewal, err := web.renewCertificate(node, dir)
 	if err != nil {
 		return err
 	}
 	defer stopRenewal() // before the node closes
+
 	api := httpapi.Config{
-		Cluster: httpapi.Node{Node: node, Service: node.Auth(), Hunts: service}, Logger: log, Registry: registry,
-		Rejected: metrics.Events.Rejected, Tracer: tracer,
+		Cluster:  httpapi.Node{Node: node, Service: node.Auth(), Hunts: service},
+		Logger:   log,
+		Registry: registry,
+		Rejected: metrics.Events.Rejected,
+		Tracer:   tracer,
 	}
 	if err := p.publish(node, web, api, peers.Addr()); err != nil {
 		return err
 	}
+
 	<-ctx.Done()
 	if parent.Err() == nil { // the node left or failed, so it cannot keep serving
 		conf.ShutdownDelay = 0
@@ -154,8 +173,13 @@ func (p *process) serve(parent context.Context, conf Config) error {
 
 func (p *process) openDir(conf Config, metrics store.Metrics) (*store.Dir, error) {
 	return store.Open(conf.Data, store.Options{
-		Keys: conf.keys, Logger: p.log.Logger, OnFatal: p.log.fatal, Metrics: metrics,
-		SnapshotsOf: cluster.SnapshotsOf, Ballast: store.DefaultBallast, Level: uint32(feature.Latest),
+		Keys:        conf.keys,
+		Logger:      p.log.Logger,
+		OnFatal:     p.log.fatal,
+		Metrics:     metrics,
+		SnapshotsOf: cluster.SnapshotsOf,
+		Ballast:     store.DefaultBallast,
+		Level:       uint32(feature.Latest),
 	})
 }
 
@@ -199,13 +223,30 @@ func (p *process) nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers ne
 	advertise := advertised(conf.Advertise, peers.Addr(), externalIP())
 	host, _, _ := net.SplitHostPort(advertise)
 	return cluster.Config{
-		Dir: dir, Listener: peers, Advertise: advertise, HTTP: advertised("", web, host),
-		Name: conf.Name, Zone: conf.Zone, Version: conf.Version,
-		Objects: p.stores.objects, Backups: p.stores.backups, Stores: p.stores.all,
-		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
-		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
-		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout,
-		ReassignAfter: conf.ReassignAfter, Replicas: conf.Replicas,
+		Dir:       dir,
+		Listener:  peers,
+		Advertise: advertise,
+		HTTP:      advertised("", web, host),
+		Name:      conf.Name,
+		Zone:      conf.Zone,
+		Version:   conf.Version,
+
+		Objects: p.stores.objects,
+		Backups: p.stores.backups,
+		Stores:  p.stores.all,
+
+		Join:              conf.Join,
+		JoinToken:         conf.JoinToken,
+		ExpectCluster:     conf.ExpectCluster,
+		Secret:            conf.Secret,
+		BootstrapExpect:   conf.BootstrapExpect,
+		InitialAdminToken: conf.InitialAdminToken,
+
+		Partitions:    conf.Partitions,
+		MaxPartitions: conf.MaxPartitions,
+		NodeTimeout:   conf.NodeTimeout,
+		ReassignAfter: conf.ReassignAfter,
+		Replicas:      conf.Replicas,
 	}
 }
 

@@ -33,6 +33,7 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		s.objects = bucket
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check})
 	}
+
 	s.backups.Declined = conf.Backups.To == NoBackups
 	if b := conf.Backups; b.scheduled() {
 		to, err := b.destination()
@@ -42,6 +43,7 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		s.backups = backup.Schedule{To: to, Every: b.Every, Keep: b.Keep, Recipients: b.Recipients}
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check})
 	}
+
 	if !store.Empty(conf.Data) {
 		return s, nil
 	}

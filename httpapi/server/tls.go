@@ -57,10 +57,12 @@ func (t TLS) Validate() error {
 	case !automatic:
 		return nil
 	}
+
 	directory, err := url.Parse(t.ACME.Directory)
 	if err != nil || directory.Scheme != "https" || directory.Host == "" {
 		return fmt.Errorf("--acme-directory %q must be an https:// URL", t.ACME.Directory)
 	}
+
 	// An organization's own authority may certify private addresses.
 	publicOnly := strings.HasSuffix(directory.Hostname(), ".letsencrypt.org")
 	for _, name := range t.ACME.Domains {
@@ -75,6 +77,7 @@ func (t TLS) Validate() error {
 				"At home or at school, use a tunnel or a proxy with --public-url", name)
 		}
 	}
+
 	addr, err := mail.ParseAddress(t.ACME.Email)
 	if t.ACME.Email != "" && (err != nil || addr.Address != t.ACME.Email) {
 		return fmt.Errorf("--acme-email %q is not an email address", t.ACME.Email)
@@ -125,10 +128,14 @@ func (p *ports) renewCertificate(node *cluster.Node, disk certs.Disk) (stop func
 		p.plain.HandleFunc("GET "+certs.ChallengePath, acme.ServeChallenge)
 		renew = acme.Run
 	}
+
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.Background())
 	running.Go(func() { renew(ctx) })
-	return func() { cancel(); running.Wait() }, nil
+	return func() {
+		cancel()
+		running.Wait()
+	}, nil
 }
 
 // httpLog receives the messages of net/http. Any host can cause a failed handshake, so those are

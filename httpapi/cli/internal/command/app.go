@@ -74,7 +74,9 @@ const (
 // them.
 func Group(use, short, groupID string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: use, Short: short, GroupID: groupID,
+		Use:     use,
+		Short:   short,
+		GroupID: groupID,
 		Args: func(cmd *cobra.Command, args []string) error {
 			names := make([]string, 0, len(subs))
 			for _, sub := range subs {
@@ -117,6 +119,7 @@ func (a *App) Example(name string) (fs.FS, error) {
 	return nil, Usagef("there is no example %q; choose one of %s", name, strings.Join(names, ", "))
 }
 
+// ConsolePath is the path of the organizers' console.
 const ConsolePath = "/admin"
 
 // SignInLink returns the link that signs a browser in to the console. The token is in the

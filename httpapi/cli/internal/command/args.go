@@ -52,6 +52,7 @@ func (a *App) declareArguments(parent *cobra.Command) {
 			a.declareArguments(cmd)
 			continue
 		}
+
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if err := check(cmd, args); err != nil {
@@ -78,17 +79,21 @@ func ProtectLastArgument(root *cobra.Command, args []string) []string {
 	if _, free := cmd.Annotations[FreeLastArgument]; !free {
 		return args
 	}
+
 	cmd.InitDefaultHelpFlag()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.AddFlagSet(cmd.LocalFlags())
 	flags.AddFlagSet(cmd.InheritedFlags())
 
-	last := -1
+	// Find the first word that begins with a dash and is not a flag.
+	dashed := -1
 	var words []string // of the command's path, and its arguments
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
-		switch flag, isFlag := lookupFlag(flags, arg); {
-		case flag != nil && flag.NoOptDefVal == "" && !strings.Contains(arg, "="):
+		flag, isFlag := lookupFlag(flags, arg)
+		valueFollows := flag != nil && flag.NoOptDefVal == "" && !strings.Contains(arg, "=")
+		switch {
+		case valueFollows:
 			i++
 			if i == len(args) {
 				return args // its value is missing
@@ -96,18 +101,20 @@ func ProtectLastArgument(root *cobra.Command, args []string) []string {
 		case isFlag:
 		case arg == "-" || !strings.HasPrefix(arg, "-"):
 			words = append(words, arg)
-			if last >= 0 {
-				return args
+			if dashed >= 0 {
+				return args // the dashed word is not the last argument
 			}
-		case last < 0:
-			last = i
+		case dashed < 0:
+			dashed = i
 		}
 	}
+
+	// Move that word only if the command then has a valid number of arguments.
 	depth := strings.Count(cmd.CommandPath(), " ")
-	if last < 0 || len(words) < depth || cmd.ValidateArgs(append(words[depth:], args[last])) != nil {
+	if dashed < 0 || len(words) < depth || cmd.ValidateArgs(append(words[depth:], args[dashed])) != nil {
 		return args
 	}
-	return slices.Concat(args[:last], args[last+1:], []string{"--", args[last]})
+	return slices.Concat(args[:dashed], args[dashed+1:], []string{"--", args[dashed]})
 }
 
 // lookupFlag reports whether arg is a shorthand of flags or has the form of a long flag, with or

@@ -23,29 +23,61 @@ import (
 //	c := NewCall(a, rest.SkipClue, &cobra.Command{Use: "skip HUNT TEAM CLUE", Short: "Give up a clue"})
 //	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Clue)
 //	return c.Print(func(p *term.Page, s *rest.Skip) { p.Printf("score %d\n", s.Score) })
+//
+// The compiler generates a generic type's methods again for each endpoint, and there are dozens. So Call
+// has only what depends on the types, and [untypedCall] does the work.
 type Call[Params, In, Out any] struct {
-	// Command is not embedded: the compiler would generate all of its methods for each instantiation,
-	// which dominates the time to build the commands.
+	untypedCall
+
+	Params Params
+	Body   In
+	// After, if set, gets the response before it is printed in either format.
+	After func(*Out) error
+}
+
+// NewCall begins the declaration of a command. cmd has its usage and help.
+func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd *cobra.Command) *Call[Params, In, Out] {
+	c := &Call[Params, In, Out]{untypedCall: untypedCall{Command: cmd, app: a, op: e.Operation}}
+	c.fetch = func(ctx context.Context) (any, error) {
+		out := new(Out)
+		err := send(ctx, &c.untypedCall, c.Params, c.Body, out)
+		if err == nil && c.After != nil {
+			err = c.After(out)
+		}
+		return out, err
+	}
+	return c
+}
+
+// Print completes a command that prints the response: as text renders it, or as JSON.
+func (c *Call[Params, In, Out]) Print(text func(*term.Page, *Out)) *cobra.Command {
+	return c.print(func(p *term.Page, out any) { text(p, out.(*Out)) })
+}
+
+// Handle completes a command that does its own output.
+func (c *Call[Params, In, Out]) Handle(handle func(*Out) error) *cobra.Command {
+	return c.handle(func(out any) error { return handle(out.(*Out)) })
+}
+
+// untypedCall is the part of a [Call] that is the same for all endpoints.
+type untypedCall struct {
+	// Command is not embedded, because each instantiation of Call would get wrappers of all its methods.
 	Command *cobra.Command
 
-	Params  Params
-	Body    In
 	Options []client.Option
 	// Limit is the number of rows to read from a list; 0 means all.
 	Limit int
-
 	// Before, if set, validates and completes the request once the arguments are bound.
 	Before func(args []string) error
-	// After, if set, gets the response before it is printed in either format.
-	After func(*Out) error
 	// Client is set while the command runs, for further requests.
 	Client *client.Client
 
-	app      *App
-	endpoint rest.Endpoint[Params, In, Out]
-	bound    []any
-	key      string
-	watch    bool
+	app   *App
+	op    *rest.Operation
+	fetch func(context.Context) (any, error) // sends the request, and returns a *Out
+	bound []any                              // pointers to the variables that receive the arguments
+	key   string                             // the idempotency key from --key
+	watch bool
 
 	warning   string // what --yes confirms
 	confirmed bool
@@ -54,19 +86,14 @@ type Call[Params, In, Out any] struct {
 	teamHint string      // how to select another
 }
 
-// NewCall begins the declaration of a command. cmd has its usage and help.
-func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd *cobra.Command) *Call[Params, In, Out] {
-	return &Call[Params, In, Out]{Command: cmd, app: a, endpoint: e}
-}
-
 // Flags returns the command's flags.
-func (c *Call[Params, In, Out]) Flags() *pflag.FlagSet { return c.Command.Flags() }
+func (c *untypedCall) Flags() *pflag.FlagSet { return c.Command.Flags() }
 
 // Context returns the context of the running command.
-func (c *Call[Params, In, Out]) Context() context.Context { return c.Command.Context() }
+func (c *untypedCall) Context() context.Context { return c.Command.Context() }
 
 // Bind names the variables that receive the next arguments. Each must point to a kind of string.
-func (c *Call[Params, In, Out]) Bind(variables ...any) {
+func (c *untypedCall) Bind(variables ...any) {
 	for _, v := range variables {
 		if reflect.TypeOf(v).Elem().Kind() != reflect.String {
 			panic(fmt.Sprintf("command %s: cannot bind an argument to %T", c.Command.Name(), v))
@@ -76,14 +103,14 @@ func (c *Call[Params, In, Out]) Bind(variables ...any) {
 }
 
 // BindTeam binds the next argument, an optional team that defaults to that of the token.
-func (c *Call[Params, In, Out]) BindTeam(team *fsm.TeamID) {
+func (c *untypedCall) BindTeam(team *fsm.TeamID) {
 	c.Bind(team)
 	c.team = team
 	c.teamHint = "name the team after the hunt"
 }
 
 // TeamFlag declares --team, which defaults to the team of the token.
-func (c *Call[Params, In, Out]) TeamFlag(team *fsm.TeamID, usage string) {
+func (c *untypedCall) TeamFlag(team *fsm.TeamID, usage string) {
 	c.Flags().StringVar((*string)(team), "team", "", usage)
 	c.team = team
 	c.teamHint = "select a team with --team"
@@ -96,40 +123,38 @@ const (
 )
 
 // KeyFlag declares --key, which replaces the generated idempotency key.
-func (c *Call[Params, In, Out]) KeyFlag(usage string) { c.Flags().StringVar(&c.key, "key", "", usage) }
+func (c *untypedCall) KeyFlag(usage string) { c.Flags().StringVar(&c.key, "key", "", usage) }
 
 // WatchFlag declares --watch, which repeats the request.
-func (c *Call[Params, In, Out]) WatchFlag() { WatchFlag(c.Command, &c.watch) }
+func (c *untypedCall) WatchFlag() { WatchFlag(c.Command, &c.watch) }
 
 // Confirm declares --yes. Without it the command fails with the warning, in which {NAME} stands for
 // the argument of that name.
-func (c *Call[Params, In, Out]) Confirm(usage, warning string) {
+func (c *untypedCall) Confirm(usage, warning string) {
 	c.Flags().BoolVarP(&c.confirmed, "yes", "y", false, usage)
 	c.warning = warning
 }
 
-// Print completes a command that prints the response: as text renders it, or as JSON.
-func (c *Call[Params, In, Out]) Print(text func(*term.Page, *Out)) *cobra.Command {
-	return c.run(func(ctx context.Context) error {
-		return c.app.Show(ctx, c.watch, func(ctx context.Context) (View, error) {
-			out, err := c.send(ctx)
-			return View{Body: out, Text: func(p *term.Page) { text(p, out) }}, err
-		})
-	})
-}
-
 // Report completes a command that prints only a message on stderr, with {NAME} as in Confirm.
-func (c *Call[Params, In, Out]) Report(message string) *cobra.Command {
-	return c.Handle(func(*Out) error {
+func (c *untypedCall) Report(message string) *cobra.Command {
+	return c.handle(func(any) error {
 		fmt.Fprint(c.app.Stderr, c.expand(message))
 		return nil
 	})
 }
 
-// Handle completes a command that does its own output.
-func (c *Call[Params, In, Out]) Handle(handle func(*Out) error) *cobra.Command {
+func (c *untypedCall) print(text func(*term.Page, any)) *cobra.Command {
 	return c.run(func(ctx context.Context) error {
-		out, err := c.send(ctx)
+		return c.app.Show(ctx, c.watch, func(ctx context.Context) (View, error) {
+			out, err := c.fetch(ctx)
+			return View{Body: out, Text: func(p *term.Page) { text(p, out) }}, err
+		})
+	})
+}
+
+func (c *untypedCall) handle(handle func(any) error) *cobra.Command {
+	return c.run(func(ctx context.Context) error {
+		out, err := c.fetch(ctx)
 		if err != nil {
 			return err
 		}
@@ -137,7 +162,7 @@ func (c *Call[Params, In, Out]) Handle(handle func(*Out) error) *cobra.Command {
 	})
 }
 
-func (c *Call[Params, In, Out]) run(body func(context.Context) error) *cobra.Command {
+func (c *untypedCall) run(body func(context.Context) error) *cobra.Command {
 	c.Command.RunE = c.app.WithClient(func(ctx context.Context, cl *client.Client, args []string) error {
 		c.Client = cl
 		if err := c.prepare(ctx, args); err != nil {
@@ -148,13 +173,15 @@ func (c *Call[Params, In, Out]) run(body func(context.Context) error) *cobra.Com
 	return c.Command
 }
 
-func (c *Call[Params, In, Out]) prepare(ctx context.Context, args []string) error {
+// prepare checks the flags, and completes the request from the arguments and the token.
+func (c *untypedCall) prepare(ctx context.Context, args []string) error {
 	if c.warning != "" && !c.confirmed {
 		return Usagef("%s; confirm with --yes", c.expand(c.warning))
 	}
 	if c.Limit < 0 {
 		return Usagef("--limit must not be negative")
 	}
+
 	for i := range min(len(args), len(c.bound)) {
 		reflect.ValueOf(c.bound[i]).Elem().SetString(args[i])
 	}
@@ -163,6 +190,7 @@ func (c *Call[Params, In, Out]) prepare(ctx context.Context, args []string) erro
 			return err
 		}
 	}
+
 	if c.team == nil || *c.team != "" {
 		return nil
 	}
@@ -177,19 +205,16 @@ func (c *Call[Params, In, Out]) prepare(ctx context.Context, args []string) erro
 	return nil
 }
 
-func (c *Call[Params, In, Out]) send(ctx context.Context) (out *Out, err error) {
-	if isList(c.endpoint.Operation) {
-		out, err = List(ctx, c.Client, rest.Endpoint[Params, rest.None, Out](c.endpoint), c.Params, c.Limit)
-	} else {
-		out, err = client.Call(ctx, c.Client, c.endpoint, c.Params, c.Body, append(c.Options, client.WithKey(c.key))...)
+// send makes the request of c, or the requests for all pages of a list. out points to the endpoint's Out.
+func send(ctx context.Context, c *untypedCall, params, body, out any) error {
+	if isList(c.op) {
+		return readList(ctx, c.Client, c.op, params, c.Limit, out)
 	}
-	if err != nil || c.After == nil {
-		return out, err
-	}
-	return out, c.After(out)
+	return c.Client.Do(ctx, c.op, params, body, out, append(c.Options, client.WithKey(c.key))...)
 }
 
-func (c *Call[Params, In, Out]) expand(text string) string {
+// expand replaces each {NAME} in text with the argument of that name.
+func (c *untypedCall) expand(text string) string {
 	for i, name := range argumentNames(c.Command) {
 		text = strings.ReplaceAll(text, "{"+name+"}", c.Flags().Arg(i))
 	}
@@ -207,28 +232,41 @@ func isList(op *rest.Operation) bool {
 func List[Params, Out any](
 	ctx context.Context, c *client.Client, e rest.Endpoint[Params, rest.None, Out], params Params, limit int,
 ) (*Out, error) {
-	size := reflect.ValueOf(&params).Elem().FieldByName("PageSize")
-	token := reflect.ValueOf(&params).Elem().FieldByName("PageToken")
-	field := rowsField(e.Out)
+	out := new(Out)
+	if err := readList(ctx, c, e.Operation, params, limit, out); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// readList does the work of List. params is the endpoint's Params, and out points to its Out.
+func readList(ctx context.Context, c *client.Client, op *rest.Operation, params any, limit int, out any) error {
+	query := reflect.New(reflect.TypeOf(params)).Elem() // a copy whose fields can be set
+	query.Set(reflect.ValueOf(params))
+	size := query.FieldByName("PageSize")
+	token := query.FieldByName("PageToken")
+
+	page := reflect.ValueOf(out).Elem()
+	field := rowsField(op.Out)
 	rows := reflect.MakeSlice(field.Type, 0, 0)
 	for {
 		size.SetInt(rest.MaxPage)
 		if limit > 0 {
 			size.SetInt(int64(min(rest.MaxPage, limit-rows.Len())))
 		}
-		out, err := client.Call(ctx, c, e, params, nil)
-		if err != nil {
-			return nil, err
+		page.SetZero() // decoding would keep the previous page's token if this page has none
+		if err := c.Do(ctx, op, query.Interface(), nil, out); err != nil {
+			return err
 		}
-		page := reflect.ValueOf(out).Elem()
 		rows = reflect.AppendSlice(rows, page.FieldByIndex(field.Index))
+
 		next := page.FieldByName("NextPageToken")
 		if next.IsZero() || limit > 0 && rows.Len() >= limit {
 			page.FieldByIndex(field.Index).Set(rows)
-			return out, nil
+			return nil
 		}
 		if next.Equal(token) {
-			return nil, fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
+			return fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
 		}
 		token.Set(next)
 	}

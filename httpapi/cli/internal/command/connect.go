@@ -45,6 +45,7 @@ func (a *App) Connect() (*client.Client, error) {
 	if strings.ContainsFunc(a.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, Usagef("--token or CAIRN_TOKEN contains whitespace or other invalid characters")
 	}
+
 	c, err := client.New(a.addrs, a.token)
 	if err != nil {
 		return nil, Usagef("%w", err)
@@ -72,6 +73,7 @@ func (a *App) WithClient(
 		}
 		defer c.HTTP.CloseIdleConnections()
 		c.Retrying = a.retryNotifier()
+
 		err = body(cmd.Context(), c, args)
 		if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
 			return fmt.Errorf("%w\nIf you trust its issuer, give that certificate with --ca-cert or CAIRN_CA_CERT", err)
@@ -106,6 +108,8 @@ func (a *App) completeHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
+
+	// A shell cannot show an error here, so any failure completes nothing.
 	none := cobra.ShellCompDirectiveNoFileComp
 	if ApplySettings(cmd, a.Getenv) != nil {
 		return nil, none
@@ -115,12 +119,14 @@ func (a *App) completeHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 		return nil, none
 	}
 	defer c.HTTP.CloseIdleConnections()
+
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	hunts, err := List(ctx, c, rest.ListHunts, rest.Page{}, 0)
 	if err != nil {
 		return nil, none
 	}
+
 	ids := make([]string, 0, len(hunts.Hunts))
 	for _, h := range hunts.Hunts {
 		ids = append(ids, fmt.Sprintf("%s\t%s", h.ID, h.Title))

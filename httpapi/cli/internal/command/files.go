@@ -47,6 +47,7 @@ func (a *App) ReadFile(path string, limit int64) ([]byte, error) {
 		defer f.Close()
 		in = f
 	}
+
 	data, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
 		return nil, err

@@ -69,12 +69,14 @@ func (a *App) Show(ctx context.Context, watch bool, get func(context.Context) (V
 	return a.watch(ctx, term.NewScreen(a.Stdout, a.Getenv), v, get)
 }
 
+// watch shows v, and then refreshes it with get until ctx is done.
 func (a *App) watch(ctx context.Context, out *term.Screen, v View, get func(context.Context) (View, error)) error {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
 	a.redraws = out.TTY && a.output != "json"
-	lines := 0
-	var err error
+
+	lines := 0    // that the next redraw overwrites
+	var err error // of the last refresh
 	for {
 		switch {
 		case err != nil && !a.redraws:
@@ -85,22 +87,25 @@ func (a *App) watch(ctx context.Context, out *term.Screen, v View, get func(cont
 			}
 		default:
 			var failed error
-			if lines, failed = out.Redraw(v.after(err).Text, lines); failed != nil {
+			if lines, failed = out.Redraw(v.withError(err).Text, lines); failed != nil {
 				return failed
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 		}
+
 		var next View
 		next, err = get(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
 		code := ExitCode(err)
-		if err != nil && code != ExitUnavailable && code != ExitUnknown && fsm.KindOf(err) != fsm.RateLimited {
+		transient := code == ExitUnavailable || code == ExitUnknown || fsm.KindOf(err) == fsm.RateLimited
+		if err != nil && !transient {
 			return err
 		}
 		if err == nil {
@@ -109,8 +114,8 @@ func (a *App) watch(ctx context.Context, out *term.Screen, v View, get func(cont
 	}
 }
 
-// after prefixes the output with the error that prevented a refresh, if there is one.
-func (v View) after(err error) View {
+// withError prefixes the output with the error that prevented a refresh, if there is one.
+func (v View) withError(err error) View {
 	if err == nil {
 		return v
 	}

@@ -66,11 +66,14 @@ func ApplySettings(cmd *cobra.Command, getenv func(string) string) error {
 
 // IsSetting reports whether a flag of cmd can be set by the environment or the --config file.
 func IsSetting(cmd *cobra.Command, f *pflag.Flag) bool {
+	if f.Name == "help" || f.Name == "version" || f.Name == "config" {
+		return false
+	}
 	_, all := cmd.Annotations[OwnSettings]
-	return f.Name != "help" && f.Name != "version" && f.Name != "config" &&
-		(all || f.Annotations[SettingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
+	return all || f.Annotations[SettingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil
 }
 
+// SettingOf returns the name of a flag's setting, which is the flag's own unless it has a SettingName.
 func SettingOf(f *pflag.Flag) string {
 	if names := f.Annotations[SettingName]; len(names) == 1 {
 		return names[0]
@@ -78,6 +81,7 @@ func SettingOf(f *pflag.Flag) string {
 	return f.Name
 }
 
+// EnvName returns the environment variable of a setting.
 func EnvName(setting string) string {
 	return "CAIRN_" + strings.ToUpper(strings.ReplaceAll(setting, "-", "_"))
 }
@@ -142,12 +146,15 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 	if bad != nil {
 		return nil, fmt.Errorf("%s:%d: %s", path, bad.Line, bad.Msg)
 	}
+
 	out := map[string]setting{}
 	for i, doc := range docs {
 		if doc.Kind != yaml.MappingNode || i > 0 {
 			return nil, fmt.Errorf("%s:%d: want one mapping of settings, like \"addr: http://127.0.0.1:8080\"",
 				path, doc.Line)
 		}
+
+		// The content of a mapping alternates between names and values.
 		for entry := range slices.Chunk(doc.Content, 2) {
 			name := entry[0].Value
 			origin := fmt.Sprintf("%s:%d", path, entry[0].Line)
@@ -158,7 +165,7 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 			if earlier, ok := out[name]; ok {
 				return nil, fmt.Errorf("%s: mapping key %q already defined at %s", origin, name, earlier.origin)
 			}
-			value, ok := plain(entry[1])
+			value, ok := flagValue(entry[1])
 			if !ok {
 				return nil, fmt.Errorf("%s: %q needs a plain value or a list of them", origin, name)
 			}
@@ -168,8 +175,8 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 	return out, nil
 }
 
-// plain returns a scalar's text, or a sequence's items joined by commas, as in list flags.
-func plain(n *yaml.Node) (string, bool) {
+// flagValue returns a scalar's text, or a sequence's items joined by commas, as in list flags.
+func flagValue(n *yaml.Node) (string, bool) {
 	values := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
 		values = n.Content

@@ -26,10 +26,12 @@ func Load(draft *document.Draft, dir fs.FS) (*document.Document, *Set, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s, err := Resolve(doc, dir)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, name := range codeFiles {
 		if s.uploads(name) {
 			detail := fmt.Sprintf("%q has voucher codes, so it must not be among the files that teams get", name)
@@ -71,9 +73,11 @@ func readCodes(dir fs.FS, name string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read: %w", err)
 	}
+
 	var codes []string
-	lines := map[string]int{}
-	for i, line := range strings.Split(strings.TrimPrefix(string(data), "\ufeff"), "\n") {
+	lines := map[string]int{}                          // the line number of each code
+	text := strings.TrimPrefix(string(data), "\ufeff") // spreadsheets write a byte order mark
+	for i, line := range strings.Split(text, "\n") {
 		code := strings.TrimSpace(line)
 		switch {
 		case code == "":

@@ -49,8 +49,8 @@ type file struct {
 // The error is a *hunt.Error that lists every unusable path, including those of secrets.
 func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 	s := &Set{dir: dir, hunt: doc.ID}
-	resolved := map[file]string{}
-	found := map[string]file{} // by id
+	resolved := map[file]string{} // the id for each path and use
+	found := map[string]file{}    // by id
 	resolve := func(name string, use document.Use) (string, error) {
 		key := file{path: path.Clean(name), use: use}
 		if id, ok := resolved[key]; ok {
@@ -64,10 +64,12 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 		found[f.id] = f
 		return f.id, nil
 	}
+
 	if err := s.resolveUnpacked(doc, resolve); err != nil {
 		return s, &document.Error{Problems: document.Problems{{Detail: err.Error()}}}
 	}
 	err := doc.ResolveMedia(resolve)
+
 	for ref := range doc.Media() {
 		f, ok := found[ref.ID]
 		if !ok {
@@ -146,6 +148,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	case info.Size() > media.MaxFile:
 		return nil, "", nil, fmt.Errorf("is larger than %d MiB", media.MaxFile>>20)
 	}
+
 	if err := secrets.CheckFile(s.dir, f.path); err != nil {
 		return nil, "", nil, err
 	}
@@ -153,6 +156,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
 	}
+
 	content = io.NewSectionReader(opened.(io.ReaderAt), 0, info.Size())
 	mediaType = Type(content)
 	if f.use == document.UseImage {
@@ -200,9 +204,10 @@ func (s *Set) Upload(ctx context.Context, c *client.Client, progress func(sent, 
 		}
 		if !exists {
 			missing = append(missing, f)
-			total = total + f.size
+			total += f.size
 		}
 	}
+
 	for i, f := range missing {
 		before := sent
 		err := s.upload(ctx, c, &f, func(offset int64) {

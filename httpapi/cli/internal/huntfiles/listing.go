@@ -41,27 +41,30 @@ func audience(doc *document.Document, path string) string {
 		if strings.HasPrefix(path, "ending") {
 			return "teams that finish"
 		}
-		if !strings.HasPrefix(path, "map.") && !strings.HasPrefix(path, "intro") &&
-			(doc.Public || doc.OpenRegistration()) {
+		onlyForTeams := strings.HasPrefix(path, "map.") || strings.HasPrefix(path, "intro")
+		if !onlyForTeams && (doc.Public || doc.OpenRegistration()) {
 			return "anyone, without signing in"
 		}
 		return "all teams"
 	}
+
+	list := m[1]
 	i, _ := strconv.Atoi(m[2])
+	field := m[3]
 	switch {
-	case m[1] == "rounds":
+	case list == "rounds":
 		return "teams that reach round " + doc.Rounds[i].ID
-	case m[3] == "hints":
+	case field == "hints":
 		return fmt.Sprintf("teams that take a hint of clue %s", doc.Clues[i].ID)
-	case m[3] == "after":
+	case field == "after":
 		return fmt.Sprintf("teams that solve clue %s", doc.Clues[i].ID)
-	case m[3] == "solution" && doc.Solutions == "on_solve":
+	case field == "solution" && doc.Solutions == "on_solve":
 		return fmt.Sprintf("teams that solve clue %s, or unlock it and finish", doc.Clues[i].ID)
-	case m[3] == "solution" && doc.Solutions == "on_finish":
+	case field == "solution" && doc.Solutions == "on_finish":
 		return fmt.Sprintf("teams that unlock clue %s and finish", doc.Clues[i].ID)
-	case m[3] == "solution":
+	case field == "solution":
 		return fmt.Sprintf("teams that unlock clue %s, once the hunt is closed", doc.Clues[i].ID)
-	case m[3] != "directions" && doc.Clues[i].Arrive != nil:
+	case field != "directions" && doc.Clues[i].Arrive != nil:
 		return fmt.Sprintf("teams that arrive at clue %s", doc.Clues[i].ID)
 	}
 	return fmt.Sprintf("teams that unlock clue %s", doc.Clues[i].ID)

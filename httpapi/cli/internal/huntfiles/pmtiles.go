@@ -40,6 +40,7 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *document.Document) error {
 	if err != nil {
 		return err
 	}
+
 	const maxWarnings = 20
 	for i := 0; i < len(doc.Clues) && len(s.Warnings) < maxWarnings; i++ {
 		l := doc.Clues[i].Location
@@ -69,10 +70,20 @@ func openArchive(file *io.SectionReader) (*archive, error) {
 	if _, err := file.ReadAt(h, 0); err != nil || string(h[:8]) != "PMTiles\x03" || h[101] > maxZoom {
 		return nil, errors.New("it has no header of version 3")
 	}
+
+	// The offsets are those of the header's fields in the specification.
 	u64 := func(at int) uint64 { return binary.LittleEndian.Uint64(h[at:]) }
-	a := &archive{file: file, root: u64(8), rootLength: u64(16), leafBase: u64(40), compression: h[97], zoom: h[101]}
-	tiles := u64(56)
+	a := &archive{
+		file:        file,
+		root:        u64(8),
+		rootLength:  u64(16),
+		leafBase:    u64(40),
+		compression: h[97],
+		zoom:        h[101],
+	}
+	tiles := u64(56) // the offset of the tile data
 	length := u64(64)
+
 	switch {
 	case a.compression != compressionNone && a.compression != compressionGzip:
 		return nil, errors.New("its directories must be compressed with gzip or not at all")
@@ -132,10 +143,13 @@ func lastEntryUpTo(directory []byte, id uint64) (last entry, found bool, err err
 		}
 		return v
 	}
+
 	n := next()
-	if n > uint64(len(directory)/4) {
+	if n > uint64(len(directory)/4) { // an entry takes at least four bytes
 		return last, false, errDirectory
 	}
+
+	// The first column has the difference of each id from the previous one.
 	entries := make([]entry, n)
 	for i := range entries {
 		last.id += next()
@@ -147,6 +161,8 @@ func lastEntryUpTo(directory []byte, id uint64) (last entry, found bool, err err
 	for i := range entries {
 		entries[i].length = next()
 	}
+
+	// The last column has each offset plus 1. It is read only as far as the entry that is wanted.
 	for i := 0; i < len(entries) && entries[i].id <= id; i++ {
 		if v := next(); v > 0 {
 			entries[i].offset = v - 1

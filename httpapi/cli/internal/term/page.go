@@ -35,13 +35,14 @@ func (s *Screen) Redraw(render func(*Page), lines int) (int, error) {
 		_, err := fmt.Fprintln(s.Out, text)
 		return 0, err
 	}
+
 	columns, rows := s.size()
 	text = fit(text, columns, rows)
 	up := "\r"
 	if lines > 0 {
 		up = fmt.Sprintf("\x1b[%dA\r", lines)
 	}
-	_, err := fmt.Fprint(s.Out, up+"\x1b[J"+text)
+	_, err := fmt.Fprint(s.Out, up+"\x1b[J"+text) // move up, and erase to the end of the screen
 	return strings.Count(text, "\n"), err
 }
 
@@ -52,12 +53,15 @@ func fit(text string, columns, rows int) string {
 	if rows > 1 && len(lines) > rows {
 		lines = lines[:rows-1]
 	}
+
 	for i, line := range lines {
 		line, end := strings.CutSuffix(line, "\n")
 		plain, bold := strings.CutPrefix(line, boldOn)
 		if columns == 0 || Width(strings.TrimSuffix(plain, boldOff)) <= columns {
 			continue
 		}
+
+		// The escape sequences were removed for the cut, which would count them and drop the closing one.
 		lines[i] = cut(strings.TrimSuffix(plain, boldOff), columns)
 		if bold {
 			lines[i] = boldOn + lines[i] + boldOff

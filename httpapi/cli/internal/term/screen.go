@@ -166,17 +166,18 @@ func Bar(columns, done, total int, elapsed time.Duration) string {
 	if total <= 0 {
 		return fmt.Sprintf("%s done  %s/s", Thousands(done), Thousands(int(rate)))
 	}
+
 	done = min(done, total)
 	text := fmt.Sprintf(" %3d %%  %s/%s  %s/s", done*100/total, Thousands(done), Thousands(total), Thousands(int(rate)))
 	if left := total - done; left > 0 && rate > 0 {
-		text += "  " + (time.Duration(float64(left)/rate*float64(time.Second)) + time.Second/2).Truncate(
-			time.Second,
-		).String() + " left"
+		remaining := time.Duration(float64(left) / rate * float64(time.Second))
+		text += "  " + (remaining + time.Second/2).Truncate(time.Second).String() + " left"
 	}
+
 	if columns == 0 {
 		return strings.TrimLeft(text, " ")
 	}
-	width := min(columns-1-Width(text)-2, maxBar)
+	width := min(columns-1-Width(text)-2, maxBar) // the last column stays empty, and the brackets take two
 	if width < minBar {
 		return strings.TrimLeft(text, " ")
 	}

@@ -84,6 +84,7 @@ func (t *Table) Write(w io.Writer, limit int, bold func(string) string) error {
 	return err
 }
 
+// widths returns the width of each column in cells, as Write describes it.
 func (t *Table) widths(limit int) []int {
 	widths := make([]int, len(t.head))
 	for _, row := range append([][]string{t.head}, t.rows...) {
@@ -91,10 +92,12 @@ func (t *Table) widths(limit int) []int {
 			widths[i] = max(widths[i], Width(cell))
 		}
 	}
+
 	total := len(gap) * (len(widths) - 1)
 	for _, w := range widths {
 		total += w
 	}
+
 	for limit > 0 && total > limit {
 		widest := -1
 		for i, w := range widths {
