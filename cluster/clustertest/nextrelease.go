@@ -10,7 +10,7 @@ import (
 // others import, because each importer is compiled again.
 var FrequentSnapshots = Change{
 	File: "httpapi/server/server.go",
-	Old:  "Dir: dir, Listener: peers,", New: "Trailing: 64, Dir: dir, Listener: peers,",
+	Old:  "Advertise: advertise,", New: "Advertise: advertise, Trailing: 64,",
 }
 
 // NextRelease returns the changes that turn this tree into a release at the next feature level, by the

@@ -49,6 +49,7 @@ type demoFlags struct {
 	listen, publicURL string
 }
 
+// Command returns the command "demo".
 func Command(a *command.App) *cobra.Command {
 	var flags demoFlags
 	cmd := &cobra.Command{
@@ -78,6 +79,7 @@ exactly once. Ctrl-C ends the demo early. All processes and files are removed ei
 			case flags.kill && flags.nodes < 3:
 				return command.Usagef("--kill needs at least 3 nodes, to keep a quorum")
 			}
+
 			err := runDemo(cmd.Context(), a, flags)
 			if cmd.Context().Err() != nil && err != nil {
 				fmt.Fprintln(a.Stderr, "Interrupted before the demo started.")
@@ -86,6 +88,7 @@ exactly once. Ctrl-C ends the demo early. All processes and files are removed ei
 			return err
 		},
 	}
+
 	f := cmd.Flags()
 	f.IntVar(&flags.nodes, "nodes", 3, "`N` nodes")
 	f.DurationVar(&flags.duration, "for", 15*time.Minute, "how long the hunt lasts")
@@ -104,6 +107,7 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 		return err
 	}
 	defer site.listener.Close()
+
 	fmt.Fprintf(a.Stderr, "Starting %s ...\n", term.Count(flags.nodes, "node"))
 	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{
 		Nodes: flags.nodes,
@@ -121,6 +125,7 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 	if err := settle(ctx, cl); err != nil {
 		return err
 	}
+
 	h, doc, err := createDemoHunt(ctx, a, c, flags.duration)
 	if err != nil {
 		return fmt.Errorf("create the sample hunt: %w", err)
@@ -139,6 +144,7 @@ func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
 	if err != nil {
 		return fmt.Errorf("create the big screen's token: %w", err)
 	}
+
 	defer site.serve(cl, stations)()
 	if err := site.invite(a, h.ID, joinCode, cl.AdminToken(), display.Secret); err != nil {
 		return err
@@ -152,25 +158,34 @@ func playDemo(
 	ctx context.Context, a *command.App, cl *local.Cluster, c *client.Client, doc *document.Document, teams []play.Team,
 	flags demoFlags,
 ) error {
-	g := newDemoMonitor(cl, c, doc.ID)
+	monitor := newDemoMonitor(cl, c, doc.ID)
 	playCtx, stop := context.WithDeadline(ctx, doc.EndsAt.Std())
 	defer stop()
+
 	var background sync.WaitGroup
-	background.Go(func() { g.observe(playCtx) })
-	background.Go(func() { showProgress(playCtx, a, g, flags.duration) })
+	background.Go(func() { monitor.observe(playCtx) })
+	background.Go(func() { showProgress(playCtx, a, monitor, flags.duration) })
 	if flags.kill {
-		background.Go(func() { g.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
+		background.Go(func() { monitor.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
 	}
+
 	cfg := play.Config{
-		Hunt: doc, Teams: teams, Addrs: cl.URLs(), HTTP: c.HTTP, Seed: flags.seed,
+		Hunt:      doc,
+		Teams:     teams,
+		Addrs:     cl.URLs(),
+		HTTP:      c.HTTP,
+		Seed:      flags.seed,
 		For:       time.Duration(solveWithin * float64(flags.duration)),
-		Submitted: g.submitted, Wrong: g.wrong,
+		Submitted: monitor.submitted,
+		Violation: monitor.recordViolation,
 	}
 	background.Go(func() { play.Judge(playCtx, c, cfg) })
 	play.Run(playCtx, cfg)
 	<-playCtx.Done() // people may still be playing
 	background.Wait()
-	return finishDemo(context.WithoutCancel(ctx), a, g, teams)
+
+	// Ctrl-C only ends the play. The leaderboard and the check still follow.
+	return finishDemo(context.WithoutCancel(ctx), a, monitor, teams)
 }
 
 func settle(ctx context.Context, cl *local.Cluster) error {
@@ -204,6 +219,7 @@ func createDemoHunt(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	doc.Public = true                            // so that the home page lists it
 	doc.Registration = document.RegistrationOpen // so that the QR code on the big screen works without a card
 	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
@@ -211,6 +227,7 @@ func createDemoHunt(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON())
 	if err != nil {
 		return nil, nil, err
@@ -243,18 +260,18 @@ func createDemoTeams(
 }
 
 // showProgress updates the status line until ctx is done.
-func showProgress(ctx context.Context, a *command.App, g *demoMonitor, duration time.Duration) {
+func showProgress(ctx context.Context, a *command.App, m *demoMonitor, duration time.Duration) {
 	l := a.StatusLine()
 	ticker := time.NewTicker(term.RedrawEvery)
 	defer ticker.Stop()
 	start := time.Now()
-	draw := func(int) string { return g.line(time.Since(start), duration) }
+	draw := func(int) string { return m.line(time.Since(start), duration) }
 	for {
 		select {
 		case <-ctx.Done():
 			l.Finish(draw)
 			return
-		case text := <-g.messages:
+		case text := <-m.messages:
 			l.Printf("%s", text)
 		case <-ticker.C:
 			l.Update(draw)
@@ -263,23 +280,25 @@ func showProgress(ctx context.Context, a *command.App, g *demoMonitor, duration 
 }
 
 // finishDemo prints the final leaderboard and checks the cluster's counts against the players'.
-func finishDemo(ctx context.Context, a *command.App, g *demoMonitor, teams []play.Team) error {
+func finishDemo(ctx context.Context, a *command.App, m *demoMonitor, teams []play.Team) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	board, _, err := organizer.ReadBoard(ctx, g.client,
-		rest.LeaderboardParams{Hunt: g.hunt, Consistency: rest.Strong}, boardRows)
+
+	board, _, err := organizer.ReadBoard(ctx, m.client,
+		rest.LeaderboardParams{Hunt: m.hunt, Consistency: rest.Strong}, boardRows)
 	if err != nil {
 		return fmt.Errorf("the final board: %w", err)
 	}
-	stored, err := readSubmissions(ctx, g.client, g.hunt, teams)
+	stored, err := readSubmissions(ctx, m.client, m.hunt, teams)
 	if err != nil {
 		return fmt.Errorf("the teams' submissions: %w", err)
 	}
-	mine := g.counts()
+
+	mine := m.counts()
 	if err := a.Print(board, func(p *term.Page) {
 		p.Printf("\n")
 		p.Table(organizer.BoardTable(board.Leaderboard))
-		p.Printf("\n%s\n", mine.sentence())
+		p.Printf("\n%s\n", mine.summary())
 	}); err != nil {
 		return err
 	}
@@ -301,14 +320,14 @@ func readSubmissions(
 
 // counts are the results that the players received.
 type counts struct {
-	keys     map[string]string // the verdict of each idempotency key that has a result
-	verdicts map[string]int    // each key counts once
-	retried  int               // results for keys that already had one
-	kills    int
-	wrong    []string // violated invariants
+	keys       map[string]string // the verdict of each idempotency key that has a result
+	verdicts   map[string]int    // each key counts once
+	retried    int               // results for keys that already had one
+	kills      int
+	violations []string // violated invariants
 }
 
-func (c *counts) sentence() string {
+func (c *counts) summary() string {
 	parts := make([]string, 0, len(organizer.Verdicts))
 	for _, v := range organizer.Verdicts {
 		if n := c.verdicts[v]; n > 0 {
@@ -330,19 +349,20 @@ func (c *counts) audit(stored []rest.Submission) error {
 	seen := map[string]bool{}
 	for _, s := range stored {
 		if seen[s.Key] {
-			c.wrong = append(c.wrong, fmt.Sprintf("submission %s is stored twice", s.Key))
+			c.violations = append(c.violations, fmt.Sprintf("submission %s is stored twice", s.Key))
 		}
 		seen[s.Key] = true
 		if missing[s.Key] == s.Verdict {
 			delete(missing, s.Key)
 		}
 	}
+
 	if len(missing) > 0 {
-		c.wrong = append(c.wrong,
+		c.violations = append(c.violations,
 			term.Count(len(missing), "acknowledged submission")+" missing or stored with another verdict")
 	}
-	if len(c.wrong) > 0 {
-		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.wrong, "\n  "))
+	if len(c.violations) > 0 {
+		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.violations, "\n  "))
 	}
 	return nil
 }

@@ -54,46 +54,50 @@ type demoMonitor struct {
 
 func newDemoMonitor(cl *local.Cluster, c *client.Client, hunt fsm.HuntID) *demoMonitor {
 	return &demoMonitor{
-		cluster: cl, client: c, hunt: hunt, messages: make(chan string, 16),
-		latency: newHistogram(), counted: counts{verdicts: map[string]int{}, keys: map[string]string{}},
+		cluster:  cl,
+		client:   c,
+		hunt:     hunt,
+		messages: make(chan string, 16),
+		latency:  newHistogram(),
+		counted:  counts{verdicts: map[string]int{}, keys: map[string]string{}},
 	}
 }
 
 // submitted records a definite result. Retries are detected by key and not by s.Replayed, which is
 // also set on the first result if an earlier response was lost.
-func (g *demoMonitor) submitted(took time.Duration, s *rest.Submission) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	record(g.latency, took)
-	if g.counted.keys[s.Key] != "" {
-		g.counted.retried++
+func (m *demoMonitor) submitted(took time.Duration, s *rest.Submission) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	record(m.latency, took)
+	if m.counted.keys[s.Key] != "" {
+		m.counted.retried++
 	} else {
-		g.counted.keys[s.Key] = s.Verdict
-		g.counted.verdicts[s.Verdict]++
+		m.counted.keys[s.Key] = s.Verdict
+		m.counted.verdicts[s.Verdict]++
 	}
 }
 
-func (g *demoMonitor) wrong(team fsm.TeamID, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if len(g.counted.wrong) < maxViolations {
-		g.counted.wrong = append(g.counted.wrong, fmt.Sprintf("%s: %v", team, err))
+func (m *demoMonitor) recordViolation(team fsm.TeamID, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.counted.violations) < maxViolations {
+		m.counted.violations = append(m.counted.violations, fmt.Sprintf("%s: %v", team, err))
 	}
 }
 
-func (g *demoMonitor) counts() *counts {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return &g.counted
+func (m *demoMonitor) counts() *counts {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return &m.counted
 }
 
 // line returns the status line.
-func (g *demoMonitor) line(elapsed, duration time.Duration) string {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (m *demoMonitor) line(elapsed, duration time.Duration) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	return fmt.Sprintf("%s left  %s  p50 %s  p99 %s  leads %s  top %s",
-		max(duration-elapsed, 0).Round(time.Second), term.Count(len(g.counted.keys), "answer"),
-		micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
+		max(duration-elapsed, 0).Round(time.Second), term.Count(len(m.counted.keys), "answer"),
+		micros(m.latency.ValueAtQuantile(50)), micros(m.latency.ValueAtQuantile(99)), m.leaders, m.top)
 }
 
 // micros formats a latency with two or three significant digits.
@@ -112,20 +116,22 @@ func micros(us int64) string {
 
 // observe polls the cluster and the leaderboard until ctx is done. After a failed poll it keeps
 // the previous values.
-func (g *demoMonitor) observe(ctx context.Context) {
+func (m *demoMonitor) observe(ctx context.Context) {
 	ticker := time.NewTicker(observeEvery)
 	defer ticker.Stop()
 	for {
-		leaders := g.countLeaders(ctx)
-		top := g.topThree(ctx)
-		g.mu.Lock()
+		leaders := m.countLeaders(ctx)
+		top := m.topThree(ctx)
+
+		m.mu.Lock()
 		if leaders != "" {
-			g.leaders = leaders
+			m.leaders = leaders
 		}
 		if top != "" {
-			g.top = top
+			m.top = top
 		}
-		g.mu.Unlock()
+		m.mu.Unlock()
+
 		select {
 		case <-ctx.Done():
 			return
@@ -134,15 +140,16 @@ func (g *demoMonitor) observe(ctx context.Context) {
 	}
 }
 
-func (g *demoMonitor) countLeaders(ctx context.Context) string {
-	nodes, err := client.Call(ctx, g.client, rest.ListNodes, rest.Read{}, nil)
+func (m *demoMonitor) countLeaders(ctx context.Context) string {
+	nodes, err := client.Call(ctx, m.client, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return ""
 	}
-	parts, err := client.Call(ctx, g.client, rest.ListPartitions, rest.Read{}, nil)
+	parts, err := client.Call(ctx, m.client, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return ""
 	}
+
 	led := map[fsm.NodeID]int{}
 	for _, p := range parts.Partitions {
 		led[p.Leader]++
@@ -158,9 +165,9 @@ func (g *demoMonitor) countLeaders(ctx context.Context) string {
 	return strings.Join(out, " ")
 }
 
-func (g *demoMonitor) topThree(ctx context.Context) string {
-	board, err := client.Call(ctx, g.client, rest.GetLeaderboard,
-		rest.LeaderboardParams{Hunt: g.hunt, PageSize: 3}, nil)
+func (m *demoMonitor) topThree(ctx context.Context) string {
+	board, err := client.Call(ctx, m.client, rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: m.hunt, PageSize: 3}, nil)
 	if err != nil {
 		return ""
 	}
@@ -172,31 +179,32 @@ func (g *demoMonitor) topThree(ctx context.Context) string {
 }
 
 // killNodes repeatedly kills and restarts a random node until ctx is done.
-func (g *demoMonitor) killNodes(ctx context.Context, rng *rand.Rand) {
+func (m *demoMonitor) killNodes(ctx context.Context, rng *rand.Rand) {
 	for delay.Sleep(ctx, killEvery/2+time.Duration(rng.Int64N(int64(killEvery)))) {
-		i := rng.IntN(g.cluster.Nodes())
-		g.cluster.Kill(i)
-		g.mu.Lock()
-		g.counted.kills++
-		g.mu.Unlock()
-		g.notify("killed " + g.cluster.Name(i))
+		i := rng.IntN(m.cluster.Nodes())
+		m.cluster.Kill(i)
+		m.mu.Lock()
+		m.counted.kills++
+		m.mu.Unlock()
+		m.notify("killed " + m.cluster.Name(i))
+
 		if !delay.Sleep(ctx, downFor) {
 			return
 		}
-		if err := g.cluster.Restart(ctx, i); err != nil {
+		if err := m.cluster.Restart(ctx, i); err != nil {
 			if ctx.Err() == nil {
-				g.wrong("", err)
+				m.recordViolation("", err)
 			}
 			return
 		}
-		g.notify("restarted " + g.cluster.Name(i))
+		m.notify("restarted " + m.cluster.Name(i))
 	}
 }
 
 // notify queues a message for display, or drops it if the queue is full.
-func (g *demoMonitor) notify(text string) {
+func (m *demoMonitor) notify(text string) {
 	select {
-	case g.messages <- text:
+	case m.messages <- text:
 	default:
 	}
 }

@@ -31,7 +31,8 @@ func listenDemo(addr, public string) (*demoSite, error) {
 	if err != nil {
 		return nil, command.Usagef("--listen must be HOST:PORT or :PORT")
 	}
-	phones := host
+
+	phones := host // the host at which phones reach this machine; "" if they cannot
 	if host == "" {
 		// Without a private address, the machine may be on the internet.
 		phones = privateAddress()
@@ -43,6 +44,7 @@ func listenDemo(addr, public string) (*demoSite, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
+
 	bound := l.Addr().(*net.TCPAddr)
 	site := &demoSite{listener: l, local: "http://" + bound.String(), public: strings.TrimRight(public, "/")}
 	if bound.IP.IsUnspecified() {
@@ -94,6 +96,7 @@ func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken, dis
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(a.Stderr, "\n  %s  %s\n", out.Bold("Play here     "), sheets.JoinLink(s.local+path, code))
 	fmt.Fprintf(a.Stderr, "  %s  %s\n\n", out.Bold("Console       "), command.SignInLink(s.local, adminToken))
 	if s.public != s.local {

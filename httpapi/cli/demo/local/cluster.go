@@ -82,6 +82,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &Cluster{cfg: cfg, spawner: spawner}
 	for range cfg.Nodes {
 		if _, err := c.newNode(); err != nil {
@@ -122,8 +123,13 @@ func (c *Cluster) newNode() (int, error) {
 	defer c.mu.Unlock()
 	i := len(c.nodes)
 	name := "n" + strconv.Itoa(i+1)
+
 	n := &node{
-		name: name, dir: filepath.Join(c.cfg.Dir, name), initial: i == 0, binary: c.cfg.Binary, spawner: c.spawner,
+		name:    name,
+		dir:     filepath.Join(c.cfg.Dir, name),
+		initial: i == 0,
+		binary:  c.cfg.Binary,
+		spawner: c.spawner,
 	}
 	n.place = Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0"}
 	if c.cfg.Place != nil {
@@ -135,6 +141,7 @@ func (c *Cluster) newNode() (int, error) {
 			return 0, fmt.Errorf("prepare the environment of %s: %w", name, err)
 		}
 	}
+
 	c.nodes = append(c.nodes, n)
 	return i, nil
 }
@@ -159,10 +166,12 @@ func (c *Cluster) all() []*node {
 	return c.nodes[:len(c.nodes):len(c.nodes)]
 }
 
+// start runs the initial node, reads the tokens that it has written, and then joins the others concurrently.
 func (c *Cluster) start(ctx context.Context) error {
 	if err := c.Restart(ctx, 0); err != nil {
 		return err
 	}
+
 	var err error
 	if c.adminToken, err = readToken(c.adminTokenFile()); err != nil {
 		return err
@@ -173,6 +182,7 @@ func (c *Cluster) start(ctx context.Context) error {
 	}
 	c.SetJoinToken(join)
 	c.joinAddr = c.node(0).ready.Cluster
+
 	errs := make([]error, c.Nodes())
 	var wg sync.WaitGroup
 	for i := 1; i < len(errs); i++ {
@@ -251,9 +261,9 @@ func (c *Cluster) Settled(ctx context.Context) error {
 		cl.HTTP = c.cfg.HTTP
 	}
 	defer cl.HTTP.CloseIdleConnections()
-	why := ""
+
 	for {
-		why = c.unsettled(ctx, cl)
+		why := c.unsettled(ctx, cl)
 		if why == "" {
 			return nil
 		}
@@ -278,6 +288,7 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	if alive != c.Nodes() {
 		return fmt.Sprintf("%d of %d nodes are alive", alive, c.Nodes())
 	}
+
 	parts, err := client.Call(ctx, cl, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err.Error()

@@ -28,12 +28,14 @@ func Pin(pid int, cpus []int) error {
 	// New threads inherit their creator's affinity, so a pass that finds no new thread is the
 	// last.
 	pinned := map[int]bool{}
-	for news := true; news; {
-		news = false
+	for foundNew := true; foundNew; {
+		foundNew = false
 		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		if err != nil {
 			return fmt.Errorf("list the threads of process %d: %w", pid, err)
 		}
+
+		// ESRCH means that a thread has exited since it was listed.
 		for _, t := range threads {
 			id, err := strconv.Atoi(t.Name())
 			if err != nil || pinned[id] {
@@ -43,7 +45,7 @@ func Pin(pid int, cpus []int) error {
 				return fmt.Errorf("run on CPUs %v: %w", cpus, err)
 			}
 			pinned[id] = true
-			news = true
+			foundNew = true
 		}
 	}
 	return nil

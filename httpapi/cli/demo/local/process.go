@@ -71,6 +71,7 @@ func (s *spawner) start(binary string, args, env []string, log string) (*process
 	if err := <-started; err != nil {
 		return nil, err
 	}
+
 	p := &process{cmd: cmd, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)

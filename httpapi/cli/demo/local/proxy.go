@@ -22,12 +22,13 @@ func (c *Cluster) Proxy() http.Handler {
 		}
 		return conn, err
 	}
+
 	return &httputil.ReverseProxy{
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true, DisableCompression: true},
 		ErrorLog:  log.New(io.Discard, "", 0), // killed nodes are expected, and clients retry after a 502
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme = "http"
-			r.Out.URL.Host = "cluster"
+			r.Out.URL.Host = "cluster" // any name will do, because dial ignores it
 			r.SetXForwarded()
 		},
 	}

@@ -46,6 +46,8 @@ var (
 func photo(rng *rand.Rand) []byte {
 	c := canvas{image.NewRGBA(image.Rect(0, 0, photoWidth, photoHeight)), rng}
 	light := pick(rng, daylights)
+
+	// The sky, with the sun and clouds.
 	c.gradient(0, horizon, light.sky, light.haze)
 	c.disk(c.between(150, 1050), c.between(150, horizon), 80, 0xfff3cf)
 	for range 3 {
@@ -54,6 +56,8 @@ func photo(rng *rand.Rand) []byte {
 		c.line(x, y, x+140, y, 22, white)
 		c.disk(x+58, y-16, 38, white)
 	}
+
+	// A lighthouse, the sea with waves, and the shore.
 	c.lighthouse(pick(rng, []float64{110, 1090}))
 	c.gradient(horizon, photoHeight, light.sea, light.sky)
 	for range 14 {
@@ -62,11 +66,13 @@ func photo(rng *rand.Rand) []byte {
 		c.line(x, y, x+c.between(30, 90), y, 1.5, light.haze)
 	}
 	c.disk(c.between(400, 800), 3100, 2500, light.land)
+
 	const spacing = 175
 	size := 2 + rng.IntN(4)
 	for i, jacket := range rng.Perm(len(jackets))[:size] {
 		c.person(photoWidth/2+spacing*(float64(i)-float64(size-1)/2), jackets[jacket])
 	}
+
 	var out bytes.Buffer
 	jpeg.Encode(&out, c.image, &jpeg.Options{Quality: 88}) // a buffer cannot fail
 	return out.Bytes()
@@ -105,6 +111,7 @@ func (c canvas) person(x float64, jacket rgb) {
 		c.line(arm, shoulders, arm+side*98*sin, shoulders-98*cos, 15, jacket)
 	}
 	c.line(x, shoulders+18, x, hips-18, 44, jacket)
+
 	face := shoulders - 58
 	c.disk(x, face-11, 43, pick(c.rng, hairs))
 	c.disk(x, face, 37, skin)

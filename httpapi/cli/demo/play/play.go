@@ -42,9 +42,9 @@ type Config struct {
 	// Submitted is called concurrently with every definite result and its latency, including
 	// retries.
 	Submitted func(took time.Duration, s *rest.Submission)
-	// Wrong is called concurrently for every violation: a rejection that the rules do not explain,
+	// Violation is called concurrently for every violation: a rejection that the rules do not explain,
 	// or a retry with a different result.
-	Wrong func(team fsm.TeamID, err error)
+	Violation func(team fsm.TeamID, err error)
 }
 
 // Probabilities and timings of the players' behavior.
@@ -120,7 +120,8 @@ func (p *player) play(ctx context.Context) {
 		if !delay.Sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(think))) {
 			return
 		}
-		open, err := p.open(ctx)
+
+		open, err := p.openClues(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -130,6 +131,7 @@ func (p *player) play(ctx context.Context) {
 		case len(open) == 0:
 			return
 		}
+
 		clue := pick(p.rng, open)
 		p.seekHelp(ctx, clue)
 		p.guess(ctx, clue)
@@ -187,25 +189,28 @@ func (p *player) start(ctx context.Context) {
 	}
 }
 
-// open lists the unlocked clues that the team can still solve. The finish usually comes last.
-func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
+// openClues lists the unlocked clues that the team can still solve. The finish usually comes last.
+func (p *player) openClues(ctx context.Context) ([]rest.Clue, error) {
 	list, err := client.Call(ctx, p.client, rest.ListClues,
 		rest.CluesParams{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	var open, finish []rest.Clue
 	for _, c := range list.Clues {
 		switch {
 		case c.Finish && c.SolvedAt != nil:
 			return nil, nil
 		case c.SolvedAt != nil || p.stuck[c.ID] || len(p.answers(c.ID)) == 0 && !takesPhoto(c):
+			// The team cannot work on this clue.
 		case c.Finish:
 			finish = append(finish, c)
 		default:
 			open = append(open, c)
 		}
 	}
+
 	if len(open) == 0 || len(finish) > 0 && p.rng.Float64() < chanceFinish {
 		return finish, nil
 	}
@@ -221,12 +226,15 @@ func (p *player) guess(ctx context.Context, clue rest.Clue) {
 		}
 		return
 	}
+
 	p.number++
 	key := fmt.Sprintf("%s-%d", p.team.ID, p.number)
 	first := p.submit(ctx, guess, key)
 	if first == nil || p.rng.Float64() >= chanceRetry {
 		return
 	}
+
+	// A retry with the same idempotency key must return the first result.
 	second := p.submit(ctx, guess, key)
 	if second != nil && (!second.Replayed || second.Submission != first.Submission || second.Verdict != first.Verdict) {
 		p.fail(fmt.Errorf("key %s counted as submission %s (%s), and again as %s (%s)",
@@ -245,6 +253,7 @@ func (p *player) submit(ctx context.Context, guess rest.NewSubmission, key strin
 			p.cfg.Submitted(time.Since(start), s)
 			return s
 		}
+
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -308,6 +317,6 @@ func (p *player) answer(clue rest.Clue) string {
 
 func (p *player) fail(err error) {
 	if !undecided(err) && !errors.Is(err, context.Canceled) {
-		p.cfg.Wrong(p.team.ID, err)
+		p.cfg.Violation(p.team.ID, err)
 	}
 }

@@ -120,7 +120,7 @@ func game(t *testing.T, j *judge) (results map[string]int, tried int, wrong []st
 		defer mu.Unlock()
 		results[s.Key]++
 	}
-	cfg.Wrong = func(team fsm.TeamID, err error) {
+	cfg.Violation = func(team fsm.TeamID, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		wrong = append(wrong, fmt.Sprintf("%s: %v", team, err))

@@ -25,6 +25,7 @@ record, with the number of its changes.`,
   cairn audit --hunt lighthouse --target team/owls
   cairn audit --limit 0 -o json > audit.json`,
 	})
+
 	f := c.Flags()
 	f.StringVar((*string)(&c.Params.Hunt), "hunt", "", "only acts on this `HUNT`, which may have been deleted")
 	f.StringVar(&c.Params.Action,
@@ -34,6 +35,7 @@ record, with the number of its changes.`,
 	f.StringVar(&since, "since", "", "only acts since this `TIME`, or in the last period such as 15m")
 	f.IntVar(&c.Limit, "limit", 100, "at most `N` records; 0 for all")
 	f.BoolVar(&stale, "stale", false, "read any replica, which needs no quorum but may miss the latest acts")
+
 	c.Before = func([]string) (err error) {
 		if stale {
 			c.Params.Consistency = rest.Stale
@@ -46,6 +48,7 @@ record, with the number of its changes.`,
 		log.NextPageToken = "" // no flag takes it
 		return nil
 	}
+
 	return a.Online(c.Print(func(p *term.Page, log *rest.AuditLog) {
 		p.Table(auditTable(log.Records))
 		if more {

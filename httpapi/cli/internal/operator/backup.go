@@ -57,6 +57,7 @@ exit code is 1.`,
 			if _, err := backup.ParseRecipients(in.Recipients); err != nil {
 				return command.Usagef("--recipient: %v", err)
 			}
+
 			entry, err := createBackup(ctx, a, c, in, args[0])
 			if err == nil && args[0] != "-" {
 				err = a.Print(entry, func(p *term.Page) {
@@ -70,6 +71,7 @@ exit code is 1.`,
 			return err
 		}),
 	}
+
 	cmd.Flags().StringSliceVar(&in.Recipients, "recipient", nil, "encrypt to the age public `KEY`; may be repeated")
 	return cmd
 }
@@ -81,6 +83,7 @@ func lostFilesText(b *rest.Backup) string {
 	)
 }
 
+// createBackup writes a backup to path, or to standard output for "-", and returns its entry in the catalog.
 func createBackup(
 	ctx context.Context, a *command.App, c *client.Client, in rest.NewBackup, path string,
 ) (entry *rest.Backup, err error) {
@@ -92,12 +95,14 @@ func createBackup(
 			Progress: func(n int64) { line.Update(func(int) string { return verb + ": " + term.ByteSize(n) }) },
 		}
 	}
+
 	if path == "-" {
 		if term.NewScreen(a.Stdout, a.Getenv).TTY {
 			return nil, command.Usagef("standard output is a terminal: redirect it, or name a file")
 		}
 		return c.CreateBackup(ctx, in, progress("Backing up", a.Stdout))
 	}
+
 	if err := checkBackupPath(path); err != nil {
 		return nil, err
 	}
@@ -106,12 +111,12 @@ func createBackup(
 			if entry, err = c.CreateBackup(ctx, in, progress("Backing up", f)); err != nil {
 				return err
 			}
-			return checkBackup(
-				io.TeeReader(io.NewSectionReader(f, 0, entry.Size+1), progress("Verifying", io.Discard)), entry,
-			)
+			// One more byte than expected is read, so that a file that is too long fails the check.
+			written := io.NewSectionReader(f, 0, entry.Size+1)
+			return checkBackup(io.TeeReader(written, progress("Verifying", io.Discard)), entry)
 		})
 		if err == nil {
-			return entry, store.OS{}.SyncDir(filepath.Dir(path))
+			return entry, store.OS{}.SyncDir(filepath.Dir(path)) // makes the rename durable
 		}
 		if !errors.Is(err, client.ErrBackupInterrupted) || attempt == backupAttempts || ctx.Err() != nil {
 			return nil, err
@@ -135,6 +140,7 @@ func checkBackupPath(path string) error {
 	case info.Size() == 0:
 		return nil
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -157,6 +163,7 @@ func checkBackup(file io.Reader, entry *rest.Backup) error {
 	if errors.Is(err, io.EOF) || entry.Encrypted && errors.Is(err, backup.ErrEncrypted) {
 		_, err = io.Copy(sum, file)
 	}
+
 	if err == nil && hex.EncodeToString(sum.Sum(nil)) != entry.SHA256 {
 		err = errors.New("its checksum differs from that in the catalog")
 	}
@@ -179,22 +186,10 @@ are there now. This needs no cluster.`,
 		Example: "  cairn backup list\n  cairn backup list s3://bucket/cairn",
 	})
 	cmd := withNames(c, func(catalog *rest.Backups, name map[fsm.NodeID]string) error {
-		return a.Print(catalog, func(p *term.Page) {
-			t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
-			for _, b := range catalog.Backups {
-				took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
-				t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
-					b.Encrypted, nameOf(name, b.Node), backupLocation(&b))
-			}
-			p.Table(t)
-			if f := catalog.LastFailure; f != nil {
-				p.Printf("\n%s failed; the last at %s on %s: %s\n",
-					term.Count(catalog.Failures, "backup"), f.At.Std().Format(time.RFC3339),
-					nameOf(name, f.Node),
-					term.Printable(f.Cause))
-			}
-		})
+		return a.Print(catalog, func(p *term.Page) { catalogText(p, catalog, name) })
 	})
+
+	// With a destination, the command must work without a cluster, so it bypasses the request.
 	var stored server.Backups
 	command.BackupServerFlags(cmd.Flags(), &stored.Endpoint, &stored.Region)
 	listCatalog := cmd.RunE
@@ -208,6 +203,21 @@ are there now. This needs no cluster.`,
 	return cmd
 }
 
+func catalogText(p *term.Page, catalog *rest.Backups, name map[fsm.NodeID]string) {
+	t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
+	for _, b := range catalog.Backups {
+		took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
+		t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
+			b.Encrypted, nameOf(name, b.Node), backupLocation(&b))
+	}
+	p.Table(t)
+
+	if f := catalog.LastFailure; f != nil {
+		p.Printf("\n%s failed; the last at %s on %s: %s\n",
+			term.Count(catalog.Failures, "backup"), f.At.Std().Format(time.RFC3339),
+			nameOf(name, f.Node), term.Printable(f.Cause))
+	}
+}
 func listDestination(ctx context.Context, a *command.App, stored server.Backups) error {
 	archives, err := stored.List(ctx)
 	if err != nil {

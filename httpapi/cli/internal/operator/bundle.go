@@ -38,9 +38,9 @@ const (
 	cpuProfile   = 5 * time.Second
 )
 
-// secret matches tokens, which are redacted. The initial node prints tokens on stderr, so they can
+// tokenPattern matches tokens, which are redacted. The initial node prints tokens on stderr, so they can
 // appear in its log.
-var secret = regexp.MustCompile(`cairn_[a-z]_[A-Za-z0-9_.:=+/-]+`)
+var tokenPattern = regexp.MustCompile(`cairn_[a-z]_[A-Za-z0-9_.:=+/-]+`)
 
 const redacted = "cairn_REDACTED"
 
@@ -98,10 +98,12 @@ be collected are listed in manifest.json and are not an error.`,
 			if err != nil {
 				return fmt.Errorf("create the bundle: %w", err)
 			}
+
 			b, err := writeBundle(ctx, a, c, out, now, from)
 			if err := errors.Join(err, out.Close()); err != nil {
 				return errors.Join(err, os.Remove(to))
 			}
+
 			body := map[string]any{"file": to, "pieces": b.Pieces, "missing": b.Missing}
 			return a.Print(body, func(p *term.Page) {
 				p.Printf("Wrote %s: %d entries\n", to, len(b.Pieces))
@@ -111,6 +113,7 @@ be collected are listed in manifest.json and are not an error.`,
 			})
 		}),
 	}
+
 	cmd.Flags().StringVar(&to, "to", "", "`FILE` to create (default: cairn-debug-TIME.tar.gz)")
 	cmd.Flags().StringSliceVar(&from.debug, "debug", nil,
 		"collect profiles, logs and metrics from these debug ports, `URL[,URL...]`")
@@ -125,9 +128,13 @@ func writeBundle(
 ) (*bundle, error) {
 	compressed := gzip.NewWriter(out)
 	b := &bundle{
-		tar: tar.NewWriter(compressed), now: now, Version: a.Version, Made: now,
-		logf: func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) },
+		tar:     tar.NewWriter(compressed),
+		now:     now,
+		Version: a.Version,
+		Made:    now,
+		logf:    func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) },
 	}
+
 	collect := []func() error{
 		func() error { return b.cluster(ctx, c) },
 		func() error { return b.profiles(ctx, c.HTTP, from.debug) },
@@ -142,6 +149,7 @@ func writeBundle(
 			return nil, err
 		}
 	}
+
 	manifest, err := json.MarshalIndent(b, "", "  ")
 	if err != nil {
 		return nil, err
@@ -158,6 +166,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 	} else {
 		nodes = &rest.Nodes{Nodes: status.Cluster.Nodes, Local: status.Cluster.Local}
 	}
+
 	for _, entry := range []struct {
 		name string
 		get  func(ctx context.Context) (any, error)
@@ -166,8 +175,7 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 		{"nodes.json", func(context.Context) (any, error) { return nodes, statusErr }},
 		{"partitions.json", func(context.Context) (any, error) { return status.Partitions, statusErr }},
 		{"snapshots.json", func(ctx context.Context) (any, error) {
-			return client.Call(ctx, c, rest.ListSnapshots,
-				nil, nil)
+			return client.Call(ctx, c, rest.ListSnapshots, nil, nil)
 		}},
 	} {
 		if err := b.add(ctx, entry.name, func(ctx context.Context) ([]byte, error) {
@@ -191,14 +199,16 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 			if n.State == "left" { // its address may have been reused
 				continue
 			}
-			// No token is sent, and a TLS port serves these paths without TLS too.
-			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP
+			// A TLS port serves these paths without TLS too; getAsAdmin then withholds the token.
+			bases[path.Join("nodes", safeFileName(n.Name)+"-"+safeFileName(string(n.ID)))] = "http://" + n.HTTP
 		}
 	} else { // fall back to --addr
 		for i, addr := range c.Addrs {
 			bases[fmt.Sprintf("nodes/%d", i+1)] = addr
 		}
 	}
+
+	// Start all requests before waiting for the first.
 	type page struct {
 		name string
 		get  func(context.Context) ([]byte, error)
@@ -221,6 +231,7 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 			return err
 		}
 	}
+
 	has := func(base string) bool {
 		return slices.ContainsFunc(b.Pieces, func(name string) bool { return path.Base(name) == base })
 	}
@@ -272,7 +283,9 @@ func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) 
 			{"cpu.pprof", "/debug/pprof/profile?seconds=" + fmt.Sprint(int(cpuProfile.Seconds()))},
 		} {
 			name := fmt.Sprintf("debug/%d/%s", i+1, p.name)
-			err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, hc, base+p.path, "") })
+			err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) {
+				return fetchURL(ctx, hc, base+p.path, "")
+			})
 			if err != nil {
 				return err
 			}
@@ -323,6 +336,7 @@ func (b *bundle) log(name string) error {
 		if err != nil {
 			return nil, err
 		}
+
 		from := max(0, info.Size()-maxLog)
 		text, err := io.ReadAll(io.NewSectionReader(f, from, maxLog))
 		if from > 0 { // a partial line may hold a partial token, which would not be redacted
@@ -341,8 +355,9 @@ func (b *bundle) add(ctx context.Context, name string, get func(context.Context)
 	if err == nil && b.size+int64(len(data)) > maxBundle {
 		err = fmt.Errorf("the bundle would be larger than %d MiB", maxBundle>>20)
 	}
+
 	if err != nil {
-		b.Missing = append(b.Missing, missing{name, secret.ReplaceAllString(err.Error(), redacted)})
+		b.Missing = append(b.Missing, missing{name, tokenPattern.ReplaceAllString(err.Error(), redacted)})
 		return nil
 	}
 	if err := b.write(name, data); err != nil {
@@ -355,7 +370,7 @@ func (b *bundle) add(ctx context.Context, name string, get func(context.Context)
 // write adds an entry to the archive, with tokens redacted.
 func (b *bundle) write(name string, data []byte) error {
 	if !strings.HasSuffix(name, ".pprof") { // profiles are compressed and contain only function names
-		data = secret.ReplaceAll(data, []byte(redacted))
+		data = tokenPattern.ReplaceAll(data, []byte(redacted))
 	}
 	b.size += int64(len(data))
 	if err := b.tar.WriteHeader(&tar.Header{
@@ -367,8 +382,8 @@ func (b *bundle) write(name string, data []byte) error {
 	return err
 }
 
-// get fetches a URL. It accepts status 503, whose body explains why a node is not ready.
-func get(ctx context.Context, hc *http.Client, page, token string) ([]byte, error) {
+// fetchURL fetches a URL. It accepts status 503, whose body explains why a node is not ready.
+func fetchURL(ctx context.Context, hc *http.Client, page, token string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
 		return nil, err
@@ -376,6 +391,7 @@ func get(ctx context.Context, hc *http.Client, page, token string) ([]byte, erro
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
+
 	resp, err := hc.Do(req)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
@@ -384,14 +400,15 @@ func get(ctx context.Context, hc *http.Client, page, token string) ([]byte, erro
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable {
 		return nil, fmt.Errorf("status %s", resp.Status)
 	}
 	return io.ReadAll(io.LimitReader(resp.Body, maxEntry))
 }
 
-// clean replaces the characters that are unsafe in a file name.
-func clean(s string) string {
+// safeFileName replaces the characters that are unsafe in a file name.
+func safeFileName(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' {
 			return r
@@ -400,12 +417,12 @@ func clean(s string) string {
 	}, s)
 }
 
-// getAsAdmin is get with the client's token, which /metrics needs. If the client was given an HTTPS
+// getAsAdmin is fetchURL with the client's token, which /metrics needs. If the client was given an HTTPS
 // address, the token is not sent to a node's plain one.
 func getAsAdmin(ctx context.Context, c *client.Client, page string) ([]byte, error) {
 	secure := func(addr string) bool { return strings.HasPrefix(addr, "https:") }
 	if !secure(page) && slices.ContainsFunc(c.Addrs, secure) {
-		return get(ctx, c.HTTP, page, "")
+		return fetchURL(ctx, c.HTTP, page, "")
 	}
-	return get(ctx, c.HTTP, page, c.Token)
+	return fetchURL(ctx, c.HTTP, page, c.Token)
 }

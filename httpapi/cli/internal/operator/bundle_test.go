@@ -22,8 +22,8 @@ func TestCleanName(t *testing.T) {
 		"n1": "n1", "Rack-3_b": "Rack-3_b", "../../etc/passwd": "______etc_passwd",
 		`a\b:c`: "a_b_c", "ä n\x00": "__n_", ".": "_", "": "",
 	} {
-		if got := clean(name); got != want {
-			t.Errorf("clean(%q) = %q, want %q", name, got, want)
+		if got := safeFileName(name); got != want {
+			t.Errorf("safeFileName(%q) = %q, want %q", name, got, want)
 		}
 	}
 }

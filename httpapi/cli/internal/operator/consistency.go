@@ -35,17 +35,19 @@ The exit code is 0 if all responding replicas agree, 1 if some differ, and 5 if 
 partition could not be checked.`,
 		Example: "  cairn operator check-consistency\n  cairn operator check-consistency 3 7 -o json",
 	})
+
 	c.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
 	c.Before = func(args []string) (err error) {
 		c.Client.Timeout = timeout
 		c.Body.Partitions, err = partitionIDs(args)
 		return err
 	}
+
 	return withNames(c, func(out *rest.ConsistencyCheck, name map[fsm.NodeID]string) error {
 		if err := a.Print(out, func(p *term.Page) { p.Table(consistencyTable(out.Partitions, name)) }); err != nil {
 			return err
 		}
-		if err := consistencyVerdict(out.Partitions, name); err != nil {
+		if err := consistencyError(out.Partitions, name); err != nil {
 			return err
 		}
 		fmt.Fprintln(a.Stderr, consistencySummary(out.Partitions))
@@ -97,39 +99,41 @@ func consistencySummary(all []rest.PartitionConsistency) string {
 	)
 }
 
-// consistencyVerdict returns an error if replicas differ or a partition could not be checked.
-func consistencyVerdict(all []rest.PartitionConsistency, name map[fsm.NodeID]string) error {
-	var differ, not []string
-	var one, unclear bool
+// consistencyError returns an error if replicas differ or a partition could not be checked.
+func consistencyError(all []rest.PartitionConsistency, name map[fsm.NodeID]string) error {
+	var differ, notCompared []string
+	var hasOutlier, noMajority bool
 	for _, p := range all {
 		if p.Agree {
 			continue
 		}
-		nodes, agree := divergent(p, name)
+		nodes, othersAgree := divergent(p, name)
 		switch {
 		case len(nodes) == 0:
-			not = append(not, fmt.Sprintf("partition %d was not compared: %s", p.ID, whyNot(p)))
-		case agree:
-			one = true
+			notCompared = append(notCompared, fmt.Sprintf("partition %d was not compared: %s", p.ID, whyNotCompared(p)))
+		case othersAgree:
+			hasOutlier = true
 			differ = append(differ, fmt.Sprintf("partition %d: the state on %s differs from the other replicas'",
 				p.ID, strings.Join(nodes, ", ")))
 		default:
-			unclear = true
+			noMajority = true
 			differ = append(differ, fmt.Sprintf("partition %d: the states on %s differ from each other",
 				p.ID, strings.Join(nodes, ", ")))
 		}
 	}
+
+	// A difference takes precedence, because the exit code of Unavailable says that a retry may help.
 	if len(differ) > 0 {
-		if one {
+		if hasOutlier {
 			differ = append(differ, differsAdvice)
 		}
-		if unclear {
+		if noMajority {
 			differ = append(differ, unclearAdvice)
 		}
-		return errors.New(strings.Join(append(differ, not...), "\n"))
+		return errors.New(strings.Join(append(differ, notCompared...), "\n"))
 	}
-	if len(not) > 0 {
-		return fsm.Errorf(fsm.Unavailable, "%s", strings.Join(not, "\n"))
+	if len(notCompared) > 0 {
+		return fsm.Errorf(fsm.Unavailable, "%s", strings.Join(notCompared, "\n"))
 	}
 	return nil
 }
@@ -147,7 +151,7 @@ func divergent(p rest.PartitionConsistency, name map[fsm.NodeID]string) (nodes [
 	return nodes, agree
 }
 
-func whyNot(p rest.PartitionConsistency) string {
+func whyNotCompared(p rest.PartitionConsistency) string {
 	if p.Detail != "" {
 		return p.Detail
 	}

@@ -31,6 +31,7 @@ the top of the rules file explains how to load it and which nodes to scrape.`,
 			if err != nil {
 				return err
 			}
+
 			body := struct {
 				Files []dashboards.Exported `json:"files"`
 			}{done}
@@ -47,6 +48,7 @@ the top of the rules file explains how to load it and which nodes to scrape.`,
 			})
 		},
 	}
+
 	cmd.Flags().StringVar(&dir, "dir", ".", "output `DIR`; created if needed")
 	cmd.Flags().BoolVar(&force, "force", false, "overwrite files that differ")
 	cmd.MarkFlagDirname("dir") // cannot fail: the flag was just declared

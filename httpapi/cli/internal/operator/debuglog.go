@@ -40,6 +40,7 @@ Run this on the node's machine, because it uses the node's --debug port.`,
 			return readLog(cmd.Context(), a, strings.TrimSuffix(port, "/")+"/debug/log?"+q.Encode())
 		},
 	}
+
 	cmd.Flags().StringVar(&port, "debug", debugPort, "`URL` of the node's debug port")
 	cmd.Flags().IntVar(&lines, "lines", 200, "show the last `N` lines")
 	cmd.Flags().StringVar(&level, "level", "info", "with --follow, the lowest `LEVEL`: debug, info, warn or error")
@@ -62,6 +63,7 @@ func readLog(ctx context.Context, a *command.App, page string) error {
 			"connect to the debug port: %v; enable it with \"cairn serve --debug 127.0.0.1:6060\"", err)
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		why, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10))
 		return fmt.Errorf("the debug port responded: %s", strings.TrimSpace(string(why)))

@@ -52,6 +52,7 @@ directory of a node that has left cannot be reused: rejoin with a new one.`,
 			if name == "" {
 				name = "self"
 			}
+
 			n, err := client.Call(ctx, c, rest.DecommissionNode, rest.NodePath{Node: name}, nil)
 			if err != nil {
 				return err
@@ -59,6 +60,7 @@ directory of a node that has left cannot be reused: rejoin with a new one.`,
 			return awaitGone(ctx, a, c, n, timeout, serves)
 		}),
 	}
+
 	cmd.Flags().StringVar(&node, "node", "", "`NODE` to decommission: a name, an ID, or an ID prefix")
 	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
 	return a.Online(cmd)
@@ -84,22 +86,24 @@ it. Its data directory cannot be reused.`,
 					"removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"",
 				)
 			}
-			n, err := client.Call(ctx, c, rest.RemoveNode,
-				rest.RemoveNodeParams{Node: node, Force: true}, nil)
+
+			n, err := client.Call(ctx, c, rest.RemoveNode, rest.RemoveNodeParams{Node: node, Force: true}, nil)
 			if err != nil {
 				return err
 			}
-			return awaitGone(ctx, a, c, n, timeout, func(string) bool { return false })
+			isServing := func(string) bool { return false } // the node is dead
+			return awaitGone(ctx, a, c, n, timeout, isServing)
 		}),
 	}
-	needNode(cmd, &node)
+
+	requireNodeFlag(cmd, &node)
 	cmd.Flags().BoolVar(&force, "force", false, "confirm that the node is permanently lost")
 	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
 	return a.Online(cmd)
 }
 
-// needNode declares the required flag --node.
-func needNode(cmd *cobra.Command, node *string) {
+// requireNodeFlag declares the required flag --node.
+func requireNodeFlag(cmd *cobra.Command, node *string) {
 	cmd.Flags().StringVar(node, "node", "", "`NODE`: a name, an ID, or an ID prefix")
 	cmd.MarkFlagRequired("node") // cannot fail: the flag was just declared
 }
@@ -119,13 +123,15 @@ undrain". The node keeps its replicas as followers.`,
 			if err != nil {
 				return err
 			}
-			return await(ctx, a, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
-				return fmt.Sprintf("%s leads %s",
-					n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
-			}, "drained")
+			check := func(now nodeProgress) (string, bool, error) {
+				line := fmt.Sprintf("%s leads %s", n.Name, counted(now.leads, "partition"))
+				return line, now.leads == 0, now.checkAdminState(n.Name, "draining")
+			}
+			return await(ctx, a, c, n, timeout, nil, check, "drained")
 		}),
 	}
-	needNode(cmd, &node)
+
+	requireNodeFlag(cmd, &node)
 	cmd.Flags().DurationVar(&timeout, "timeout", drainTimeout, "how long to wait")
 	return a.Online(cmd)
 }
@@ -137,7 +143,7 @@ func undrainCommand(a *command.App) *cobra.Command {
 		GroupID: command.GroupCluster,
 		Example: "  cairn undrain --node n2",
 	})
-	needNode(c.Command, &c.Params.Node)
+	requireNodeFlag(c.Command, &c.Params.Node)
 	return a.Online(c.Print(func(p *term.Page, n *rest.Node) { p.Table(nodeTable([]rest.Node{*n})) }))
 }
 
@@ -147,9 +153,9 @@ type nodeProgress struct {
 	replicas, leads   int
 }
 
-// still returns an error if the node's admin state was changed by another request.
-func (h nodeProgress) still(name, adminState string) error {
-	if h.adminState == adminState || h.state == "left" {
+// checkAdminState returns an error if the node's admin state was changed by another request.
+func (p nodeProgress) checkAdminState(name, adminState string) error {
+	if p.adminState == adminState || p.state == "left" {
 		return nil
 	}
 	return fsm.Errorf(fsm.Conflict, "node %s is no longer %s: another request changed its state", name, adminState)
@@ -168,9 +174,11 @@ func awaitGone(
 	ctx context.Context, a *command.App, c *client.Client, n *rest.Node, timeout time.Duration,
 	serves func(addr string) bool,
 ) error {
-	var left time.Time
-	empty := false
-	ended := func() error { // called while no node is reachable
+	var left time.Time // when the node was first seen to have left
+	empty := false     // at the last poll, it was leaving and had no replicas
+
+	// If the leaving node is the only one that this command can reach, its exit looks like an outage.
+	onUnreachable := func() error {
 		if !empty || serves(n.HTTP) {
 			return nil
 		}
@@ -178,41 +186,48 @@ func awaitGone(
 			"%s had no replicas and its process has exited, so it has probably left, but no other node is "+
 				"reachable to confirm it: check with another --addr", n.Name)
 	}
-	return await(ctx, a, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
-		empty = h.adminState == "leaving" && h.replicas+h.leads == 0
-		if h.state == "left" {
-			if left.IsZero() {
-				left = time.Now()
-			}
-			return n.Name + " has left; waiting for its process to exit", time.Since(left) >= exitTimeout ||
-				!serves(n.HTTP), nil
+
+	check := func(now nodeProgress) (string, bool, error) {
+		empty = now.adminState == "leaving" && now.replicas+now.leads == 0
+		if now.state != "left" {
+			line := fmt.Sprintf("%s has %s left and leads %s",
+				n.Name, counted(now.replicas, "replica"), counted(now.leads, "partition"))
+			return line, false, now.checkAdminState(n.Name, "leaving")
 		}
-		return fmt.Sprintf("%s has %s left and leads %s",
-			n.Name, counted(h.replicas, "replica"), counted(h.leads, "partition")), false, h.still(n.Name, "leaving")
-	}, "left the cluster")
+
+		if left.IsZero() {
+			left = time.Now()
+		}
+		done := time.Since(left) >= exitTimeout || !serves(n.HTTP)
+		return n.Name + " has left; waiting for its process to exit", done, nil
+	}
+	return await(ctx, a, c, n, timeout, onUnreachable, check, "left the cluster")
 }
 
-// await polls and shows progress until done reports true. While no node is reachable it calls
-// onUnreachable, if that is set, and stops on its error.
+// await polls a node and shows the line that check returns, until check reports done or fails. outcome ends
+// the final message. While no node is reachable it calls onUnreachable, if that is set, and stops on its error.
 func await(
 	ctx context.Context, a *command.App, c *client.Client, n *rest.Node, timeout time.Duration,
 	onUnreachable func() error,
-	done func(nodeProgress) (string, bool, error), end string,
+	check func(nodeProgress) (line string, done bool, err error), outcome string,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	status := a.StatusLine()
 	last := ""
+
 	for {
-		h, node, err := pollNode(ctx, c, n)
+		progress, node, err := pollNode(ctx, c, n)
+		transient := fsm.KindOf(err) == fsm.Unavailable || fsm.KindOf(err) == fsm.OutcomeUnknown ||
+			errors.Is(err, client.ErrUnreachable)
 		switch {
 		case err == nil:
-			line, ok, off := done(h)
-			if off != nil {
-				return off
+			line, done, err := check(progress)
+			if err != nil {
+				return err
 			}
-			if ok {
-				status.Finish(func(int) string { return fmt.Sprintf("Node %s %s.", n.Name, end) })
+			if done {
+				status.Finish(func(int) string { return fmt.Sprintf("Node %s %s.", n.Name, outcome) })
 				return a.Print(node, func(p *term.Page) { p.Table(nodeTable([]rest.Node{*node})) })
 			}
 			last = line
@@ -221,10 +236,10 @@ func await(
 			if err := onUnreachable(); err != nil {
 				return err
 			}
-		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.OutcomeUnknown &&
-			!errors.Is(err, client.ErrUnreachable):
+		case ctx.Err() == nil && !transient:
 			return err
 		}
+
 		if !delay.Sleep(ctx, memberPollInterval) {
 			return fsm.Errorf(fsm.OutcomeUnknown,
 				"%s; the operation continues in the background: follow it with \"cairn nodes --watch\"",
@@ -244,7 +259,8 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}
-	h := nodeProgress{state: "left"}
+
+	progress := nodeProgress{state: "left"}
 	found := n // a node that is no longer listed has left
 	known := map[string]bool{}
 	for _, addr := range c.Addrs {
@@ -253,28 +269,29 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 	for i := range nodes.Nodes {
 		m := &nodes.Nodes[i]
 		if m.ID == n.ID {
-			h.state = m.State
-			h.adminState = m.AdminState
+			progress.state = m.State
+			progress.adminState = m.AdminState
 			found = m
 		} else if url := c.Base(m.HTTP); m.State == "alive" && !known[url] {
 			c.Addrs = append(c.Addrs, url)
 		}
 	}
+
 	for _, p := range parts.Partitions {
 		if p.Leader == n.ID {
-			h.leads++
+			progress.leads++
 		}
 		for _, r := range p.Replicas {
 			if r.Node == n.ID {
-				h.replicas++
+				progress.replicas++
 			}
 		}
 	}
 	if found.Load != nil {
-		found.Load.Leading = h.leads
-		found.Load.Replicas = h.replicas // more recent than its last heartbeat
+		found.Load.Leading = progress.leads
+		found.Load.Replicas = progress.replicas // more recent than its last heartbeat
 	}
-	return h, found, nil
+	return progress, found, nil
 }
 
 func counted(n int, what string) string {

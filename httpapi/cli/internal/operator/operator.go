@@ -60,6 +60,7 @@ configurations, as reported by the groups' leaders.`,
 			if err != nil {
 				return err
 			}
+
 			shown := []peer{}
 			for _, p := range listPeers(s) {
 				if only == "" || p.Group == only {
@@ -69,6 +70,7 @@ configurations, as reported by the groups' leaders.`,
 			if len(shown) == 0 {
 				return fsm.Errorf(fsm.NotFound, "group %q not found: use controller or a partition number", only)
 			}
+
 			err = a.Print(map[string]any{"peers": shown}, func(p *term.Page) { p.Table(peerTable(shown)) })
 			if err != nil {
 				return err
@@ -76,6 +78,7 @@ configurations, as reported by the groups' leaders.`,
 			return localViewError(s)
 		}),
 	}
+
 	cmd.Flags().StringVar(&only, "group", "", "show only this `GROUP`: controller or a partition number")
 	return cmd
 }
@@ -87,6 +90,7 @@ func listPeers(s *client.Status) []peer {
 			peers = append(peers, peer{Group: "controller", Node: n.ID, Name: n.Name, Role: n.Controller})
 		}
 	}
+
 	name := names(s.Cluster.Nodes)
 	for _, p := range s.Partitions.Partitions {
 		for _, r := range p.Replicas {
@@ -95,8 +99,12 @@ func listPeers(s *client.Status) []peer {
 				role = "leader"
 			}
 			peers = append(peers, peer{
-				Group: strconv.Itoa(int(p.ID)), Node: r.Node, Name: nameOf(name, r.Node), Role: role,
-				Applied: &r.Applied, CaughtUp: &r.CaughtUp,
+				Group:    strconv.Itoa(int(p.ID)),
+				Node:     r.Node,
+				Name:     nameOf(name, r.Node),
+				Role:     role,
+				Applied:  &r.Applied,
+				CaughtUp: &r.CaughtUp,
 			})
 		}
 	}
@@ -137,6 +145,7 @@ leader and takes over once it has caught up. Rebalancing may move the leadership
 later.`,
 		Example: "  cairn operator transfer 7 n2",
 	})
+
 	c.Before = func(args []string) error {
 		ids, err := partitionIDs(args[:1])
 		if err != nil {
@@ -146,6 +155,7 @@ later.`,
 		c.Body.To = args[1]
 		return nil
 	}
+
 	return withNames(c, func(p *rest.Partition, name map[fsm.NodeID]string) error {
 		fmt.Fprintf(a.Stderr, "Partition %d is led by %s.\n", p.ID, nameOf(name, p.Leader))
 		return a.Print(p, func(out *term.Page) {

@@ -42,6 +42,7 @@ and exit 1. It needs no token, and suits scripts and the health checks of contai
 			}
 		}),
 	})
+
 	cmd.Flags().DurationVar(&wait, "wait", 0, "keep checking for this long")
 	return cmd
 }

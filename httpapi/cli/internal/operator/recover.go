@@ -40,14 +40,16 @@ quarantine/ for inspection and delete the rest.
 Without --accept-loss, the command only shows what it would do.`,
 		Example: "  cairn partitions recover\n  cairn partitions recover --accept-loss\n  cairn partitions recover 3 7 --accept-loss",
 	})
+
 	c.Flags().BoolVar(&c.Body.AcceptLoss, "accept-loss", false,
 		"perform the recovery, losing entries that only the abandoned replicas have")
 	c.Before = func(args []string) (err error) {
 		c.Body.Partitions, err = partitionIDs(args)
 		return err
 	}
+
 	return withNames(c, func(out *rest.Recoveries, name map[fsm.NodeID]string) error {
-		fmt.Fprintln(a.Stderr, recovered(out))
+		fmt.Fprintln(a.Stderr, recoverySummary(out))
 		return a.Print(out, func(p *term.Page) {
 			if len(out.Recoveries) > 0 {
 				p.Table(recoveryTable(out.Recoveries, name))
@@ -56,7 +58,7 @@ Without --accept-loss, the command only shows what it would do.`,
 	})
 }
 
-func recovered(out *rest.Recoveries) string {
+func recoverySummary(out *rest.Recoveries) string {
 	n := len(out.Recoveries)
 	switch {
 	case n == 0:
@@ -64,15 +66,15 @@ func recovered(out *rest.Recoveries) string {
 			"first be marked down; see \"cairn nodes\"."
 	case out.Done:
 		return term.Count(n, "partition") + " recovered, each from one replica; the other replicas are being rebuilt." +
-			emptied(out, "is empty now: its", "are empty now: their")
+			emptiedWarning(out, "is empty now: its", "are empty now: their")
 	}
 	return term.Count(n, "partition") + ` without a quorum. Nothing was done.
 First try to start the nodes listed as abandoned below: with them, nothing is lost.
-If they are permanently lost, run this command again with --accept-loss.` + emptied(out, "would be recreated empty if named: its", "would be recreated empty if named: their")
+If they are permanently lost, run this command again with --accept-loss.` + emptiedWarning(out, "would be recreated empty if named: its", "would be recreated empty if named: their")
 }
 
-// emptied returns a warning about the partitions that have no replica left, if there are any.
-func emptied(out *rest.Recoveries, one, many string) string {
+// emptiedWarning returns a warning about the partitions that have no replica left, if there are any.
+func emptiedWarning(out *rest.Recoveries, one, many string) string {
 	n := 0
 	for _, r := range out.Recoveries {
 		if r.RecreateOn != "" {

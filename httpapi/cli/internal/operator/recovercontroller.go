@@ -50,6 +50,7 @@ new one, so if this node is lost before then, run the command on one of them.`,
 			if _, err := os.Stat(data.Path); err != nil {
 				return command.Usagef("--data: %w", err)
 			}
+
 			c, err := recoverController(cmd.Context(), data, accept)
 			if err != nil {
 				return err
@@ -58,6 +59,7 @@ new one, so if this node is lost before then, run the command on one of them.`,
 			return a.Print(c, func(p *term.Page) { p.Table(voterTable(c.Voters)) })
 		},
 	}
+
 	cmd.Flags().StringVar(&data.Path, "data", "", "the stopped node's `DIR`")
 	command.KeyFileFlag(cmd.Flags(), &data.KeyFile)
 	cmd.Flags().BoolVar(&accept, "accept-loss", false,
@@ -69,6 +71,7 @@ func describeControllerCopy(c *server.ControllerCopy) string {
 	have := fmt.Sprintf("%s, %s and %s, up to entry %d of term %d",
 		term.Count(c.Members, "member"), term.Count(c.Partitions, "partition"), term.Count(c.Hunts, "hunt"),
 		c.Index, c.Term)
+
 	if c.Done {
 		return "The controller was recovered from this copy: " + have +
 			".\nStart this node, and then the other remaining nodes."

@@ -84,6 +84,7 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 	in.line = in.app.StatusLine()
 	defer in.line.Clear()
 	in.begin(verb)
+
 	counter := &command.CountingWriter{Writer: io.Discard, Progress: func(n int64) { in.progress(n, 0) }}
 	archive := io.TeeReader(in.app.Stdin, counter)
 	if path != "-" {
@@ -99,6 +100,8 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 		if location != path {
 			in.line.Printf("The newest backup is %s", location)
 		}
+
+		// A named pipe cannot seek. For any other file, seeking gives the size for the progress bar.
 		archive = io.TeeReader(f, counter)
 		if size, err := f.Seek(0, io.SeekEnd); err == nil {
 			if _, err := f.Seek(0, io.SeekStart); err != nil {
@@ -107,6 +110,7 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 			archive = &seekableArchive{archive: f, progress: func(n int64) { in.progress(n, size) }}
 		}
 	}
+
 	source, err := server.BackupSource(archive, in.identities)
 	if err != nil {
 		return command.Usagef("--identity: %v", err)
@@ -231,14 +235,17 @@ starts on the directory until it has been run again.` + backupSources,
 		Example: `  cairn backup restore spring.backup --data /var/lib/cairn --keep-webhooks
   cairn backup restore s3://bucket/cairn --identity key.txt --data ./rehearsal`,
 	}
+
 	in := newBackupInput(a, cmd)
 	cmd.Flags().StringVar(&data.Path, "data", "", "the new node's `DIR`, which must be empty or missing")
 	command.KeyFileFlag(cmd.Flags(), &data.KeyFile)
 	cmd.Flags().BoolVar(&target.KeepWebhooks, "keep-webhooks", false, "continue to deliver the old cluster's webhooks")
+
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if data.Path == "" {
 			return command.Usagef("--data DIR is required: the new node's data directory")
 		}
+
 		target.Verified = func() { in.begin("Restoring") }
 		var r *restore.Result
 		if err := in.read(args[0], "Verifying", func(source restore.Source) (err error) {
@@ -250,6 +257,7 @@ starts on the directory until it has been run again.` + backupSources,
 		}); err != nil {
 			return err
 		}
+
 		warnMissingFiles(a, r.Backup)
 		return a.Print(r, func(p *term.Page) { restoreText(p, r, data) })
 	}
@@ -265,6 +273,7 @@ func restoreText(p *term.Page, r *restore.Result, data server.DataDir) {
 				"cluster\nand back it up, so look for a backup of an earlier cluster.\n", r.Backup.Cluster,
 		)
 	}
+
 	switch n := r.Backup.Webhooks; {
 	case n > 0 && r.WebhooksKept:
 		p.Printf("Kept %s. Deliveries continue when the node starts.\n", term.Count(n, "webhook"))
@@ -272,6 +281,7 @@ func restoreText(p *term.Page, r *restore.Result, data server.DataDir) {
 		p.Printf("Deleted %s. To keep webhooks, restore into a new directory with --keep-webhooks.\n",
 			term.Count(n, "webhook"))
 	}
+
 	flags := "--data " + term.ShellQuote(data.Path)
 	if data.KeyFile != "" {
 		flags += " --key-file " + term.ShellQuote(data.KeyFile)

@@ -29,42 +29,54 @@ An existing hunt is never replaced. If the command is interrupted, the hunt cann
 until it has been run again. "cairn backup inspect" lists the hunts of a backup.` + backupSources,
 		Example: "  cairn backup restore-hunt monday.backup spring",
 	}
+
 	in := newBackupInput(a, cmd)
 	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-		// Reading a backup can take long, so a wrong address or token must fail first.
-		if _, err := client.Call(ctx, c, rest.ListBackups, nil, nil); err != nil {
-			return err
-		}
-		extract, err := os.CreateTemp("", "cairn-restore-")
-		if err != nil {
-			return err
-		}
-		if os.Remove(extract.Name()) != nil { // some systems cannot remove an open file
-			defer os.Remove(extract.Name())
-		}
-		defer extract.Close()
-		written := &command.CountingWriter{Writer: extract, Progress: func(int64) {}}
-		summary, err := in.extractHunt(ctx, args[0], fsm.HuntID(args[1]), written)
-		if err != nil {
-			return err
-		}
-		warnMissingFiles(a, summary)
-		in.begin("Uploading")
-		body := huntfiles.Observed{File: extract, Progress: func(n int64) {
-			in.progress(n, written.N)
-			if n == written.N {
-				in.line.Clear()
-				in.line.Printf("The cluster is storing the teams and files.")
-			}
-		}}
-		r, err := client.Call(ctx, c, rest.RestoreHunt, nil, io.NewSectionReader(body, 0, written.N))
-		in.line.Clear()
-		if err != nil {
-			return err
-		}
-		return a.Print(r, func(p *term.Page) { restoredHuntText(p, r, backupTime(summary)) })
+		return restoreHunt(ctx, a, c, in, args[0], fsm.HuntID(args[1]))
 	})
 	return cmd
+}
+
+// restoreHunt extracts one hunt from the backup at path into a temporary file, and uploads that.
+func restoreHunt(
+	ctx context.Context, a *command.App, c *client.Client, in *backupInput, path string, id fsm.HuntID,
+) error {
+	// Reading a backup can take long, so a wrong address or token must fail first.
+	if _, err := client.Call(ctx, c, rest.ListBackups, nil, nil); err != nil {
+		return err
+	}
+
+	// The extract is not encrypted. It is removed while it is open, so that not even a crash leaves it behind.
+	extract, err := os.CreateTemp("", "cairn-restore-")
+	if err != nil {
+		return err
+	}
+	if os.Remove(extract.Name()) != nil { // some systems cannot remove an open file
+		defer os.Remove(extract.Name())
+	}
+	defer extract.Close()
+
+	written := &command.CountingWriter{Writer: extract, Progress: func(int64) {}}
+	summary, err := in.extractHunt(ctx, path, id, written)
+	if err != nil {
+		return err
+	}
+	warnMissingFiles(a, summary)
+
+	in.begin("Uploading")
+	body := huntfiles.Observed{File: extract, Progress: func(n int64) {
+		in.progress(n, written.N)
+		if n == written.N {
+			in.line.Clear()
+			in.line.Printf("The cluster is storing the teams and files.")
+		}
+	}}
+	r, err := client.Call(ctx, c, rest.RestoreHunt, nil, io.NewSectionReader(body, 0, written.N))
+	in.line.Clear()
+	if err != nil {
+		return err
+	}
+	return a.Print(r, func(p *term.Page) { restoredHuntText(p, r, backupTime(summary)) })
 }
 
 func (in *backupInput) extractHunt(

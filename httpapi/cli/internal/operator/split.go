@@ -27,6 +27,7 @@ this is rarely needed. With --at the command is safe to repeat; without it, each
 halves the partition again.`,
 		Example: "  cairn partitions split 0\n  cairn partitions split 2 --at 50000",
 	}
+
 	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 		ids, err := partitionIDs(args)
 		if err != nil {
@@ -36,6 +37,8 @@ halves the partition again.`,
 		if err != nil {
 			return err
 		}
+
+		// The middle is computed here, so that the request names a slot and can be repeated without splitting twice.
 		id := ids[0]
 		slot := fsm.Slot(at)
 		for _, p := range s.Partitions.Partitions {
@@ -43,6 +46,7 @@ halves the partition again.`,
 				slot = fsm.Slot((int(p.Slots[0]) + int(p.Slots[1]) + 1) / 2)
 			}
 		}
+
 		split, err := client.Call(ctx, c, rest.SplitPartition, rest.PartitionPath{Partition: id},
 			rest.NewSplit{At: slot})
 		if fsm.KindOf(err) == fsm.OutcomeUnknown {
@@ -52,12 +56,14 @@ halves the partition again.`,
 		if err != nil {
 			return err
 		}
+
 		fmt.Fprintf(a.Stderr, "Partition %d is split at slot %d; partition %d has the upper slots.\n",
 			id, slot, split.Upper.ID)
 		return a.Print(split, func(p *term.Page) {
 			p.Table(partitionTable([]rest.Partition{split.Lower, split.Upper}, names(s.Cluster.Nodes)))
 		})
 	})
+
 	cmd.Flags().Uint16Var(&at, "at", 0, "the first `SLOT` of the new partition (default: the middle of the range)")
 	return cmd
 }

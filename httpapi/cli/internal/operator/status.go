@@ -40,6 +40,7 @@ suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
 			})
 		}),
 	}
+
 	command.WatchFlag(cmd, &watch)
 	return a.Online(cmd)
 }
@@ -63,6 +64,7 @@ on its data directory's disk.`,
 			})
 		}),
 	}
+
 	command.WatchFlag(cmd, &watch)
 	return a.Online(cmd)
 }
@@ -94,6 +96,7 @@ is unavailable.`,
 			})
 		}),
 	}
+
 	command.WatchFlag(cmd, &watch)
 	cmd.AddCommand(splitCommand(a), recoverCommand(a))
 	return a.Online(cmd)
@@ -110,6 +113,7 @@ func showStatus(
 		if err != nil {
 			return command.View{}, err
 		}
+
 		v := render(s)
 		local := localViewError(s)
 		if !watch || local == nil {
@@ -136,6 +140,7 @@ func localViewError(s *client.Status) error {
 	if l == nil {
 		return nil
 	}
+
 	self := nameOf(names(s.Cluster.Nodes), l.Node)
 	if !l.QuorumLost {
 		return fmt.Errorf(
@@ -144,6 +149,7 @@ func localViewError(s *client.Status) error {
 				self, l.Reachable, l.Voters), ErrLocalView,
 		)
 	}
+
 	var missing []string
 	for _, n := range s.Cluster.Nodes {
 		if n.State == "unreachable" {
@@ -183,6 +189,7 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 			leaderless++
 		}
 	}
+
 	p.Printf("cluster     %s, version %s, feature level %d\n", c.ID, c.Version, c.FeatureLevel)
 	p.Printf("nodes       %d of %d alive\n", alive, members)
 	p.Printf("partitions  %d of %d ok", states["ok"], c.Partitions)
@@ -194,6 +201,7 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 	if leaderless > 0 {
 		p.Printf(", %d without a leader", leaderless)
 	}
+
 	controller := "no leader known"
 	if c.Local != nil && c.Local.QuorumLost {
 		controller = fmt.Sprintf("quorum lost (%d of %d voters reachable)", c.Local.Reachable, c.Local.Voters)
@@ -206,6 +214,7 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 	}
 	p.Printf("hunts       %d\n", c.Hunts)
 	storageText(p, c)
+
 	for _, w := range c.Warnings {
 		p.Printf("Warning: %s\n\n", strings.ReplaceAll(term.Printable(w.Message), ". ", ".\n"))
 	}
@@ -262,6 +271,7 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 		out = append(out,
 			"no redundancy at the moment: the failure of one more node can stop partitions or the controller.")
 	}
+
 	switch {
 	case states["degraded"] == 0:
 	case alive < minReplicas, alive < c.Replicas && members >= c.Replicas:
@@ -300,6 +310,7 @@ func nodeTable(nodes []rest.Node) *term.Table {
 			cpu = fmt.Sprintf("%.0f %%", l.CPU*100)
 			heard = (time.Duration(l.AgeMS) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
 		}
+
 		state := n.State
 		free := "-"
 		if n.Disk != nil {
@@ -310,6 +321,7 @@ func nodeTable(nodes []rest.Node) *term.Table {
 		} else if n.Slow {
 			state += ", slow"
 		}
+
 		t.Add(n.Name, state, term.OrDash(n.Zone), n.Controller, leading, replicas, queue, cpu, free, heard, n.HTTP,
 			n.Address, n.Version, n.ID)
 	}
@@ -319,11 +331,11 @@ func nodeTable(nodes []rest.Node) *term.Table {
 func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *term.Table {
 	t := term.NewTable(">ID", "SLOTS", ">TEAMS", ">SIZE", ">EPOCH", "STATE", "LEADER", "REPLICAS", ">APPLIED", "TARGET")
 	for _, p := range parts {
-		real := map[fsm.NodeID]bool{}
+		current := map[fsm.NodeID]bool{}
 		var replicas []string
 		var applied uint64
 		for _, r := range p.Replicas {
-			real[r.Node] = true
+			current[r.Node] = true
 			mark := ""
 			if r.Node == p.Leader {
 				mark += "*"
@@ -337,16 +349,18 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *term.Ta
 			replicas = append(replicas, nameOf(name, r.Node)+mark)
 			applied = max(applied, r.Applied)
 		}
+
 		var target []string
 		differs := len(p.Target) != len(p.Replicas)
 		for _, n := range p.Target {
 			target = append(target, nameOf(name, n))
-			differs = differs || !real[n]
+			differs = differs || !current[n]
 		}
 		desired := ""
 		if differs {
 			desired = strings.Join(target, " ")
 		}
+
 		teams := "-"
 		size := "-"
 		if p.Leader != "" {
@@ -381,10 +395,18 @@ func withNames[Params, In, Out any](
 	c *command.Call[Params, In, Out], handle func(*Out, map[fsm.NodeID]string) error,
 ) *cobra.Command {
 	return c.Handle(func(out *Out) error {
-		nodes, err := client.Call(c.Context(), c.Client, rest.ListNodes, rest.Read{}, nil)
+		name, err := fetchNames(c.Context(), c.Client)
 		if err != nil {
 			return err
 		}
-		return handle(out, names(nodes.Nodes))
+		return handle(out, name)
 	})
+}
+
+func fetchNames(ctx context.Context, c *client.Client) (map[fsm.NodeID]string, error) {
+	nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return names(nodes.Nodes), nil
 }

@@ -51,6 +51,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 					"--ttl must be positive; by default, join tokens expire after 24h and other tokens never",
 				)
 			}
+
 			if ttl > 0 {
 				in.TTL = ttl.String()
 			}
@@ -59,6 +60,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return a.Print(made, func(p *term.Page) {
 				t := term.NewTable("=ID", "ROLE", "HUNT", "=EXPIRES", "USES LEFT", "=TOKEN")
 				t.Add(append(tokenCells(made.Token), made.Secret)...)
@@ -69,6 +71,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 			})
 		}),
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, judge, display or join")
 	f.StringVar(&hunt, "hunt", "", "limit an organizer, judge or display to this `HUNT`")
@@ -131,10 +134,12 @@ func tokenRevoke(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			fmt.Fprintf(a.Stderr, "Revoked token %s.\n", args[0])
 			return nil
 		}),
 	}
+
 	scope.addFlags(cmd)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that its colleagues, displays and webhooks end too")
 	return cmd
@@ -175,6 +180,7 @@ func tokenList(a *command.App) *cobra.Command {
 			})
 		}),
 	}
+
 	scope.addFlags(cmd)
 	return cmd
 }
@@ -182,13 +188,13 @@ func tokenList(a *command.App) *cobra.Command {
 // listTokens returns the tokens of a scope, and the response that holds them.
 func listTokens(ctx context.Context, c *client.Client, scope tokenScope) (tokens []rest.Token, body any, err error) {
 	if scope.displaysOf != "" {
-		list, err := client.Call(ctx, c, rest.ListDisplays,
-			rest.HuntPath{Hunt: fsm.HuntID(scope.displaysOf)}, nil)
+		list, err := client.Call(ctx, c, rest.ListDisplays, rest.HuntPath{Hunt: fsm.HuntID(scope.displaysOf)}, nil)
 		if err != nil {
 			return nil, nil, err
 		}
 		return list.Displays, list, nil
 	}
+
 	if scope.judgesOf != "" {
 		list, err := client.Call(ctx, c, rest.ListJudges, rest.HuntPath{Hunt: fsm.HuntID(scope.judgesOf)}, nil)
 		if err != nil {
@@ -196,6 +202,7 @@ func listTokens(ctx context.Context, c *client.Client, scope tokenScope) (tokens
 		}
 		return list.Judges, list, nil
 	}
+
 	list, err := command.List(ctx, c, rest.ListTokens, rest.Page{}, 0)
 	if err != nil {
 		return nil, nil, err

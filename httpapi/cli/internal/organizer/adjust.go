@@ -39,11 +39,13 @@ a finish, which otherwise has the time of this command. It also moves a later so
   cairn team adjust forest red solve --clue home --at 2026-05-01T14:55:00+02:00 --reason "flat battery"`,
 		Annotations: map[string]string{command.FreeLastArgument: ""},
 	})
+
 	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Kind)
 	c.KeyFlag(command.RetryKeyUsage)
 	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` to adjust")
 	c.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` that the team sees (required)")
 	c.Flags().StringVar(&at, "at", "", "the past `TIME` of a solve or an unlock, in RFC 3339")
+
 	c.Before = func(args []string) (err error) {
 		if c.Body.Reason == "" {
 			return command.Usagef("--reason is required: the team sees it in its timeline")
@@ -129,10 +131,10 @@ func timelineTable(events []rest.Event) *term.Table {
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
 		case e.Item != "":
-			event = event + " " + e.Item
+			event += " " + e.Item
 			detail = oneLine(e.Text + e.Reason)
 		case e.Adjustment != "":
-			event = event + " " + e.Adjustment
+			event += " " + e.Adjustment
 			detail = strings.TrimSpace(e.Kind + " " + valueText(e.Value))
 			if e.PlayedAt != nil {
 				detail += " at " + term.Time(e.PlayedAt)
@@ -141,6 +143,7 @@ func timelineTable(events []rest.Event) *term.Table {
 				detail += ": " + e.Reason
 			}
 		}
+
 		late := "-"
 		if e.LatePoints != 0 {
 			late = term.Thousands(-e.LatePoints)

@@ -41,6 +41,7 @@ freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
 				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format}, a.Stdout)
 		}),
 	}
+
 	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, clues or iof")
 	return cmd
 }
@@ -56,9 +57,11 @@ func saveZip(a *command.App, file, fallback string, download func(io.Writer) err
 		out.Writer = w
 		return download(out)
 	}
+
 	if file == "-" || file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY {
 		return export(a.Stdout)
 	}
+
 	body := struct {
 		File  string `json:"file"`
 		Bytes int64  `json:"bytes"`
@@ -92,6 +95,7 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 			})
 		}),
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
 	cmd.Flags().BoolVar(&results, "results", false, "include the teams, their events and photos, and the pauses")
 	return cmd
@@ -102,9 +106,10 @@ func isArchive(a *command.App, path string) bool {
 	if path == "-" {
 		in := bufio.NewReader(a.Stdin)
 		start, _ := in.Peek(4)
-		a.Stdin = in
+		a.Stdin = in // it holds the bytes that were peeked
 		return zipfs.HasSignature(start)
 	}
+
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return false
 	}
@@ -137,6 +142,7 @@ func sendArchive(
 			return err
 		}
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -146,6 +152,7 @@ func sendArchive(
 	if err != nil {
 		return err
 	}
+
 	progress, done := uploadProgress(a)
 	content := huntfiles.Observed{File: f, Progress: func(offset int64) { progress(offset, info.Size()) }}
 	out, err := send(io.NewSectionReader(content, 0, info.Size()))

@@ -149,9 +149,11 @@ have played, and those without a start of their own, are not changed. If the com
 interrupted, repeat it with the same --key: each team moves once.`,
 		Example: "  cairn team shift forest --by=30m\n  cairn team shift forest --by=-1h",
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.KeyFlag(command.RetryKeyUsage)
 	c.Flags().DurationVar(&by, "by", 0, "the `DURATION` to add, which may be negative (required)")
+
 	c.Before = func([]string) error {
 		if by == 0 {
 			return command.Usagef("--by is required, as in --by=30m or --by=-1h")
@@ -242,6 +244,7 @@ Without --yes, the command only compares the hunt's time with the server's clock
 			if err != nil {
 				return err
 			}
+
 			if t.Ahead && !yes {
 				return command.Usagef("hunt %s is at %s, and the server's clock shows %s; if that clock is right, "+
 					"confirm with --yes (a repair cannot be undone)", args[0], term.Time(&t.LogTime), term.Time(&t.Now))
@@ -249,6 +252,7 @@ Without --yes, the command only compares the hunt's time with the server's clock
 			return a.Print(t, func(p *term.Page) { huntTimeText(p, args[0], t) })
 		}),
 	}
+
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that the server's clock is right")
 	return cmd
 }

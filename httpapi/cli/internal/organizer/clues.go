@@ -26,8 +26,10 @@ identifies the team; organizers select one with --team.`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn clues lighthouse
   cairn clues lighthouse tide-table --team red`,
 	})
+
 	c.Bind(&c.Params.Hunt, &id)
 	c.TeamFlag(&c.Params.Team, "the `TEAM` whose clues to show (organizers)")
+
 	return a.Online(c.Handle(func(list *rest.Clues) error {
 		if id == "" {
 			return a.Print(list, func(p *term.Page) { cluesText(p, list) })
@@ -59,6 +61,7 @@ func cluesText(p *term.Page, list *rest.Clues) {
 		}
 		t.Add(c.ID, c.Title, c.Points, c.Attempts, left, hints, clueState(c))
 	}
+
 	if list.Intro != "" {
 		p.Printf("%s\n\n", strings.TrimSpace(list.Intro))
 	}
@@ -110,6 +113,7 @@ func clueText(p *term.Page, c *rest.Clue) {
 	} else if w != nil {
 		p.Printf("each wrong answer costs %s\n", price(w.Cost, w.Penalty))
 	}
+
 	paragraph(p, c.Directions)
 	paragraph(p, c.Prompt)
 	guessFormText(p, c)
@@ -117,6 +121,7 @@ func clueText(p *term.Page, c *rest.Clue) {
 	if c.Solution != "" {
 		p.Printf("\nsolution: %s\n", strings.TrimSpace(c.Solution))
 	}
+
 	if len(c.Hints) == 0 {
 		return
 	}
@@ -141,6 +146,7 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 			lines = append(lines, fmt.Sprintf(format, args...))
 		}
 	}
+
 	if a := c.Arrive; a != nil {
 		add(a.By == "station", "to get the task, submit the code of the station")
 		add(a.By == "position", "to get the task, check in within %g m of the place", a.WithinM)
@@ -150,6 +156,7 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 		add(true, "  %s: %s", choice.ID, choice.Text)
 	}
 	add(c.Multiple, "several choices may be selected")
+
 	if l := c.Location; l != nil {
 		if l.Lat != nil && l.Lon != nil {
 			at := geo.Point{Lat: *l.Lat, Lon: *l.Lon}
@@ -161,10 +168,12 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 		}
 		add(l.RequiredWithinM > 0, "every guess needs a position within %g m of the place", l.RequiredWithinM)
 	}
+
 	add(len(c.Tags) > 0, "tags: %s", strings.Join(c.Tags, ", "))
 	for _, g := range c.Accepted {
 		add(true, "accepted: %s", guessText(g.Answer, g.Media, g.Position))
 	}
+
 	if len(lines) > 0 {
 		p.Printf("\n%s\n", strings.Join(lines, "\n"))
 	}
@@ -200,10 +209,12 @@ solve would. The team pays for a skip once, and its score may become negative. "
 HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 		Example: "  CAIRN_TOKEN=cairn_t_... cairn skip lighthouse tide-table",
 	})
+
 	c.Bind(&c.Params.Hunt, &c.Body.Clue)
 	c.TeamFlag(&c.Params.Team, "the `TEAM` that skips the clue (organizers)")
 	c.KeyFlag(command.KeyUsage)
 	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+
 	return a.Online(c.Print(func(p *term.Page, s *rest.Skip) {
 		p.Printf("cost %s, score %s\n", price(s.Cost, s.Penalty), term.Thousands(s.Score))
 		if len(s.Unlocked) > 0 {

@@ -45,10 +45,11 @@ command continues on another. A reset event reports that events were omitted.`,
 			if count < 0 {
 				return command.Usagef("--count must not be negative")
 			}
+
 			printed := 0
 			done := errors.New("done")
 			err := c.StreamEvents(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
-				c.Attempts = eventAttempts // a wrong address still fails quickly
+				c.Attempts = eventAttempts // only after the first event, so that a wrong address fails quickly
 				if len(types) > 0 && !slices.Contains(types, e.Type) {
 					return nil
 				}
@@ -65,6 +66,7 @@ command continues on another. A reset event reports that events were omitted.`,
 			return err
 		}),
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&after,
 		"after", "", "resume after the event with this `ID`; 0: start with the team's whole timeline and all notices")

@@ -40,12 +40,15 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 				})
 			})
 			status.Clear()
+
+			// A rejudge that fails midway has applied its earlier steps, so their changes are still printed.
 			if err != nil && (in.DryRun || len(all.Changes) == 0) {
 				return err
 			}
 			return errors.Join(err, a.Print(all, func(p *term.Page) { rejudgeReport(p, all, in.DryRun) }))
 		}),
 	}
+
 	f := cmd.Flags()
 	f.StringVar((*string)(&in.Clue), "clue", "", "judge only this `CLUE`")
 	f.StringVar(&in.Accept, "accept", "", "first add this `TEXT` to the answers of --clue")
@@ -92,6 +95,7 @@ func huntSubmissions(a *command.App) *cobra.Command {
 		Example: `  cairn hunt submissions lighthouse --clue tide-table --verdict incorrect --since 15m
   cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
 	})
+
 	c.Bind(&c.Params.Hunt)
 	f := c.Flags()
 	f.StringVar((*string)(&c.Params.Clue), "clue", "", "only guesses at this `CLUE`")
@@ -100,6 +104,7 @@ func huntSubmissions(a *command.App) *cobra.Command {
 	f.StringVar(&c.Params.Answer, "answer", "", "only answers that contain this `TEXT`, in any case")
 	f.StringVar(&since, "since", "", "only guesses since this `TIME`, or in the last period such as 15m")
 	f.IntVar(&c.Limit, "limit", 100, "at most `N` guesses; 0 for all")
+
 	c.Before = func([]string) (err error) {
 		c.Params.Since, err = command.ParseSince(since)
 		return err
@@ -128,11 +133,13 @@ func huntWrongAnswers(a *command.App) *cobra.Command {
 		Long: `List the wrong answers that the most teams have sent. Guesses that a clue does not tell
 apart are one row. If one should count, accept it with "cairn hunt rejudge --accept".`,
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
 	c.Flags().IntVar(&c.Params.PageSize, "limit", 20, "at most `N` answers")
 	c.Params.Consistency = rest.Strong
 	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
+
 	return c.Print(func(p *term.Page, list *rest.WrongAnswers) {
 		t := term.NewTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
 		for _, w := range list.WrongAnswers {
@@ -152,10 +159,12 @@ func huntSharedAnswers(a *command.App) *cobra.Command {
 		Long: `List the wrong guesses that are another team's answer of kind per_team, newest first.
 Neither team is notified or penalized.`,
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
 	c.Flags().IntVar(&c.Params.PageSize, "limit", 100, "at most `N` answers")
 	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
+
 	return c.Print(func(p *term.Page, list *rest.SharedAnswers) {
 		if list.Total == 0 {
 			p.Printf("No team has sent another team's answer.\n")

@@ -57,6 +57,8 @@ func huntShow(a *command.App) *cobra.Command {
 		if a.WantsJSON() {
 			return a.PrintJSON(h)
 		}
+
+		// Only organizers may read the statistics. Anyone else gets the hunt without them.
 		stats, err := client.Call(c.Context(), c.Client, rest.GetStats, rest.HuntRead{Hunt: h.ID}, nil)
 		if k := fsm.KindOf(err); err != nil && k != fsm.Unauthenticated && k != fsm.Forbidden {
 			return err
@@ -70,6 +72,7 @@ func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if h.Description != "" {
 		p.Printf("%s\n", strings.TrimSpace(h.Description))
 	}
+
 	state := scheduleState(h)
 	if h.Reason != "" {
 		state += " (" + h.Reason + ")"
@@ -91,6 +94,7 @@ func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if len(rounds) > 0 {
 		p.Printf("rounds   %s\n", strings.Join(rounds, ", "))
 	}
+
 	if stats == nil {
 		return
 	}
@@ -102,6 +106,7 @@ func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {
 		}
 	}
 	p.Printf("answers  %s\n\n", term.OrDash(strings.Join(counts, ", ")))
+
 	t := term.NewTable("CLUE", ">VALUE", ">SOLVED", ">ATTEMPTS", "FIRST SOLVE")
 	for _, c := range stats.Clues {
 		first := "-"
@@ -194,6 +199,7 @@ are rejected at 90%, and all play stops at 95%. Deleting, resetting and erasing 
 			if err != nil {
 				return err
 			}
+
 			return a.Print(b, func(p *term.Page) {
 				t := term.NewTable("=HUNT", "USED", "BUDGET", "FULL")
 				t.Add(args[0], term.ByteSize(b.UsedBytes), term.ByteSize(b.Bytes), fmt.Sprint(b.Percent, "%"))

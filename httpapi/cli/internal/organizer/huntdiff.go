@@ -22,39 +22,44 @@ func differences(old, now []byte) (out []string) {
 	}
 	delete(a, "state") // an update does not change the state
 	delete(b, "state")
+
 	for _, field := range fieldsThatDiffer(a, b) {
-		if !slices.Contains([]string{"clues", "rounds", "stations", "divisions", "prizes"}, field) {
+		if slices.Contains([]string{"clues", "rounds", "stations", "divisions", "prizes"}, field) {
+			out = append(out, listDifferences(field, byID(a[field]), byID(b[field]))...)
+		} else {
 			out = append(out, field)
-			continue
-		}
-		before := len(out)
-		was := byID(a[field])
-		is := byID(b[field])
-		what := strings.TrimSuffix(field, "s")
-		for _, id := range slices.Sorted(maps.Keys(joined(was, is))) {
-			switch {
-			case was[id] == nil:
-				out = append(out, "new "+what+" "+id)
-			case is[id] == nil:
-				out = append(out, what+" "+id+" removed")
-			default:
-				if fields := fieldsThatDiffer(was[id], is[id]); len(fields) > 0 {
-					out = append(out, fmt.Sprintf("%s %s (%s)", what, id, strings.Join(fields, ", ")))
-				}
-			}
-		}
-		if len(out) == before {
-			out = append(out, "order of "+field)
 		}
 	}
+
 	if more := len(out) - maxDifferences; more > 0 {
 		out = append(out[:maxDifferences:maxDifferences], fmt.Sprintf("and %d more", more))
 	}
 	return out
 }
 
+// listDifferences describes the changes of a list that is known to differ, given its items by id.
+func listDifferences(field string, before, after map[string]map[string]json.RawMessage) (out []string) {
+	noun := strings.TrimSuffix(field, "s")
+	for _, id := range slices.Sorted(maps.Keys(union(before, after))) {
+		switch {
+		case before[id] == nil:
+			out = append(out, "new "+noun+" "+id)
+		case after[id] == nil:
+			out = append(out, noun+" "+id+" removed")
+		default:
+			if fields := fieldsThatDiffer(before[id], after[id]); len(fields) > 0 {
+				out = append(out, fmt.Sprintf("%s %s (%s)", noun, id, strings.Join(fields, ", ")))
+			}
+		}
+	}
+
+	if len(out) == 0 {
+		return []string{"order of " + field}
+	}
+	return out
+}
 func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
-	for _, k := range slices.Sorted(maps.Keys(joined(a, b))) {
+	for _, k := range slices.Sorted(maps.Keys(union(a, b))) {
 		if !bytes.Equal(a[k], b[k]) {
 			out = append(out, k)
 		}
@@ -62,7 +67,7 @@ func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
 	return out
 }
 
-func joined[V any](a, b map[string]V) map[string]V {
+func union[V any](a, b map[string]V) map[string]V {
 	all := map[string]V{}
 	maps.Copy(all, a)
 	maps.Copy(all, b)

@@ -43,32 +43,39 @@ FILE may also be an archive from "hunt export". "cairn replay" then imports its 
 			} else if id != "" {
 				return command.Usagef("--id applies only to an archive; change the id in %s", file)
 			}
-			doc, files, err := readHunt(a, file)
-			if err != nil {
-				return err
-			}
-			var created bool
-			h, err := client.Call(ctx, c, rest.CreateHunt, nil,
-				doc.JSON(), client.SaveCreated(&created))
-			if err != nil {
-				return err
-			}
-			if err := uploadFiles(ctx, a, c, files); err != nil {
-				return fmt.Errorf("%w\nHunt %s exists, but lacks files; repeat the command to upload them", err, h.ID)
-			}
-			return a.Print(h, func(p *term.Page) {
-				if created {
-					p.Printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
-				} else {
-					p.Printf("Hunt %s already exists with this document: version %d, %s.\n",
-						h.ID, h.Version, describeState(h))
-				}
-			})
+			return createHunt(ctx, a, c, file)
 		}),
 	}
+
 	fileFlag(cmd, &file)
 	cmd.Flags().StringVar(&id, "id", "", "give the hunt of an archive this `ID` instead of its own")
 	return cmd
+}
+
+// createHunt creates a hunt from a hunt file. Its files follow, because an upload needs an existing hunt.
+func createHunt(ctx context.Context, a *command.App, c *client.Client, file string) error {
+	doc, files, err := readHunt(a, file)
+	if err != nil {
+		return err
+	}
+
+	var created bool
+	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON(), client.SaveCreated(&created))
+	if err != nil {
+		return err
+	}
+	if err := uploadFiles(ctx, a, c, files); err != nil {
+		return fmt.Errorf("%w\nHunt %s exists, but lacks files; repeat the command to upload them", err, h.ID)
+	}
+
+	return a.Print(h, func(p *term.Page) {
+		if created {
+			p.Printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
+		} else {
+			p.Printf("Hunt %s already exists with this document: version %d, %s.\n",
+				h.ID, h.Version, describeState(h))
+		}
+	})
 }
 
 func huntUpdate(a *command.App) *cobra.Command {
@@ -95,44 +102,52 @@ a solve counts if it lies within the new schedule, at the clue's new value. But:
   - A clue with a changed ID is a new clue, which every team can solve again for points.`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			doc, files, err := readHunt(a, file)
-			if err != nil {
-				return err
-			}
-			etag := ifMatch
-			if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // the shell removed the quotes
-				etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
-			}
-			var before *rest.Hunt
-			if etag == "" {
-				if before, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: doc.ID},
-					nil, client.SaveETag(&etag)); err != nil {
-					return err
-				}
-			}
-			if err := uploadFiles(ctx, a, c, files); err != nil { // first, so that no team sees a link before its file
-				return err
-			}
-			h, err := client.Call(ctx, c, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.ID},
-				doc.JSON(), client.IfMatch(etag))
-			if err != nil {
-				return err
-			}
-			if before != nil && len(before.Document) > 0 {
-				if changed := differences(before.Document, h.Document); len(changed) > 0 {
-					fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
-				}
-			}
-			warnEdit(a, h, doc)
-			warnRemovedClues(ctx, a, c, doc)
-			return a.Print(h, func(p *term.Page) {
-				p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
-			})
+			return updateHunt(ctx, a, c, file, ifMatch)
 		}),
 	}
+
 	fileFlag(cmd, &file)
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
 	return cmd
+}
+
+// updateHunt replaces the version of a hunt that has the given ETag, or the current one if that is empty.
+func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string) error {
+	doc, files, err := readHunt(a, file)
+	if err != nil {
+		return err
+	}
+	hunt := rest.HuntPath{Hunt: doc.ID}
+
+	if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // the shell removed the quotes
+		etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
+	}
+	var before *rest.Hunt
+	if etag == "" {
+		if before, err = client.Call(ctx, c, rest.GetHunt, hunt, nil, client.SaveETag(&etag)); err != nil {
+			return err
+		}
+	}
+
+	// The files come first, so that no team sees a link before its file.
+	if err := uploadFiles(ctx, a, c, files); err != nil {
+		return err
+	}
+	h, err := client.Call(ctx, c, rest.ReplaceHunt, hunt, doc.JSON(), client.IfMatch(etag))
+	if err != nil {
+		return err
+	}
+
+	if before != nil && len(before.Document) > 0 {
+		if changed := differences(before.Document, h.Document); len(changed) > 0 {
+			fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
+		}
+	}
+	warnEdit(a, h, doc)
+	warnRemovedClues(ctx, a, c, doc)
+	return a.Print(h, func(p *term.Page) {
+		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
+	})
 }
 
 // warnEdit reports a state in the file that an update has ignored, and the server's warnings that
@@ -192,6 +207,7 @@ play, it shows which clues need a signal, and what to change.`,
 			if err != nil {
 				return err
 			}
+
 			body := struct {
 				ID       fsm.HuntID         `json:"id"`
 				Rounds   int                `json:"rounds"`
@@ -203,6 +219,7 @@ play, it shows which clues need a signal, and what to change.`,
 			for _, w := range append(doc.Warnings(), files.Warnings...) {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
+
 			return a.Print(body, func(p *term.Page) {
 				p.Printf("%s is valid: id %s, %s, %s.\n",
 					file, doc.ID, term.Count(len(doc.Rounds), "round"), term.Count(len(doc.Clues), "clue"))
@@ -210,6 +227,7 @@ play, it shows which clues need a signal, and what to change.`,
 			})
 		},
 	}
+
 	fileFlag(cmd, &file)
 	return cmd
 }
@@ -218,6 +236,7 @@ func printOfflineClues(p *term.Page, clues []rest.OfflineClue) {
 	if len(clues) == 0 {
 		return
 	}
+
 	where := map[bool]string{true: "offline", false: "online"}
 	working := 0
 	t := term.NewTable("=CLUE", "OPENS", "JUDGED", "=REASON")
@@ -231,6 +250,7 @@ func printOfflineClues(p *term.Page, clues []rest.OfflineClue) {
 		}
 		t.Add(c.Clue, where[c.Reachable], where[c.Judged], term.OrDash(strings.Join(reasons, " ")))
 	}
+
 	p.Printf("Clues that work without a signal: %d of %d.\n\n", working, len(clues))
 	p.Table(t.WithoutEmpty("REASON"))
 }
@@ -253,12 +273,14 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 	if ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
 		parse = document.ParseDraft
 	}
+
 	var files *huntfiles.Set
 	var doc *document.Document
 	draft, err := parse(context.Background(), data)
 	if err == nil {
 		doc, files, err = huntfiles.Load(draft, directoryOf(path))
 	}
+
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		for _, p := range bad.Problems {
 			fmt.Fprintf(a.Stderr, "%s: %s\n", path, term.Printable(p.String()))
@@ -347,12 +369,14 @@ func huntInit(a *command.App) *cobra.Command {
 			if err := os.CopyFS(args[0], files); err != nil {
 				return err
 			}
+
 			file := filepath.Join(args[0], command.ExampleFile)
 			return a.Print(map[string]string{"file": file}, func(p *term.Page) {
 				p.Printf("Wrote %s. Edit it, then run: cairn hunt create -f %[1]s\n", file)
 			})
 		},
 	}
+
 	cmd.Flags().StringVar(&name, "example", command.DefaultExample, "the `NAME` of the example")
 	return cmd
 }
@@ -380,12 +404,14 @@ after "--". A code without a value matches nothing, because the server generates
 			if err != nil {
 				return err
 			}
+
 			trial, err := play.Try(doc, team, play.Guess{
 				Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
 			})
 			if err != nil {
 				return err
 			}
+
 			return a.Print(rest.Trial(trial), func(p *term.Page) {
 				p.Printf("%s", strings.ReplaceAll(trial.Verdict, "_", " "))
 				if trial.DistanceM > 0 {
@@ -401,6 +427,7 @@ after "--". A code without a value matches nothing, because the server generates
 			})
 		},
 	}
+
 	fileFlag(cmd, &file)
 	cmd.Flags().StringVar((*string)(&team), "team", "example", "the team's `ID`, for an answer that differs by team")
 	cmd.Flags().StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")

@@ -50,6 +50,7 @@ only from inside the given directory or archive.`,
 			})
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&flags.course, "course", "", "import only the course with this `NAME` from IOF course data")
 	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
@@ -67,6 +68,7 @@ func withImport(ctx context.Context, a *command.App, source, course string, use 
 		}
 		return use(r)
 	}
+
 	if source == "-" {
 		data, err := a.ReadFile(source, importer.MaxFile)
 		if err != nil {
@@ -74,6 +76,7 @@ func withImport(ctx context.Context, a *command.App, source, course string, use 
 		}
 		return done(importer.Read(ctx, bytes.NewReader(data), int64(len(data)), o))
 	}
+
 	f, err := os.Open(source)
 	if err != nil {
 		return err
@@ -89,6 +92,8 @@ func withImport(ctx context.Context, a *command.App, source, course string, use 
 	if !info.IsDir() {
 		return done(importer.Read(ctx, f, info.Size(), o))
 	}
+
+	// A Root does not follow links that leave the directory, so an import cannot pick up the user's other files.
 	root, err := os.OpenRoot(source)
 	if err != nil {
 		return err
@@ -111,6 +116,7 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	for _, f := range r.Files {
 		body.Files = append(body.Files, f.Path)
 	}
+
 	summary := fmt.Sprintf("Imported %s from %s, with %s.",
 		term.Count(len(r.Document.Clues), "clue"), r.Format, term.Count(len(r.Notes), "note"))
 	files := term.Count(len(r.Files), "file")
@@ -126,6 +132,7 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 		summary += fmt.Sprintf(" Copied %s to %s.", files, to)
 	}
 	fmt.Fprintln(a.Stderr, summary)
+
 	if a.WantsJSON() {
 		return a.PrintJSON(body)
 	}
@@ -144,6 +151,7 @@ func copyFiles(files []importer.File, dir string, force bool) error {
 		return err
 	}
 	defer root.Close()
+
 	var changed []importer.File
 	for _, f := range files {
 		have, err := digest(root.Open(f.Path))
@@ -163,6 +171,7 @@ func copyFiles(files []importer.File, dir string, force bool) error {
 			changed = append(changed, f)
 		}
 	}
+
 	for _, f := range changed {
 		if err := copyFile(root, f); err != nil {
 			return fmt.Errorf("copy %s: %w", f.Path, err)

@@ -59,6 +59,7 @@ func inboxShow(a *command.App) *cobra.Command {
 		Short: "Show an item with its clue and the team's recent guesses",
 	})
 	c.Bind(&c.Params.Hunt, &c.Params.Item)
+
 	return c.Print(func(p *term.Page, item *rest.InboxDetail) {
 		p.Table(itemTable(item.InboxItem))
 		ref := cmp.Or(item.Reference, &rest.InboxReference{})
@@ -69,6 +70,7 @@ func inboxShow(a *command.App) *cobra.Command {
 				p.Printf("\n%s:\n%s\n", part[0], part[1])
 			}
 		}
+
 		if len(item.Guesses) > 0 {
 			t := term.NewTable("@AT", "=CLUE", "VERDICT", "GUESS")
 			for _, g := range item.Guesses {

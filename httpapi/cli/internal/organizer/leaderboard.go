@@ -40,6 +40,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 			if history && (strong || all || public) {
 				return command.Usagef("--history cannot be combined with --strong, --all or --public")
 			}
+
 			which.Hunt = fsm.HuntID(args[0])
 			if all {
 				which.Include = "all"
@@ -50,6 +51,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 			if strong {
 				which.Consistency = rest.Strong
 			}
+
 			switch {
 			case format == "":
 			case format != "csv" && format != "ctftime":
@@ -60,6 +62,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 				which.Format = format
 				return client.Download(ctx, c, rest.GetLeaderboard, which, a.Stdout)
 			}
+
 			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
 				if history {
 					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
@@ -72,6 +75,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 			})
 		}),
 	}
+
 	f := cmd.Flags()
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
 	f.BoolVar(&all, "all", false, "also show the teams without a solve or a score")
@@ -166,6 +170,7 @@ The command overrides freeze_at in the hunt's document until you change that fie
 "cairn leaderboard --public" shows what others see, and "hunt reveal" ends the freeze.`,
 		Example: "  cairn hunt freeze city\n  cairn hunt freeze city --at 2026-05-01T17:00:00+02:00",
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
 	c.Before = func([]string) (err error) {

@@ -54,6 +54,7 @@ backups, hunt files, and files with a token or a key are rejected.`,
 			if err != nil {
 				return err
 			}
+
 			if !info.Mode().IsRegular() {
 				return command.Usagef("%s is not a regular file", args[1])
 			}
@@ -66,6 +67,7 @@ backups, hunt files, and files with a token or a key are rejected.`,
 					return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
 				}
 			}
+
 			progress, done := uploadProgress(a)
 			content := huntfiles.Observed{File: file, Progress: func(offset int64) { progress(offset, file.Size()) }}
 			m, err := client.Call(ctx, c, rest.UploadMedia,
@@ -78,6 +80,7 @@ backups, hunt files, and files with a token or a key are rejected.`,
 			return a.Print(m, func(p *term.Page) { p.Printf("%s\n", m.ID) })
 		}),
 	}
+
 	cmd.Flags().StringVar(&team, "team", "", "upload a photo of this `TEAM`")
 	cmd.Flags().BoolVar(&keepMetadata, "keep-metadata", false, "upload a picture of the hunt byte for byte")
 	return cmd
@@ -92,16 +95,18 @@ func mediaGet(a *command.App) *cobra.Command {
 			if file == "-" {
 				return c.DownloadMedia(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
 			}
+
 			f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 			if err != nil {
 				return err
 			}
 			if err = errors.Join(c.DownloadMedia(ctx, fsm.HuntID(args[0]), args[1], f), f.Close()); err != nil {
-				os.Remove(file)
+				os.Remove(file) // it is incomplete, or has failed the verification
 			}
 			return err
 		}),
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this new `FILE`; - for standard output")
 	cmd.MarkFlagRequired("file") // cannot fail: the flag was just declared
 	return cmd
@@ -125,6 +130,7 @@ Without -f, the archive goes to standard output, or to HUNT-photos.zip if that i
 			})
 		}),
 	}
+
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
 	cmd.Flags().StringVar((*string)(&params.Clue), "clue", "", "only those of this `CLUE`")
 	cmd.Flags().StringVar((*string)(&params.Team), "team", "", "only those of this `TEAM`")
@@ -189,6 +195,7 @@ accept" and "cairn inbox reject" decide one by its ITEM.`,
 			})
 		}),
 	}
+
 	cmd.Flags().BoolVar(&pending, "pending", false, "only the photos that await review")
 	cmd.Flags().StringVar(&dir, "save", "", "download the photos into `DIR`, named after their team and clue")
 	return cmd
@@ -200,6 +207,7 @@ func listPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, onlyPend
 	if onlyPending {
 		states = states[:1]
 	}
+
 	byItem := map[string]photo{} // one that is decided meanwhile is in both lists
 	for _, state := range states {
 		list, err := command.List(ctx, c, rest.ListInbox, rest.InboxParams{Hunt: hunt, State: state, Kind: "photo"}, 0)
@@ -211,10 +219,16 @@ func listPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, onlyPend
 				continue
 			}
 			byItem[item.ID] = photo{
-				ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State,
+				ID:    item.Media,
+				Item:  item.ID,
+				At:    item.At,
+				Team:  item.Team,
+				Clue:  item.Clue,
+				State: item.State,
 			}
 		}
 	}
+
 	photos := slices.AppendSeq([]photo{}, maps.Values(byItem))
 	slices.SortFunc(photos, func(a, b photo) int {
 		return cmp.Or(cmp.Compare(a.Team, b.Team), cmp.Compare(a.At, b.At), cmp.Compare(a.Item, b.Item))
@@ -234,6 +248,7 @@ func savePhotos(
 		return err
 	}
 	defer root.Close()
+
 	for i, p := range photos {
 		var content bytes.Buffer
 		if err := c.DownloadMedia(ctx, hunt, p.ID, &content); fsm.KindOf(err) == fsm.NotFound {
@@ -242,6 +257,7 @@ func savePhotos(
 		} else if err != nil {
 			return err
 		}
+
 		_, format, _ := strings.Cut(picture.Type(content.Bytes()), "/")
 		name := fmt.Sprintf("%s_%s_%.8s.%s", p.Team, p.Clue, p.ID, format)
 		if err := root.WriteFile(name, content.Bytes(), 0o666); err != nil {

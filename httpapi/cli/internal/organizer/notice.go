@@ -30,10 +30,12 @@ the notice can then download the file, which keeps its metadata, such as a photo
   cairn notice send lighthouse --clue flags "The third flag should be blue."
   cairn notice send lighthouse "![The detour](media:$(cairn media upload lighthouse detour.png))"`,
 	})
+
 	c.Bind(&c.Params.Hunt, &c.Body.Text)
 	c.KeyFlag(command.RetryKeyUsage)
 	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "only for teams that have this `CLUE`")
 	c.Flags().StringSliceVar(&teams, "team", nil, "only for this `TEAM`; may be repeated")
+
 	c.Before = func([]string) error {
 		// An unset shell variable must not turn a targeted notice into a public one.
 		if f := c.Flags(); f.Changed("team") && len(teams) == 0 || f.Changed("clue") && c.Body.Clue == "" {

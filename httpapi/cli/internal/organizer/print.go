@@ -52,6 +52,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return command.Usagef("the output is HTML; write %s.html and save it as a PDF from a browser",
 					strings.TrimSuffix(flags.file, ext))
 			}
+
 			set, err := readSheets(ctx, c, fsm.HuntID(args[0]), flags.url, flags.language)
 			if err != nil {
 				return err
@@ -63,6 +64,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 			if err := set.LoadPictures(download); err != nil {
 				return err
 			}
+
 			if warning := sheets.LinkWarning(set.URL); warning != "" {
 				fmt.Fprintf(a.Stderr,
 					"Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n",
@@ -71,6 +73,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 			return writeSheets(a, set, cmp.Or(flags.file, flags.defaultFile(args[0])))
 		}),
 	}
+
 	f := cmd.Flags()
 	f.StringVarP(&flags.file, "file", "f", "",
 		"write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
@@ -93,12 +96,14 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base, lang
 	if err != nil {
 		return nil, err
 	}
+
 	link := h.URL
 	if base != "" || link == "" {
 		base = cmp.Or(base, c.Addrs[0])
 		u, err := url.Parse(base)
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.User != nil ||
-			u.RawQuery != "" || u.Fragment != "" {
+		isBaseURL := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https") &&
+			u.User == nil && u.RawQuery == "" && u.Fragment == ""
+		if !isBaseURL {
 			return nil, command.Usagef("--url must look like https://hunt.example.org")
 		}
 		path := "/h/" + string(id)
@@ -127,6 +132,7 @@ func (f *printFlags) filter(set *sheets.Set) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if f.only == "cards" || f.teams != nil && f.clues == nil {
 		set.Stations = nil
 	}
@@ -136,6 +142,7 @@ func (f *printFlags) filter(set *sheets.Set) (err error) {
 	if f.only == "stations" || f.clues != nil || f.teams != nil {
 		set.Poster = nil
 	}
+
 	if len(set.Stations)+len(set.Cards) == 0 && set.Poster == nil {
 		return fsm.Errorf(fsm.NotFound, `there is nothing to print; add teams with "cairn team add", or answers of kind "code"`)
 	}
@@ -158,6 +165,7 @@ func writeSheets(a *command.App, set *sheets.Set, file string) error {
 	if file == "-" {
 		return set.Write(a.Stdout)
 	}
+
 	var html bytes.Buffer
 	if err := set.Write(&html); err != nil {
 		return err
@@ -165,6 +173,7 @@ func writeSheets(a *command.App, set *sheets.Set, file string) error {
 	if err := os.WriteFile(file, html.Bytes(), 0o600); err != nil {
 		return err
 	}
+
 	result := struct {
 		File     string `json:"file"`
 		URL      string `json:"url"`

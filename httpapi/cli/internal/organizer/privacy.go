@@ -35,6 +35,8 @@ Close the hunt first: what teams send after the erasure is kept.`,
 					"an erasure cannot be undone, and \"cairn hunt export --results\" keeps a copy; confirm with --yes",
 				)
 			}
+
+			// Without a flag for any kind of data, all kinds are erased.
 			if !slices.ContainsFunc([]string{"photos", "positions", "nicknames", "questions"}, cmd.Flags().Changed) {
 				in = rest.NewErasure{
 					Photos: new(true), Positions: new(true), Nicknames: new(true), Questions: new(true),
@@ -43,6 +45,7 @@ Close the hunt first: what teams send after the erasure is kept.`,
 			for _, team := range teams {
 				in.Teams = append(in.Teams, fsm.TeamID(team))
 			}
+
 			line := a.StatusLine()
 			e, err := c.Erase(ctx, fsm.HuntID(args[0]), in, func(e *rest.Erasure) {
 				line.Update(func(int) string { return "Erased " + term.Count(e.Teams, "team") })
@@ -51,6 +54,7 @@ Close the hunt first: what teams send after the erasure is kept.`,
 			if err != nil {
 				return err
 			}
+
 			if e.Delayed {
 				fmt.Fprintln(a.Stderr,
 					"warning: a node or the object store is unavailable; its copies of the photos are deleted once it is back")
@@ -61,6 +65,7 @@ Close the hunt first: what teams send after the erasure is kept.`,
 			})
 		}),
 	}
+
 	in.Photos = cmd.Flags().Bool("photos", false, "erase photos, and the judges' comments on them")
 	in.Positions = cmd.Flags().Bool("positions", false, "erase positions, distances and typed coordinates")
 	in.Nicknames = cmd.Flags().Bool("nicknames", false, "erase the players' nicknames")

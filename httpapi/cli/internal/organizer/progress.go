@@ -26,12 +26,14 @@ clue, the earliest deadline first. The JSON output has each team's state of each
 		Example: `  cairn hunt progress lighthouse --watch
   cairn hunt progress lighthouse --not-back`,
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.WatchFlag()
 	f := c.Flags()
 	f.IntVarP(&c.Params.Limit, "limit", "n", 100, "at most `N` teams, up to 500")
 	f.StringVar(&c.Params.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&c.Params.NotBack, "not-back", false, "only teams that have started and have not solved the finish clue")
+
 	c.Before = func([]string) error {
 		if c.Params.Limit < 1 {
 			return command.Usagef("--limit must be positive")
@@ -59,6 +61,7 @@ func progressText(p *term.Page, report *rest.Progress) {
 			term.OrDash(open), place, at)
 	}
 	p.Table(t.WithoutEmpty("LAST SEEN", "SEEN AT"))
+
 	n := report.Totals
 	p.Printf("\n%s: %d waiting, %d playing, %d late, %d finished, %d out of time; %d not back\n",
 		term.Count(n.Teams, "team"), n.Waiting, n.Playing, n.Late, n.Finished, n.Over, n.NotBack)

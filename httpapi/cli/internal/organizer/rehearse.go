@@ -27,6 +27,7 @@ crowds and unfair starts.`,
 			if err != nil {
 				return err
 			}
+
 			var listed []rest.NewTeam
 			if teamFile != "" {
 				if listed, err = readTeams(a, teamFile, "the hunt was not rehearsed"); err != nil {
@@ -39,6 +40,7 @@ crowds and unfair starts.`,
 					StartsAt: t.StartsAt, Division: t.Division, TimeLimit: t.TimeLimit,
 				})
 			}
+
 			result, err := rehearse.Run(cmd.Context(), doc, teams)
 			if err != nil {
 				return err
@@ -46,6 +48,7 @@ crowds and unfair starts.`,
 			return a.Print(result, func(p *term.Page) { printRehearsal(p, result) })
 		},
 	}
+
 	fileFlag(cmd, &file)
 	cmd.Flags().StringVar(&teamFile, "teams", "", "the `FILE` of the teams that are expected to play")
 	return cmd

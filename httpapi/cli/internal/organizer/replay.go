@@ -64,6 +64,7 @@ change nothing; with --allow hunt_over they do not fail the command either.`,
 			return runReplay(cmd.Context(), a, fsm.HuntID(args[0]), args[1], flags)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&flags.speed,
 		"speed", "max", "replay `N` times faster than real time, based on \"at\"; max for no pacing")
@@ -78,6 +79,7 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 	if isArchive(a, path) {
 		return replayArchive(ctx, a, hunt, path, flags)
 	}
+
 	pace, err := flags.pace()
 	if err != nil {
 		return err
@@ -88,6 +90,7 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 	if pace.AtLeast > 0 && pace.Total == 0 {
 		return command.Usagef("--min-duration needs a non-empty regular file, because the lines are counted first")
 	}
+
 	in, closeIn, err := openLines(a, path)
 	if err != nil {
 		return err
@@ -104,7 +107,9 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 	done := 0
 	draw := func(columns int) string { return term.Bar(columns, done, pace.Total, time.Since(start)) }
 	sum, err := replay.Run(ctx, in, replay.Config{
-		Hunt: hunt, Clients: workerClients(c, flags.workers, flags.giveUp), Pace: pace,
+		Hunt:    hunt,
+		Clients: workerClients(c, flags.workers, flags.giveUp),
+		Pace:    pace,
 		Result: func(line replay.Line, res rest.BatchResult) {
 			done++
 			if res.Error != nil {
@@ -119,6 +124,7 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 		},
 	})
 	progress.Finish(draw)
+
 	if err := printSummary(a, &sum); err != nil {
 		return err
 	}
@@ -140,6 +146,7 @@ func replayOutcome(sum *replay.Summary, allow []string, err error) error {
 			codes += fmt.Sprintf(", %d rejected as %s", n, code)
 		}
 	}
+
 	switch {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("interrupted with %d lines in flight; run the same command again to resume", sum.Unanswered)
@@ -235,6 +242,7 @@ func checkLines(ctx context.Context, a *command.App, path string) (int, error) {
 		return 0, err
 	}
 	defer closeIn()
+
 	bad := 0
 	lines, err := r.Check(ctx, func(line *replay.LineError) {
 		bad++

@@ -20,10 +20,12 @@ A sheet or poster of any run leads to the run that the phone joined last, or els
 newest open one. Only the team cards must be printed again.`,
 		Example: "  cairn hunt run-again city\n  cairn hunt run-again city --id city-may --at 2027-05-01T10:00:00+02:00",
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.Flags().StringVar((*string)(&c.Body.ID), "id", "", "`ID` of the run (default: the first run's, with a number)")
 	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the run starts (default now)")
 	c.KeyFlag("idempotency `KEY`; repeating the command with it creates no second run")
+
 	c.Before = func([]string) (err error) {
 		c.Body.StartsAt, err = parseAt(at)
 		return err
@@ -42,6 +44,7 @@ func huntVisits(a *command.App) *cobra.Command {
 		Short: "Show a trail's visitors by day, and where they stop",
 	})
 	c.Bind(&c.Params.Hunt)
+
 	return c.Print(func(p *term.Page, v *rest.Visits) {
 		p.Printf("visitors  %s\nfinished  %s\nno solve  %s\n\n",
 			term.Thousands(v.Visitors), term.Thousands(v.Finished), term.Thousands(v.NoSolve))
@@ -51,6 +54,7 @@ func huntVisits(a *command.App) *cobra.Command {
 		}
 		p.Table(days)
 		p.Printf("\n")
+
 		clues := term.NewTable("CLUE", ">SOLVED", ">ATTEMPTS", ">STOPPED AFTER")
 		for _, c := range v.Clues {
 			clues.Add(c.ID, c.Solved, c.Attempts, c.Stopped)

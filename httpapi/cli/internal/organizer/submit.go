@@ -39,6 +39,7 @@ func (g *guessFlags) submission(args []string) (rest.NewSubmission, error) {
 	if len(args) > 2 {
 		in.Answer = args[2]
 	}
+
 	if g.position == "" {
 		return in, nil
 	}
@@ -46,7 +47,7 @@ func (g *guessFlags) submission(args []string) (rest.NewSubmission, error) {
 	if err != nil {
 		return in, command.Usagef("--position: %v", err)
 	}
-	if !(g.accuracy >= 0) || math.IsInf(g.accuracy, 1) {
+	if !(g.accuracy >= 0) || math.IsInf(g.accuracy, 1) { // the negation also rejects NaN
 		return in, command.Usagef("--accuracy must be a number of meters, at least 0")
 	}
 	in.Position = &rest.Position{Lat: p.Lat, Lon: p.Lon, AccuracyM: g.accuracy}
@@ -77,6 +78,7 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 		Annotations: map[string]string{command.FreeLastArgument: ""},
 		Args:        guess.checkArgs,
 	})
+
 	c.Bind(&c.Params.Hunt)
 	c.TeamFlag(&c.Params.Team, "the `TEAM` that submits (organizers)")
 	c.KeyFlag(command.KeyUsage)
@@ -86,6 +88,7 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
 	f.StringVar(&guess.media, "media", "", "the `ID` of a photo or video, from \"cairn media upload\"")
+
 	c.Before = func(args []string) (err error) {
 		c.Body, err = guess.submission(args)
 		return err
@@ -128,6 +131,7 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 		p.Printf(": %s m away", term.Thousands(int(math.Round(s.DistanceM))))
 	}
 	p.Printf("%s\n", claimText(s.ClaimedAt, s.PlayedAt, s.InGrace))
+
 	if s.Reply != "" {
 		p.Printf("%s\n", s.Reply)
 	}

@@ -32,6 +32,7 @@ func teamAdd(a *command.App) *cobra.Command {
 		Short:   "Register a team and print its token and join code",
 		Example: "  cairn team add lighthouse red --name \"The Red Team\"",
 	})
+
 	c.Bind(&c.Params.Hunt, &c.Body.ID)
 	c.KeyFlag("idempotency `KEY`; a retry with the same key returns the same token")
 	f := c.Flags()
@@ -42,6 +43,7 @@ func teamAdd(a *command.App) *cobra.Command {
 	f.StringVar(&c.Body.Division, "division", "", "leaderboard `DIVISION`")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
+
 	c.Options = []client.Option{client.SaveCreated(&created)}
 	c.Before = func([]string) error {
 		c.Body.Name = cmp.Or(c.Body.Name, string(c.Body.ID))
@@ -50,15 +52,16 @@ func teamAdd(a *command.App) *cobra.Command {
 		}
 		return nil
 	}
+
 	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
 		t := term.NewTable("=TEAM", "NAME", "=TOKEN", "STATUS")
-		t.Add(made.Team.ID, made.Team.Name, made.Token, status(created))
+		t.Add(made.Team.ID, made.Team.Name, made.Token, creationStatus(created))
 		p.Table(t)
 		joinText(p, &made.Team, joinLinks(c.Context(), c.Client, c.Params.Hunt))
 	})
 }
 
-func status(created bool) string {
+func creationStatus(created bool) string {
 	if created {
 		return "created"
 	}
@@ -82,6 +85,7 @@ func teamShow(a *command.App) *cobra.Command {
 
 func teamText(p *term.Page, t *rest.Team) {
 	p.Printf("%s  %s\n\n", t.ID, t.Name)
+
 	rank := "not ranked"
 	if t.Rank > 0 {
 		rank = "rank " + term.Thousands(t.Rank)
@@ -93,6 +97,7 @@ func teamText(p *term.Page, t *rest.Team) {
 		rank += " (" + term.Thousands(t.DivisionRank) + " in its division)"
 	}
 	p.Printf("score   %s with %s, %s\n", term.Thousands(t.Score), term.Count(t.Solves, "solve"), rank)
+
 	p.Printf("team    %s, %s, since %s\n", t.Kind, t.Status, term.Time(&t.Created))
 	if t.Clock != nil {
 		p.Printf("clock   %s\n", teamClockText(t.Clock))
@@ -114,6 +119,7 @@ func teamText(p *term.Page, t *rest.Team) {
 	}
 	teamPrizesText(p, t.Prizes)
 	p.Printf("last    solve %s\n\n", term.Time(t.LastSolve))
+
 	rows := term.NewTable("CLUE", "STATE", ">ATTEMPTS", ">LEFT", "SOLVED")
 	for _, c := range t.Clues {
 		left := "-"
@@ -189,6 +195,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 		Example: `  cairn team update lighthouse red --name "The Redder Team"
   cairn team update lighthouse red --status disqualified --reason "plays with blue"`,
 	})
+
 	c.Bind(&c.Params.Hunt, &c.Params.Team)
 	f := c.Flags()
 	f.StringVar(&name, "name", "", "the team's `NAME`")
@@ -198,6 +205,8 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage+"; empty for none")
 	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
+
+	// An empty value removes a field, so only the flags that were given become part of the patch.
 	c.Before = func([]string) error {
 		given := func(flag string, value *string) *string {
 			if f.Changed(flag) {
@@ -206,9 +215,12 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 			return nil
 		}
 		c.Body = rest.TeamPatch{
-			Name: given("name", &name), Kind: given("kind", &kind),
-			Status: given("status", &status), Division: given("division", &division),
-			StartsAt: given("starts-at", &startsAt), TimeLimit: given("time-limit", &limit),
+			Name:      given("name", &name),
+			Kind:      given("kind", &kind),
+			Status:    given("status", &status),
+			Division:  given("division", &division),
+			StartsAt:  given("starts-at", &startsAt),
+			TimeLimit: given("time-limit", &limit),
 		}
 		if c.Body == (rest.TeamPatch{}) {
 			return command.Usagef(
@@ -218,6 +230,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 		c.Body.Reason = reason
 		return nil
 	}
+
 	return c.Print(func(p *term.Page, team *rest.Team) {
 		teamsText(p, []rest.Team{*team}, joinLinks(c.Context(), c.Client, c.Params.Hunt))
 	})

@@ -50,10 +50,11 @@ func parseTeams(data []byte) *teamFile {
 		default:
 			f.readTeam(cells)
 		}
-		if f.header == nil && len(f.problems) > 0 {
+		if f.header == nil && len(f.problems) > 0 { // without a header, every further row would be a problem
 			return f
 		}
 	}
+
 	if f.header == nil {
 		f.problems = []string{`line 1: the header line is missing; it names the columns "team" and "name"`}
 	}
@@ -74,6 +75,7 @@ func (f *teamFile) readHeader(cells []string) {
 		f.reject(`the header line must name the columns "team" (the id) and "name", separated by a tab, comma or semicolon; it has %.40q`, cells[:min(len(cells), 8)])
 		return
 	}
+
 	for i, name := range header {
 		switch name {
 		case "team", "name", "division", "starts_at", "time_limit":
@@ -114,12 +116,15 @@ func (f *teamFile) readTeam(cells []string) {
 		f.reject("%s where the header has %d", term.Count(len(cells), "column"), len(f.header))
 		return
 	}
+
 	t := rest.NewTeam{
-		ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"),
+		ID:       fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))),
+		Name:     f.cell(cells, "name"),
 		Division: strings.TrimSpace(f.cell(cells, "division")),
 	}
 	badClock := setOwnClock(&t, strings.TrimSpace(f.cell(cells, "starts_at")),
 		strings.TrimSpace(f.cell(cells, "time_limit")))
+
 	switch earlier := f.defined[t.ID]; {
 	case !utf8.ValidString(string(t.ID) + t.Name + t.Division):
 		f.reject(`not UTF-8; save the file as "CSV UTF-8" or "Unicode Text"`)
@@ -128,6 +133,7 @@ func (f *teamFile) readTeam(cells []string) {
 	case earlier != 0:
 		f.reject("team %s is on line %d already", t.ID, earlier)
 	case !f.clean(t.ID, "name", &t.Name), t.Division != "" && !f.clean(t.ID, "division", &t.Division):
+		// clean has recorded the problem.
 	case len(t.Division) > fsm.MaxID:
 		f.reject("team %s: the division has more than %d bytes", t.ID, fsm.MaxID)
 	case badClock != nil:
@@ -226,9 +232,10 @@ func (r *rows) next() ([]string, error) {
 	first = strings.TrimSuffix(first, "\r")
 	if first == "" {
 		r.text = after
-		r.line = r.line + 1
+		r.line++
 		return nil, nil
 	}
+
 	r.buf.Reset(strings.NewReader(r.text))
 	in := csv.NewReader(r.buf)
 	in.Comma = r.delimiter
@@ -236,11 +243,12 @@ func (r *rows) next() ([]string, error) {
 	if err == nil {
 		row := r.text[:in.InputOffset()]
 		r.text = r.text[len(row):]
-		r.line = r.line + strings.Count(row, "\n")
+		r.line += strings.Count(row, "\n")
 		return cells, nil
 	}
+
 	r.text = after
-	r.line = r.line + 1
+	r.line++
 	if r.delimiter == '\t' || errors.Is(err, csv.ErrBareQuote) {
 		return strings.Split(first, string(r.delimiter)), nil
 	}

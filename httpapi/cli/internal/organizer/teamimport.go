@@ -77,6 +77,7 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 	if !a.WantsJSON() {
 		writeRow(out, append(columns, "join_code", "join_link")...) // an error recurs in Flush
 	}
+
 	link := joinLinks(ctx, c, hunt)
 	progress := a.StatusLine()
 	start := time.Now()
@@ -102,6 +103,8 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 		return failure
 	}
 	progress.Finish(draw)
+
+	// A team without a result gets the error that ended the import, so that the output has a row for every team.
 	for i, line := range results {
 		if line == nil {
 			kind := fsm.KindOf(failure).Info()
@@ -115,6 +118,7 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 			writeRow(out, teamRow(teams[i], *line, len(columns), link)...)
 		}
 	}
+
 	switch {
 	case failure != nil:
 		return fmt.Errorf("%d of %d teams may not be registered; run the same command again: %w",

@@ -47,6 +47,7 @@ This changes the hunt on the server. If you keep a hunt file, replace it with th
 			if err != nil {
 				return err
 			}
+
 			return a.Print(result, func(p *term.Page) {
 				for _, w := range result.Warnings {
 					p.Printf("Row %d: %s.\n", w.Row, w.Detail)

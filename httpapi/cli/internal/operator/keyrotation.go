@@ -43,6 +43,7 @@ func printKeys(p *term.Page, keys *rest.Keys) {
 		p.Printf("A rotation is in progress. %s\n", rotationProgress(keys))
 	}
 	p.Printf("\n")
+
 	t := term.NewTable("NODE", ">GENERATION", "PHASE", "=CERTIFICATE EXPIRES", "=JOINED")
 	for _, n := range keys.Nodes {
 		if n.Error != "" {
@@ -52,6 +53,7 @@ func printKeys(p *term.Page, keys *rest.Keys) {
 		}
 	}
 	p.Table(t)
+
 	for _, n := range keys.Exposed {
 		p.Printf(
 			"\nThe data directory of %s (removed %s) has these keys. It gives admin access, unless a --key-file "+
@@ -63,7 +65,7 @@ func printKeys(p *term.Page, keys *rest.Keys) {
 	}
 }
 
-// lagging returns the names of the members that do not have the current keys, and are down or not.
+// lagging returns the names of the members that do not have the current keys: those that are down, or the others.
 func lagging(keys *rest.Keys, down bool) (names []string) {
 	for _, n := range keys.Nodes {
 		if !n.Current && n.Down == down {
@@ -116,6 +118,7 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 					"%w\n\"cairn operator keys\" shows the current generation and any rotation in progress", err,
 				)
 			}
+
 			r := rotationResult{Rotation: *begun, TeamTokens: in.TeamTokens}
 			if r.Keys, err = awaitRotation(ctx, a, c, begun.Generation, timeout); err != nil {
 				return err
@@ -127,6 +130,7 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 			return a.Print(r, r.print)
 		}),
 	}
+
 	cmd.Flags().BoolVar(&in.TeamTokens, "team-tokens", false,
 		"also invalidate all team tokens; players sign in again with their join codes")
 	cmd.Flags().DurationVar(&timeout, "timeout", rotationTimeout, "how long to wait")
@@ -142,10 +146,13 @@ func awaitRotation(
 	defer cancel()
 	status := a.StatusLine()
 	last := "The rotation has started"
+
 	for {
-		switch keys, err := client.Call(ctx, c, rest.GetKeys, nil, nil); {
-		case err == nil && keys.Generation >= generation && keys.Phase == rest.PhaseComplete &&
-			len(lagging(keys, false)) == 0:
+		keys, err := client.Call(ctx, c, rest.GetKeys, nil, nil)
+		complete := err == nil && keys.Generation >= generation && keys.Phase == rest.PhaseComplete &&
+			len(lagging(keys, false)) == 0
+		switch {
+		case complete:
 			status.Finish(func(int) string { return "The keys are rotated." })
 			return keys, nil
 		case err == nil:
@@ -154,6 +161,7 @@ func awaitRotation(
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && !errors.Is(err, client.ErrUnreachable):
 			return nil, err
 		}
+
 		if !delay.Sleep(ctx, rotationPollInterval) {
 			return nil, fsm.Errorf(fsm.OutcomeUnknown,
 				"%s. The rotation continues in the background: follow it with \"cairn operator keys --watch\". "+
@@ -169,6 +177,7 @@ func (r rotationResult) print(p *term.Page) {
 		p.Printf("\nDown: %s. A member obtains the new keys when it returns; until then it accepts the old ones.\n"+
 			"If its data directory may be in other hands, remove it and rotate again.\n", strings.Join(down, ", "))
 	}
+
 	p.Printf(
 		"\nJoin tokens: %d revoked. Create another with \"cairn token create --role join\"; members need none "+
 			"to restart.\n", len(r.RevokedJoinTokens),
@@ -181,6 +190,7 @@ func (r rotationResult) print(p *term.Page) {
 		)
 	}
 	p.Printf("Join codes and printed codes: still valid.\n")
+
 	p.Printf(
 		"\nThese tokens remain valid. Revoke those that you do not recognize, and remove such nodes and rotate again.\n\n",
 	)
