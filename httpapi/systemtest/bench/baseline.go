@@ -59,6 +59,7 @@ func (b *testbed) raftBaseline(ctx context.Context, conf load.Config, n int) (lo
 			followers = append(followers, ready.Cluster)
 		}
 	}
+
 	body := bytes.NewBufferString(strings.Join(followers, " "))
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, conf.Addrs[0]+bootstrapPath, body)
 	if err != nil {
@@ -116,12 +117,14 @@ func serveBaseline(ctx context.Context, readyFile string, withRaft bool) error {
 		})
 	}
 	mux.Handle("/", submissionHandler(apply))
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	context.AfterFunc(ctx, func() { server.Close() })
+
 	ready.HTTP = "http://" + l.Addr().String()
 	if err := local.WriteReady(readyFile, ready); err != nil {
 		return err
@@ -145,6 +148,7 @@ func submissionHandler(apply func([]byte) (uint64, error)) http.HandlerFunc {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+
 		n, err := apply(body)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -38,10 +38,12 @@ func (o *builds) prepare(ctx context.Context) (all []build, remove func(), err e
 	if o.baseline == "" {
 		return []build{current}, func() {}, nil
 	}
+
 	dir, err := os.MkdirTemp("", "cairn-baseline-")
 	if err != nil {
 		return nil, nil, err
 	}
+
 	progress("Building %s ...", o.baseline)
 	archive := filepath.Join(dir, "source.tar")
 	for _, args := range [][]string{
@@ -67,6 +69,7 @@ func (o *builds) withCluster(ctx context.Context, of build, sizes []int, f func(
 	}
 	defer b.close()
 	defer b.KillAll() // a clean shutdown would first transfer leaderships
+
 	for _, nodes := range sizes {
 		began := time.Now()
 		err := b.grow(ctx, nodes)

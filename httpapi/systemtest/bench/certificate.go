@@ -29,6 +29,7 @@ func (o *options) useTLS() (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	file, err := os.CreateTemp("", "cairn-bench-*.pem")
 	if err != nil {
 		return "", err

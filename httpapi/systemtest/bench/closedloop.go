@@ -30,6 +30,7 @@ func (p *crowdBench) compareLoops(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		name := fmt.Sprint("round ", round+1)
 		p.results.add(name, "http_guesses/s", requests)
 		p.results.add(name, "socket_guesses/s", sockets)
@@ -44,15 +45,18 @@ func (p *crowdBench) socketCapacity(ctx context.Context, d time.Duration) (float
 	if err != nil {
 		return 0, err
 	}
+
 	running, stop := context.WithCancel(ctx)
 	var judged atomic.Int64
 	ended := make(chan error)
 	go func() { ended <- crowd.ClosedLoop(running, conf.Addrs, conf.Hunts[0], &judged) }()
+
 	delay.Sleep(ctx, conf.Warmup)
 	judged.Store(0)
 	began := time.Now()
 	err = p.bed.profile(ctx, p.profiles, d)
 	rate := float64(judged.Load()) / time.Since(began).Seconds()
+
 	stop()
 	return rate, errors.Join(err, <-ended)
 }

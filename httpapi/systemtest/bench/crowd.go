@@ -79,6 +79,7 @@ func (p *crowdBench) run(ctx context.Context) (*table, error) {
 	case p.every <= 0 || p.steady <= 0:
 		return nil, errors.New("--every and --for must be positive")
 	}
+
 	debug.SetGCPercent(crowdGCPercent)
 	flags := []string{"--debug", "127.0.0.1:0"}
 	if p.https && !p.closedLoop {
@@ -89,12 +90,14 @@ func (p *crowdBench) run(ctx context.Context) (*table, error) {
 		defer os.Remove(file)
 		flags = append(flags, "--tls-cert", file, "--tls-key", file)
 	}
+
 	var err error
 	if p.bed, err = p.start(ctx, p.nodes, nil, flags...); err != nil {
 		return nil, err
 	}
 	defer p.bed.close()
-	p.results = newTable(chart{x: "figure", panels: [][]string{{"value"}}}, "phase", "figure", "value")
+
+	p.results = newTable("phase", "figure", "value")
 	if p.closedLoop {
 		return p.results, p.compareLoops(ctx)
 	}
@@ -119,12 +122,14 @@ func (p *crowdBench) play(ctx context.Context) error {
 		}
 		return err
 	}
+
 	if _, err := p.measure("arrival", "phone", 1, func() error { return p.crowd.Arrive(teams) }); err != nil {
 		return err
 	}
 	if err := p.startHunt(ctx); err != nil {
 		return err
 	}
+
 	watchers := int(p.watchers * float64(p.phones))
 	p.crowd.Play(p.every, watchers)
 	if err := p.playSteadily(ctx); err != nil {
@@ -133,6 +138,7 @@ func (p *crowdBench) play(ctx context.Context) error {
 	if err := reportMemory("steady"); err != nil {
 		return err
 	}
+
 	if p.https && p.idle {
 		progress("Waiting for idle connections to close ...")
 		if !p.crowd.AwaitIdle(watchers) {
@@ -142,6 +148,7 @@ func (p *crowdBench) play(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if p.outage > 0 {
 		return p.killNode(ctx)
 	}
@@ -156,6 +163,7 @@ func (p *crowdBench) createHunt(ctx context.Context) ([]rest.Team, error) {
 	if _, err := client.Call(ctx, p.bed.client, rest.CreateHunt, nil, doc); err != nil {
 		return nil, fmt.Errorf("create the hunt: %w", err)
 	}
+
 	lines := make([]rest.NewTeam, p.phones/crowd.TeamSize)
 	for i := range lines {
 		lines[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprint("t", i)), Name: fmt.Sprint("The team number ", i)}
@@ -212,6 +220,7 @@ func (p *crowdBench) startHunt(ctx context.Context) error {
 		_, err := client.Call(ctx, p.bed.client, rest.SetHuntState, path, rest.HuntState{State: "open"})
 		return err
 	}
+
 	start := time.Now().Add(time.Second) // the last arrivals have settled by then
 	if p.scheduled {
 		start = time.Now().Add(scheduleAhead).Truncate(time.Second)
@@ -223,6 +232,7 @@ func (p *crowdBench) startHunt(ctx context.Context) error {
 		}
 	}
 	delay.Sleep(ctx, time.Until(start))
+
 	var clues crowd.Latencies
 	_, err := p.measure("start", "phone", 1, func() (err error) {
 		if !p.scheduled {
@@ -275,6 +285,7 @@ func (p *crowdBench) killNode(ctx context.Context) error {
 	delay.Sleep(ctx, p.outage)
 	back := p.crowd.AwaitSockets(killed)
 	p.crowd.Begin()
+
 	p.results.add("kill", "phones_disconnected", back.Expected)
 	p.results.add("kill", "first_back_ms", back.Percentile(0))
 	p.results.add("kill", "half_back_ms", back.Percentile(50))

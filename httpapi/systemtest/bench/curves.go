@@ -55,6 +55,7 @@ func (p *scale) draw(t *table) []byte {
 		styles[p.baseline] = curve{color: baselineColor, dashes: "6 4"}
 		s.legend(curvesWidth-290, styles[p.baseline], "commit "+p.baseline)
 	}
+
 	for row, hunts := range []struct{ name, title string }{
 		{"large", fmt.Sprintf("One hunt of %d teams", largeTeams)},
 		{"small", fmt.Sprintf("%d hunts of %d teams", smallHunts, smallTeams)},
@@ -79,12 +80,14 @@ func (p *scale) draw(t *table) []byte {
 					curves = append(curves, c)
 				}
 			}
+
 			s.add(`<g transform="translate(%d %.0f)">`, i*columnStep+axesLeft, top+axesTop)
 			s.text(4-axesLeft, -16, `font-size="13"`, column.title)
 			s.panel(p.sizes, curves)
 			s.add(`</g>`)
 		}
 	}
+
 	s.text(4, curvesHeight-26, "", fmt.Sprintf(
 		"Each node serves %d phones with event streams and %g guesses per minute. Messages and CPU are net of idle.",
 		phonesPerTeam*p.nodeTeams, 60*p.nodeRate,
@@ -111,6 +114,7 @@ func (s *picture) panel(sizes []int, curves []curve) {
 	ticks := math.Ceil(highest / step)
 	x := func(nodes float64) float64 { return axesWidth * nodes / float64(slices.Max(sizes)) }
 	y := func(value float64) float64 { return axesHeight * (1 - value/(ticks*step)) }
+
 	for i := range int(ticks) + 1 {
 		value := float64(i) * step
 		s.add(`<path d="M0 %.1fh%d" stroke="%s" opacity="0.25"/>`, y(value), axesWidth, textColor)
@@ -134,6 +138,7 @@ func (s *picture) panel(sizes []int, curves []curve) {
 		}
 		s.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2.5" stroke-dasharray="%s"/>`,
 			strings.Join(points, " "), c.color, c.dashes)
+
 		label = min(y(last(c.values)), label-labelHeight)
 		format := "%.0f"
 		if last(c.values) < 10 {
@@ -154,4 +159,17 @@ func tickStep(highest float64) float64 {
 		}
 	}
 	return 10 * power
+}
+
+// number returns the value of a numeric cell, and 0 for any other.
+func number(cell any) float64 {
+	switch v := cell.(type) {
+	case float64:
+		return v
+	case int:
+		return float64(v)
+	case int64:
+		return float64(v)
+	}
+	return 0
 }

@@ -19,6 +19,8 @@ import (
 )
 
 const (
+	// The clients whose latency is measured play quietHunts hunts over quietClients connections.
+	quietHunts, quietClients = 4, 64
 	// A slow node is stopped for slowPause of every slowPeriod.
 	slowPause, slowPeriod = 180 * time.Millisecond, 200 * time.Millisecond
 	// crashDelay is the time from the end of the warm-up to the crash.
@@ -61,7 +63,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 	if p.nodes < replicas {
 		return nil, errors.New("--nodes must be at least 3")
 	}
-	t := newComparisonTable()
+	t := newFailureTable()
 	if !p.outagesOnly {
 		if err := p.latency(ctx, t); err != nil {
 			return t, err
@@ -77,13 +79,13 @@ func (p *failure) latency(ctx context.Context, t *table) error {
 		return err
 	}
 	defer b.close()
+
 	quiet, err := b.workload(ctx, quietHunts, defaultTeams, p.duration)
 	if err != nil {
 		return err
 	}
 	quiet.Rate = p.rate
 	quiet.Concurrency = quietClients
-	none := disturbance{name: "none", baseline: true}
 
 	victim, err := b.busiest(ctx)
 	if err != nil {
@@ -91,23 +93,24 @@ func (p *failure) latency(ctx context.Context, t *table) error {
 	}
 	others := quiet
 	others.Addrs = slices.Delete(b.URLs(), victim, victim+1)
-	slow := func(ctx context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
+	slow := func(ctx context.Context, done <-chan struct{}) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		go b.reportTransfer(ctx, victim)
-		return nil, throttle([]int{b.PID(victim)}, slowPause, slowPeriod, done)
+		return throttle([]int{b.PID(victim)}, slowPause, slowPeriod, done)
 	}
-	if err := b.compare(ctx, t, others, 1, none, disturbance{name: "slow node", run: slow}); err != nil {
+	if err := b.compare(ctx, t, others, "slow node", slow); err != nil {
 		return err
 	}
-	crash := func(ctx context.Context, _ <-chan struct{}, _ int) (*load.Result, error) {
+
+	crash := func(ctx context.Context, _ <-chan struct{}) error {
 		victim, err := b.busiest(ctx)
 		if err == nil && delay.Sleep(ctx, quiet.Warmup+crashDelay) {
 			b.Kill(victim)
 		}
-		return nil, err
+		return err
 	}
-	return b.compare(ctx, t, quiet, 1, none, disturbance{name: "crashed node", run: crash})
+	return b.compare(ctx, t, quiet, "crashed node", crash)
 }
 
 // outages adds the rows of a frozen node and of a restart of all nodes.
@@ -121,6 +124,7 @@ func (p *failure) outages(ctx context.Context, t *table) error {
 	if err != nil {
 		return err
 	}
+
 	freeze := func(node int) error {
 		pid := b.PID(node)
 		if pid == 0 {
@@ -132,6 +136,7 @@ func (p *failure) outages(ctx context.Context, t *table) error {
 		err := submitAll(ctx, hunt, slices.Delete(b.URLs(), node, node+1))
 		return errors.Join(err, syscall.Kill(pid, syscall.SIGCONT))
 	}
+
 	restart := func(int) error {
 		b.KillAll()
 		for i := range b.Nodes() {
@@ -141,6 +146,7 @@ func (p *failure) outages(ctx context.Context, t *table) error {
 		}
 		return submitAll(ctx, hunt, b.URLs())
 	}
+
 	if err := b.timeOutages(ctx, t, "frozen node", freeze); err != nil {
 		return err
 	}
@@ -163,7 +169,7 @@ func (b *testbed) timeOutages(ctx context.Context, t *table, name string, outage
 		ms = append(ms, 1000*took)
 	}
 	slices.Sort(ms)
-	t.add(name, nil, len(ms)*outageTeams, ms[len(ms)/2], nil, slices.Max(ms), nil, nil, nil, 0)
+	t.add(name, len(ms)*outageTeams, ms[len(ms)/2], nil, slices.Max(ms), nil, 0)
 	return nil
 }
 
@@ -171,6 +177,7 @@ func (b *testbed) timeOutages(ctx context.Context, t *table, name string, outage
 func submitAll(ctx context.Context, hunt load.Hunt, addrs []string) error {
 	ctx, cancel := context.WithTimeout(ctx, outageLimit)
 	defer cancel()
+
 	errs := make([]error, len(hunt.Teams))
 	var wg sync.WaitGroup
 	for i, team := range hunt.Teams {
@@ -247,8 +254,10 @@ func throttle(pids []int, pause, period time.Duration, done <-chan struct{}) err
 		}
 		return err
 	}
+
 	for {
 		pids = append(slices.Clone(pids[1:]), pids[0]) // the order of the signals affects a process's share
+
 		err := signal(syscall.SIGSTOP)
 		time.Sleep(pause) // not interruptible: the processes must be resumed
 		if err := errors.Join(err, signal(syscall.SIGCONT)); err != nil {

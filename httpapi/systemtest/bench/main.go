@@ -32,7 +32,6 @@ type options struct {
 	cairn      string
 	partitions int
 	json       bool
-	plot       string
 
 	http *http.Client // for nodes with a self-signed certificate, and otherwise nil
 }
@@ -45,11 +44,9 @@ func newRoot() *cobra.Command {
 	f.StringVar(&o.cairn, "cairn", "./cairn", "`PATH` of the cairn binary")
 	f.IntVar(&o.partitions, "partitions", 0, "at least `N` partitions (default: one per node)")
 	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
-	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
-		crowdCommand(&o), throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
-		fanoutCommand(&o), splitCommand(&o), eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o),
-		packsCommand(&o), prizesCommand(&o), baselineCommand(),
+		crowdCommand(&o), scaleCommand(&o), throughputCommand(&o), overloadCommand(&o), failureCommand(&o),
+		baselineCommand(),
 	)
 	return root
 }
@@ -68,11 +65,7 @@ func (o *options) command(name, short, long string, run func(context.Context) (*
 			if o.json {
 				write = t.writeJSON
 			}
-			err = errors.Join(err, write(cmd.OutOrStdout()))
-			if o.plot != "" {
-				err = errors.Join(err, t.plot(o.plot))
-			}
-			return err
+			return errors.Join(err, write(cmd.OutOrStdout()))
 		},
 	}
 }

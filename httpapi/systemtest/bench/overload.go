@@ -82,6 +82,7 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 	if p.duty <= 0 || p.duty > 1 {
 		return nil, errors.New("--duty must be above 0 and at most 1")
 	}
+
 	// On shared CPUs, generating more load would itself reduce the cluster's capacity.
 	all, _ := local.CPUs() // empty on systems that cannot pin processes
 	cpus, own, err := splitCPUs(all, p.cores)
@@ -91,6 +92,7 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b, err := p.start(ctx, p.nodes, cpus)
 	if err != nil {
 		return nil, err
@@ -100,6 +102,7 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if p.duty == 1 {
 		return p.measure(ctx, b, conf)
 	}
@@ -115,10 +118,7 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 // measure makes all offers.
 func (p *overload) measure(ctx context.Context, b *testbed, conf load.Config) (*table, error) {
 	capacity, err := b.capacity(ctx, conf, p.duration/2)
-	t := newTable(chart{
-		x: "times", series: "round", panels: [][]string{{"goodput/capacity"}, {"p50_ms", "p99_ms"}, {"peak_rss_mib"}},
-	},
-		"round", "times", "capacity/s", "offered/s", "accepted/s", "goodput/capacity", "rejected/s", "deferred/s",
+	t := newTable("round", "times", "capacity/s", "offered/s", "accepted/s", "goodput/capacity", "rejected/s", "deferred/s",
 		"p50_ms", "p99_ms", "lag_p50_ms", "lag_p99_ms", "start_rss_mib", "peak_rss_mib", "leader_changes", "errors")
 	for round := range p.rounds {
 		for _, times := range p.multiples {
@@ -141,6 +141,7 @@ func (p *overload) offer(
 	open.Probe = true // thousands of new connections would be a load of their own
 	open.Warmup = p.duration / 3
 	open.Concurrency = min(max(int(open.Rate*clientPeriod.Seconds()), capacityClients), maxClients)
+
 	progress("Offering %.0f submissions per second ...", open.Rate)
 	start, err := b.scrape(ctx)
 	if err != nil {
@@ -153,6 +154,7 @@ func (p *overload) offer(
 	if err != nil {
 		return 0, err
 	}
+
 	after, err := b.capacity(ctx, conf, p.duration/2)
 	if err != nil {
 		return 0, err
@@ -161,6 +163,7 @@ func (p *overload) offer(
 	if err != nil {
 		return 0, err
 	}
+
 	capacity := (before + after) / 2
 	seconds := r.Elapsed.Seconds()
 	t.add(round, times, capacity, open.Rate, r.PerSecond(), r.PerSecond()/capacity, float64(r.Rejected)/seconds,

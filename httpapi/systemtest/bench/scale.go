@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/spf13/cobra"
 
+	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -27,6 +31,7 @@ type scale struct {
 	nodeTeams int
 	nodeRate  float64
 	private   bool
+	plot      string
 }
 
 func scaleCommand(o *options) *cobra.Command {
@@ -47,14 +52,14 @@ solves, and a tenth of the phones show the leaderboard.
   p50_ms, p99_ms              latency of a guess, from its scheduled time
   board_p99_ms                latency of reading the leaderboard
 
-Partitions split as nodes join, so their ranges can differ up to twofold, as at 15 and 31 nodes.
-The curves are drawn into scale.svg, unless --plot names another file.`, p.run)
+Partitions split as nodes join, so their ranges can differ up to twofold, as at 15 and 31 nodes.`, p.run)
 	p.addFlags(cmd)
 	f := cmd.Flags()
 	f.IntSliceVar(&p.sizes, "nodes", []int{3, 9, 15, 21, 31}, "cluster sizes `N[,N...]`")
 	f.IntVar(&p.nodeTeams, "node-teams", 5, "`N` teams play for each node")
 	f.Float64Var(&p.nodeRate, "node-rate", 1, "`N` guesses per second and node")
 	f.BoolVar(&p.private, "private", false, "play private hunts instead of public ones")
+	f.StringVar(&p.plot, "plot", "scale.svg", "draw the curves into this SVG `FILE`")
 	return cmd
 }
 
@@ -67,17 +72,15 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 	case p.nodeRate <= 0:
 		return nil, errors.New("--node-rate must be above 0")
 	}
-	if p.plot == "" {
-		p.plot = "scale.svg"
-	}
+
 	all, remove, err := p.prepare(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer remove()
-	t := newTable(chart{draw: p.draw}, "hunts", "build", "nodes", "messages", "busiest", "second", "idle",
+
+	t := newTable("hunts", "build", "nodes", "messages", "busiest", "second", "idle",
 		"cpu_%", "idle_cpu_%", "cores", "p50_ms", "p99_ms", "board_p99_ms", "failed")
-	defer t.sortBy("hunts", "build")
 	for _, of := range all {
 		var small []crowdHunt // created once, because that is slow in a large cluster
 		err = errors.Join(err, p.withCluster(ctx, of, slices.Sorted(slices.Values(p.sizes)), func(b *testbed) error {
@@ -89,6 +92,11 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 			}
 			return p.measure(ctx, t, b, of, small)
 		}))
+	}
+
+	t.sortBy("hunts", "build")
+	if len(t.rows) > 0 {
+		err = errors.Join(err, os.WriteFile(p.plot, p.draw(t), 0o644))
 	}
 	return t, err
 }
@@ -102,6 +110,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build, sma
 	if err != nil {
 		return err
 	}
+
 	row := func(name string, hunts []crowdHunt) error {
 		c := newStreamCrowd(ctx)
 		busy, err := p.play(c, b, hunts)
@@ -117,6 +126,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build, sma
 		progress("%.0f messages per node and second: %s.", messages.mean(), name)
 		return nil
 	}
+
 	if err := row("large", large); err != nil {
 		return err
 	}
@@ -140,12 +150,14 @@ func (p *scale) play(c *streamCrowd, b *testbed, hunts []crowdHunt) (usage, erro
 	if err := c.openStreams(phones); err != nil {
 		return usage{}, err
 	}
+
 	// The nodes still take turns after this, and both builds get the same sequence.
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range phones {
 		j := random.IntN(i/nodes+1)*nodes + i%nodes
 		phones[i], phones[j] = phones[j], phones[i]
 	}
+
 	return c.measure(b, guessing{phones, p.nodeRate * float64(nodes), solveEvery}, p.duration)
 }
 
@@ -155,4 +167,11 @@ func sampledMS(h *hdrhistogram.Histogram, percentile float64) float64 {
 		return math.NaN()
 	}
 	return percentileMS(h, percentile)
+}
+
+func deleteHunt(ctx context.Context, c *client.Client, id fsm.HuntID) {
+	_, err := client.Call(ctx, c, rest.DeleteHunt, rest.HuntPath{Hunt: id}, nil)
+	if err != nil && fsm.KindOf(err) != fsm.NotFound {
+		progress("Hunt %s was not deleted: %v", id, err)
+	}
 }

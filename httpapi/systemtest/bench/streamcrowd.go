@@ -33,6 +33,8 @@ const (
 	rightAnswer = "right"
 	// createAtOnce bounds the hunts that are being created.
 	createAtOnce = 16
+	// openAtOnce bounds the streams that are being opened.
+	openAtOnce = 64
 	// refetchAfter is how long a phone shows a leaderboard that no event has outdated.
 	refetchAfter = 15 * time.Second
 )
@@ -51,6 +53,7 @@ func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([
 			"id": clueID(i), "title": fmt.Sprint("Clue ", i), "points": 10 + i, "answers": []string{rightAnswer},
 		})
 	}
+
 	hunts := make([]crowdHunt, n)
 	creating, ctx := errgroup.WithContext(ctx)
 	creating.SetLimit(createAtOnce)
@@ -67,6 +70,7 @@ func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([
 			if _, err := client.Call(ctx, b.client, rest.CreateHunt, nil, doc); err != nil {
 				return fmt.Errorf("create a hunt: %w", err)
 			}
+
 			registered, err := load.Register(ctx, b.client, id, teams)
 			hunts[i].ID = id
 			for _, t := range registered.Teams {
@@ -131,6 +135,7 @@ func (p *phone) send(ctx context.Context, method, path, body string) (io.ReadClo
 		req.Header.Set("Content-Type", "application/json")
 		req.Header.Set("Idempotency-Key", rand.Text())
 	}
+
 	resp, err := p.http.Do(req)
 	if err != nil {
 		return nil, err
@@ -328,6 +333,7 @@ func (c *streamCrowd) measure(b *testbed, g guessing, d time.Duration) (usage, e
 			if !delay.Sleep(ctx, time.Until(due)) {
 				return
 			}
+
 			p := g.phones[i%len(g.phones)]
 			clue := huntClues - 1
 			right := g.solveEvery > 0 && i%g.solveEvery == 0 && p.team.next < clue
@@ -341,6 +347,7 @@ func (c *streamCrowd) measure(b *testbed, g guessing, d time.Duration) (usage, e
 			})
 		}
 	})
+
 	delay.Sleep(ctx, warmup(d))
 	c.mu.Lock()
 	c.since = time.Now()

@@ -18,10 +18,9 @@ import (
 type table struct {
 	columns []string
 	rows    [][]any
-	chart   chart
 }
 
-func newTable(c chart, columns ...string) *table { return &table{columns: columns, chart: c} }
+func newTable(columns ...string) *table { return &table{columns: columns} }
 
 // add appends a row with one cell per column. Numbers that are not finite become nil.
 func (t *table) add(cells ...any) {

@@ -59,6 +59,7 @@ func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...str
 	if err != nil {
 		return nil, err
 	}
+
 	b := &testbed{Cluster: cl, close: remove}
 	if b.client, err = client.New(cl.URLs(), cl.AdminToken()); err == nil {
 		b.client.HTTP = cmp.Or(o.http, b.client.HTTP)
@@ -78,6 +79,8 @@ func (b *testbed) settle(ctx context.Context) error {
 	if err := b.Settled(ctx); err != nil {
 		return err
 	}
+
+	// Leaders move to their preferred nodes one after another, so one good poll does not show that they have stopped.
 	const stablePolls = 10
 	for stable := 0; stable < stablePolls; stable++ {
 		list, err := client.Call(ctx, b.client, rest.ListPartitions, rest.Read{}, nil)
@@ -172,6 +175,7 @@ func scrapeNode(ctx context.Context, url string, sums map[string]float64) error 
 		return err
 	}
 	defer resp.Body.Close()
+
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {
 		line := lines.Text()

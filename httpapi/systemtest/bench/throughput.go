@@ -45,11 +45,13 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 	if len(p.clients) == 0 || slices.Min(p.clients) < 1 || slices.Max(p.clients) > p.teams {
 		return nil, errors.New("--concurrency must be between 1 and --teams")
 	}
+
 	b, err := p.start(ctx, p.nodes, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer b.close()
+
 	conf, err := b.workload(ctx, 1, p.teams, p.duration)
 	if err != nil {
 		return nil, err
@@ -61,8 +63,7 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 		return nil, err
 	}
 
-	t := newTable(chart{x: "clients", series: "target", panels: [][]string{{"accepted/s"}, {"p99_ms"}}},
-		"target", "clients", "accepted/s", "vs_raft", "p50_ms", "p99_ms", "p99.9_ms", "cpu_ms/1000",
+	t := newTable("target", "clients", "accepted/s", "vs_raft", "p50_ms", "p99_ms", "p99.9_ms", "cpu_ms/1000",
 		"rejected", "errors")
 	var baseline float64
 	var failed int64
@@ -73,6 +74,7 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 			percentileMS(r.Latency, 99),
 			percentileMS(r.Latency, 99.9), r.CPUPerThousand().Seconds()*1e3, r.Rejected, n)
 	}
+
 	for _, clients := range p.clients {
 		for i, target := range []struct {
 			name string
@@ -90,6 +92,7 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 			add(target.name, clients, r)
 		}
 	}
+
 	progress("Measuring batches ...")
 	conf.Concurrency = min(batchLines, p.teams)
 	conf.Streams = batchStreams * p.nodes
@@ -99,6 +102,7 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 		return t, fmt.Errorf("batch: %w", err)
 	}
 	add("batch", conf.Concurrency, r)
+
 	if failed > 0 {
 		return t, fmt.Errorf("%d requests failed", failed)
 	}

@@ -57,6 +57,7 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 	if err != nil {
 		return u, err
 	}
+
 	nodes, ctx := errgroup.WithContext(ctx)
 	for i, url := range b.URLs() {
 		nodes.Go(func() error {
@@ -74,6 +75,7 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 			if err := scrapeNode(ctx, url, after); err != nil {
 				return err
 			}
+
 			rate := func(name string) float64 { return (after[name] - before[name]) / time.Since(start).Seconds() }
 			u.messages[i] = rate("cairn_peer_messages_total")
 			u.cores[i] = rate("process_cpu_seconds_total")
@@ -83,6 +85,7 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 	if err := nodes.Wait(); err != nil {
 		return u, err
 	}
+
 	generator, err := load.CPU([]int{os.Getpid()})
 	u.generator = (generator - generatorBefore).Seconds() / time.Since(began).Seconds()
 	return u, err

@@ -26,13 +26,17 @@ func Batch(ctx context.Context, cfg Config) (*Result, error) {
 		return nil, fmt.Errorf("%d lines on %d streams need as many teams; there are %d",
 			cfg.Concurrency, cfg.Streams, len(cfg.Teams))
 	}
+
 	hc := &http.Client{
 		Transport: &http.Transport{
-			DisableCompression: true, MaxIdleConnsPerHost: cfg.Streams, WriteBufferSize: batchBuf,
-			ReadBufferSize: batchBuf,
+			DisableCompression:  true,
+			MaxIdleConnsPerHost: cfg.Streams,
+			WriteBufferSize:     batchBuf,
+			ReadBufferSize:      batchBuf,
 		},
 	}
 	defer hc.CloseIdleConnections()
+
 	from := time.Now().Add(cfg.Warmup)
 	s := &stage{cfg: cfg, from: from, until: from.Add(cfg.For), all: newTally()}
 	ctx, cancel := context.WithCancel(ctx)
@@ -55,9 +59,14 @@ func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	if err := errors.Join(append(errs, ctx.Err())...); err != nil {
 		return nil, err
 	}
+
 	return &Result{
-		Ops: s.all.Accepted, Errors: s.all.Errors, Latency: s.all.Latency,
-		Elapsed: max(cfg.For, time.Since(from)), CPU: cpu, Measured: known,
+		Ops:      s.all.Accepted,
+		Errors:   s.all.Errors,
+		Latency:  s.all.Latency,
+		Elapsed:  max(cfg.For, time.Since(from)),
+		CPU:      cpu,
+		Measured: known,
 	}, nil
 }
 
@@ -119,6 +128,7 @@ func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally
 	}
 	req.Header.Set("Authorization", "Bearer "+cfg.Token)
 	req.Header.Set("Content-Type", "application/x-ndjson")
+
 	begin := time.Now()
 	resp, err := hc.Do(req)
 	if err != nil {
@@ -129,12 +139,13 @@ func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // for the message only
 		return fmt.Errorf("submissions:batch returned %s: %s", resp.Status, text)
 	}
+
 	scan := bufio.NewScanner(resp.Body)
 	scan.Buffer(nil, maxResult)
 	results := 0
 	for ; scan.Scan(); results++ {
 		var bad error
-		if !bytes.Contains(scan.Bytes(), wanted[Submit]) {
+		if !bytes.Contains(scan.Bytes(), incorrect) {
 			bad = errors.New("unexpected result")
 		}
 		// Count lines by when they were sent, not answered, so that the slowest are not left out.
@@ -145,6 +156,7 @@ func (b *batch) post(ctx context.Context, hc *http.Client, body []byte, t *Tally
 	if err := scan.Err(); err != nil {
 		return err
 	}
+
 	if results != b.window {
 		return fmt.Errorf("the response has %d results for %d lines", results, b.window)
 	}

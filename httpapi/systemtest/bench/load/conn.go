@@ -3,12 +3,10 @@ package load
 import (
 	"bufio"
 	"bytes"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"strconv"
 	"time"
 )
@@ -84,19 +82,7 @@ func (c *conn) connect() (err error) {
 
 func dialTCP(addr string) (net.Conn, error) { return net.DialTimeout("tcp", addr, dialTimeout) }
 
-func dialTLS(addr string) (net.Conn, error) {
-	return tls.DialWithDialer(&net.Dialer{Timeout: dialTimeout}, "tcp", addr, nil)
-}
-
-// hostPort returns the address of a base URL.
-func hostPort(u *url.URL) string {
-	port := u.Port()
-	if port == "" {
-		port = map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	}
-	return net.JoinHostPort(u.Hostname(), port)
-}
-
+// exchange writes a request and reads its response.
 func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 	if now := time.Now(); c.until.Sub(now) < responseTimeout {
 		// Extending the deadline only occasionally is cheaper than a timer per request.
@@ -105,9 +91,11 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 			return 0, nil, err
 		}
 	}
+
 	if _, err := c.c.Write(req); err != nil {
 		return 0, nil, fmt.Errorf("send: %w", unwrap(err))
 	}
+
 	line, err := c.r.ReadSlice('\n')
 	if err != nil {
 		return 0, nil, fmt.Errorf("read: %w", unwrap(err))
@@ -115,8 +103,9 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 	if status, err = parseStatus(line); err != nil {
 		return 0, nil, err
 	}
+
 	length := -1
-	last := false
+	closing := false
 	for {
 		line, err := c.r.ReadSlice('\n')
 		if err != nil {
@@ -133,18 +122,19 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 				return 0, nil, fmt.Errorf("Content-Length: %w", err)
 			}
 		case bytes.EqualFold(name, []byte("Connection")):
-			last = bytes.EqualFold(value, []byte("close"))
+			closing = bytes.EqualFold(value, []byte("close"))
 		}
 	}
 	if length < 0 || length > maxResponse {
 		return 0, nil, errChunked
 	}
+
 	if cap(c.response) < length {
 		c.response = make([]byte, length)
 	}
 	c.response = c.response[:length]
 	_, err = io.ReadFull(c.r, c.response)
-	if last { // sent by proxies after many requests, and by nodes that shut down
+	if closing { // sent by proxies after many requests, and by nodes that shut down
 		c.close()
 	}
 	return status, c.response, err

@@ -2,12 +2,12 @@
 // machine with the cluster, so it minimizes its own CPU usage: it formats requests by hand, keeps
 // connections open, and matches responses without parsing them.
 //
-// Run executes a Plan: a sequence of phases with a mix of requests. Single and Batch are simpler
-// measurements of submissions only.
+// Single measures submissions that are sent one per request, and Batch the batch endpoint. Single is built on Run,
+// which executes a sequence of phases.
 //
-// Unless Repeat is set, every submission is a new wrong answer with a new key, so the cluster must
-// judge, commit and store each. In an open loop, latency is measured from a request's scheduled
-// time and not from when it was sent, which avoids coordinated omission.
+// Every submission is a new wrong answer with a new idempotency key, so the cluster must judge, commit and store
+// each. In an open loop, latency is measured from a request's scheduled time and not from when it was sent, which
+// avoids coordinated omission.
 package load
 
 import (
@@ -24,10 +24,10 @@ import (
 
 // Config configures a measurement. See Plan for the fields that they share.
 type Config struct {
-	Addrs       []string // base URLs; connections are spread over them
+	Addrs       []string // base URLs, without TLS; connections are spread over them
 	Hunt        fsm.HuntID
 	Clue        fsm.ClueID
-	Teams       []play.Team             // at least Concurrency; without Skew a team's submissions never overlap
+	Teams       []play.Team             // at least Concurrency; a team's submissions never overlap
 	Hunts       []Hunt                  // replaces Hunt and Teams, except in Batch
 	Token       string                  // an organizer token, for Batch
 	Leader      func(fsm.TeamID) string // base URL for a team's submissions; nil means any node
@@ -35,8 +35,6 @@ type Config struct {
 	Streams     int                     // concurrent requests, in Batch
 	Rate        float64                 // total operations per second; 0 means a closed loop
 	Polite      bool                    // honor Retry-After
-	Skew        float64                 // Zipf exponent for choosing teams, if above 1
-	Repeat      bool                    // resend the same submissions
 	Probe       bool                    // request /livez on each connection before the start
 	Warmup      time.Duration
 	For         time.Duration // measured duration, after the warm-up
@@ -81,18 +79,25 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	if cfg.Hunts == nil {
 		cfg.Hunts = []Hunt{{cfg.Hunt, cfg.Teams}}
 	}
+
 	p := Plan{
-		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew,
-		Polite: cfg.Polite, Repeat: cfg.Repeat, Probe: cfg.Probe, Run: cfg.Run,
+		Addrs:        cfg.Addrs,
+		Hunts:        cfg.Hunts,
+		Clue:         cfg.Clue,
+		Clients:      cfg.Concurrency,
+		Polite:       cfg.Polite,
+		Probe:        cfg.Probe,
+		Run:          cfg.Run,
 		DrainTimeout: drainTimeout,
-		Phases:       []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}
 	if cfg.Warmup > 0 {
-		p.Phases = append([]Phase{{"warm-up", cfg.Warmup, cfg.Rate, cfg.Concurrency}}, p.Phases...)
+		p.Phases = append(p.Phases, Phase{For: cfg.Warmup, Rate: cfg.Rate, Clients: cfg.Concurrency})
 	}
+	p.Phases = append(p.Phases, Phase{For: cfg.For, Rate: cfg.Rate, Clients: cfg.Concurrency})
 	if cfg.Leader != nil {
 		p.Leader = func(_ fsm.HuntID, team fsm.TeamID) string { return cfg.Leader(team) }
 	}
+
 	began := make(chan struct{})
 	p.OnStart = func() { close(began) }
 	ctx, cancel := context.WithCancel(ctx)
@@ -107,18 +112,24 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := r.Phases[len(r.Phases)-1].All()
-	// If the cluster cannot sustain the rate, the work takes longer than planned.
-	took := max(cfg.For, r.Worked-cfg.Warmup)
-	var first *Tally
-	if cfg.Warmup > 0 {
-		first = r.Phases[0].All()
+
+	measured := r.Phases[len(r.Phases)-1]
+	result := &Result{
+		Ops:      measured.Accepted,
+		Rejected: measured.Rejected,
+		Deferred: measured.Deferred,
+		Errors:   measured.Errors,
+		Elapsed:  max(cfg.For, r.Worked-cfg.Warmup), // longer than planned if the cluster cannot sustain the rate
+		Latency:  measured.Latency,
+		Response: measured.Response,
+		Lag:      measured.Lag,
+		CPU:      cpu,
+		Measured: known,
 	}
-	return &Result{
-		Warmup: first,
-		Ops:    all.Accepted, Rejected: all.Rejected, Deferred: all.Deferred, Errors: all.Errors, Elapsed: took,
-		Latency: all.Latency, Response: all.Response, Lag: all.Lag, CPU: cpu, Measured: known,
-	}, nil
+	if cfg.Warmup > 0 {
+		result.Warmup = r.Phases[0]
+	}
+	return result, nil
 }
 
 // metered runs f and measures the CPU time of pids over an interval that starts the given time
@@ -137,6 +148,7 @@ func metered(
 			if !delay.Sleep(ctx, after) {
 				return
 			}
+
 			before, err := CPU(pids)
 			if err != nil || !delay.Sleep(ctx, duration) {
 				return
@@ -146,6 +158,7 @@ func metered(
 			known = err == nil
 		})
 	}
+
 	f()
 	wg.Wait()
 	return cpu, known

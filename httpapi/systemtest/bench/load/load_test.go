@@ -4,14 +4,11 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -209,20 +206,6 @@ func TestPolite(t *testing.T) {
 	}
 }
 
-// TestRepeat checks that each client reuses one key for all of its teams.
-func TestRepeat(t *testing.T) {
-	n, cfg := newNode(t)
-	cfg.Concurrency, cfg.Repeat = 3, true
-	r, err := Single(t.Context(), cfg)
-	if err != nil || len(r.Errors) > 0 {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	if len(n.keys) != cfg.Concurrency || len(n.asked) != len(cfg.Teams) || r.Ops < 2*int64(len(cfg.Teams)) {
-		t.Errorf("%d keys, %d teams, %d submissions; want %d, %d and several of each team",
-			len(n.keys), len(n.asked), r.Ops, cfg.Concurrency, len(cfg.Teams))
-	}
-}
-
 // TestRejected checks that rejections count neither as accepted nor as errors.
 func TestRejected(t *testing.T) {
 	n, cfg := newNode(t)
@@ -255,22 +238,6 @@ func TestToLeaders(t *testing.T) {
 		if len(id) != 3 {
 			t.Errorf("%s was at the wrong node", id)
 		}
-	}
-}
-
-// TestSkew checks that the first team submits far more than the others.
-func TestSkew(t *testing.T) {
-	n, cfg := newNode(t)
-	cfg.Concurrency, cfg.Skew = 3, 1.5
-	if r, err := Single(t.Context(), cfg); err != nil || len(r.Errors) > 0 {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	all := 0
-	for _, k := range n.asked {
-		all += k
-	}
-	if first := n.asked[cfg.Teams[0].ID]; first*4 < all { // expected share 0.43, against 0.02 without skew
-		t.Errorf("the first team made %d of %d", first, all)
 	}
 }
 
@@ -376,35 +343,6 @@ func TestResponses(t *testing.T) {
 				c.close() // the plain ones close theirs, too
 			}
 		})
-	}
-}
-
-// TestTLS: a cluster behind a proxy is measured at its public address, over TLS.
-func TestTLS(t *testing.T) {
-	n, cfg := newNode(t)
-	server := httptest.NewTLSServer(n)
-	defer server.Close()
-	trust := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(trust, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
-		0o600); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("SSL_CERT_FILE", trust)
-	cfg.Addrs, cfg.Concurrency = []string{server.URL}, 2
-	if r, err := Single(t.Context(), cfg); err != nil || r.Ops == 0 || len(r.Errors) > 0 {
-		t.Errorf("%+v, %v", r, err)
-	}
-}
-
-func TestHostPort(t *testing.T) {
-	for addr, want := range map[string]string{
-		"http://a": "a:80", "https://a": "a:443", "http://a:8080": "a:8080", "https://[::1]": "[::1]:443",
-		"http://[::1]:1": "[::1]:1",
-	} {
-		u, err := url.Parse(addr)
-		if got := hostPort(u); err != nil || got != want {
-			t.Errorf("%s is %s, want %s (%v)", addr, got, want, err)
-		}
 	}
 }
 

@@ -1,88 +1,60 @@
 package load
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"regexp"
+	"net"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/play"
 )
 
-// Op is a kind of request.
-type Op int
-
-// Kinds of requests.
+// Limits of a plan.
 const (
-	Submit    Op = iota // POST .../submissions, a wrong answer
-	Clues               // GET .../teams/{team}/clues
-	Board               // GET .../leaderboard, the first page
-	TeamState           // GET .../teams/{team}
-	kinds
+	maxRate    = 1e6 // requests per second
+	maxClients = 10_000
 )
 
-var opNames = [kinds]string{"submit", "clues", "board", "team"}
-
-func (o Op) String() string { return opNames[o] }
-
-// Mix holds the weight of each kind of request. The zero Mix means submissions only.
-type Mix [kinds]int
-
-// maxWeight limits the sum of the weights.
-const maxWeight = 1_000_000
-
-// ParseMix parses a list such as "submit=80,clues=10,board=9,team=1". Omitted kinds have weight 0.
-func ParseMix(text string) (Mix, error) {
-	var m Mix
-	var seen [kinds]bool
-	for _, part := range strings.Split(text, ",") {
-		name, n, _ := strings.Cut(strings.TrimSpace(part), "=")
-		op := slices.Index(opNames[:], name)
-		if op < 0 {
-			return Mix{}, fmt.Errorf("%q is not one of %s", name, strings.Join(opNames[:], ", "))
-		}
-		parts, err := strconv.Atoi(n)
-		if err != nil || parts < 0 || parts > maxWeight/int(kinds) {
-			return Mix{}, fmt.Errorf("%q is not a weight from 0 to %d", n, maxWeight/int(kinds))
-		}
-		if seen[op] {
-			return Mix{}, fmt.Errorf("%s is named twice", name)
-		}
-		m[op] = parts
-		seen[op] = true
-	}
-	if m.total() == 0 {
-		return Mix{}, errors.New("all weights are 0")
-	}
-	return m, nil
+// Hunt is a hunt under load.
+type Hunt struct {
+	ID    fsm.HuntID
+	Teams []play.Team
 }
 
-func (m Mix) total() int {
-	n := 0
-	for _, parts := range m {
-		n += parts
-	}
-	return n
+// Plan describes a load: when submissions are sent, and by how many clients. Each client has teams of its own, and
+// submits for them in turn, so a team's requests never overlap. Requests are never retried.
+type Plan struct {
+	Addrs  []string                                // base URLs; clients are spread over them, and switch after an error
+	Leader func(fsm.HuntID, fsm.TeamID) string     // base URL for a team's requests; nil means any node
+	Dial   func(hostPort string) (net.Conn, error) // nil means TCP
+	Hunts  []Hunt
+	Clue   fsm.ClueID // the clue to answer incorrectly, in every hunt
+	// Clients limits the requests in flight, and the Clients of every phase. In an open loop each
+	// client has its own schedule, and sends late if it is still waiting for a response.
+	Clients int
+	Phases  []Phase
+	// Polite makes clients honor Retry-After by skipping the requests that are due before then. It
+	// also adds jitter to their schedule.
+	Polite bool
+	// DrainTimeout is how long after the last phase overdue requests are still sent. The rest
+	// count as errors. Zero means no limit.
+	DrainTimeout time.Duration
+	Run          string // prefix of the idempotency keys; unique per run
+	// Probe makes each client request /livez when it connects. The start then waits until the nodes
+	// have accepted every connection, however long that takes, and they do not close it as unused.
+	Probe bool
+	// OnStart, if set, is called when the load starts, after the clients have connected.
+	OnStart func()
 }
 
-// at maps i in [0, total) to a kind of request.
-func (m Mix) at(i int) Op {
-	for op, parts := range m {
-		i -= parts
-		if i < 0 {
-			return Op(op)
-		}
-	}
-	return Submit
-}
-
-// Phase is an interval with a constant load. Phases with the same name are reported together.
+// Phase is an interval with a constant load.
 type Phase struct {
-	Name string
-	For  time.Duration
+	For time.Duration
 	// Rate is the number of requests scheduled per second, in an open loop. A phase without Rate
 	// and Clients is a pause.
 	Rate float64
@@ -90,100 +62,53 @@ type Phase struct {
 	Clients int
 }
 
-// Limits of a plan.
-const (
-	maxRate    = 1e6
-	maxFor     = 24 * time.Hour // of all phases together
-	maxSpans   = 1000           // phases
-	maxPhases  = 64             // distinct phase names
-	maxClients = 10_000
-)
-
-var phaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,23}$`)
-
-// ParsePhases parses a list such as "warm:10s@500, peak:5s@64c". Each item is a name, a duration,
-// and either a rate or a number of clients.
-func ParsePhases(text string) ([]Phase, error) {
-	var phases []Phase
-	for _, part := range strings.Split(text, ",") {
-		name, rest, _ := strings.Cut(strings.TrimSpace(part), ":")
-		duration, much, ok := strings.Cut(rest, "@")
-		if !ok {
-			return nil, fmt.Errorf("%q is not NAME:TIME@RATE or NAME:TIME@CLIENTSc", part)
-		}
-		p := Phase{Name: name}
-		var err error
-		if p.For, err = time.ParseDuration(duration); err != nil {
-			return nil, fmt.Errorf("phase %s: %q is not a duration such as 10s", name, duration)
-		}
-		if clients, closed := strings.CutSuffix(much, "c"); closed {
-			if p.Clients, err = strconv.Atoi(clients); err != nil || p.Clients < 1 {
-				return nil, fmt.Errorf("phase %s: %q is not a number of clients", name, much)
-			}
-		} else if p.Rate, err = strconv.ParseFloat(much, 64); err != nil {
-			return nil, fmt.Errorf("phase %s: %q is not a rate", name, much)
-		}
-		phases = append(phases, p)
-	}
-	return phases, CheckPhases(phases)
-}
-
-// Bursts expands a specification such as "5x/1s/10s" into phases that last for duration: the given
-// rate, with five times that rate for 1 s of every 10 s.
-func Bursts(text string, rate float64, duration time.Duration) ([]Phase, error) {
-	parts := strings.Split(text, "/")
-	if len(parts) != 3 || !strings.HasSuffix(parts[0], "x") {
-		return nil, fmt.Errorf("%q is not of the form 5x/1s/10s", text)
-	}
-	times, err := strconv.ParseFloat(strings.TrimSuffix(parts[0], "x"), 64)
-	burst, err2 := time.ParseDuration(parts[1])
-	every, err3 := time.ParseDuration(parts[2])
-	if err := errors.Join(err, err2, err3); err != nil {
-		return nil, err
-	}
-	if burst <= 0 || every <= burst || duration <= 0 || duration/every > maxSpans {
-		return nil, fmt.Errorf("%q: a burst must be shorter than its period, and there can be at most %d phases",
-			text, maxSpans)
-	}
-	var phases []Phase
-	for left := duration; left > 0; {
-		calm := min(every-burst, left)
-		phases = append(phases, Phase{Name: "calm", For: calm, Rate: rate})
-		left -= calm
-		if left > 0 {
-			phases = append(phases, Phase{Name: "burst", For: min(burst, left), Rate: times * rate})
-			left -= min(burst, left)
-		}
-	}
-	return phases, CheckPhases(phases)
-}
-
-// CheckPhases returns an error if the phases exceed a limit.
-func CheckPhases(phases []Phase) error {
-	names := map[string]bool{}
-	var all time.Duration
-	for _, p := range phases {
-		names[p.Name] = true
+// validate returns an error if the plan exceeds a limit, or has too few teams for its clients.
+func (p *Plan) validate() error {
+	for _, phase := range p.Phases {
 		switch {
-		case !phaseName.MatchString(p.Name):
-			return fmt.Errorf("%q is not a valid phase name: use up to 24 letters, digits and . _ -", p.Name)
-		case p.For <= 0 || p.For > maxFor:
-			return fmt.Errorf("phase %s: %v is not between 0 and %v", p.Name, p.For, maxFor)
-		case math.IsNaN(p.Rate) || p.Rate < 0 || p.Rate > maxRate:
-			return fmt.Errorf("phase %s: the rate must be 0 to %.0f a second", p.Name, maxRate)
-		case p.Clients < 0 || p.Clients > maxClients:
-			return fmt.Errorf("phase %s: at most %d clients are supported", p.Name, maxClients)
-		}
-		all += p.For
-		if all > maxFor {
-			return fmt.Errorf("the phases take more than %v", maxFor)
+		case phase.For <= 0:
+			return errors.New("the duration must be positive")
+		case math.IsNaN(phase.Rate) || phase.Rate < 0 || phase.Rate > maxRate:
+			return fmt.Errorf("the rate must be 0 to %.0f a second", maxRate)
+		case phase.Clients < 0 || phase.Clients > maxClients:
+			return fmt.Errorf("at most %d clients are supported", maxClients)
 		}
 	}
-	if len(phases) == 0 || len(phases) > maxSpans || len(names) > maxPhases {
-		return fmt.Errorf("%d phases with %d names; there must be 1 to %d, with at most %d names",
-			len(phases), len(names), maxSpans, maxPhases)
+
+	teams := 0
+	for _, h := range p.Hunts {
+		if len(h.Teams) == 0 {
+			return fmt.Errorf("hunt %s has no teams", h.ID)
+		}
+		teams += len(h.Teams)
+	}
+	if p.Clients < 1 || teams < p.Clients {
+		return fmt.Errorf("%d teams cannot keep %d connections busy", teams, p.Clients)
 	}
 	return nil
+}
+
+// huntTeam is a team with the hunt that it plays.
+type huntTeam struct {
+	hunt fsm.HuntID
+	team *play.Team
+}
+
+// teams lists the teams of all hunts. If leaders are known, teams are grouped by leader, so that each client
+// needs few connections.
+func (p *Plan) teams() []huntTeam {
+	var all []huntTeam
+	for _, hunt := range p.Hunts {
+		for i := range hunt.Teams {
+			all = append(all, huntTeam{hunt.ID, &hunt.Teams[i]})
+		}
+	}
+	if p.Leader != nil {
+		slices.SortStableFunc(all, func(a, b huntTeam) int {
+			return cmp.Compare(p.Leader(a.hunt, a.team.ID), p.Leader(b.hunt, b.team.ID))
+		})
+	}
+	return all
 }
 
 // due returns the number of requests scheduled in the phase.
@@ -191,6 +116,7 @@ func (p *Phase) due() int64 {
 	return int64(math.Ceil(p.Rate * p.For.Seconds()))
 }
 
+// at returns the time of request j without jitter, from the start of the phase.
 func (p *Phase) at(j int64) time.Duration {
 	return time.Duration(float64(j) / p.Rate * float64(time.Second))
 }

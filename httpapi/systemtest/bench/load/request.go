@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/demo/play"
 )
 
 // key makes a submission unique by run, client and request number. The numbers are separated by
@@ -39,13 +38,10 @@ func appendAnswer(b []byte, clue fsm.ClueID, k key) []byte {
 // overloaded identifies an overload rejection in a response body.
 var overloaded = []byte(`"code":"overloaded"`)
 
-// wanted is a substring of the expected response to each kind of request.
-var wanted = [kinds][]byte{
-	Submit:    []byte(`"verdict":"incorrect"`),
-	Clues:     []byte(`"clues":`),
-	Board:     []byte(`"leaderboard":`),
-	TeamState: []byte(`"score":`),
-}
+// incorrect identifies the expected verdict in a response body.
+var incorrect = []byte(`"verdict":"incorrect"`)
+
+var errOtherVerdict = errors.New("another verdict")
 
 // rejection is an overload or rate-limit error. Its value is the Retry-After delay.
 type rejection time.Duration
@@ -66,14 +62,11 @@ func asRejection(err error) (time.Duration, bool) {
 	return time.Duration(after), ok
 }
 
-// request sends one request and checks its response.
-func (c *conn) request(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) error {
-	if op == Submit {
-		c.submission(p.Clue, hunt, team, k)
-	} else {
-		c.read(op, hunt, team)
-	}
+// submit sends one wrong answer and checks its response.
+func (c *conn) submit(clue fsm.ClueID, to huntTeam, k key) error {
+	c.formatSubmission(clue, to, k)
 	status, response, err := c.do(c.req)
+
 	switch {
 	case err != nil:
 		return err
@@ -82,61 +75,33 @@ func (c *conn) request(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) 
 		return parseRejection(response)
 	case status != http.StatusOK:
 		return fmt.Errorf("status %d", status)
-	case !bytes.Contains(response, wanted[op]):
-		return errOther[op]
+	case !bytes.Contains(response, incorrect):
+		return errOtherVerdict
 	}
 	return nil
 }
 
-var errOther = [kinds]error{
-	Submit: errors.New("another verdict"), Clues: errors.New("no clues"), Board: errors.New("no board"),
-	TeamState: errors.New("no team"),
-}
+// formatSubmission writes the request to c.req. It reuses the buffers, so it rarely allocates.
+func (c *conn) formatSubmission(clue fsm.ClueID, to huntTeam, k key) {
+	c.body = append(c.body[:0], `{"clue":"`...)
+	c.body = appendAnswer(c.body, clue, k)
+	c.body = append(c.body, '}')
 
-// submission formats a submission in c.req.
-func (c *conn) submission(clue fsm.ClueID, hunt fsm.HuntID, team *play.Team, k key) {
-	c.body = append(appendAnswer(append(c.body[:0], `{"clue":"`...), clue, k), '}')
-	c.post(hunt, team, k)
-}
+	req := append(c.req[:0], "POST /v1/hunts/"...)
+	req = append(req, to.hunt...)
+	req = append(req, "/teams/"...)
+	req = append(req, to.team.ID...)
+	req = append(req, "/submissions HTTP/1.1"...)
 
-// post formats the submission of c.body in c.req.
-func (c *conn) post(hunt fsm.HuntID, team *play.Team, k key) {
-	c.head("POST /v1/hunts/", hunt, team, "/submissions")
-	c.req = append(c.req, "\r\nIdempotency-Key: "...)
-	c.req = k.append(c.req)
-	c.req = append(c.req, "\r\nContent-Length: "...)
-	c.req = strconv.AppendInt(c.req, int64(len(c.body)), 10)
-	c.req = append(c.req, "\r\n\r\n"...)
-	c.req = append(c.req, c.body...)
-}
-
-// read formats a read request in c.req.
-func (c *conn) read(op Op, hunt fsm.HuntID, team *play.Team) {
-	switch op {
-	case Board:
-		c.head("GET /v1/hunts/", hunt, nil, "/leaderboard")
-	case Clues:
-		c.head("GET /v1/hunts/", hunt, team, "/clues")
-	default:
-		c.head("GET /v1/hunts/", hunt, team, "")
-	}
-	c.req = append(c.req, "\r\n\r\n"...)
-}
-
-// head formats the start of a request, authenticated as team unless that is nil.
-func (c *conn) head(begin string, hunt fsm.HuntID, team *play.Team, end string) {
-	req := append(c.req[:0], begin...)
-	req = append(req, hunt...)
-	if team != nil {
-		req = append(req, "/teams/"...)
-		req = append(req, team.ID...)
-	}
-	req = append(req, end...)
-	req = append(req, " HTTP/1.1\r\nHost: "...)
+	req = append(req, "\r\nHost: "...)
 	req = append(req, c.addr...)
-	if team != nil {
-		req = append(req, "\r\nAuthorization: Bearer "...)
-		req = append(req, team.Token...)
-	}
-	c.req = req
+	req = append(req, "\r\nAuthorization: Bearer "...)
+	req = append(req, to.team.Token...)
+	req = append(req, "\r\nIdempotency-Key: "...)
+	req = k.append(req)
+	req = append(req, "\r\nContent-Length: "...)
+	req = strconv.AppendInt(req, int64(len(c.body)), 10)
+	req = append(req, "\r\n\r\n"...)
+
+	c.req = append(req, c.body...)
 }

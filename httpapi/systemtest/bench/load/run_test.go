@@ -3,11 +3,9 @@ package load
 import (
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -34,9 +32,7 @@ type stub struct {
 
 	mu      sync.Mutex
 	n       int
-	ops     map[string]int
 	seconds map[int]int // arrivals
-	log     []string    // the requests of one client
 }
 
 func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -45,9 +41,6 @@ func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n := s.n
 	s.n++
 	s.seconds[int(now/time.Second)]++
-	op, body := kindOf(r)
-	s.ops[op]++
-	s.log = append(s.log, r.Method+" "+r.URL.Path)
 	s.mu.Unlock()
 	if now >= s.stallFrom && now < s.stallTo {
 		time.Sleep(s.stallTo - now)
@@ -61,23 +54,7 @@ func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	io.WriteString(w, body)
-}
-
-// kindOf returns the kind of a request and a successful response.
-func kindOf(r *http.Request) (op, body string) {
-	part := strings.Split(r.URL.Path, "/")[4:] // "", "v1", "hunts", HUNT, ...
-	switch {
-	case r.Method == http.MethodPost && len(part) == 3 && part[2] == "submissions":
-		return "submit", `{"verdict":"incorrect"}`
-	case len(part) == 1 && part[0] == "leaderboard":
-		return "board", `{"leaderboard":[]}`
-	case len(part) == 3 && part[2] == "clues":
-		return "clues", `{"clues":[]}`
-	case len(part) == 2:
-		return "team", `{"id":"t","score":0}`
-	}
-	return "what", ""
+	io.WriteString(w, `{"verdict":"incorrect"}`)
 }
 
 // Accept, Close and Addr make it a listener of pipes.
@@ -103,7 +80,7 @@ func (s *stub) dial(string) (net.Conn, error) {
 func against(t *testing.T, s *stub, p Plan, check func(r *Report)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s.begin, s.conns, s.ops, s.seconds = time.Now(), make(chan net.Conn), map[string]int{}, map[int]int{}
+		s.begin, s.conns, s.seconds = time.Now(), make(chan net.Conn), map[int]int{}
 		srv := &http.Server{Handler: s, IdleTimeout: time.Minute} // as a node's
 		served := make(chan struct{})
 		go func() { srv.Serve(s); close(served) }()
@@ -136,21 +113,17 @@ func hunts(n, teams int) []Hunt {
 	return out
 }
 
-func phases(t *testing.T, text string) []Phase {
-	t.Helper()
-	p, err := ParsePhases(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
-}
-
 // TestStall checks for coordinated omission: every request scheduled during a stall must include
 // the rest of the stall in its latency, even if it was sent later.
 func TestStall(t *testing.T) {
 	s := &stub{stallFrom: 800 * time.Millisecond, stallTo: 1300 * time.Millisecond}
-	against(t, s, Plan{Phases: phases(t, "before:800ms@1000,stall:500ms@1000,after:1700ms@1000")}, func(r *Report) {
-		before, stall := r.Phases[0].All(), r.Phases[1].All()
+	phases := []Phase{
+		{For: s.stallFrom, Rate: 1000},
+		{For: s.stallTo - s.stallFrom, Rate: 1000},
+		{For: 1700 * time.Millisecond, Rate: 1000},
+	}
+	against(t, s, Plan{Phases: phases}, func(r *Report) {
+		before, stall := r.Phases[0], r.Phases[1]
 		if before.Accepted != 800 || before.Latency.Max() > 1100 || stall.Accepted != 500 {
 			t.Errorf("before: %d accepted, the slowest after %d us; in the stall: %d",
 				before.Accepted, before.Latency.Max(), stall.Accepted)
@@ -167,46 +140,25 @@ func TestStall(t *testing.T) {
 		if response > 1100 || stall.Response.Max() < 500_000 || lag < 200_000 {
 			t.Errorf("in the stall, p85 from sending is %d us, and the median lag %d us", response, lag)
 		}
-		// The following 1.7 s complete their own requests and the backlog.
-		after := r.Phases[2].All()
-		if stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
-			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then",
-				stall.Completed, after.Completed, after.Accepted)
-		}
-		if got := r.Series[0].InFlight; got < 200 || got > 202 {
-			t.Errorf("%d in flight 200 ms after the stall's begin, want the 200 that were due", got)
-		}
-		if p := r.Series[0]; p.Offered != 1000 || p.Accepted < 798 || p.Accepted > 800 {
-			t.Errorf("the first second: %+v", p)
-		}
-		if p := r.Series[1]; p.Accepted < 1198 || p.P99 < 290*time.Millisecond || p.InFlight > 2 {
-			t.Errorf("the second second: %+v", p)
+		if after := r.Phases[2]; after.Accepted != 1700 {
+			t.Errorf("%d were accepted after the stall, want 1700", after.Accepted)
 		}
 	})
 }
 
-// TestPhases checks each phase's rate or clients, and that phases with one name are merged.
+// TestPhases checks each phase's rate or clients.
 func TestPhases(t *testing.T) {
 	s := &stub{}
-	against(t, s, Plan{
-		Phases: phases(t, "warm:2s@100,burst:1s@1000,calm:1s@50,rest:1s@0,peak:1s@10c,burst:1s@1000"),
-	}, func(r *Report) {
-		want := []struct {
-			name     string
-			duration time.Duration
-			offered  int64
-		}{{"warm", 2, 200}, {"burst", 2, 2000}, {"calm", 1, 50}, {"rest", 1, 0}, {"peak", 1, 10_000}}
-		for i, w := range want {
-			p := r.Phases[i]
-			all := p.All()
-			if p.Name != w.name || p.For != w.duration*time.Second || all.Offered() != w.offered ||
-				all.Accepted != w.offered {
-				t.Errorf("%s: %v, %d offered, %d accepted; want %+v", p.Name, p.For, all.Offered(), all.Accepted, w)
-			}
-		}
-		for second, n := range []int64{100, 100, 1000, 50, 0, 10_000, 1000} {
-			if got := r.Series[second].Offered; got != n || int64(s.seconds[second]) != n {
-				t.Errorf("second %d: %d offered, %d arrived; want %d", second, got, s.seconds[second], n)
+	against(t, s, Plan{Phases: []Phase{
+		{For: time.Second, Rate: 100},
+		{For: time.Second, Rate: 1000},
+		{For: time.Second},
+		{For: time.Second, Clients: 10},
+		{For: time.Second, Rate: 50},
+	}}, func(r *Report) {
+		for i, want := range []int64{100, 1000, 0, 10_000, 50} {
+			if got := r.Phases[i].Accepted; got != want || int64(s.seconds[i]) != want {
+				t.Errorf("phase %d: %d accepted, %d arrived; want %d", i, got, s.seconds[i], want)
 			}
 		}
 	})
@@ -214,75 +166,14 @@ func TestPhases(t *testing.T) {
 
 // TestIdle checks that a connection closed by the server while idle causes no error.
 func TestIdle(t *testing.T) {
-	against(t, &stub{}, Plan{Phases: phases(t, "seldom:10m@0.5,often:1s@100")}, func(r *Report) {
-		for _, p := range r.Phases {
-			if all := p.All(); all.Failed() > 0 {
-				t.Errorf("%s: %d accepted, %v", p.Name, all.Accepted, all.Errors)
+	phases := []Phase{{For: 10 * time.Minute, Rate: 0.5}, {For: time.Second, Rate: 100}}
+	against(t, &stub{}, Plan{Phases: phases}, func(r *Report) {
+		for i, all := range r.Phases {
+			if all.Failed() > 0 {
+				t.Errorf("phase %d: %d accepted, %v", i, all.Accepted, all.Errors)
 			}
 		}
 	})
-}
-
-// TestMix checks the shares of the kinds of requests, and that the seed determines them.
-func TestMix(t *testing.T) {
-	mix := Mix{80, 10, 9, 1}
-	var logs [3][]string
-	for i, seed := range []uint64{7, 7, 8} {
-		s := &stub{}
-		against(t, s, Plan{Mix: mix, Seed: seed, Clients: 1, Phases: phases(t, "all:20s@500")}, func(r *Report) {
-			for op, parts := range mix {
-				tally := r.Phases[0].Ops[op]
-				got := int(tally.Accepted)
-				if math.Abs(float64(got)/10_000-float64(parts)/100) > .01 || got != s.ops[Op(op).String()] {
-					t.Errorf("%v: %d accepted, %d arrived, of 10,000; want %d %%",
-						Op(op), got, s.ops[Op(op).String()], parts)
-				}
-			}
-		})
-		logs[i] = s.log
-	}
-	if !slices.Equal(logs[0], logs[1]) || slices.Equal(logs[0], logs[2]) {
-		t.Error("the same seed must ask for the same, another for something else")
-	}
-}
-
-// TestZipf checks that the k-th hunt, and the k-th team of a hunt, are chosen in proportion to
-// k^-s.
-func TestZipf(t *testing.T) {
-	const n = 200_000
-	p := &Plan{Hunts: hunts(5, 200), HuntSkew: 1.5, Skew: 1.2, Seed: 3}
-	k := newPicker(p, 0, nil)
-	byHunt, byTeam := make([]float64, 5), make([]float64, 200)
-	for range n {
-		_, at := k.next()
-		byHunt[at.hunt]++
-		byTeam[at.team]++
-	}
-	for _, tt := range []struct {
-		what string
-		got  []float64
-		skew float64
-	}{{"hunt", byHunt, p.HuntSkew}, {"team", byTeam, p.Skew}} {
-		all := 0.0
-		for i := range tt.got {
-			all += math.Pow(float64(i+1), -tt.skew)
-		}
-		for i := range tt.got[:5] {
-			want := n * math.Pow(float64(i+1), -tt.skew) / all
-			if dev := math.Abs(tt.got[i] - want); dev > 5*math.Sqrt(want) {
-				t.Errorf("%s %d: asked for %v times, want %.0f", tt.what, i, tt.got[i], want)
-			}
-		}
-	}
-	// Without skew, teams are chosen in turn and never concurrently.
-	p = &Plan{Hunts: hunts(2, 10)}
-	all := teamRefs(p)
-	k = newPicker(p, 0, all[5:15])
-	for i := range 30 {
-		if _, at := k.next(); at != all[5+i%10] {
-			t.Errorf("request %d goes to %v, want %v", i, at, all[5+i%10])
-		}
-	}
 }
 
 // TestRejections checks that rejections are counted separately and not retried, and that
@@ -299,8 +190,8 @@ func TestRejections(t *testing.T) {
 		}
 		return http.StatusOK, ""
 	}}
-	against(t, s, Plan{Phases: phases(t, "all:2s@1000")}, func(r *Report) {
-		all := r.Phases[0].All()
+	against(t, s, Plan{Phases: []Phase{{For: 2 * time.Second, Rate: 1000}}}, func(r *Report) {
+		all := r.Phases[0]
 		if all.Accepted != 1400 || all.Rejected != 400 || all.Errors["status 503"] != 200 ||
 			all.Failed() != 200 || s.n != 2000 {
 			t.Errorf("%+v of %d requests", all, s.n)
@@ -309,17 +200,15 @@ func TestRejections(t *testing.T) {
 			t.Errorf("%d latencies, up to %d us; want those of the accepted, 1 ms",
 				all.Latency.TotalCount(), all.Latency.Max())
 		}
-		if p := r.Series[1]; p.Offered != 1000 || p.Rejected != 200 || p.Errors != 100 {
-			t.Errorf("the second second: %+v", p)
-		}
 	})
 }
 
 // TestDrainTimeout checks that overdue requests are eventually abandoned.
 func TestDrainTimeout(t *testing.T) {
 	s := &stub{stallTo: 3 * time.Second}
-	against(t, s, Plan{Clients: 10, DrainTimeout: time.Second, Phases: phases(t, "all:1s@100")}, func(r *Report) {
-		all := r.Phases[0].All()
+	plan := Plan{Clients: 10, DrainTimeout: time.Second, Phases: []Phase{{For: time.Second, Rate: 100}}}
+	against(t, s, plan, func(r *Report) {
+		all := r.Phases[0]
 		if all.Accepted != 10 || all.Errors[errUnsent.Error()] != 90 || s.n != 10 {
 			t.Errorf("%+v of %d requests", all, s.n)
 		}
@@ -345,20 +234,6 @@ func TestPercentiles(t *testing.T) {
 	})
 }
 
-// TestStep checks that the length of a time series is bounded.
-func TestStep(t *testing.T) {
-	for _, tt := range []struct{ all, want time.Duration }{
-		{time.Millisecond, time.Second},
-		{time.Hour, time.Second},
-		{time.Hour + 1, 2 * time.Second},
-		{maxFor, 24 * time.Second},
-	} {
-		if got := step(tt.all); got != tt.want {
-			t.Errorf("%v has steps of %v, want %v", tt.all, got, tt.want)
-		}
-	}
-}
-
 // TestLateRejection checks that a late rejection does not extend the measured duration, while a
 // late verdict does.
 func TestLateRejection(t *testing.T) {
@@ -372,7 +247,7 @@ func TestLateRejection(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			return status, "overloaded"
 		}}
-		against(t, s, Plan{Phases: phases(t, "all:1s@100")}, func(r *Report) {
+		against(t, s, Plan{Phases: []Phase{{For: time.Second, Rate: 100}}}, func(r *Report) {
 			if r.Worked.Round(time.Second) != want || r.Elapsed.Round(time.Second) != 4*time.Second {
 				t.Errorf("the last answer is %d: worked for %v of %v, want %v", status, r.Worked, r.Elapsed, want)
 			}

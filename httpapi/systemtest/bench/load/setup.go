@@ -15,9 +15,6 @@ import (
 // Clue is the clue that a load answers incorrectly in a hunt made by CreateHunt.
 const Clue = "clue"
 
-// The clue that SolveFirst solves, and its answer.
-const FirstClue, FirstAnswer = "first", "right"
-
 // budget is the storage budget of a hunt made by CreateHunt, in bytes.
 const budget = 1 << 40
 
@@ -37,11 +34,11 @@ func Leaders(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID
 func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (Hunt, error) {
 	doc, err := json.Marshal(map[string]any{
 		"id": id, "title": "Benchmark",
-		"public":   true,                               // the leaderboard is read without a token
+		"public":   true,
 		"attempts": map[string]any{"cooldown": "none"}, // the load consists of wrong answers
 		"clues": []any{
 			map[string]any{"id": Clue, "title": "Clue", "points": 1, "answers": []string{"never submitted"}},
-			map[string]any{"id": FirstClue, "title": "First clue", "points": 1, "answers": []string{FirstAnswer}},
+			map[string]any{"id": "first", "title": "First clue", "points": 1, "answers": []string{"right"}},
 		},
 	})
 	if err != nil {
@@ -50,11 +47,13 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 	if _, err := client.Call(ctx, c, rest.CreateHunt, nil, doc); err != nil {
 		return Hunt{}, fmt.Errorf("create the benchmark's hunt: %w", err)
 	}
+
 	// An organizer's load has the default budget, and an older server has none.
 	_, err = client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: id}, rest.NewBudget{Bytes: budget})
 	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
 		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}
+
 	return Register(ctx, c, id, teams)
 }
 
@@ -65,6 +64,7 @@ func Register(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (
 		id := fmt.Sprintf("t%06d", i)
 		lines[i] = rest.NewTeam{ID: fsm.TeamID(id), Name: id}
 	}
+
 	out := make([]play.Team, teams)
 	err := c.CreateTeams(ctx, id, lines, func(i int, line rest.TeamLine) error {
 		if line.Error != nil {
@@ -77,22 +77,4 @@ func Register(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (
 		return Hunt{}, fmt.Errorf("register the teams: %w", err)
 	}
 	return Hunt{id, out}, nil
-}
-
-// SolveFirst has every team solve one clue, so that reads return realistic, non-empty results.
-func SolveFirst(ctx context.Context, c *client.Client, hunt Hunt) error {
-	lines := make([]rest.BatchLine, len(hunt.Teams))
-	for i, t := range hunt.Teams {
-		lines[i] = rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: FirstClue, Answer: FirstAnswer}
-	}
-	_, err := c.SubmitBatch(ctx, hunt.ID, lines, func(_ int, r rest.BatchResult) error {
-		if r.Error != nil {
-			return client.ProblemError(r.Error)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("solve the first clue: %w", err)
-	}
-	return nil
 }
