@@ -2,38 +2,46 @@ package clustertest
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+
+	"cairn/fsm/feature"
 )
 
-// baselineFixture belongs to the oldest version that a cluster can be upgraded from. It never changes.
-const baselineFixture = "testdata/compat/0.1.0/fixture.json"
+// The baseline is the release whose program the upgrade tests start from: version 1.0.0.
+const (
+	baselineCommit = "71bab820b37b2b5a7e2e268f00f346329f564cff"
 
-// BuildBaseline extracts the commit that added the baseline's fixtures, or CAIRN_OLD_COMMIT, from the repository at
-// root into dir, which must be absolute. It builds the program there, and returns its path.
+	// BaselineLevel is the baseline's feature level. The workloads of this package use nothing above it.
+	BaselineLevel feature.Level = 2
+)
+
+// BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute. It
+// builds the program there, and returns its path.
+//
+// CAIRN_OLD_COMMIT selects another commit. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
+// the commit, such as that of a published release, and saves the build.
 func BuildBaseline(root, dir string) (string, error) {
-	// In a shallow clone, the oldest commit has no parent and seems to add every file.
-	added, _ := exec.Command("git", "-C", root, "log", "-1", "--format=%H", "--diff-filter=A", "--min-parents=1",
-		"--", baselineFixture).Output()
-	commit := cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), strings.TrimSpace(string(added)))
-	if commit == "" {
-		return "", errors.New("building the baseline needs a clone with the full history")
-	}
-
+	commit := cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), baselineCommit)
 	archive := filepath.Join(dir, "source.tar")
-	for _, args := range [][]string{
+	steps := [][]string{
 		{"mkdir", "-p", dir},
 		{"git", "-C", root, "archive", "--output", archive, commit},
 		{"tar", "-x", "-C", dir, "-f", archive},
-		{"go", "build", "-C", dir, "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", "cairn", "."},
-	} {
+	}
+
+	program := os.Getenv("CAIRN_OLD_PROGRAM")
+	if program == "" {
+		program = filepath.Join(dir, "cairn")
+		steps = append(steps, []string{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", program, "."})
+	}
+
+	for _, args := range steps {
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			return "", fmt.Errorf("build the baseline %s: %w\n%s", commit, err, out)
+			return "", fmt.Errorf("build the baseline %s, which needs a full clone: %w\n%s", commit, err, out)
 		}
 	}
-	return filepath.Join(dir, "cairn"), nil
+	return program, nil
 }

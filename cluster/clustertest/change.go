@@ -123,9 +123,9 @@ func (c *client) request(adjustments int) *Request {
 		return &Request{Type: Skip, Clue: clueIDs[limited]}
 	}
 	if c.rng.IntN(3) == 0 {
-		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.randomClue()]}
+		return &Request{Type: TakeHint, Detail: hintID, Clue: clueIDs[c.rng.IntN(clues)]}
 	}
-	if !c.Baseline && c.rng.IntN(5) == 0 {
+	if c.rng.IntN(5) == 0 {
 		return &Request{Type: Buy, Clue: vaults[c.rng.IntN(len(vaults))]}
 	}
 
@@ -138,9 +138,8 @@ func (c *client) request(adjustments int) *Request {
 		{Detail: "solve", Clue: solvable},
 		{Detail: "solve", Clue: solvable, At: longAgo(c.rng.IntN(3))},
 		{Detail: "unsolve", Clue: solvable},
-	}
-	if !c.Baseline {
-		choices = append(choices, Request{Detail: "arrive", Clue: clueIDs[distant]}, Request{Detail: "keys", Value: 1})
+		{Detail: "arrive", Clue: clueIDs[distant]},
+		{Detail: "keys", Value: 1},
 	}
 
 	r := choices[c.rng.IntN(len(choices))]

@@ -16,7 +16,7 @@ import (
 // model.
 func TestDocumentIsAHunt(t *testing.T) {
 	for _, number := range []int{0, 7, 123} {
-		doc, err := document.Parse(Document(number, false))
+		doc, err := document.Parse(Document(number))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -84,8 +84,8 @@ func sentClue(op *Op) fsm.ClueID {
 }
 
 // Document returns the quiz with the given number in its title and in the answers of the dated
-// clues. A version's number therefore determines its verdicts. With baseline, it uses only feature level 1.
-func Document(number int, baseline bool) []byte {
+// clues. A version's number therefore determines its verdicts.
+func Document(number int) []byte {
 	type object map[string]any
 	var list []object
 	for i, id := range clueIDs {
@@ -105,7 +105,7 @@ func Document(number int, baseline bool) []byte {
 			}
 		case atStation(i):
 			c["answers"] = []object{{"kind": "code", "station": "bridge"}}
-		case i == distant && !baseline:
+		case i == distant:
 			c["arrive"] = object{"station": "mill"}
 		case i >= dated:
 			c["answers"] = []any{object{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
@@ -121,9 +121,7 @@ func Document(number int, baseline bool) []byte {
 		"stations": []object{{"id": "bridge", "code": stationCode}, {"id": "mill", "code": millCode}},
 		"clues":    list,
 	}
-	if !baseline {
-		addKeys(hunt, list)
-	}
+	addKeys(hunt, list)
 
 	doc, err := json.Marshal(hunt)
 	if err != nil {

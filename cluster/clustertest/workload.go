@@ -67,8 +67,6 @@ type Workload struct {
 
 	Layout      Layout
 	SpreadRound int // for Spreading, at least 1; the rounds before it must have under 48 teams
-
-	Baseline bool // use only feature level 1, as a cluster with nodes of the first release requires
 }
 
 // maxBoardAge is the guaranteed age of a default board. It does not use the product's constant, so that a
@@ -142,15 +140,6 @@ type client struct {
 	joined  map[int]bool // the late teams that it has registered
 }
 
-// randomClue returns the index of a clue that the workload may play.
-func (c *client) randomClue() int {
-	i := c.rng.IntN(clues)
-	if i == distant && c.Baseline {
-		return free
-	}
-	return i
-}
-
 func newClient(w Workload, p *knownVersion, c Cluster, log *Log, id int) *client {
 	return &client{
 		Workload:     w,
@@ -209,7 +198,7 @@ func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
 // submit sends one submission up to five times through random nodes: after an unknown outcome,
 // after an acknowledgement, and concurrently.
 func (c *client) submit(team fsm.TeamID, n int) {
-	clue := c.randomClue()
+	clue := c.rng.IntN(clues)
 	op := Op{
 		Kind:   Submit,
 		Team:   team,

@@ -108,7 +108,7 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 	w.settle()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	info, _, err := w.live(0).CreateHunt(ctx, clustertest.Document(0, false))
+	info, _, err := w.live(0).CreateHunt(ctx, clustertest.Document(0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -474,7 +474,7 @@ func (w *faultWorld) Hunt(ctx context.Context, i int) (version uint64, number in
 
 func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (version uint64, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		info, err := n.PutHunt(ctx, w.hunt.ID, onto, clustertest.Document(number, false))
+		info, err := n.PutHunt(ctx, w.hunt.ID, onto, clustertest.Document(number))
 		if err == nil {
 			version = info.Version
 		}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,11 +17,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/rest"
 )
-
-// notFinalized is in the error for a new feature. The console recognizes that error by it.
-const notFinalized = " needs feature level 2"
 
 // baselineRun is an upgrade from the baseline.
 type baselineRun struct {
@@ -58,13 +53,13 @@ func TestBaseline(t *testing.T) {
 	b.record(1, c.playScript(oldTree, "up")).compare(c, everyPath)
 	b.compareDocuments(printed)
 	b.compareVerdicts(printed)
-	b.guessAfterFinish("mixed", http.StatusConflict, "hunt_over")
-	b.wantNewFeaturesRejected()
+	b.guessAfterFinish("mixed")
+	b.wantPagesServed()
 	u.verify()
 	u.replace(binary, 1, 2)
 	before.compare(c, everyPath)
-	b.wantNewFeaturesRejected()
-	c.awaitText("/v1/cluster", `"feature_level":1`)
+	b.wantPagesServed()
+	c.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, clustertest.BaselineLevel))
 	b.upgradeSingleNode(before)
 	archive := c.mustSend("GET", "/v1/hunts/up/export?results=true", "")
 
@@ -80,7 +75,7 @@ func TestBaseline(t *testing.T) {
 	before.compare(c, everyPath)
 	down.compare(c, everyPath)
 	c.playScript(moduleRoot, "after")
-	b.guessAfterFinish("finalized", http.StatusOK, `"correct"`)
+	b.guessAfterFinish("finalized")
 	b.wantSheetsWork(printed)
 	c.Kill(2)
 	if out, err := runBinary(t, old, "serve", "--data", c.Data(2)); err == nil || !strings.Contains(out, "too new") {
@@ -110,12 +105,10 @@ func (b *baselineRun) object(node int, method, path, body string) (v map[string]
 	return v
 }
 
-var oldCode = regexp.MustCompile(`\b[0-9A-Z]{4}-[0-9A-Z]{4}\b`)
-
-// generatedCodes returns the two of a hunt with the document "answers". They must have the baseline's form.
+// generatedCodes returns the two of a hunt with the document "answers".
 func (b *baselineRun) generatedCodes(hunt string) []string {
 	b.t.Helper()
-	codes := oldCode.FindAllString(b.mustSend("GET", "/v1/hunts/"+hunt, ""), -1)
+	codes := printedCode.FindAllString(b.mustSend("GET", "/v1/hunts/"+hunt, ""), -1)
 	if len(codes) != 2 {
 		b.t.Fatalf("%s has the codes %q", hunt, codes)
 	}
@@ -128,6 +121,16 @@ func (b *baselineRun) compareDocuments(printed []string) {
 	again := strings.Replace(b.files["answers"], `"answers"`, `"again"`, 1)
 	b.mustSend("POST", "/v1/hunts", again)
 	b.wantResponse(1, "POST", "/v1/hunts", again, http.StatusOK, b.generatedCodes("again")[0])
+
+	for i, fields := range strings.Split(b.files["documents"], "\n") {
+		if !strings.Contains(fields, `"clues"`) {
+			fields += `, "clues": [{"id": "a", "answers": ["x"]}]`
+		}
+		id := fmt.Sprint("document-", i)
+		doc := fmt.Sprintf(`{"id": %q, %s}`, id, fields)
+		b.wantResponse(i%2, "POST", "/v1/hunts", doc, http.StatusCreated, id)
+		b.wantResponse(1-i%2, "POST", "/v1/hunts", doc, http.StatusOK, id)
+	}
 }
 
 // compareVerdicts sends every guess for every clue, for one team through a new node and for another through an
@@ -188,41 +191,22 @@ func (b *baselineRun) compareVerdict(paths [2]string, guess string) map[string]a
 	return got
 }
 
-// guessAfterFinish sends a queued guess after its team's finish. This is the one decision that level 2 changes in a
-// hunt without new features.
-func (b *baselineRun) guessAfterFinish(hunt fsm.HuntID, status int, text string) {
+// guessAfterFinish sends a queued guess after its team's finish, which must count on every node.
+func (b *baselineRun) guessAfterFinish(hunt fsm.HuntID) {
 	teams, _ := b.open(quiz(hunt, 2).with("finish_clue", "c2").with("clock", map[string]any{"grace": "5m"}), 6)
 	for i, team := range teams {
 		path := fmt.Sprintf("/v1/hunts/%s/teams/%s/submissions", hunt, team)
 		b.mustSend("POST", path, `{"clue": "c2", "answer": "`+right+`"}`)
 		queued := `{"clue": "c1", "answer": "` + right + `", "claimed_at": "2021-01-01T00:00:00Z"}`
-		b.wantResponse(i%b.Nodes(), "POST", path, queued, status, text)
+		b.wantResponse(i%b.Nodes(), "POST", path, queued, http.StatusOK, `"correct"`)
 	}
 }
 
-// wantNewFeaturesRejected tries the features of level 2 on the first node.
-func (b *baselineRun) wantNewFeaturesRejected() {
-	want := func(method, path, body string, status int, text string) {
-		body = strings.NewReplacer("$MEDIA", strings.Repeat("a", 64), "$WEBM", webm).Replace(body)
-		if got, resp := b.trySend(0, method, path, body); got != status || !strings.Contains(resp, text) {
-			b.t.Errorf("%s %s %s: got %d %s, want %d with %q", method, path, body, got, resp, status, text)
-		}
-	}
-	for fields := range strings.Lines(b.files["documents"]) {
-		if !strings.Contains(fields, `"clues"`) {
-			fields += `, "clues": [{"id": "a", "answers": ["x"]}]`
-		}
-		want("POST", "/v1/hunts", `{"id": "new", `+fields+`}`, http.StatusConflict, notFinalized)
-		want("PUT", "/v1/hunts/again", `{"id": "again", `+fields+`}`, http.StatusConflict, notFinalized)
-	}
-	prefixes := map[string]string{"H": "/v1/hunts/answers", "T": "/v1/hunts/answers/teams/t0-0"}
-	for line := range strings.Lines(b.files["rejected"]) {
-		m := scriptLine.FindStringSubmatch(strings.TrimSpace(line))
-		want(m[1], prefixes[m[2]]+m[3], m[4], http.StatusConflict, notFinalized)
-	}
+// wantPagesServed checks that the first node serves what the pages read before the upgrade is finalized.
+func (b *baselineRun) wantPagesServed() {
 	for path := range strings.FieldsSeq(b.files["served"]) {
 		for _, hunt := range []string{"answers", "again", "before", "up", "load"} { // their aggregators differ
-			want("GET", "/v1/hunts/"+hunt+"/"+path, "", http.StatusOK, "")
+			b.wantResponse(0, "GET", "/v1/hunts/"+hunt+"/"+path, "", http.StatusOK, "")
 		}
 	}
 }
@@ -252,25 +236,16 @@ func (b *baselineRun) upgradeSingleNode(want *fixture) {
 	provider, flags := startProvider(t)
 	c = launchIn(t, dir, 1, append(flags, key)...)
 	defer c.Terminate(0)
-	ada := &staffBrowser{cluster: c, provider: provider, key: rand.Text()}
-	var problem rest.Problem
-	ada.call(http.StatusConflict, "POST", "/session/oidc:finish", ada.login("ada", ""), &problem)
-	if !strings.Contains(problem.Detail, notFinalized) {
-		t.Errorf("signing in failed with %+v", problem)
-	}
 	c.mustSend("DELETE", "/v1/hunts/again", "")
-	if r := c.cli("backup", "restore-hunt", backup, "again"); !strings.Contains(r.stderr, notFinalized) {
-		t.Errorf("restoring one hunt gave %+v", r)
-	}
-	c.mustCLI("operator", "finalize")
 	c.mustCLI("backup", "restore-hunt", backup, "again")
+	c.mustCLI("operator", "finalize")
 	c.signInStaff(provider, "before")
 }
 
 // wantSheetsWork turns on sealed offline play in a hunt whose codes the baseline generated.
 func (b *baselineRun) wantSheetsWork(printed []string) {
 	sealed := `{"offline": "sealed", ` + b.files["answers"][1:]
-	b.wantResponse(0, "PUT", "/v1/hunts/answers", sealed, http.StatusOK, "older codes")
+	b.wantResponse(0, "PUT", "/v1/hunts/answers", sealed, http.StatusOK, printed[0])
 	for _, code := range printed {
 		b.wantResponse(0, "POST", "/v1/hunts/answers/teams/t0-0/submissions", `{"answer": "`+code+`"}`,
 			http.StatusOK, `"correct"`)

@@ -27,7 +27,7 @@
 // The hunt of the short run spreads during its first fault. In other runs the seed decides whether it
 // is small, spread, or spreads; LAYOUT=small, spread or spreading overrides that.
 //
-// REPLICAS=5 gives each partition five replicas, except with the older binary. The nemesis kill-two
+// REPLICAS=5 gives each partition five replicas. The nemesis kill-two
 // always has five, and requires that all groups commit while two nodes are down.
 //
 // RACE=1 builds the nodes with the race detector. MUTANT=early-ack builds them with that

@@ -144,7 +144,6 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s REPLICAS=%d, files in %s",
 		p.name, p.seed, p.duration, p.layout, p.replicas(), dir)
 	w := workloadOf(p.seed, p.duration, p.layout)
-	w.Baseline = p.needs&older != 0
 	begun, begin := time.Now(), monotonic()
 	file, err := os.Create(filepath.Join(dir, "history-rig.ndjson"))
 	if err != nil {
@@ -214,9 +213,8 @@ func (r *rig) checkPlacement(teams int, small bool) error {
 // open creates the hunt and its initial teams.
 func (r *rig) open(w clustertest.Workload) {
 	r.t.Helper()
-	r.clusterInfo.Baseline = w.Baseline
 	cl, ctx := r.admin(50, r.wanted()...), r.ctx
-	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, clustertest.Document(0, w.Baseline)); err != nil {
+	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, clustertest.Document(0)); err != nil {
 		r.t.Fatal(err)
 	}
 	var etag string
@@ -357,10 +355,7 @@ func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
 	seconds := int(w.Duration().Seconds())
 	f := clustertest.Minimums{
 		Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4,
-		Boards: seconds / 6,
-	}
-	if !w.Baseline {
-		f.RanOut = 1
+		Boards: seconds / 6, RanOut: 1,
 	}
 	if p.noQuorum {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0

@@ -216,13 +216,8 @@ func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 	trail := clustertest.NewTrail(teams, p.seed)
 	r.all.Go(func() { ps.played <- trail.PlayWithin(ctx, callTimeout, w.Duration()*3/4) })
 	r.all.Go(func() { ps.played <- clustertest.PlayRace(ctx, teams, callTimeout, w.Duration()*3/4) })
-	if w.Baseline {
-		ps.played <- nil
-		ps.played <- nil
-	} else {
-		r.all.Go(func() { ps.played <- r.giveaway.Play(ctx, w.Duration()-calm) })
-		r.all.Go(func() { ps.played <- clustertest.PlayForest(ctx, teams, callTimeout, w.Duration()*3/4) })
-	}
+	r.all.Go(func() { ps.played <- r.giveaway.Play(ctx, w.Duration()-calm) })
+	r.all.Go(func() { ps.played <- clustertest.PlayForest(ctx, teams, callTimeout, w.Duration()*3/4) })
 	add := func(trail *clustertest.Trail, path rest.TeamPath) {
 		d := &device{remote: teams, counts: &r.count, TeamPath: path, polls: len(ps.list)%4 >= 2}
 		stay := maxConnection * time.Duration(len(ps.list)%2)

@@ -42,9 +42,9 @@ type plan struct {
 	mutant string
 }
 
-// replicas returns the number of replicas per partition. The older binary supports only three.
+// replicas returns the number of replicas per partition.
 func (p *plan) replicas() int {
-	if (p.five || os.Getenv("REPLICAS") == "5") && p.needs&older == 0 {
+	if p.five || os.Getenv("REPLICAS") == "5" {
 		return 5
 	}
 	return 3

@@ -14,9 +14,6 @@ import (
 var giveawayPath = rest.HuntPath{Hunt: clustertest.GiveawayID}
 
 func (r *rig) openGiveaway(w clustertest.Workload) {
-	if w.Baseline {
-		return
-	}
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
 	c := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: nodeTimeout}

@@ -33,8 +33,6 @@ type clusterInfo struct {
 	Tokens map[fsm.TeamID]string `json:"tokens"` // of the initial teams
 	Hunt   fsm.Incarnation       `json:"hunt"`   // the incarnation in the hunt's ETags
 	Lives  string                `json:"lives"`  // directory with each node's start counter
-
-	Baseline bool `json:"baseline"` // as in clustertest.Workload
 }
 
 // remote implements clustertest.Cluster over HTTP.
@@ -211,7 +209,7 @@ func (r *remote) Hunt(ctx context.Context, node int) (version uint64, number int
 func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error) {
 	etag := fmt.Sprintf(`"v%d-%d"`, onto, r.clusterInfo.Hunt)
 	h, err := client.Call(ctx, r.at(node, r.Admin), rest.ReplaceHunt, rest.HuntPath{Hunt: clustertest.HuntID},
-		clustertest.Document(number, r.Baseline), client.IfMatch(etag))
+		clustertest.Document(number), client.IfMatch(etag))
 	if err != nil {
 		return 0, err
 	}

@@ -75,7 +75,7 @@ type rig struct {
 	links       links
 	streams     *streams
 	phones      *phones
-	giveaway    *clustertest.Giveaway // nil with Workload.Baseline
+	giveaway    *clustertest.Giveaway // nil in TestGrowth
 	archives    archives
 	disks       []*disk // empty without disk faults
 
