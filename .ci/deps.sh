@@ -4,7 +4,7 @@
 # zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
 # jq for the API guide, and SeaweedFS as an S3 server.
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
-# Tests whose package is missing are skipped. Because go test reports skips only with -v,
+# Tests whose package is missing are skipped.
 # "deps.sh check" prints what will be skipped, and installs nothing.
 set -euo pipefail
 
@@ -41,6 +41,13 @@ for p in "${programs[@]}"; do
 		ln -sf "/opt/$package/bin/$program" "/usr/local/bin/$program"
 	fi
 done
+
+# Without this binary, .ci/lint.sh compiles the same version, which takes minutes.
+version=$(sed -n 's|.*golangci-lint/v2 v\([^ ]*\).*|\1|p' "$(dirname "$0")/lint/go.mod")
+if [ ! -d "/opt/golangci-lint-$version" ] && [ "$(id -u)" -eq 0 ] && command -v micromamba >/dev/null; then
+	micromamba create -q -y -p "/opt/golangci-lint-$version" -c conda-forge "golangci-lint=$version" ||
+		echo "golangci-lint was not installed, and will be compiled." >&2
+fi
 
 if [ ${#missing[@]} -eq 0 ]; then
 	echo "Already installed: ${packages[*]}"

@@ -1,77 +1,102 @@
 #!/usr/bin/env bash
-# Runs one tier of the tests. Usage: .ci/test.sh fast|full
+# Runs one tier of the tests, and ends with a summary. Usage: .ci/test.sh fast|full
 #
-# The tiers are complementary. "full" runs the tests listed in .ci/slow-tests and the packages
-# that start real processes; "fast" runs everything else, and those packages with -short.
+# The fast tier is "go test ./..." and the checks of the pages. The full tier is the test files with the build
+# tag "full", and the browser tests. A tier continues after a failure, and lists what failed at the end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 go="${GO:-go}"
-# The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this reaches the builds
-# that tests start, but not the programs under test. It does not change the keys of the build cache.
-GOFLAGS="$("$go" env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'"
-# The linker discards the debug information of every program that the tests build.
-GOFLAGS="$GOFLAGS -gcflags=all=-dwarf=false"
-export GOFLAGS
+npm=(npm --prefix httpapi/web --silent)
+results=$(mktemp -d)
+trap 'rm -rf "$results"' EXIT
 
-processes=(./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest)
-slow_files=$(awk '/^\.\// { print $1 }' .ci/slow-tests)
-slow_tests=$(
-	awk '/^Test/ { print $1 }' .ci/slow-tests
-	sed -n 's/^func \(Test[A-Za-z0-9_]*\)(.*/\1/p' $slow_files
-)
-slow=$(paste -sd '|' <<<"$slow_tests")
+gotestsum() { "$go" tool -modfile=.ci/tools/go.mod gotestsum "$@"; }
 
-# Filters the process packages out of a list of directories.
-in_process() { grep -vxF "$(printf '%s\n' "${processes[@]}")"; }
-
-# Prints the directories that declare a test whose name matches the pattern.
-declaring() { grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
-
-fast() {
-	local status=0
-	npm --prefix httpapi/web --silent run check &
-	"$go" vet ./...
-	wait $! || status=1
-	npm --prefix httpapi/web --silent test || status=1
-	"$go" test -vet=off -timeout 30m -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
-	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
-	echo
-	echo "NOT RUN in the fast tier; \"make test-full\" runs them:"
-	echo "  the $(wc -l <<<"$slow_tests") tests that .ci/slow-tests names"
-	echo "  ${processes[*]}: all process and fault tests except TestSmoke"
-	echo "  httpapi/web/e2e: the browser tests"
-	return $status
+# Runs a step under a name. A failure is recorded in a file, because some steps run in the background.
+step() {
+	local name=$1 && shift
+	echo "==> $name"
+	"$@" || echo "FAILED: $name" >>"$results/failed"
 }
 
-# Runs the browser tests against a new binary. "deps.sh check" also reports a missing Chromium.
+# Runs "go test", and keeps the results for the summary. It omits vet, which is part of "make lint".
+go_test() {
+	gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$(mktemp "$results/json.XXXXXX")" -- -vet=off "$@"
+}
+
+fast() {
+	step "Checking the pages' types and format" "${npm[@]}" run check
+	step "Running the pages' unit tests" "${npm[@]}" test
+	step "Running the Go tests; the first run also compiles them" go_test ./...
+}
+
+# Prints the packages to which the tag adds a test file.
+tagged_packages() {
+	local format='{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
+	"$go" list -f "$format" ./... >"$results/untagged"
+	"$go" list -tags full -f "$format" ./... | grep -vxFf "$results/untagged" | cut -d ' ' -f 1
+}
+
 browser() {
 	if ! [ -x "${CHROMIUM:-$(command -v chromium || command -v chromium-browser || true)}" ]; then
 		echo "SKIPPED: THE PAGES ARE NOT TESTED IN A BROWSER, because Chromium is absent. Run: make deps"
 		return 0
 	fi
-	"$go" build -ldflags=-w -o bin/cairn . && CAIRN_BINARY="$PWD/bin/cairn" npm --prefix httpapi/web --silent run e2e
+	"$go" build -ldflags=-w -o bin/cairn . && CAIRN_BINARY="$PWD/bin/cairn" "${npm[@]}" run e2e
 }
 
+# This only schedules the packages: every package with a tagged file is in exactly one of the three groups.
 full() {
-	local status=0 name
-	for name in $(awk '/^Test/ { print $1 }' .ci/slow-tests); do
-		declaring "$name" >/dev/null || echo "WARNING: .ci/slow-tests lists $name, which does not exist"
-	done
-	# Process tests leave the CPUs idle about half of the time. The slow tests are CPU-bound or
-	# run in virtual time, so they can use that time at the lowest priority. Their timeout includes
-	# the time in which they wait for a CPU.
-	nice -n 19 "$go" test -vet=off -timeout 60m -run "^($slow)\$" $(declaring "$slow" | in_process) &
-	"$go" test -vet=off -timeout 40m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
-	browser || status=1
-	wait $! || status=1
-	return $status
+	local package processes=() background=() others=()
+	tagged_packages >"$results/tagged"
+	while read -r package; do
+		case $package in
+		*/e2e | */faulttest) processes+=("$package") ;;
+		*/simulation | */costs | */traffic | cairn/store | cairn/fsm/*) background+=("$package") ;;
+		*) others+=("$package") ;;
+		esac
+	done <"$results/tagged"
+
+	step "Running the slow tests of single packages" go_test -tags full -timeout 30m "${others[@]}"
+
+	# Process tests leave the CPUs idle about half of the time. Tests that only compute, or run in virtual time,
+	# can use that time at the lowest priority. Their timeout includes the time in which they wait for a CPU.
+	(
+		renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
+		step "Running the simulations in the background" go_test -tags full -timeout 60m "${background[@]}"
+	) &
+
+	# Some process tests need the whole machine, so their packages run one at a time. They are never taken from
+	# the cache, because they also depend on the system packages that are installed.
+	step "Running the process tests" go_test -tags full -timeout 40m -count 1 -p 1 "${processes[@]}"
+	step "Running the browser tests" browser
+	wait
+}
+
+summary() {
+	echo
+	echo "==> The slowest Go tests"
+	cat "$results"/json.* | gotestsum tool slowest --num 10 | sed 's/^/    /'
+
+	echo "==> Not run"
+	cat "$results"/json.* | grep '"Action":"skip".*"Test":' | sed 's/.*"Test":"\([^"/]*\).*/\1/' | sort -u | xargs |
+		sed '/./s/^/Skipped in whole or in part, for the reasons above: /' | fold -s -w 116 | sed '/./!d; s/^/    /' || true
+	.ci/deps.sh check | sed 's/^/    /'
+	if [ "$1" = fast ]; then
+		echo "    \"make test-full\" runs the rest: simulations, long histories, process, fault and browser tests."
+	fi
+
+	if [ -e "$results/failed" ]; then
+		cat "$results/failed"
+		return 1
+	fi
+	echo "==> The $1 tier passed in $SECONDS s"
 }
 
 case "${1:-}" in
 fast | full)
-	# go test shows skipped tests only with -v, so the reasons are printed at the end.
-	trap '.ci/deps.sh check' EXIT
 	"$1"
+	summary "$1"
 	;;
 *)
 	echo "usage: $0 fast|full" >&2

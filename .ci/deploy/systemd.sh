@@ -10,7 +10,7 @@ diagnose() { tail -n 20 "$root"/log/*; }
 mkdir -p "$root"/{usr,proc,sys,dev,run,tmp,var/tmp,var/lib,log,local/bin,units/cairn.service.d,etc/cairn}
 chmod 1777 "$root"/{tmp,var/tmp}
 for link in bin sbin lib lib64; do ln -s "usr/$link" "$root/$link"; done
-CGO_ENABLED=0 go build -trimpath -o "$root/local/bin/cairn" .
+CGO_ENABLED=0 go build -o "$root/local/bin/cairn" .
 cp "$dir/hunt.json" "$root"
 printf 'root:x:0:0::/:/bin/sh\ncairn:x:999:999::/:/bin/false\n' >"$root/etc/passwd"
 printf 'root:x:0:\ncairn:x:999:\n' >"$root/etc/group"

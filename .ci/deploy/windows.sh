@@ -3,7 +3,7 @@
 # Wine enforces Windows' sharing modes and locks, but it is not NTFS. Uses the ports 26450 to 26452.
 . "$(dirname "$0")/common.sh"
 need wine x86_64-w64-mingw32-ld openssl
-CGO_ENABLED=0 GOOS=windows GOARCH=amd64 go build -trimpath -o "$dir/cairn.exe" .
+CGO_ENABLED=0 GOOS=windows GOARCH=amd64 go build -o "$dir/cairn.exe" .
 cp -r docs/examples/city-trail "$dir/trail"
 cd "$dir"
 export WINEPREFIX=$dir/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml=

@@ -18,16 +18,27 @@ func builtSite(t *testing.T) *Site {
 	return s
 }
 
+// A size limit is the time that a player tolerates, times the speed of a slow link. It leaves room above today's
+// size on purpose, so that it fails at a change that players would notice. The tests log today's size.
+const (
+	// A weak mobile signal outdoors has 160 kbit/s. After 10 s, people stop waiting for a page (Nielsen, Usability
+	// Engineering, chapter 5).
+	firstLoadBudget = 10 * 160_000 / 8
+
+	// The offline engine loads in the background, at the start of a trail, where the signal must be fair: 1 Mbit/s.
+	// A team that has to wait there for over half a minute may walk away without it.
+	offlineBudget = 30 * 1_000_000 / 8
+)
+
 // TestFirstLoadBudget limits what a phone transfers before it can play, in each language. It measures gzip,
 // because browsers accept Brotli only over HTTPS.
 func TestFirstLoadBudget(t *testing.T) {
-	const budget = 150_000
 	s := builtSite(t)
 	for _, code := range s.languages(Player) {
 		size := firstLoad(t, s, code, "gzip")
 		t.Logf("%s: %d bytes with gzip, %d with Brotli", code, size, firstLoad(t, s, code, "br"))
-		if size > budget {
-			t.Errorf("the first load in %s has %d bytes, at most %d: load more on demand", code, size, budget)
+		if size > firstLoadBudget {
+			t.Errorf("the first load in %s has %d bytes, at most %d: load more on demand", code, size, firstLoadBudget)
 		}
 	}
 }
@@ -35,7 +46,6 @@ func TestFirstLoadBudget(t *testing.T) {
 // TestOfflineBudget limits the code that only offline hunts load. It measures gzip, because only a release has the
 // best Brotli, which is 30 % smaller.
 func TestOfflineBudget(t *testing.T) {
-	const budget = 2_300_000
 	s := builtSite(t)
 	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
 	r.Header.Set("Accept-Encoding", "gzip")
@@ -45,8 +55,8 @@ func TestOfflineBudget(t *testing.T) {
 		}
 	}
 	t.Logf("%d bytes with gzip", w.Body.Len())
-	if w.Body.Len() > budget {
-		t.Errorf("at most %d bytes are allowed: check what the engine imports", budget)
+	if w.Body.Len() > offlineBudget {
+		t.Errorf("at most %d bytes are allowed: check what the engine imports", offlineBudget)
 	}
 }
 

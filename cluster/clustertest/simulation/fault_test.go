@@ -1,3 +1,5 @@
+//go:build full
+
 package simulation
 
 import (
@@ -23,14 +25,14 @@ import (
 // checks safety under faults, then heals them and checks liveness. The seed fixes the schedule of
 // faults but not goroutine interleaving, so a failure may take several runs to reproduce.
 //
-//	go test -run TestFaultSeeds                       25 s of seeds
-//	TIME=1h go test -run TestFaultSeeds -timeout 2h   more seeds
-//	NEMESIS=power,partition ...                                 only these kinds of fault
-//	LAYOUT=small ...                                            only this layout; see clustertest.Layout
-//	REPLICAS=5 ...                                              only the seeds with five replicas
-//	QUIET=1 ...                                                 hours with few faults
-//	CAIRN_SEED=7 ... -v                                         one seed, with the nodes' logs
-//	CAIRN_FAULTS_DIR=DIR ...                                    accumulate the results in DIR
+//	go test -tags full -run TestFaultSeeds                       25 s of seeds
+//	TIME=1h go test -tags full -run TestFaultSeeds -timeout 2h   more seeds
+//	NEMESIS=power,partition ...                                  only these kinds of fault
+//	LAYOUT=small ...                                             only this layout; see clustertest.Layout
+//	REPLICAS=5 ...                                               only the seeds with five replicas
+//	QUIET=1 ...                                                  hours with few faults
+//	CAIRN_SEED=7 ... -v                                          one seed, with the nodes' logs
+//	CAIRN_FAULTS_DIR=DIR ...                                     accumulate the results in DIR
 
 // faultSize holds the parameters of a run, derived from its seed.
 type faultSize struct {

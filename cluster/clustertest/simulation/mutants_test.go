@@ -1,3 +1,5 @@
+//go:build full
+
 package simulation
 
 import (
@@ -207,8 +209,8 @@ func buildMutants(t *testing.T) builtMutants {
 		t.Fatal(err)
 	}
 	for _, pkg := range []string{"", "raftgroup"} {
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay,
-			"-o", b.program(pkg), ".")
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=full", "-vet=off", "-ldflags=-w",
+			"-overlay", overlay, "-o", b.program(pkg), ".")
 		cmd.Dir = directory(pkg)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("build the mutants: %v\n%s", err, out)

@@ -13,7 +13,7 @@ var threeZones = []string{"x", "y", "z"}
 // TestPlanLarge takes a large cluster through bootstrap, joins, failures, recoveries,
 // decommissions, zones and a zone failure, and checks convergence after each stage.
 func TestPlanLarge(t *testing.T) {
-	if testing.Short() || raced {
+	if raced {
 		t.Skip("takes seconds")
 	}
 	w := newWorld(largePartitions)

@@ -49,7 +49,7 @@ func (o *builds) prepare(ctx context.Context) (all []build, remove func(), err e
 	for _, args := range [][]string{
 		{"git", "archive", "--output", archive, o.baseline},
 		{"tar", "-xf", archive, "-C", dir},
-		{"go", "build", "-C", dir, "-trimpath", "-buildvcs=false", "-o", "cairn", "."},
+		{"go", "build", "-C", dir, "-buildvcs=false", "-o", "cairn", "."},
 	} {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
 			err = fmt.Errorf("build %s, which needs the root of a full clone: %w\n%s", o.baseline, err, out)

@@ -23,38 +23,15 @@ var topLevel = []string{
 	"README.md", "LICENSE",
 }
 
-// impure lists the imports that would make a state machine nondeterministic. The tables of unicode
-// and x/text change between releases.
-var impure = []string{
-	"os", "net", "syscall", "io/ioutil", "math/rand", "crypto/rand", "unicode", "golang.org/x/text", "testing",
-	"log", "runtime",
-}
-
-// clock lists the functions of package time that depend on the clock.
-var clock = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "Tick", "NewTicker", "NewTimer"}
-
-// dumps lists package names that are too generic.
-var dumps = []string{"util", "utils", "common", "helper", "helpers", "types", "misc", "shared", "base"}
-
 // source is one parsed Go file. Its name is its path in the module.
 type source struct {
 	name   string
-	text   string
 	fset   *token.FileSet
 	file   *ast.File
 	bubble bool // a test in its directory uses synctest
 }
 
 func (s *source) isTest() bool { return strings.HasSuffix(s.name, "_test.go") }
-
-// layer is the top folder of the file, "" for the main package.
-func (s *source) layer() string {
-	top, _, inside := strings.Cut(s.name, "/")
-	if !inside {
-		return ""
-	}
-	return top
-}
 
 func (s *source) at(pos token.Pos, format string, args ...any) string {
 	return fmt.Sprintf("%s:%d: %s", s.name, s.fset.Position(pos).Line, fmt.Sprintf(format, args...))
@@ -78,25 +55,7 @@ func within(pkg, root string) bool { return pkg == root || strings.HasPrefix(pkg
 func parse(name string, text []byte) (*source, error) {
 	fset := token.NewFileSet()
 	file, err := parser.ParseFile(fset, name, text, parser.ParseComments|parser.SkipObjectResolution)
-	return &source{name: name, text: string(text), fset: fset, file: file}, err
-}
-
-// purity reports sources of nondeterminism in the non-test files under fsm.
-func purity(s *source) (problems []string) {
-	if s.layer() != "fsm" || s.isTest() {
-		return nil
-	}
-	for _, i := range s.file.Imports {
-		for _, banned := range impure {
-			if p := importPath(i); within(p, banned) && p != "unicode/utf8" {
-				problems = append(problems, s.at(i.Pos(), "imports %s: a state machine is a function of its log", p))
-			}
-		}
-	}
-	for _, pos := range timeCalls(s, clock) {
-		problems = append(problems, s.at(pos, "uses the clock: pass the time as a field of the command"))
-	}
-	return problems
+	return &source{name: name, fset: fset, file: file}, err
 }
 
 // goroutines reports go statements in the game service, because nothing would end them with their node.
@@ -165,24 +124,6 @@ func timeCalls(s *source, names []string) (found []token.Pos) {
 	return found
 }
 
-// names reports generic package names and comments that defer work.
-func names(s *source) (problems []string) {
-	if slices.Contains(dumps, s.file.Name.Name) || slices.Contains(dumps, path.Base(path.Dir(s.name))) {
-		problems = append(problems,
-			s.at(s.file.Package, "package %s has a generic name: name it after what it provides", s.file.Name.Name))
-	}
-	for _, group := range s.file.Comments {
-		for _, c := range group.List {
-			for _, word := range []string{"TODO", "FIXME", "XXX"} {
-				if strings.Contains(c.Text, word) {
-					problems = append(problems, s.at(c.Pos(), "%s: do it, or say in README.md what is not done", word))
-				}
-			}
-		}
-	}
-	return problems
-}
-
 // repository is the root of the module.
 const repository = "../../.."
 
@@ -249,7 +190,7 @@ func TestSources(t *testing.T) {
 		t.Fatalf("only %d files found: is %s the repository?", len(all), repository)
 	}
 	for _, s := range all {
-		for _, rule := range []func(*source) []string{width, statements, imports, purity, goroutines, sleeps, names} {
+		for _, rule := range []func(*source) []string{goroutines, sleeps} {
 			for _, problem := range rule(s) {
 				t.Error(problem)
 			}
@@ -282,42 +223,6 @@ func TestRules(t *testing.T) {
 		rule            func(*source) []string
 		broken          int
 	}{
-		{"120 columns", "a.go", "package a\n\t//" + strings.Repeat(" é", 57), width, 0},
-		{"121 columns", "a.go", "package a\n\t//" + strings.Repeat(" é", 57) + ".", width, 1},
-		{"a long string", "a.go", "package a\nvar _ = f(\n\"" + strings.Repeat("x", 120) + "\")", width, 0},
-		{"and more", "a.go", "package a\nvar _ = f(\n\"" + strings.Repeat("x", 120) + "\", 1)", width, 1},
-
-		{"related", "a.go", `package a; func f() { if n, err := g(); err != nil {} }`, statements, 0},
-		{"a call", "a.go", `package a; func f() { if g(); err != nil {} }`, statements, 1},
-		{"an assignment", "a.go", `package a; func f() { if s.n = 1; s.m > 0 {} }`, statements, 1},
-		{"a switch", "a.go", `package a; func f() { switch n++; {} }`, statements, 1},
-		{"two assignments", "a.go", `package a; func f() { a, b = 1, 2 }`, statements, 1},
-		{"a swap", "a.go", `package a; func f() { a, b = b, a }`, statements, 0},
-		{"a loop", "a.go", `package a; func f() { for i, n := 0, g(); i < n; i++ {} }`, statements, 0},
-
-		{"the engine and the game", "cluster/admin/a.go", `package a; import "cairn/fsm/game/view"`, imports, 1},
-		{"in a test", "cluster/a_test.go", `package a; import "cairn/fsm/game"`, imports, 0},
-		{"the game and the engine", "cluster/hunt/a.go", `package a; import "cairn/cluster/engine"`, imports, 0},
-		{"the game and the node", "cluster/hunt/a.go", `package a; import "cairn/cluster"`, imports, 1},
-		{"the game and a component", "cluster/hunt/a.go", `package a; import "cairn/cluster/internal/rpc"`, imports, 1},
-		{"main wires", "main.go", `package main; import ("cairn/httpapi"; "cairn/store"; "cairn/fsm/wire")`, imports, 0},
-		{"down", "httpapi/a.go", `package a; import ("cairn/cluster/internal/transport"; "cairn/httpapi/rest"; "cairn/fsm"; "cairn/testdata")`, imports, 0},
-		{"up", "cluster/a.go", `package a; import "cairn/httpapi/rest"`, imports, 1},
-		{"up from the bottom", "store/a_test.go", `package a; import "cairn/cluster"`, imports, 1},
-		{"store does not import fsm", "store/a.go", `package a; import "cairn/fsm"`, imports, 1},
-		{"fsm imports no other layer", "fsm/a/a.go", `package a; import ("cairn/store"; "cairn/cluster"; "cairn/httpapi"; "cairn/fsm/wire")`, imports, 3},
-		{"testdata imports no other layer", "testdata/a.go", `package a; import "cairn/fsm"`, imports, 1},
-		{"raft in cluster", "cluster/a.go", `package a; import "github.com/hashicorp/raft"`, imports, 0},
-		{"raft in httpapi", "httpapi/a.go", `package a; import ("github.com/hashicorp/raft"; "github.com/hashicorp/raft-boltdb/v2")`, imports, 2},
-		{"raft in the benchmark binary", "httpapi/systemtest/bench/a.go", `package main; import "github.com/hashicorp/raft"`, imports, 0},
-		{"another module", "httpapi/a.go", `package a; import "cairnery/raft"`, imports, 0},
-
-		{"pure", "fsm/a.go", `package a; import ("time"; "unicode/utf8"; "fmt"); var _ = time.Second`, purity, 0},
-		{"impure", "fsm/x/a.go", `package a; import ("os"; "net/http"; "math/rand/v2"; "unicode"; "golang.org/x/text/cases")`, purity, 5},
-		{"the clock", "fsm/a.go", `package a; import t "time"; var _ = t.Now(); var _ = t.After`, purity, 2},
-		{"a test may", "fsm/a_test.go", `package a; import ("os"; "time"); var _ = time.Now()`, purity, 0},
-		{"not fsm", "cluster/a.go", `package a; import ("os"; "time"); var _ = time.Now()`, purity, 0},
-
 		{"a goroutine", "cluster/hunt/live/a.go", `package a; func f() { go f() }`, goroutines, 1},
 		{"one of the engine", "cluster/a.go", `package a; func f() { go f() }`, goroutines, 0},
 
@@ -326,10 +231,6 @@ func TestRules(t *testing.T) {
 		{"polls", "cluster/a_test.go", `package a; import "time"; func f() { for range 9 { time.Sleep(1) } }`, sleeps, 0},
 		{"sleeps before it polls", "cluster/a_test.go", `package a; import "time"; func f() { time.Sleep(1); for range 9 {} }`, sleeps, 1},
 		{"no test", "cluster/a.go", `package a; import "time"; func f() { time.Sleep(1) }`, sleeps, 0},
-
-		{"a dump", "cluster/util/a.go", `package util`, names, 1},
-		{"a promise", "cluster/a.go", "package a\n\n// TO" + "DO later\n", names, 1},
-		{"a name", "cluster/internal/transport/a.go", "package link\n\n// what is to do\n", names, 0},
 	} {
 		s, err := parse(tc.name, []byte(tc.text))
 		if err != nil {

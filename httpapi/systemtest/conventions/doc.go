@@ -1,3 +1,4 @@
-// Package conventions is the repository's linter. Its tests check every Go file for line width,
-// compressed statements, the import rules, and the purity of the state machines.
+// Package conventions has the checks of the whole repository that golangci-lint cannot make: that stored formats
+// stay compatible, that every limit is documented, what the top level contains, that the game service has no go
+// statement, and that tests do not sleep to wait.
 package conventions

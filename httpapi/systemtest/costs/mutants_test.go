@@ -1,4 +1,4 @@
-//go:build !race
+//go:build full && !race
 
 package costs
 
@@ -58,7 +58,7 @@ func TestCostsFindsFaults(t *testing.T) {
 	}
 
 	for _, fault := range faultsOfFirstRelease {
-		out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, ".",
+		out, _ := exec.CommandContext(t.Context(), "go", "test", "-tags=full", "-vet=off", "-overlay", overlay, ".",
 			"-run", "^TestCosts$/"+fault.state, "-operations", fault.operations).CombinedOutput() // it must fail
 		for _, pattern := range fault.reports {
 			if report := regexp.MustCompile(".*" + pattern).Find(out); report != nil {

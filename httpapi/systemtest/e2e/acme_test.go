@@ -55,7 +55,6 @@ func certifiedAddresses(t *testing.T) []string {
 
 // startACME starts a cluster with a certificate for hosts. Only the profile "shortlived" has the given lifetime.
 func startACME(t *testing.T, nodes int, lifetime time.Duration, hosts ...string) *authority {
-	skipShort(t)
 	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
 	t.Setenv("PEBBLE_AUTHZREUSE", "0")
 	a := &authority{challenged: make([]atomic.Int32, nodes)}

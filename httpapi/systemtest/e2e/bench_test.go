@@ -13,7 +13,6 @@ import (
 // TestBenchmarks runs the benchmarks as briefly as possible, and checks that each
 // reports all of its rows. Only the long form runs all of them.
 func TestBenchmarks(t *testing.T) {
-	skipShort(t)
 	bench := buildBench(t)
 	for i, tt := range []struct {
 		args string

@@ -142,7 +142,6 @@ func (n *identicalNode) members() (ids map[string]fsm.NodeID) {
 // TestIdenticalNodes forms a cluster from one configuration, replaces a disk, and starts a node
 // after a copy of it.
 func TestIdenticalNodes(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	nodes := identicalNodes(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]

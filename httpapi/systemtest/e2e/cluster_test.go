@@ -46,12 +46,10 @@ type cluster struct {
 	http *http.Client
 }
 
-// start bootstraps a cluster, waits until it has settled, and stops it at the end of the test. It
-// skips the test under -short.
+// start bootstraps a cluster, waits until it has settled, and stops it at the end of the test.
 func start(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()
-	skipShort(t)
-	return launch(t, nodes, flags...)
+	return launchIn(t, t.TempDir(), nodes, flags...)
 }
 
 // exactly returns the flags for a table that keeps its number of partitions.
@@ -59,13 +57,7 @@ func exactly(partitions int) []string {
 	return []string{"--partitions", strconv.Itoa(partitions), "--max-partitions", strconv.Itoa(partitions)}
 }
 
-// launch is like start, but also runs under -short.
-func launch(t *testing.T, nodes int, flags ...string) *cluster {
-	t.Helper()
-	return launchIn(t, t.TempDir(), nodes, flags...)
-}
-
-// launchIn is like launch, with a directory in which the first node may have data already. Hunts are spread
+// launchIn is like start, with a directory in which the first node may have data already. Hunts are spread
 // from their first team, so that tests with a few teams cross partitions; smallHunts restores the default.
 func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
 	t.Helper()
@@ -88,13 +80,6 @@ func launchWith(t *testing.T, conf local.Config) *cluster {
 	t.Cleanup(c.end)
 	c.settle()
 	return c
-}
-
-func skipShort(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs in make test-full")
-	}
 }
 
 // end stops all nodes and checks their logs for races and panics.

@@ -27,7 +27,6 @@ var linksFirst = regexp.MustCompile(`^Starting .*\s+Play here .*/join#.*\s+Conso
 
 // TestDemo checks that two concurrent demos do not interfere and leave nothing behind.
 func TestDemo(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	var both sync.WaitGroup
 	for range 2 {
@@ -49,7 +48,6 @@ func TestDemo(t *testing.T) {
 
 // TestDemoInterrupted sends SIGINT while nodes start, once they are ready, and while teams play.
 func TestDemoInterrupted(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	for _, after := range []string{"Starting", "admin token", " top "} {
 		t.Run("after"+strings.ReplaceAll(" "+strings.TrimSpace(after), " ", "_"), func(t *testing.T) {
@@ -74,7 +72,6 @@ func TestDemoInterrupted(t *testing.T) {
 // TestDemoHangUp checks for a clean shutdown when the terminal closes, which sends SIGHUP twice:
 // from the shell and from the kernel.
 func TestDemoHangUp(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m")
 	eventually(t, demoWithin, "the demo starts nodes", func() error {
@@ -97,7 +94,6 @@ func TestDemoHangUp(t *testing.T) {
 // TestDemoPiped simulates Ctrl-C on "cairn demo 2>&1 | tee log". The demo must clean up although
 // its output pipe is closed.
 func TestDemoPiped(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	r, w, err := os.Pipe()
 	if err != nil {

@@ -236,7 +236,6 @@ func getOK(c *http.Client, url string) error {
 
 // TestDeployments starts the nodes of the unit, the compose file and the StatefulSet, and restarts one.
 func TestDeployments(t *testing.T) {
-	skipShort(t)
 	for name, nodes := range map[string]func(*testing.T) []nodeSpec{
 		"systemd": systemdNodes, "compose": composeNodes, "kubernetes": kubernetesNodes,
 	} {
@@ -280,7 +279,6 @@ func needProgram(t *testing.T, name string) string {
 
 // TestUnitFile requires that systemd has no complaint, and rates the exposure at most 1.6 of 10.
 func TestUnitFile(t *testing.T) {
-	skipShort(t)
 	analyze := needProgram(t, "systemd-analyze")
 	text := strings.ReplaceAll(deployFile(t, "cairn.service"), "/usr/local/bin/cairn", binary)
 	unit := writeTo(t, filepath.Join(t.TempDir(), "cairn.service"), []byte(text))
@@ -295,7 +293,6 @@ func TestUnitFile(t *testing.T) {
 }
 
 func TestComposeFile(t *testing.T) {
-	skipShort(t)
 	out, err := exec.Command(needProgram(t, "docker-compose"), "-f", "../../../docs/deploy/compose.yaml", "config",
 		"--quiet").CombinedOutput()
 	if err != nil || len(out) > 0 {

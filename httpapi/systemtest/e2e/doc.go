@@ -3,7 +3,7 @@
 //
 // The tests follow these conventions:
 //
-//   - TestSmoke runs in the fast tier. The other process tests are skipped under -short.
+//   - TestSmoke runs in the fast tier. The other tests have the build tag "full".
 //   - The binary is built once per run, with the race detector if the tests use it.
 //     A data race or a panic in a node's log fails the test.
 //   - Faults are derived from a printed seed, which CAIRN_SEED=N sets.

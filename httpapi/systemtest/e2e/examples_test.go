@@ -15,7 +15,6 @@ import (
 // TestExamples checks that every example hunt can be copied out of the binary, and is valid
 // without a warning.
 func TestExamples(t *testing.T) {
-	skipShort(t)
 	examples, err := os.ReadDir("../../../docs/examples")
 	if err != nil || len(examples) < 4 {
 		t.Fatal(examples, err)
@@ -39,7 +38,6 @@ func TestExamples(t *testing.T) {
 
 // TestDemoLinks plays along with the demo, through the links that it prints.
 func TestDemoLinks(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m", "--teams", "5")
 	var link []string

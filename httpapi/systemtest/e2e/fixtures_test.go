@@ -16,7 +16,6 @@ import (
 
 // TestFixtures opens the fixtures of every released version, and those of this tree.
 func TestFixtures(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	for _, e := range noError(os.ReadDir(fixturesDir))(t) {
 		if e.IsDir() {

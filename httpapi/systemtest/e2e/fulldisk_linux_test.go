@@ -18,7 +18,6 @@ import (
 
 // startOnSmallDisks gives each node a file system of its own.
 func startOnSmallDisks(t *testing.T, nodes int, flags ...string) *cluster {
-	skipShort(t)
 	dir := t.TempDir()
 	for i := range nodes {
 		path := filepath.Join(dir, fmt.Sprint("n", i+1))

@@ -24,9 +24,6 @@ import (
 // would: in an empty directory, with cairn there and on the PATH. Every command must succeed and
 // print what the document shows.
 func TestGuides(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: the guides run clusters, and -short was given")
-	}
 	parallel(t)
 	var ran []string
 	for _, d := range doctest.Load(t) {

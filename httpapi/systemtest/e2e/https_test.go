@@ -109,7 +109,6 @@ func unusedAddr(t *testing.T) string {
 }
 
 func TestHTTPSWithFiles(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	dir := t.TempDir()
 	cert, key := certstest.New(t, time.Hour)

@@ -31,7 +31,6 @@ var wrkDuration = form("1s", "2s")
 // TestWrk uses an independent load generator. Every response must be successful, and the node must
 // count as many requests as wrk.
 func TestWrk(t *testing.T) {
-	skipShort(t)
 	if _, err := exec.LookPath("wrk"); err != nil {
 		t.Skip("SKIPPED: wrk is not installed; run make deps")
 	}

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -13,6 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 )
+
+const moduleRoot = "../../.."
 
 // binary is the program under test; TestMain builds it.
 var binary string
@@ -108,4 +111,11 @@ func random(t *testing.T) *rand.Rand {
 	}
 	t.Logf("CAIRN_SEED=%d", seed)
 	return rand.New(rand.NewPCG(seed, 0))
+}
+
+func failOn(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

@@ -28,7 +28,6 @@ import (
 )
 
 const (
-	moduleRoot  = "../../.."
 	fixturesDir = moduleRoot + "/testdata/compat"
 )
 
@@ -288,11 +287,4 @@ func firstString(text, name string) string {
 	_, after, _ := strings.Cut(text, `"`+name+`":"`)
 	value, _, _ := strings.Cut(after, `"`)
 	return value
-}
-
-func failOn(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

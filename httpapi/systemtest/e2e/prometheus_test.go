@@ -35,7 +35,6 @@ const (
 // need returns the path of an external program, or skips the test if it is not installed.
 func need(t *testing.T, program string) string {
 	t.Helper()
-	skipShort(t)
 	path, err := exec.LookPath(program)
 	if err != nil {
 		t.Skipf("NO REAL PROMETHEUS: it needs %s of the package prometheus (make deps): %v", program, err)

@@ -114,7 +114,6 @@ func (p *proxy) cli(args ...string) string {
 }
 
 func TestProxies(t *testing.T) {
-	skipShort(t)
 	for name, start := range map[string]func(*proxy, string){
 		"nginx": (*proxy).startNginx, "caddy": (*proxy).startCaddy,
 	} {

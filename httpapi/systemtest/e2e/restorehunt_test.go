@@ -84,7 +84,7 @@ func TestRestoreHunt(t *testing.T) {
 
 // restoreHunts restores the hunts of a fixture one by one, into a cluster with other keys and partitions.
 func (f *fixture) restoreHunts(t *testing.T, dir string) {
-	c := launch(t, 1, exactly(3)...)
+	c := start(t, 1, exactly(3)...)
 	path := filepath.Join(dir, "cluster.backup")
 	var s restore.Summary
 	failOn(t, json.Unmarshal([]byte(c.mustCLI("backup", "inspect", path, "-o", "json")), &s))

@@ -34,7 +34,6 @@ type service struct {
 }
 
 func newService(t *testing.T, settings string) *service {
-	skipShort(t)
 	s := &service{t: t, dir: t.TempDir(), http: freePort(t), admin: freePort(t), exited: make(chan error, 1)}
 	s.settings = fmt.Sprintf("data: data\nhttp: %s\nadmin: %s\ncluster: 127.0.0.1:0\npartitions: 1\n%s",
 		s.http, s.admin, settings)

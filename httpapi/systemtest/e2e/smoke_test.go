@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,7 +12,8 @@ import (
 // TestSmoke is the only test of this package in the fast tier. Its steps share one cluster of
 // three nodes, and each uses its own hunt.
 func TestSmoke(t *testing.T) {
-	shared := launch(t, 3, "--partitions", "4")
+	dependOnSources(t)
+	shared := start(t, 3, "--partitions", "4")
 	for _, step := range []struct {
 		name string
 		run  func(*testing.T, *cluster)
@@ -27,6 +30,18 @@ func TestSmoke(t *testing.T) {
 			step.run(t, &c)
 		})
 	}
+}
+
+// dependOnSources makes the cached result of a test depend on the files of the whole module. The go command
+// cannot see which sources the binary was built from. It does note the directories that a test reads, and runs the
+// test again if one of their entries has changed.
+func dependOnSources(t *testing.T) {
+	failOn(t, filepath.WalkDir(moduleRoot, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && path != moduleRoot && (d.Name() == "node_modules" || d.Name()[0] == '.') {
+			return fs.SkipDir
+		}
+		return err
+	}))
 }
 
 // smokeRetry sends the same submission through every node and checks that it counts once.

@@ -43,7 +43,6 @@ var nextBinary = sync.OnceValues(func() (string, error) {
 
 // TestUpgrade takes three nodes to the next release, back, and there again, under load.
 func TestUpgrade(t *testing.T) {
-	skipShort(t)
 	next := noError(nextBinary())(t)
 	c := start(t, 3, exactly(3)...)
 	u := startUpgrade(c)
@@ -141,7 +140,6 @@ func (u *rollingUpgrade) finish() {
 
 // TestUpgradeSingleNode checks that a single node finalizes by itself, and goes back through its backup.
 func TestUpgradeSingleNode(t *testing.T) {
-	skipShort(t)
 	parallel(t)
 	next := noError(nextBinary())(t)
 	c := start(t, 1)

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build full && linux
 
 package faulttest
 
@@ -138,7 +138,7 @@ var commit = sync.OnceValue(func() string {
 
 // TestClockChanges checks that the clock overlay still applies and compiles.
 func TestClockChanges(t *testing.T) {
-	if testing.Short() || os.Getenv("NEMESIS") == "" {
+	if os.Getenv("NEMESIS") == "" {
 		t.Skip("builds the standard library: NEMESIS=clock-jump (make jepsen) runs it")
 	}
 	builds.clockBinary(t)

@@ -18,7 +18,7 @@
 //     finding, on an unexpected exit or a panic of a node, if the cluster does not
 //     recover, or if too little happened for the run to be meaningful.
 //
-// "go test" does one short run with mixed faults. "make jepsen" runs every nemesis for TIME
+// "go test -tags full" does one short run with mixed faults. "make jepsen" runs every nemesis for TIME
 // (default 5m), appends a row per run to the results file and prints the table; it skips runs that
 // already passed on this commit. "make jepsen NEMESIS=halves SEED=7 TIME=2m" does one run. The
 // seed fixes the schedule of faults but not the interleaving of processes, so the files of a

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build full && linux
 
 package faulttest
 
@@ -44,22 +44,17 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	flag.Parse()
-	if !testing.Short() {
-		code, ran, err := netns.BeRoot()
-		if ran {
-			os.Exit(code)
-		}
-		if err != nil {
-			machine.without = append(machine.without, "NO ROOT: "+err.Error())
-		}
+	code, ran, err := netns.BeRoot()
+	if ran {
+		os.Exit(code)
+	}
+	if err != nil {
+		machine.without = append(machine.without, "NO ROOT: "+err.Error())
 	}
 	os.Exit(run(m))
 }
 
 func run(m *testing.M) int {
-	if testing.Short() {
-		return m.Run() // tests that need binaries are skipped
-	}
 	dir, err := os.MkdirTemp("", "cairn-faulttest-")
 	if err == nil {
 		defer os.RemoveAll(dir)
@@ -85,9 +80,6 @@ func run(m *testing.M) int {
 // list, or "every"). By default it does one short run. With MUTANT, the run must detect that
 // mutant; "every" runs all trials.
 func TestFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs real processes")
-	}
 	for _, line := range machine.without {
 		t.Log(line)
 	}

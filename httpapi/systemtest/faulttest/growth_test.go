@@ -1,4 +1,4 @@
-//go:build linux
+//go:build full && linux
 
 package faulttest
 
@@ -34,9 +34,6 @@ func (g *growing) Nodes() int { return int(g.joined.Load()) }
 // TestGrowth grows a cluster with the default settings from 1 to 3 and 9 nodes, and with CAIRN_LONG=1 to 21,
 // under the workload and the checkers of TestFaults. No client may see two submissions in a row fail.
 func TestGrowth(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs real processes")
-	}
 	w := clustertest.Workload{
 		Seed: seed(t), Clients: 16, PerTeam: 1, Rounds: 30, Round: 30 * time.Second, Pause: 250 * time.Millisecond,
 		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second,

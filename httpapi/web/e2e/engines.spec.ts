@@ -134,7 +134,8 @@ test('a first visit transfers little, and is never blank', async ({ cluster, use
   report('first paint');
   await phone.see('Join team');
   report('join');
-  expect(phone.link.bytes, '22 s at 50 kbit/s').toBeLessThan(137_500);
+  // The limit is that of budget_test.go, which has the reason. Here it also covers headers and API responses.
+  expect(phone.link.bytes, '10 s at 160 kbit/s').toBeLessThan((10 * 160_000) / 8);
   await phone.expect('navigator.serviceWorker.getRegistrations().then((all) => all.length)', 0);
   await phone.click('Join team');
   await phone.see('The gate');
