@@ -196,39 +196,3 @@ func TestPerTeamDrafts(t *testing.T) {
 		}
 	}
 }
-
-// BenchmarkSharedAnswers has 100,000 teams, each of which has sent another's answer to one of 20 clues.
-func BenchmarkSharedAnswers(b *testing.B) {
-	const teams, clues, perBatch = 100_000, 20, 5_000
-	var list []string
-	for i := range clues {
-		list = append(list, fmt.Sprintf(`{"id":"c%d","secret":"c%[1]d",%s}`, i, perTeamAnswers))
-	}
-	h := newTestHunt(b, `"clues":[`+strings.Join(list, ",")+`]`)
-	h.must(b, nil, "PUT", "/v1/hunts/h/budget", apitest.Admin, `{"bytes": 1073741824}`)
-	var registrations, guesses strings.Builder
-	for i := range teams {
-		team := fmt.Sprint("t", i)
-		clue := fmt.Sprint("c", i%clues)
-		fmt.Fprintf(&registrations, `{"id":%q,"name":%[1]q}`+"\n", team)
-		guesses.WriteString(batchLine("k", team, clue, teamFlag(clue, fmt.Sprint("t", (i+1)%teams))))
-		if (i+1)%perBatch != 0 {
-			continue
-		}
-		h.post(nil, "/teams:batch", apitest.Organizer, registrations.String())
-		r := h.must(b, nil, "POST", "/v1/hunts/h/submissions:batch", apitest.Organizer, guesses.String())
-		if strings.Count(r.body, `"incorrect"`) != perBatch {
-			b.Fatalf("the batch up to team %d ends with %s", i, r.body[max(len(r.body)-500, 0):])
-		}
-		registrations.Reset()
-		guesses.Reset()
-	}
-	for b.Loop() {
-		var report rest.SharedAnswers
-		h.must(b, &report, "GET", "/v1/hunts/h/shared_answers?consistency=strong", apitest.Organizer, "",
-			"Cairn-Timeout", "30s")
-		if report.Total != teams {
-			b.Fatalf("found %d", report.Total)
-		}
-	}
-}

@@ -3,12 +3,9 @@ package httpapi_test
 import (
 	"encoding/json"
 	"fmt"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -153,40 +150,4 @@ func TestEvictionEndsAVisitorsSocket(t *testing.T) {
 			t.Errorf("the phone got %s", messages)
 		}
 	})
-}
-
-// BenchmarkTrailHeap compares the heap of a real node after 10,000 and after 300,000 visitors. Run it with
-// -benchtime 1x.
-func BenchmarkTrailHeap(b *testing.B) {
-	const step, total = 10_000, 300_000
-	s := newRealServer(b)
-	s.must(b, nil, "POST", "/v1/hunts", apitest.Organizer, visitorTrail)
-	s.must(b, nil, "PUT", trailPath+"/budget", apitest.Admin, fmt.Sprintf(`{"bytes":%d}`, 19_800_000))
-	var heaps []float64
-	var board rest.Leaderboard
-	kept := 0
-	for range total / step {
-		var phones errgroup.Group
-		phones.SetLimit(128)
-		for i := range step {
-			phones.Go(func() error {
-				_, err := s.visit(b, i%3)
-				return err
-			})
-		}
-		if err := phones.Wait(); err != nil {
-			b.Fatal(err)
-		}
-		s.must(b, &board, "GET", trailPath+"/leaderboard?include=all&paginate=false", apitest.Organizer, "")
-		kept = max(kept, len(board.Leaderboard))
-		board = rest.Leaderboard{}
-		runtime.GC()
-		runtime.GC() // the second empties the pools
-		var stats runtime.MemStats
-		runtime.ReadMemStats(&stats)
-		heaps = append(heaps, float64(stats.HeapAlloc)/(1<<20))
-	}
-	b.Logf("MiB after each %d visitors: %.1f", step, heaps)
-	b.ReportMetric(float64(kept), "most-kept")
-	b.ReportMetric(heaps[len(heaps)-1]/heaps[0], "last/first")
 }

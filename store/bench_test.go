@@ -60,28 +60,3 @@ func BenchmarkStoreLogs(b *testing.B) {
 		})
 	}
 }
-
-// BenchmarkGetLog reads cached and uncached entries of 1 KiB.
-func BenchmarkGetLog(b *testing.B) {
-	groups, _ := openGroups(b, 1)
-	g := groups[0]
-	const entries = 8192
-	for i := uint64(1); i <= entries; i += 64 {
-		var logs []*raft.Log
-		for j := i; j < i+64; j++ {
-			logs = append(logs, &raft.Log{Index: j, Term: 1, Data: bytes.Repeat([]byte("x"), 1<<10)})
-		}
-		must(b, g.StoreLogs(logs))
-	}
-	for name, from := range map[string]uint64{"recent": entries - 500, "old": 1} {
-		b.Run(name, func(b *testing.B) {
-			b.ReportAllocs()
-			var l raft.Log
-			for i := range uint64(b.N) {
-				if err := g.GetLog(from+i%500, &l); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}

@@ -152,8 +152,6 @@ func TestInmemStore(t *testing.T) {
 		storetest.Options{Volatile: true, Gaps: true, ZeroForMissing: true})
 }
 
-func TestGroupLogModel(t *testing.T) { storetest.RunModel(t, newGroupDisk) }
-
 func TestTinySegmentsModel(t *testing.T) { storetest.RunModel(t, newTinyDisk) }
 
 func TestControllerStoreModel(t *testing.T) { storetest.RunModel(t, newControllerDisk) }

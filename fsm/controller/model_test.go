@@ -409,16 +409,6 @@ func TestMachineMatchesModel(t *testing.T) {
 	})
 }
 
-// TestMachineMatchesModelLong reaches states that need many commands: evicted uploads, all members
-// removed, and reused hunt IDs.
-func TestMachineMatchesModelLong(t *testing.T) {
-	p, r := newPair(t), &random{now: 1}
-	r.src.Seed(1, 1)
-	for range 20_000 {
-		p.step(t, r.command(p.m.State()))
-	}
-}
-
 func (w *model) withoutAnswer() model {
 	c := *w
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false

@@ -1,7 +1,6 @@
 package game
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
@@ -12,7 +11,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
-	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -114,118 +112,6 @@ func footprint(t testing.TB, teams, each int) (perTeam, perSubmission float64) {
 	played := liveHeap()
 	runtime.KeepAlive(m)
 	return (registered - empty) / float64(teams), (played - registered) / float64(teams*each)
-}
-
-// BenchmarkWorkload applies 20 submissions for each of 10,000 teams; an operation is one submission.
-func BenchmarkWorkload(b *testing.B) {
-	const teams, total = 10_000, 200_000
-	for _, c := range []struct{ batch, run int }{{1, 1}, {100, 1}, {1000, 1000}} {
-		b.Run(fmt.Sprintf("batch=%d,run=%d", c.batch, c.run), func(b *testing.B) {
-			b.ReportAllocs()
-			for done := 0; done < b.N; done += total {
-				b.StopTimer()
-				w, m := newWorkload(b, teams)
-				w.run = c.run
-				entries := w.entries(min(total, b.N-done), c.batch, w.submit)
-				b.StartTimer()
-				applyAll(b, m, entries)
-			}
-		})
-	}
-}
-
-func BenchmarkFootprint(b *testing.B) {
-	for _, each := range []int{20, 200} {
-		b.Run(fmt.Sprintf("submissions=%d", each), func(b *testing.B) {
-			for b.Loop() {
-				perTeam, perSubmission := footprint(b, 100_000/each, each)
-				b.ReportMetric(perTeam, "B/team")
-				b.ReportMetric(perSubmission, "B/submission")
-			}
-		})
-	}
-}
-
-// BenchmarkLargePartition measures what visits every team, with 100,000 teams and a million
-// submissions. Except for a restore, it all excludes Apply while it runs.
-func BenchmarkLargePartition(b *testing.B) {
-	const teams = 100_000
-	w, m := newWorkload(b, teams)
-	applyAll(b, m, w.entries(10*teams, 1000, w.submit))
-	image, version := snapshot(b, m.Freeze()), uint64(1)
-	b.Logf("the snapshot has %d MiB", len(image)>>20)
-	for _, op := range []struct {
-		name string
-		run  func()
-	}{
-		{"freeze", func() { m.Freeze() }},
-		{"contents", func() { m.Contents() }},
-		{"valued board", func() { m.Under(&view.Valuation{}).Board("h", 1, "", nil, 100) }},
-		{"valued rank", func() { m.Under(&view.Valuation{}).Better("h", 1, view.Place{}) }},
-		{"solves before a cutoff", func() { m.Solves("h", 1, w.now) }},
-		{"no milestones", func() {
-			m.Milestones("h", 1, []view.RangeCursor{
-				{Slots: fsm.Range{Last: fsm.Slots - 1}, After: view.Cursor{At: w.now - 1000}},
-			}, 100)
-		}},
-		{
-			"first milestones",
-			func() {
-				m.Milestones("h", 1, []view.RangeCursor{
-					{Slots: fsm.Range{Last: fsm.Slots - 1}, After: view.Cursor{}},
-				}, 100)
-			},
-		},
-		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
-		{
-			"install the same",
-			func() {
-				version++
-				applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, workloadRules().Encode()))
-			},
-		},
-		{"install new points", func() {
-			compiled := workloadRules()
-			version++
-			compiled.Clues[0].Points = int64(version)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, compiled.Encode()))
-		}},
-		{"install a new ranking", func() {
-			compiled := workloadRules()
-			version++
-			compiled.Ranking[0] = rules.Criterion(version % 2)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, compiled.Encode()))
-		}},
-		{"feed", func() {
-			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, view.FeedFilter{}, 100)
-		}},
-		{"restore", func() {
-			if _, err := restore(bytes.NewReader(image)); err != nil {
-				b.Fatal(err)
-			}
-		}},
-	} {
-		b.Run(op.name, func(b *testing.B) {
-			for b.Loop() {
-				op.run()
-			}
-		})
-	}
-}
-
-// BenchmarkSplit halves a partition of 100,000 teams and a million submissions. It is played rather
-// than restored, because a restore leaves the teams in the order of their addresses.
-func BenchmarkSplit(b *testing.B) {
-	for range b.N {
-		b.StopTimer()
-		w, m := newWorkload(b, 100_000)
-		applyAll(b, m, w.entries(10*w.teams, 1000, w.submit))
-		runtime.GC()
-		b.StartTimer()
-		if r := applyOne(b, m, partition.Split(1, m.Info().Range, fsm.Slots/2)); r.Err != nil {
-			b.Fatal(r.Err)
-		}
-	}
 }
 
 // TestSubmissionCost guards the memory that every replica spends on a submission.

@@ -92,15 +92,3 @@ func TestLargestCoursesCompile(t *testing.T) {
 		t.Errorf("the rules are not valid: %v", err)
 	}
 }
-
-func BenchmarkLargestCourses(b *testing.B) {
-	source := courses(40)
-	for b.Loop() {
-		d, err := Parse(source)
-		if err != nil {
-			b.Fatal(err)
-		}
-		d.Warnings()
-		NewMatcher(d)
-	}
-}

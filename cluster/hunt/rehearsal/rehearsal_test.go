@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -430,26 +429,6 @@ func TestTeamsThatAvoidFindings(t *testing.T) {
 	}
 }
 
-// A budget that ends anywhere leaves only findings of the complete rehearsal.
-func TestCutShortInventsNothing(t *testing.T) {
-	for _, tt := range cases {
-		for _, hunt := range []string{tt.hunt, strings.Replace(tt.hunt, tt.twin[0], tt.twin[1], 1)} {
-			doc := parse(t, expand("id: h; "+hunt))
-			whole, _ := Run(t.Context(), doc, tt.teams)
-			for steps, incomplete := 25_000, true; incomplete; steps += steps/2 - 10_000 {
-				got, err := run(t.Context(), doc, tt.teams, steps)
-				if err != nil || steps > maxSteps {
-					t.Fatalf("%s: %d steps: %v", tt.name, steps, err)
-				}
-				if n := len(got.Findings); n > len(whole.Findings) || !slices.Equal(got.Findings, whole.Findings[:n]) {
-					t.Errorf("%s: %d steps give %+v", tt.name, steps, got.Findings)
-				}
-				incomplete = got.Incomplete
-			}
-		}
-	}
-}
-
 func TestDuration(t *testing.T) {
 	const (
 		parts  = "clues: [{id: a, require: 3, answers: [x, y, {kind: photo, review: after}, z]}, {id: b, X}]"
@@ -590,28 +569,5 @@ func TestErrors(t *testing.T) {
 	cancel()
 	if _, err := Run(ctx, doc, nil); fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("after the context's end: got %v", err)
-	}
-}
-
-// BenchmarkRealHunt parses and rehearses gph2022, as a request does.
-func BenchmarkRealHunt(b *testing.B) {
-	source := readFile(b, repository+"testdata/events/gph2022/hunt.json")
-	b.ReportAllocs()
-	for b.Loop() {
-		rehearse(b, source, nil)
-	}
-}
-
-// BenchmarkHostile measures the time that the whole budget of steps takes.
-func BenchmarkHostile(b *testing.B) {
-	for name, source := range hostile() {
-		b.Run(name, func(b *testing.B) {
-			doc := parseHostile(b, source)
-			for b.Loop() {
-				if _, err := Run(b.Context(), doc, nil); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
 	}
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"crypto/rand"
 	"flag"
 	"fmt"
 	"math/rand/v2"

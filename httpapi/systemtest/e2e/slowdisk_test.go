@@ -1,4 +1,4 @@
-//go:build linux
+//go:build full && linux
 
 package e2e
 

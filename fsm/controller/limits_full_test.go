@@ -1,0 +1,88 @@
+//go:build full
+
+package controller
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+)
+
+// TestTablesAreBounded fills the catalog, the deleted hunts and the tokens.
+func TestTablesAreBounded(t *testing.T) {
+	m := bootstrapped(t)
+	data := []byte("one document for all")
+	hash := sha256.Sum256(data)
+	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
+	create := func(i int) Result {
+		return apply(t, m, &CreateHunt{Now: 2, Hunt: fsm.HuntID(fmt.Sprintf("h%05d", i)), Hash: hash, State: "open"})
+	}
+	token := func(i int) Result {
+		k := Token{ID: fmt.Sprintf("k%05d", i), Role: "organizer"}
+		k.Hash = sha256.Sum256([]byte(k.ID))
+		return apply(t, m, &CreateToken{Now: 2, Token: k})
+	}
+	for i := range MaxHunts {
+		if res := create(i); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, create(MaxHunts), fsm.TooLarge)
+	for i := range MaxTokens - 2 { // Bootstrap created two
+		if res := token(i); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, token(MaxTokens), fsm.TooLarge)
+	for i := range MaxDeleted {
+		if res := apply(t, m, &DeleteHunt{Now: 3, Hunt: fsm.HuntID(fmt.Sprintf("h%05d", i))}); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	if res := create(0); res.Err != nil {
+		t.Fatal(res.Err)
+	}
+	wantKind(t, apply(t, m, &DeleteHunt{Now: 3, Hunt: "h00000"}), fsm.Overloaded)
+	if err := reopen(t, m).State().check(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestAdminsHaveAReserve fills the tokens as organizers can, and then creates those that an operator needs.
+func TestAdminsHaveAReserve(t *testing.T) {
+	m := New()
+	bootstrap := randomBootstrap(1)
+	bootstrap.Member.Level = feature.Latest
+	apply(t, m, bootstrap)
+	data := []byte("one document for all")
+	apply(t, m, &PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
+
+	create := func(role string, hunt fsm.HuntID) Result {
+		k := Token{ID: fmt.Sprint("k", m.State().tokens.len()), Role: role, Hunt: hunt}
+		k.Hash = sha256.Sum256([]byte(k.ID))
+		return apply(t, m, &CreateToken{Now: 2, Token: k})
+	}
+	for i := 0; m.State().tokens.len() < MaxTokens; i++ {
+		hunt := fsm.HuntID(fmt.Sprint("h", i/100))
+		if i%100 == 0 {
+			apply(t, m, &CreateHunt{Now: 2, Hunt: hunt, Hash: sha256.Sum256(data), State: "open"})
+		}
+		if res := create("judge", hunt); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, create("display", "h0"), fsm.TooLarge)
+
+	for i := range MaxTokens * ReservePercent / 100 {
+		if res := create([]string{"admin", "join", "organizer"}[i%3], ""); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	wantKind(t, create("admin", ""), fsm.TooLarge)
+	if err := reopen(t, m).State().check(); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,15 @@
+//go:build full
+
+package controller
+
+import "testing"
+
+// TestMachineMatchesModelLong reaches states that need many commands: evicted uploads, all members
+// removed, and reused hunt IDs.
+func TestMachineMatchesModelLong(t *testing.T) {
+	p, r := newPair(t), &random{now: 1}
+	r.src.Seed(1, 1)
+	for range 20_000 {
+		p.step(t, r.command(p.m.State()))
+	}
+}

@@ -1,0 +1,37 @@
+//go:build full
+
+package controller
+
+import (
+	"bytes"
+	"os"
+	"testing"
+)
+
+// streamLength is a million with CAIRN_LONG=1.
+var streamLength = map[bool]int{true: 1_000_000, false: 200_000}[os.Getenv("CAIRN_LONG") == "1"]
+
+// TestStreamAcrossSnapshot applies one log to two machines, restoring one from a snapshot halfway
+// and again near the end.
+func TestStreamAcrossSnapshot(t *testing.T) {
+	a, b := New(), New()
+	stream(t, 7, streamLength, func(i int, entry []byte) {
+		ra, _ := a.Apply(entry)
+		rb, _ := b.Apply(entry)
+		if describe(ra) != describe(rb) || ra.Incarnation != rb.Incarnation {
+			t.Fatalf("entry %d: %s here, %s on the restored machine", i, describe(ra), describe(rb))
+		}
+		if i == streamLength/2 || i == streamLength-1000 {
+			b = reopen(t, b)
+		}
+		if i%5000 == 0 && a.State().Hash() != b.State().Hash() {
+			t.Fatalf("the machines differ after entry %d", i)
+		}
+	})
+	if !bytes.Equal(snapshotOf(t, a.State()), snapshotOf(t, b.State())) {
+		t.Fatal("the machines differ at the end")
+	}
+	if a.State().Version() < uint64(streamLength/10) {
+		t.Fatalf("only %d of %d commands changed anything: the stream tests little", a.State().Version(), streamLength)
+	}
+}

@@ -1,0 +1,11 @@
+//go:build full
+
+package store
+
+import (
+	"testing"
+
+	"cairn/store/storetest"
+)
+
+func TestGroupLogModel(t *testing.T) { storetest.RunModel(t, newGroupDisk) }
