@@ -49,8 +49,8 @@ $(WEB)/src/data/schema.d.ts: httpapi/internal/openapi/openapi.json $(WEB)/node_m
 # The rules for offline play, and the script that runs them, must come from one toolchain. The go command
 # decides whether they are up to date; they are copied only if they differ, so that the pages are not rebuilt.
 WASM = $(WEB)/src/offline/generated
-# Without inlining the download is a tenth smaller. Package rest needs it to drop its endpoints.
-WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags=all=-l -gcflags=cairn/httpapi/rest=
+# Without inlining the download is a tenth smaller.
+WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags=all=-l
 
 wasm: $(WASM)/engine.wasm
 

@@ -17,63 +17,63 @@ type KindInfo struct {
 
 // Kinds that any request can fail with.
 var (
-	Internal = declare(0, KindInfo{
+	Internal = DeclareKind(0, KindInfo{
 		Code: "internal", Status: 500, Title: "Internal error",
 		Help: "A fault of the node. Its log has the details under the response's X-Request-Id.",
 	})
-	Invalid = declare(1, KindInfo{
+	Invalid = DeclareKind(1, KindInfo{
 		Code: "invalid", Status: 400, Title: "The request is not valid",
 		Help: "The request can never succeed as written. `errors` names the fields.",
 	})
-	Unauthenticated = declare(2, KindInfo{
+	Unauthenticated = DeclareKind(2, KindInfo{
 		Code: "unauthenticated", Status: 401, Title: "Authentication required",
 		Help: "The token is missing, expired or revoked. Sign in again.",
 	})
-	Forbidden = declare(3, KindInfo{
+	Forbidden = DeclareKind(3, KindInfo{
 		Code: "forbidden", Status: 403, Title: "The token does not allow this",
 		Help: "The token's role or hunt does not allow this.",
 	})
-	NotFound = declare(5, KindInfo{
+	NotFound = DeclareKind(5, KindInfo{
 		Code: "not_found", Status: 404, Title: "Not found",
 		Help: "It does not exist, or the caller may not know that it does.",
 	})
-	Conflict = declare(6, KindInfo{
+	Conflict = DeclareKind(6, KindInfo{
 		Code: "conflict", Status: 409, Title: "Conflict with the current state",
 		Help: "The current state does not allow this. `detail` says why.",
 	})
-	PreconditionFailed = declare(11, KindInfo{
+	PreconditionFailed = DeclareKind(11, KindInfo{
 		Code: "precondition_failed", Status: 412, Title: "Precondition failed",
 		Help: "The hunt has changed since it was read. Read it again, and reapply the edit.",
 	})
-	PreconditionRequired = declare(12, KindInfo{
+	PreconditionRequired = DeclareKind(12, KindInfo{
 		Code: "precondition_required", Status: 428, Title: "If-Match required",
 		Help: "Send the hunt's ETag as If-Match.",
 	})
-	TooLarge = declare(13, KindInfo{
+	TooLarge = DeclareKind(13, KindInfo{
 		Code: "too_large", Status: 413, Title: "Too large",
 		Help: "A limit on size or number is exceeded. `detail` names it.",
 	})
-	KeyReused = declare(14, KindInfo{
+	KeyReused = DeclareKind(14, KindInfo{
 		Code: "key_reused", Status: 422, Title: "The idempotency key belongs to another request",
 		Help: "The Idempotency-Key belongs to a different request. Use a new key for each action.",
 	})
-	RateLimited = declare(16, KindInfo{
+	RateLimited = DeclareKind(16, KindInfo{
 		Code: "rate_limited", Status: 429, Title: "Too many requests", Transient: true,
 		Help: "The token or address has sent too many requests. Wait for Retry-After.",
 	})
-	Overloaded = declare(17, KindInfo{
+	Overloaded = DeclareKind(17, KindInfo{
 		Code: "overloaded", Status: 503, Title: "Overloaded; the request was not applied", Transient: true,
 		Help: "The node shed the request without applying it. Wait for Retry-After.",
 	})
-	Unavailable = declare(18, KindInfo{
+	Unavailable = DeclareKind(18, KindInfo{
 		Code: "unavailable", Status: 503, Title: "Unavailable; the request was not applied", Transient: true,
 		Help: "There is no leader or no quorum, and the request was not applied. Wait for Retry-After.",
 	})
-	OutcomeUnknown = declare(19, KindInfo{
+	OutcomeUnknown = DeclareKind(19, KindInfo{
 		Code: "outcome_unknown", Status: 504, Title: "Outcome unknown; retry with the same key",
 		Help: "The request timed out and may have been applied. Send it again with the same Idempotency-Key.",
 	})
-	BudgetExceeded = declare(29, KindInfo{
+	BudgetExceeded = DeclareKind(29, KindInfo{
 		Code: "budget_exceeded", Status: 409, Title: "The hunt's storage budget is used up",
 		Help: "The hunt has no room for this. Send it again once an admin has raised the storage budget.",
 	})
@@ -81,68 +81,53 @@ var (
 
 // Kinds with which nodes redirect each other.
 var (
-	Stale     = declare(20, KindInfo{Code: "stale"})      // matched under another hunt version; match again
-	NotLeader = declare(21, KindInfo{Code: "not_leader"}) // this replica is not the leader; try another
-	Moved     = declare(28, KindInfo{Code: "moved"})      // the partition does not own the slot
+	Stale     = DeclareKind(20, KindInfo{Code: "stale"})      // matched under another hunt version; match again
+	NotLeader = DeclareKind(21, KindInfo{Code: "not_leader"}) // this replica is not the leader; try another
+	Moved     = DeclareKind(28, KindInfo{Code: "moved"})      // the partition does not own the slot
 )
 
-// Kinds with which the game's rules reject a move.
+// Kinds with which several of the game's rules reject a move. One that belongs to a single rule is declared in
+// that rule's file in package game.
 var (
-	ClueLocked = declare(4, KindInfo{
+	ClueLocked = DeclareKind(4, KindInfo{
 		Code: "clue_locked", Status: 403, Title: "The clue is locked",
 		Help: "The team has not unlocked the clue, or there is no such clue.",
 	})
-	HuntNotOpen = declare(7, KindInfo{
+	HuntNotOpen = DeclareKind(7, KindInfo{
 		Code: "hunt_not_open", Status: 409, Title: "The hunt is not open",
 		Help: "The hunt is a draft, or it or the team has not started.",
 	})
-	HuntPaused = declare(8, KindInfo{
+	HuntPaused = DeclareKind(8, KindInfo{
 		Code: "hunt_paused", Status: 409, Title: "The hunt is paused",
 		Help: "An organizer has paused the hunt. Send the request again after it resumes.",
 	})
-	HuntOver = declare(9, KindInfo{
+	HuntOver = DeclareKind(9, KindInfo{
 		Code: "hunt_over", Status: 409, Title: "The hunt is over",
 		Help: "The hunt, or the team's play, has ended.",
 	})
-	AttemptsExhausted = declare(10, KindInfo{
+	AttemptsExhausted = DeclareKind(10, KindInfo{
 		Code: "attempts_exhausted", Status: 409, Title: "No attempts left",
 		Help: "The team has used its attempts at the clue, or its quota of stored moves.",
 	})
-	Cooldown = declare(15, KindInfo{
+	Cooldown = DeclareKind(15, KindInfo{
 		Code: "cooldown", Status: 429, Title: "Wait before the next attempt",
 		Help: "The team has guessed wrong too often. Wait until `next_attempt_at`.",
 	})
-	HintNotAvailable = declare(22, KindInfo{
-		Code: "hint_not_available", Status: 409, Title: "The hint is not available yet",
-		Help: "The hint cannot be taken before `available_at`, or before the hint that it `requires`.",
-	})
-	PoorFix = declare(23, KindInfo{
+	PoorFix = DeclareKind(23, KindInfo{
 		Code: "poor_fix", Status: 409, Title: "The position is not accurate enough",
 		Help: "The position is less accurate than the clue allows, or misses the place by less than its accuracy. " +
 			"No attempt was spent. Send the next position with a new key.",
 	})
-	NotThere = declare(24, KindInfo{
+	NotThere = DeclareKind(24, KindInfo{
 		Code: "not_there", Status: 409, Title: "Too far from the clue's location",
 		Help: "The clue takes guesses only near its location. No attempt was spent, but the guess is recorded and " +
 			"counts toward the cooldown. Send the next one with a new key.",
 	})
-	SkipNotAvailable = declare(25, KindInfo{
-		Code: "skip_not_available", Status: 409, Title: "The clue cannot be skipped now",
-		Help: "The clue cannot be skipped, or not before `available_at`.",
-	})
-	NotEnoughKeys = declare(95, KindInfo{
-		Code: "not_enough_keys", Status: 409, Title: "Not enough keys",
-		Help: "The clue costs more keys than the team has. Nothing was spent.",
-	})
-	ClueClosed = declare(26, KindInfo{
+	ClueClosed = DeclareKind(26, KindInfo{
 		Code: "clue_closed", Status: 409, Title: "The clue is closed",
 		Help: "The clue has closed, or the team has skipped it.",
 	})
-	WouldFinish = declare(27, KindInfo{
-		Code: "would_finish", Status: 409, Title: "The code would end the team's play",
-		Help: "The code would end the team's play. Ask the player, then send it without `no_finish`.",
-	})
-	NotArrived = declare(35, KindInfo{
+	NotArrived = DeclareKind(35, KindInfo{
 		Code: "not_arrived", Status: 409, Title: "The team has not arrived at the clue",
 		Help: "The clue takes guesses and gives hints once the team has scanned its station or checked in. " +
 			"No attempt was spent.",
@@ -152,7 +137,9 @@ var (
 // kinds is indexed by Kind. It is constant after initialization.
 var kinds [256]*KindInfo
 
-func declare(k Kind, info KindInfo) Kind {
+// DeclareKind adds a kind, and panics if its number is taken. Call it only in the declaration of a package's
+// variable.
+func DeclareKind(k Kind, info KindInfo) Kind {
 	if kinds[k] != nil {
 		panic("fsm: " + info.Code + " has the number of " + kinds[k].Code)
 	}

@@ -34,3 +34,22 @@ func (t *Time) UnmarshalText(b []byte) error {
 	*t = TimeOf(p)
 	return nil
 }
+
+// Duration is a time.Duration that the API shows as text, such as "1m30s". Nodes exchange it as nanoseconds.
+type Duration time.Duration
+
+// String formats d as time.Duration does.
+func (d Duration) String() string { return time.Duration(d).String() }
+
+// MarshalText formats d as time.Duration does.
+func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
+
+// UnmarshalText parses the syntax of time.ParseDuration.
+func (d *Duration) UnmarshalText(b []byte) error {
+	parsed, err := time.ParseDuration(string(b))
+	if err != nil {
+		return fmt.Errorf("%.40q is not a duration with a unit, as in 90s or 2h", b)
+	}
+	*d = Duration(parsed)
+	return nil
+}

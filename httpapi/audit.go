@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/wire"
@@ -43,8 +44,8 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 		return nil, err
 	}
 	out := rest.AuditLog{
-		Records:      convert(page.Records[:min(len(page.Records), p.PageSize)], restAuditRecord),
-		DroppedUntil: optionalTime(page.Dropped),
+		Records:      show.List(page.Records[:min(len(page.Records), p.PageSize)], restAuditRecord),
+		DroppedUntil: show.Time(page.Dropped),
 	}
 	if len(page.Records) > p.PageSize {
 		var w wire.Writer

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/site"
@@ -38,7 +39,7 @@ func (c *call) tokenConsistency() Consistency {
 
 // Authorize implements pipeline.Handler.
 func (c *call) Authorize() error {
-	if c.Route.Access == rest.AccessTeam && c.IsRead() { // the token's check and the read concern one partition
+	if c.Route.Access == permission.Team && c.IsRead() { // the token's check and the read concern one partition
 		c.Ctx = engine.WithBarrier(c.Ctx)
 	}
 	if err := c.authorize(); err != nil {
@@ -56,7 +57,7 @@ func (c *call) Authorize() error {
 // session. The errors are, in order of precedence: RateLimited, Unauthenticated
 // for an invalid bearer token, and those of access.Authorizer.Authorize.
 func (c *call) authorize() error {
-	if c.Route.Access == rest.AccessOpen {
+	if c.Route.Access == permission.Open {
 		if c.Route.Page {
 			return c.ChargePage()
 		}
@@ -133,7 +134,7 @@ func (c *call) openSession(authErr error) (err error) {
 		return authErr
 	}
 	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{
-		Who: c.Principal, Level: accessRules[c.Route.Access], Hunt: fsm.HuntID(c.Param("hunt")),
+		Who: c.Principal, Level: c.Route.Access, Hunt: fsm.HuntID(c.Param("hunt")),
 		Team:  fsm.TeamID(c.Param("team")),
 		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(), Language: c.language(),
 		Deletes: c.Route.ID == rest.DeleteHunt.ID,
@@ -198,7 +199,7 @@ func (a *api) verify(ctx context.Context, token string, cons Consistency) (*acce
 	who, err := a.game.Access.AuthenticateTeam(ctx, token)
 	if err == nil {
 		_, err = a.game.Access.Authorize(ctx, access.Request{
-			Who: who, Level: access.Token, Consistency: cons,
+			Who: who, Level: permission.Token, Consistency: cons,
 		})
 	}
 	return who, err

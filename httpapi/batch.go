@@ -9,10 +9,10 @@ import (
 
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -39,8 +39,8 @@ type submissionLines struct {
 const maxEchoedKey = 256
 
 func (submissionLines) Prepare(_ int, in *rest.BatchLine, err error) (*play.ImportedSubmission, fsm.TeamID) {
-	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: play.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position), Media: in.Media,
+	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: input.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: in.Position, Media: in.Media,
 	}}
 	if err == nil {
 		err = pipeline.CheckKey("key", in.Key)
@@ -71,7 +71,7 @@ func (h submissionLines) Append(b []byte, l *play.ImportedSubmission) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.Problem(l.Err)})
 	}
-	out := present.Submission(l.Result)
+	out := show.SubmissionOf(l.Result)
 	return rest.AppendSubmission(b, &out)
 }
 
@@ -128,5 +128,6 @@ func (h teamLines) Append(b []byte, l *teams.ImportedTeam) []byte {
 	if l.Result.New {
 		status = "created"
 	}
-	return appendJSON(b, rest.TeamLine{Team: new(present.Team(l.Result.Team)), Token: l.Result.Token, Status: status})
+	team := show.Show(nil, l.Result.Team, show.Organizer, show.Profile, 0).Team // only organizers import teams
+	return appendJSON(b, rest.TeamLine{Team: &team, Token: l.Result.Token, Status: status})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/httpapi/internal/pipeline"
 )
@@ -49,7 +50,7 @@ const rowPrefix = `{"rank":`
 func encodeBoard(b *standings.Leaderboard) *encodedBoard {
 	return &encodedBoard{
 		pages: map[pageKey]*boardPage{},
-		rows: convert(b.Rows(), func(r *standings.RankedRow) []byte {
+		rows: show.List(b.Rows(), func(r *standings.RankedRow) []byte {
 			return appendJSON(nil, restRow(r.Row, 0))[len("{"):]
 		}),
 	}

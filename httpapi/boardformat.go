@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
@@ -61,7 +62,7 @@ func (b *encodedBoard) formatted(
 
 func encodeCTFtime(_ *document.Document, rows []standings.Result) []byte {
 	rows = slices.DeleteFunc(rows, func(r standings.Result) bool { return r.Rank == 0 })
-	feed := rest.CTFtimeFeed{Standings: convert(rows, func(r *standings.Result) rest.CTFtimeStanding {
+	feed := rest.CTFtimeFeed{Standings: show.List(rows, func(r *standings.Result) rest.CTFtimeStanding {
 		return rest.CTFtimeStanding{Pos: r.Rank, Team: r.Name, Score: r.Score}
 	})}
 	return append(appendJSON(nil, feed), '\n')

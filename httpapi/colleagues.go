@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -48,7 +50,7 @@ func listColleagues(c *call, _ rest.HuntPath, _ rest.None) (*rest.Colleagues, er
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Colleagues{Colleagues: convert(tokens, restToken)}, nil
+	return &rest.Colleagues{Colleagues: show.List(tokens, restToken)}, nil
 }
 
 func revokeColleague(c *call, p rest.ColleaguePath, _ rest.None) (*rest.None, error) {
@@ -64,7 +66,7 @@ func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedI
 		return nil, err
 	}
 	session, err := c.game.Access.Authorize(c.Ctx, access.Request{
-		Who: &access.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}}, Level: access.Read, Hunt: t.Hunt,
+		Who: &access.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}}, Level: permission.Read, Hunt: t.Hunt,
 	})
 	if err != nil {
 		return nil, err

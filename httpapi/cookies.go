@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
@@ -130,9 +131,9 @@ func (j cookieJar) secrets() (secrets []string) {
 	q := c.R.URL.Query()
 	var names []string
 	switch hunt := c.Param("hunt"); {
-	case q.Get("session") == "staff" || c.Route.Access == rest.AccessRegister:
+	case q.Get("session") == "staff" || c.Route.Access == permission.Register:
 		names = []string{staffCookie}
-	case c.Route.Access == rest.AccessToken:
+	case c.Route.Access == permission.Token:
 		names = j.selected(q.Get("hunt"))
 	case hunt == "":
 		names = []string{teamCookiePrefix + q.Get("hunt"), staffCookie}

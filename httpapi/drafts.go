@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
-	"cairn/httpapi/internal/present"
+	"cairn/cluster/hunt/show"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
@@ -49,7 +49,7 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	draft, err := parse(ctx, body)
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		return &rest.Validation{
-			Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{},
+			Errors: show.List(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{},
 		}, nil
 	} else if err != nil {
 		return nil, err
@@ -70,8 +70,8 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 			warnings = written.Locate(warnings)
 		}
 	}
-	out.Errors = convert(errs, restDocumentProblem)
-	out.Warnings = convert(warnings, restDocumentProblem)
+	out.Errors = show.List(errs, restDocumentProblem)
+	out.Warnings = show.List(warnings, restDocumentProblem)
 	return out, nil
 }
 
@@ -97,8 +97,8 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	trial, err := play.Try(doc, in.Team, play.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
+	trial, err := play.Try(doc, in.Team, input.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: in.Position,
 	})
 	if err != nil {
 		return nil, err
@@ -111,11 +111,7 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 	if err != nil {
 		return nil, err
 	}
-	view, err := c.game.Play.Preview(draft, in.Clue, in.Away)
-	if err != nil {
-		return nil, err
-	}
-	return new(present.Clue(view)), nil
+	return c.game.Play.Preview(draft, in.Clue, in.Away)
 }
 
 // loadTemplates reads each directory of dir, which may be nil, as a template.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -50,6 +51,6 @@ func getRetention(c *call, _ rest.HuntPath, _ rest.None) (*rest.Retention, error
 		return nil, err
 	}
 	return &rest.Retention{
-		Scheduled: x.Scheduled, Expired: x.Expired, FirstAt: optionalTime(x.First), LastAt: optionalTime(x.Last),
+		Scheduled: x.Scheduled, Expired: x.Expired, FirstAt: show.Time(x.First), LastAt: show.Time(x.Last),
 	}, nil
 }

@@ -12,11 +12,11 @@ import (
 
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -169,7 +169,7 @@ func (w *eventWriter) send(kind string, data any) {
 }
 
 func (w *eventWriter) Reset()                   { w.send(rest.EventReset, struct{}{}) }
-func (w *eventWriter) Team(e *view.Entry)       { w.send(rest.EventTeam, present.Event(e)) }
+func (w *eventWriter) Team(e *view.Entry)       { w.send(rest.EventTeam, show.EventOf(e)) }
 func (w *eventWriter) Notice(n *notices.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
@@ -179,7 +179,7 @@ func (w *eventWriter) Hunt(version uint64, state string, frozen bool) {
 }
 
 func (w *eventWriter) Submission(team fsm.TeamID, e *view.Entry) {
-	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: present.Event(e)})
+	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: show.EventOf(e)})
 }
 
 func (w *eventWriter) Outdated(since fsm.Time) {

@@ -5,11 +5,10 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -22,12 +21,7 @@ var hintRoutes = []route{
 }
 
 func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error) {
-	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player,
-		play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone})
-	if err != nil {
-		return nil, err
-	}
-	return present.TakenHint(h.HintResult, h.Text), nil
+	return c.game.Play.TakeHint(c.Ctx, c.session, c.key, &in)
 }
 
 func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustment, error) {
@@ -78,8 +72,8 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
-		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: present.Value(kind, a.Value),
-		Reason: a.Reason, PlayedAt: optionalTime(a.PlayedAt),
+		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: show.AdjustmentValue(kind, a.Value),
+		Reason: a.Reason, PlayedAt: show.Time(a.PlayedAt),
 		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
 	}
 }
@@ -107,7 +101,7 @@ func getTimeline(c *call, p rest.TeamPage, _ rest.None) (*rest.Timeline, error) 
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.PageSize)], present.Event)}
+	out := rest.Timeline{Events: show.List(entries[:min(len(entries), p.PageSize)], show.EventOf)}
 	if len(entries) > p.PageSize {
 		out.NextPageToken = l.numberToken(entries[p.PageSize-1].Seq)
 	}

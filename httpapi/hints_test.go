@@ -48,7 +48,9 @@ func TestHintIsChargedOnce(t *testing.T) {
 	if body := s.must(t, nil, "GET", cavers+"/clues", red, "").body; strings.Contains(body, "wet") {
 		t.Errorf("the text is shown before the hint is taken: %s", body)
 	}
-	want := rest.TakenHint{Clue: "pool", Hint: "now", Text: "It is wet.", Cost: 3, Penalty: "2m0s", Score: -3}
+	want := rest.TakenHint{
+		Clue: "pool", Hint: "now", Text: "It is wet.", Cost: 3, Penalty: fsm.Duration(2 * time.Minute), Score: -3,
+	}
 	if got := s.takeHint(t, red, "pool", "now", "Idempotency-Key", "k"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

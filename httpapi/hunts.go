@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/rest"
@@ -124,7 +125,7 @@ func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Hunts{Hunts: convert(views, c.api.restHunt)}
+	out := rest.Hunts{Hunts: show.List(views, c.api.restHunt)}
 	if more {
 		out.NextPageToken = l.idToken(string(views[len(views)-1].ID))
 	}
@@ -193,14 +194,14 @@ func presentHuntTime(t hunts.Time) rest.HuntTime {
 func (a *api) restHunt(v *hunts.View) rest.Hunt {
 	out := rest.Hunt{
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
-		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
-		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
+		StartsAt: show.Time(v.StartsAt), EndsAt: show.Time(v.EndsAt), Ranking: v.Ranking,
+		Rounds: show.List(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
 		Registration: v.Registration, URL: a.site.HuntURL(v.ID), Preview: v.Preview, Privacy: rest.Privacy(v.Privacy),
 		Map:        restMap(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
-		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
-		TimeZone: v.TimeZone, TimePrecision: optionalDuration(v.TimePrecision),
-		Divisions: convert(v.Divisions, restDivision), Pauses: convert(v.Pauses, restPause),
+		FreezeAt: show.Time(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
+		TimeZone: v.TimeZone, TimePrecision: show.Duration(v.TimePrecision),
+		Divisions: show.List(v.Divisions, restDivision), Pauses: show.List(v.Pauses, restPause),
 		Languages: v.Languages, Language: v.Language, Brand: a.restBrand(v),
 	}
 	out.Offline = v.Offline
@@ -214,7 +215,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		out.PlaceRequires = "finish"
 	}
 	if v.Warnings != nil {
-		out.Warnings = convert(v.Warnings, restProblem)
+		out.Warnings = show.List(v.Warnings, restProblem)
 	}
 	return out
 }
@@ -222,7 +223,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 func restRound(r *catalog.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
 func restDivision(d *catalog.Division) rest.Division {
-	return rest.Division{ID: d.ID, Title: d.Title, Limit: optionalDuration(d.Limit)}
+	return rest.Division{ID: d.ID, Title: d.Title, Limit: show.Duration(d.Limit)}
 }
 
 func restPause(p *fsm.Pause) rest.Pause {
@@ -237,13 +238,13 @@ func restClock(r *rules.Clock) *rest.Clock {
 	if !r.Enabled {
 		return nil
 	}
-	out := &rest.Clock{Start: "hunt", Limit: optionalDuration(r.Limit), Grace: optionalDuration(r.Grace)}
+	out := &rest.Clock{Start: "hunt", Limit: show.Duration(r.Limit), Grace: show.Duration(r.Grace)}
 	if r.TeamStart {
 		out.Start = "team"
 	}
 	if r.LatePer != 0 {
 		out.LatePenalty = &rest.LatePenalty{
-			Points: r.LatePoints, Per: r.LatePer.String(), Max: optionalDuration(r.LateMax),
+			Points: r.LatePoints, Per: r.LatePer.String(), Max: show.Duration(r.LateMax),
 		}
 	}
 	return out

@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"cairn/cluster/hunt/inbox"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -40,13 +40,13 @@ func listQuestions(c *call, _ rest.TeamRead, _ rest.None) (*rest.Requests, error
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Requests{Requests: convert(items, restRequest)}, nil
+	return &rest.Requests{Requests: show.List(items, restRequest)}, nil
 }
 
 func restRequest(v *view.Item) rest.Request {
 	return rest.Request{
 		ID: v.ID(), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
-		Reply: v.Reply, RepliedAt: optionalTime(v.DecidedAt),
+		Reply: v.Reply, RepliedAt: show.Time(v.DecidedAt),
 	}
 }
 
@@ -64,7 +64,7 @@ func listInbox(c *call, p rest.InboxParams, _ rest.None) (*rest.Inbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Inbox{Inbox: convert(items[:min(len(items), p.PageSize)], restItem), Open: open}
+	out := rest.Inbox{Inbox: show.List(items[:min(len(items), p.PageSize)], restItem), Open: open}
 	if len(items) > p.PageSize {
 		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))
 	}
@@ -90,7 +90,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 func restItem(v *inbox.Item) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
-		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: present.Form(v.Form),
+		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: show.Form(v.Form),
 	}
 	if v.Definition != nil {
 		out.ClueTitle = v.Definition.Title
@@ -116,7 +116,7 @@ func getInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxDetail, err
 	if err != nil {
 		return nil, err
 	}
-	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: convert(v.Guesses, present.Event)}
+	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: show.List(v.Guesses, show.EventOf)}
 	if clue := v.Definition; clue != nil {
 		out.Reference = &rest.InboxReference{
 			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),

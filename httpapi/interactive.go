@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media/zipfs"
 	cluepages "cairn/cluster/hunt/pages"
 	"cairn/fsm"
@@ -24,7 +25,7 @@ var interactiveRoutes = []route{
 	bind(rest.PreviewPage, previewPage),
 	{
 		Operation: &rest.Operation{
-			Method: "GET", Path: rest.PageFilesPrefix + "{link}/*", Access: rest.AccessOpen,
+			Method: "GET", Path: rest.PageFilesPrefix + "{link}/*", Access: permission.Open,
 			Statuses: []int{http.StatusOK, http.StatusPartialContent},
 		},
 		page: true, handle: getPageFile,

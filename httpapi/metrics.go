@@ -5,10 +5,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/metrics"
-	"cairn/httpapi/rest"
 )
 
 // Values of the outcome label of a submission.
@@ -91,7 +91,7 @@ func (m *gameMetrics) submitted(c *call, s *view.Submission, err error, took tim
 // cluster, because of overload or because its token could not be checked. Client errors are not
 // recorded.
 func (c *call) Failed(err error) {
-	if o := outcomeOf(err); c.Route.Access == rest.AccessPlay && !c.counted && o != outcomeRefused {
+	if o := outcomeOf(err); c.Route.Access == permission.Play && !c.counted && o != outcomeRefused {
 		c.api.metrics.submitted(c, nil, err, time.Since(c.Began))
 	}
 }

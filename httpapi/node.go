@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -89,7 +90,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		ID: v.State.Cluster(), FeatureLevel: uint32(v.State.Level()), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: v.State.HuntCount(),
 		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
-		Time: v.Now, LogTime: optionalTime(v.LogTime), Replicas: v.State.Replicas(),
+		Time: v.Now, LogTime: show.Time(v.LogTime), Replicas: v.State.Replicas(),
 	}
 	for _, s := range v.Stores {
 		out.Stores = append(out.Stores, restStore(s))
@@ -268,7 +269,7 @@ func (n Node) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID
 	if err != nil {
 		return nil, err
 	}
-	return &rest.ConsistencyCheck{Partitions: convert(all, restPartitionConsistency)}, nil
+	return &rest.ConsistencyCheck{Partitions: show.List(all, restPartitionConsistency)}, nil
 }
 
 func restPartitionConsistency(c *clusteradmin.Comparison) rest.PartitionConsistency {
@@ -323,7 +324,7 @@ func (n Node) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Snapshots{Snapshots: convert(list, restSnapshot)}, nil
+	return &rest.Snapshots{Snapshots: show.List(list, restSnapshot)}, nil
 }
 
 func restSnapshot(s *controller.Snapshot) rest.Snapshot {
@@ -337,5 +338,5 @@ func (n Node) Live() []rest.Check  { return restChecks(n.Node.Live()) }
 func (n Node) Ready() []rest.Check { return restChecks(n.Node.Ready()) }
 
 func restChecks(list []cluster.Check) []rest.Check {
-	return convert(list, func(c *cluster.Check) rest.Check { return rest.Check(*c) })
+	return show.List(list, func(c *cluster.Check) rest.Check { return rest.Check(*c) })
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/show"
 	"cairn/httpapi/rest"
 )
 
@@ -28,7 +29,7 @@ func listNotices(c *call, _ rest.HuntPath, _ rest.None) (*rest.Notices, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Notices{Notices: convert(list, restNotice)}, nil
+	return &rest.Notices{Notices: show.List(list, restNotice)}, nil
 }
 
 func restNotice(n *notices.Notice) rest.Notice {

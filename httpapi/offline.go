@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/offline"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -43,7 +44,7 @@ func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 // writePack responds with a rest.Pack. Its data is encoded while it is sent, because a JSON encoder would hold two
 // more copies of it.
 func writePack(c *call, p *offline.Pack) error {
-	files := convert(p.Files, func(f **offline.File) rest.PackFile {
+	files := show.List(p.Files, func(f **offline.File) rest.PackFile {
 		return rest.PackFile{Name: (*f).Name, Size: (*f).Size}
 	})
 	envelope := append(appendJSON(nil, rest.Pack{ID: p.ID, Files: files}), '\n')

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -24,7 +25,7 @@ func pageRoutes(a *api) []route {
 	get := func(path string, handle func(*call) error) route {
 		return route{
 			Operation: &rest.Operation{
-				Method: "GET", Path: path, Access: rest.AccessOpen, Statuses: []int{http.StatusOK},
+				Method: "GET", Path: path, Access: permission.Open, Statuses: []int{http.StatusOK},
 				CookieOnly: true, BigScreen: true, Localized: strings.Contains(path, "{hunt}"),
 			},
 			page: true, handle: handle,
@@ -103,7 +104,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	}
 	for _, who := range append(principals, nil) {
 		req := access.Request{
-			Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true,
+			Who: who, Level: permission.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true,
 			Language: strings.Join(web.Preference(c.R), ","),
 		}
 		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/show"
 	"cairn/httpapi/rest"
 )
 
@@ -18,7 +19,7 @@ func listSharedAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.S
 		return nil, err
 	}
 	c.consistency = Default // as in listWrongAnswers
-	list := convert(report.List[:min(len(report.List), p.PageSize)], func(s *guesses.SharedAnswer) rest.SharedAnswer {
+	list := show.List(report.List[:min(len(report.List), p.PageSize)], func(s *guesses.SharedAnswer) rest.SharedAnswer {
 		return rest.SharedAnswer(*s)
 	})
 	return &rest.SharedAnswers{SharedAnswers: list, Total: report.Total}, nil

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
@@ -31,7 +32,7 @@ func listGallery(c *call, p rest.GalleryParams, _ rest.None) (*rest.Gallery, err
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Gallery{Gallery: convert(items[:min(len(items), p.PageSize)], restItem)}
+	out := rest.Gallery{Gallery: show.List(items[:min(len(items), p.PageSize)], restItem)}
 	if len(items) > p.PageSize {
 		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))
 	}
@@ -51,9 +52,9 @@ func getScreen(c *call, _ rest.HuntPath, _ rest.None) (*rest.Screen, error) {
 		return nil, err
 	}
 	return &rest.Screen{
-		Notices: convert(screen.Notices, restNotice),
-		Solves:  convert(screen.Solves, c.restHighlight),
-		Photos:  convert(screen.Photos, c.restSharedPhoto),
+		Notices: show.List(screen.Notices, restNotice),
+		Solves:  show.List(screen.Solves, c.restHighlight),
+		Photos:  show.List(screen.Photos, c.restSharedPhoto),
 	}, nil
 }
 
@@ -62,7 +63,7 @@ func getPhotoFeed(c *call, p rest.PhotoFeedParams, _ rest.None) (*rest.PhotoFeed
 	if err != nil {
 		return nil, err
 	}
-	return &rest.PhotoFeed{Photos: convert(photos, c.restSharedPhoto)}, nil
+	return &rest.PhotoFeed{Photos: show.List(photos, c.restSharedPhoto)}, nil
 }
 
 func downloadSharedPhoto(c *call, p rest.MediaPath, _ rest.None) error {

@@ -2,12 +2,12 @@ package httpapi
 
 import (
 	"errors"
+	"reflect"
 	"time"
 
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/play"
-	"cairn/fsm/game/view"
-	"cairn/httpapi/internal/present"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -15,17 +15,26 @@ var playRoutes = []route{
 	bind(rest.SubmitGuess, submitGuess),
 	bind(rest.ListTeamSubmissions, listTeamSubmissions),
 	bind(rest.StartClock, startClock),
-	bind(rest.SkipClue, skipClue),
-	bind(rest.BuyClue, buyClue),
 	bind(rest.ListClues, listClues),
+}
+
+// handleMove serves any endpoint whose request is a game.Move, and whose response is the result of that command.
+func handleMove(c *call) error {
+	move := reflect.New(c.Route.In).Interface().(game.Move)
+	if err := c.parse(new(rest.TeamPath), move); err != nil {
+		return err
+	}
+
+	result := reflect.New(c.Route.Out).Interface()
+	if err := c.game.Play.Move(c.Ctx, c.session, c.key, move, result); err != nil {
+		return err
+	}
+	return c.respond(result)
 }
 
 func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submission, error) {
 	begin := time.Now() // excludes the upload of the body
-	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, play.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position), Media: in.Media, Player: in.Player,
-		Queued: play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone}, NoFinish: in.NoFinish,
-	})
+	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, in)
 	if _, malformed := errors.AsType[*input.FieldError](err); !malformed {
 		c.api.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
@@ -33,7 +42,7 @@ func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submiss
 	if err != nil {
 		return nil, err
 	}
-	return new(present.Submission(s)), nil
+	return new(show.SubmissionOf(s)), nil
 }
 
 func listTeamSubmissions(c *call, p rest.TeamPage, _ rest.None) (*rest.Submissions, error) {
@@ -46,54 +55,17 @@ func listTeamSubmissions(c *call, p rest.TeamPage, _ rest.None) (*rest.Submissio
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Submissions{Submissions: convert(rows, restRecorded)}
+	out := rest.Submissions{Submissions: show.List(rows, show.RecordedSubmission)}
 	if n := len(rows); n > 0 && rows[n-1].Number > 1 { // numbers have no gaps
 		out.NextPageToken = l.numberToken(rows[n-1].Number)
 	}
 	return &out, nil
 }
 
-// restRecorded is present.Submission plus what the team sent.
-func restRecorded(row *view.Submission) rest.Submission {
-	s := present.Submission(row)
-	s.Answer = row.Answer
-	s.Player = row.Player
-	s.Position = present.Position(row.Position)
-	s.Media = row.Media
-	return s
-}
-
 func startClock(c *call, _ rest.TeamPath, in rest.NewStart) (*rest.Team, error) {
-	t, err := c.game.Play.Start(c.Ctx, c.session, c.key, in.Player)
-	if err != nil {
-		return nil, err
-	}
-	out := present.Team(t)
-	out.Clues = convert(t.Clues, present.TeamClue)
-	return &out, nil
-}
-
-func skipClue(c *call, _ rest.TeamPath, in rest.NewSkip) (*rest.Skip, error) {
-	s, err := c.game.Play.Skip(c.Ctx, c.session, c.key, in.Clue, in.Player,
-		play.Queued{ClaimedAt: in.ClaimedAt, Contact: in.Contact, Phone: in.Phone})
-	if err != nil {
-		return nil, err
-	}
-	return present.Skip(s), nil
-}
-
-func buyClue(c *call, _ rest.TeamPath, in rest.NewPurchase) (*rest.Purchase, error) {
-	p, err := c.game.Play.Buy(c.Ctx, c.session, c.key, in.Clue, in.Player)
-	if err != nil {
-		return nil, err
-	}
-	return &rest.Purchase{Clue: p.Clue, KeyCost: p.Cost, Keys: p.Balance, Replayed: p.Replayed}, nil
+	return c.game.Play.Start(c.Ctx, c.session, c.key, &in)
 }
 
 func listClues(c *call, _ rest.CluesParams, _ rest.None) (*rest.Clues, error) {
-	list, err := c.game.Play.Clues(c.Ctx, c.session, c.consistency)
-	if err != nil {
-		return nil, err
-	}
-	return present.Clues(list), nil
+	return c.game.Play.Clues(c.Ctx, c.session, c.consistency)
 }

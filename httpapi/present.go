@@ -5,8 +5,9 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -32,8 +33,5 @@ func appendJSON(b []byte, v any) []byte {
 	return append(b, out...)
 }
 
-// Short names for the conversions that most handlers use.
-
-func optionalTime(t fsm.Time) *fsm.Time                        { return present.Time(t) }
-func optionalDuration(d time.Duration) string                  { return present.Duration(d) }
-func convert[From, To any](list []From, f func(*From) To) []To { return present.List(list, f) }
+// profile returns a team without its clues, as the caller may see it.
+func (c *call) profile(t *view.Team) rest.Team { return teams.ShowProfile(c.session, t) }

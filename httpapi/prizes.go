@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cairn/cluster/hunt/prizes"
+	"cairn/cluster/hunt/show"
 	"cairn/httpapi/rest"
 )
 
@@ -19,7 +20,7 @@ func listPrizes(c *call, _ rest.HuntPath, _ rest.None) (*rest.Prizes, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Prizes{Prizes: convert(list, c.restPrize)}, nil
+	return &rest.Prizes{Prizes: show.List(list, c.restPrize)}, nil
 }
 
 func (c *call) restPrize(p *prizes.Prize) rest.Prize {
@@ -31,7 +32,7 @@ func (c *call) restPrize(p *prizes.Prize) rest.Prize {
 		out.Left = &p.Left
 	}
 	if p.Winners != nil {
-		out.Winners = convert(p.Winners, restWinner)
+		out.Winners = show.List(p.Winners, restWinner)
 	}
 	if p.More {
 		out.NextPageToken = c.winnersListing(p.ID).numberToken(p.Winners[len(p.Winners)-1].Number)
@@ -49,7 +50,7 @@ func (c *call) winnersListing(prize string) listing {
 func restWinner(w *prizes.Winner) rest.Winner {
 	return rest.Winner{
 		Number: int(w.Number), Team: w.Team, TeamName: w.Name, At: w.At, Code: w.Code,
-		CollectedAt: optionalTime(w.CollectedAt), Revoked: w.Revoked,
+		CollectedAt: show.Time(w.CollectedAt), Revoked: w.Revoked,
 	}
 }
 
@@ -63,7 +64,7 @@ func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Winners{Winners: convert(list[:min(len(list), p.PageSize)], restWinner)}
+	out := rest.Winners{Winners: show.List(list[:min(len(list), p.PageSize)], restWinner)}
 	if len(list) > p.PageSize {
 		out.NextPageToken = l.numberToken(list[p.PageSize-1].Number)
 	}

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -24,8 +24,9 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 		return nil, err
 	}
 	return &rest.Progress{
-		At: report.At, Totals: restProgressTotals(&report.Totals), Progress: convert(report.Teams, restTeamProgress),
-		More: report.More,
+		At: report.At, Totals: restProgressTotals(&report.Totals),
+		Progress: show.List(report.Teams, c.restTeamProgress),
+		More:     report.More,
 	}, nil
 }
 
@@ -43,19 +44,19 @@ func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 	return out
 }
 
-func restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
-	t := present.Team(&p.Team)
+func (c *call) restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
+	t := c.profile(&p.Team)
 	return rest.TeamProgress{
 		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status,
-		Clock: *present.TeamClock(&p.Team),
+		Clock: *t.Clock,
 		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn),
-		Clues: convert(p.Clues, restClueProgress),
+		Clues: show.List(p.Clues, restClueProgress),
 	}
 }
 
 func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 	return rest.ClueProgress{
-		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: optionalTime(c.DoneAt),
+		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: show.Time(c.DoneAt),
 		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints, Away: c.Away,
 	}
 }
@@ -73,7 +74,7 @@ func restCheckIn(c *standings.CheckIn) *rest.CheckIn {
 		return nil
 	}
 	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue}
-	if p := present.Position(c.Position); p != nil {
+	if p := input.PositionOf(c.Position); p != nil {
 		out.Source = "position"
 		out.Lat = &p.Lat
 		out.Lon = &p.Lon

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
@@ -40,7 +41,7 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 		return nil, err
 	}
 	out := rest.Rejudge{
-		Changes: convert(step.Changes, restRejudgeChange), Done: step.Done, HuntVersion: c.session.Version(),
+		Changes: show.List(step.Changes, restRejudgeChange), Done: step.Done, HuntVersion: c.session.Version(),
 		Progress: rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
 	}
 	if step.Done { // teams may have been added or deleted on the way
@@ -75,7 +76,7 @@ func readRejudgeToken(l listing, token string, into *guesses.Rejudge) error {
 func restRejudgeChange(c *view.ClueChange) rest.RejudgeChange {
 	return rest.RejudgeChange{
 		Team: c.Team, Name: c.Name, Clue: c.Clue, Before: c.Before.String(), After: c.After.String(),
-		At: optionalTime(c.At), Answer: c.Answer, Points: c.Points,
+		At: show.Time(c.At), Answer: c.Answer, Points: c.Points,
 	}
 }
 
@@ -92,9 +93,9 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 	if err != nil {
 		return nil, err
 	}
-	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
+	out := rest.HuntSubmissions{Submissions: show.List(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
 		return rest.HuntSubmission{
-			Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
+			Submission: show.RecordedSubmission(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
 		}
 	})}
 	if page.Next != nil {
@@ -129,7 +130,7 @@ func listWrongAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.Wr
 		return nil, err
 	}
 	c.consistency = Default // the age of the counts is unknown, so the response has no Cairn-Staleness
-	list := convert(counted.List[:min(len(counted.List), p.PageSize)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
+	list := show.List(counted.List[:min(len(counted.List), p.PageSize)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
 		return rest.WrongAnswer(*w)
 	})
 	return &rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate}, nil

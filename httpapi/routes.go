@@ -4,28 +4,10 @@ import (
 	"io"
 	"slices"
 
-	"cairn/cluster/hunt/access"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
-
-// accessRules maps the access of an endpoint to the rule of the game service.
-var accessRules = [...]access.Level{
-	rest.AccessOpen:     access.Open,
-	rest.AccessToken:    access.Token,
-	rest.AccessList:     access.List,
-	rest.AccessRead:     access.Read,
-	rest.AccessPreview:  access.Preview,
-	rest.AccessRegister: access.Register,
-	rest.AccessTeam:     access.Team,
-	rest.AccessPlay:     access.Play,
-	rest.AccessOrganize: access.Organize,
-	rest.AccessCreate:   access.Create,
-	rest.AccessAdmin:    access.Admin,
-	rest.AccessMember:   access.Member,
-	rest.AccessJudge:    access.Judge,
-}
 
 // route is an operation with its handler.
 type route struct {
@@ -52,6 +34,14 @@ func routes(a *api) []route {
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
 		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, pageRoutes(a),
 	)
+
+	// A move has a handler of its own only if its response is more than the command's result.
+	for _, op := range rest.Operations() {
+		if op.Move && !slices.ContainsFunc(table, func(rt route) bool { return rt.Operation == op }) {
+			table = append(table, route{Operation: op, handle: handleMove})
+		}
+	}
+
 	return slices.DeleteFunc(table, func(rt route) bool {
 		return a.HideMetrics && rt.Operation == rest.GetMetrics.Operation
 	})

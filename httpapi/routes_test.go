@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/controller"
@@ -103,15 +102,6 @@ func TestDocumentedLimits(t *testing.T) {
 		}
 		if want := fmt.Sprintf(tt.format, tt.limit); !strings.Contains(declared, want) {
 			t.Errorf("%s does not say %s", tt.op.ID, want)
-		}
-	}
-}
-
-// TestAccessRules checks that no access is missing from accessRules, which would leave it open.
-func TestAccessRules(t *testing.T) {
-	for _, op := range rest.Operations() {
-		if accessRules[op.Access] == access.Open && op.Access != rest.AccessOpen {
-			t.Errorf("%s is open", op.ID)
 		}
 	}
 }

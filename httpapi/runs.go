@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
@@ -63,7 +64,7 @@ func getVisits(c *call, _ rest.HuntRead, _ rest.None) (*rest.Visits, error) {
 	}
 	out := &rest.Visits{
 		Visitors: v.Visitors, Finished: v.Finished, NoSolve: v.Visitors - v.Finished,
-		Today: document.FormatDay(today), Days: convert(v.Days, restDayVisits), Clues: []rest.ClueVisits{},
+		Today: document.FormatDay(today), Days: show.List(v.Days, restDayVisits), Clues: []rest.ClueVisits{},
 	}
 	doc := c.session.Hunt().Document
 	for i := range doc.Clues {

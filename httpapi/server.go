@@ -16,6 +16,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/metrics"
@@ -197,7 +199,7 @@ func (a *api) serve(p *pipeline.Pipeline, table []route) http.Handler {
 }
 
 func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
-	return p.Router(convert(table, func(rt *route) pipeline.Route {
+	return p.Router(show.List(table, func(rt *route) pipeline.Route {
 		begin := func(c *pipeline.Call) pipeline.Handler {
 			return &call{Call: c, api: a, game: a.game, cluster: a.Cluster, handle: rt.handle}
 		}
@@ -208,9 +210,9 @@ func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
 // withoutAdmin returns a table without /metrics, whose routes for admins reject every request.
 func withoutAdmin(table []route) (public []route) {
 	for _, rt := range table {
-		if rt.Access == rest.AccessAdmin {
+		if rt.Access == permission.Admin {
 			rt = route{
-				Operation: &rest.Operation{Method: rt.Method, Path: rt.Path, Access: rest.AccessOpen},
+				Operation: &rest.Operation{Method: rt.Method, Path: rt.Path, Access: permission.Open},
 				handle:    func(*call) error { return errAdminElsewhere },
 			}
 		}

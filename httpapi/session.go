@@ -6,9 +6,10 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -40,7 +41,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, err
 	}
 	huntID := p.Hunt
-	request := access.Request{Level: access.Open, Hunt: huntID, Language: c.language()}
+	request := access.Request{Level: permission.Open, Hunt: huntID, Language: c.language()}
 	c.session, err = c.game.Access.Authorize(c.Ctx, request)
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	}
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
-		Team: present.Team(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
+		Team: c.profile(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
 		Languages: view.Languages, Language: view.Language, Brand: c.api.restBrand(view),
 	}
 	if !in.DryRun {
@@ -68,7 +69,7 @@ func replaceJoinCode(c *call, _ rest.TeamPath, _ rest.None) (*rest.Team, error) 
 	if err != nil {
 		return nil, err
 	}
-	return new(present.Team(t)), nil
+	return new(c.profile(t)), nil
 }
 
 func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
@@ -126,7 +127,7 @@ func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
 func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 	return &rest.WhoAmI{
 		Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name,
-		ExpiresAt: optionalTime(p.Expires), TokenID: p.Token, Proof: c.linkProof(),
+		ExpiresAt: show.Time(p.Expires), TokenID: p.Token, Proof: c.linkProof(),
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	_ "time/tzdata" // a container may have no time zone database
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
@@ -71,7 +71,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 		if err != nil {
 			return nil, "", err
 		}
-		return []rest.Team{present.Team(team)}, "", nil
+		return []rest.Team{c.profile(team)}, "", nil
 	}
 	l := c.listing("")
 	from, err := l.idPosition(p.PageToken)
@@ -83,7 +83,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 		page = page[:maxCards]
 		next = l.idToken(string(page[maxCards-1].ID))
 	}
-	return convert(page, present.Team), next, err
+	return show.List(page, c.profile), next, err
 }
 
 func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {

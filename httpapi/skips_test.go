@@ -73,7 +73,9 @@ func TestSkip(t *testing.T) {
 		t.Errorf("too early: %d %s", a.status, a.body)
 	}
 	h.at(10 * time.Minute)
-	charged := rest.Skip{Clue: "crane", Cost: 4, Penalty: "5m0s", Score: -4, Unlocked: []fsm.ClueID{"ferry"}}
+	charged := rest.Skip{
+		Clue: "crane", Cost: 4, Penalty: fsm.Duration(5 * time.Minute), Score: -4, Unlocked: []fsm.ClueID{"ferry"},
+	}
 	replayed := charged
 	replayed.Replayed = true
 	for i, want := range []rest.Skip{charged, replayed, {Clue: "crane", Score: -4, Unlocked: []fsm.ClueID{}}} {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
 	"cairn/fsm"
@@ -102,7 +101,7 @@ func (s *socket) send(m *rest.ServerMessage) error {
 func (s *socket) State(c *live.Changes) error {
 	clues := c.Clues
 	for n := firstPart(clues); n < len(clues); n = firstPart(clues) {
-		if err := s.sendPart(&rest.Changes{Clues: restClues(clues[:n])}); err != nil {
+		if err := s.sendPart(&rest.Changes{Clues: clues[:n]}); err != nil {
 			return err
 		}
 		clues = clues[n:]
@@ -129,9 +128,9 @@ func (s *socket) sendPart(c *rest.Changes) error {
 }
 
 // firstPart returns how many clues reach partSize, or else their number.
-func firstPart(clues []*content.ClueView) (n int) {
+func firstPart(clues []rest.Clue) (n int) {
 	for size := 0; n < len(clues) && size < partSize; n++ {
-		c := clues[n]
+		c := &clues[n]
 		size += otherFields + len(c.Directions) + len(c.Prompt) + len(c.After) + len(c.Solution) + len(c.Meta)
 		for i := range c.Hints {
 			size += len(c.Hints[i].Text)

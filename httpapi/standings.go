@@ -4,10 +4,10 @@ import (
 	"sync"
 
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -47,7 +47,7 @@ func historyPages(h *standings.History) []func() *boardPage {
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
 			out := rest.History{
-				AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory),
+				AsOf: show.Time(h.AsOf), Frozen: h.Frozen, History: show.List(h.Teams[:n], restTeamHistory),
 			}
 			p := newBoardPage(append(appendJSON(nil, out), '\n'))
 			if len(p.plain) >= pipeline.MinGzip {
@@ -61,7 +61,7 @@ func historyPages(h *standings.History) []func() *boardPage {
 
 func restTeamHistory(t *standings.TeamHistory) rest.TeamHistory {
 	return rest.TeamHistory{
-		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *view.ScorePoint) rest.ScorePoint {
+		Team: t.Team, Name: t.Name, Points: show.List(t.Points, func(p *view.ScorePoint) rest.ScorePoint {
 			return rest.ScorePoint{At: p.At, Score: p.Score}
 		}),
 	}
@@ -157,10 +157,10 @@ func restStats(s *standings.Stats) rest.Stats {
 func restRow(r *view.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
-		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
-		Division: r.Division, Elapsed: present.Elapsed(r.Elapsed, r.FinishedAt != 0),
-		Status: r.Key.Placing().String(), SolveTime: present.Elapsed(r.SolveTime, r.RanksSolveTime),
-		TimeToLastScore: optionalDuration(max(r.ToLastScore, 0)),
-		TimeToLastSolve: optionalDuration(max(r.ToLastSolve, 0)),
+		FinishedAt: show.Time(r.FinishedAt), LastSolve: show.Time(r.LastSolve),
+		Division: r.Division, Elapsed: show.Elapsed(r.Elapsed, r.FinishedAt != 0),
+		Status: r.Key.Placing().String(), SolveTime: show.Elapsed(r.SolveTime, r.RanksSolveTime),
+		TimeToLastScore: show.Duration(max(r.ToLastScore, 0)),
+		TimeToLastSolve: show.Duration(max(r.ToLastSolve, 0)),
 	}
 }

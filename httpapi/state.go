@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/live"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -116,49 +115,41 @@ func (*lastChanges) Board(*live.BoardChanges) error { return nil }
 func (*lastChanges) Outdated(fsm.Time) error        { return nil }
 
 // restChanges converts c, with only the given ones of its clues and notices.
-func (a *api) restChanges(c *live.Changes, clues []*content.ClueView, notices []rest.Notice) *rest.Changes {
+func (a *api) restChanges(c *live.Changes, clues []rest.Clue, notices []rest.Notice) *rest.Changes {
 	out := &rest.Changes{
-		Version: c.Version, More: c.More, ClueIDs: c.ClueIDs, Clues: restClues(clues),
-		Notices: notices, Timeline: convert(c.Timeline, present.Event),
+		Version:  c.Version,
+		More:     c.More,
+		Team:     c.Team,
+		Sections: c.Sections,
+		Clues:    clues,
+		Values:   c.Values,
+		ClueIDs:  c.ClueIDs,
+		Notices:  notices,
+		Timeline: show.List(c.Timeline, show.EventOf),
 	}
+
 	if c.Hunt != nil {
 		out.Hunt = new(a.restHunt(c.Hunt))
-	}
-	if c.Team != nil {
-		out.Team = new(present.Team(c.Team))
 	}
 	if c.Story != nil {
 		out.Intro = &c.Story.Intro
 		out.Ending = &c.Story.Ending
 	}
-	if c.Offers != nil {
-		out.Offers = convert(c.Offers, present.Offer)
-	}
-	if c.Rounds != nil {
-		out.Rounds = convert(c.Rounds, present.RoundProgress)
-	}
-	for _, clue := range c.Values {
-		out.Values = append(out.Values, rest.ClueValue{ID: clue.ID, Value: clue.Value, Solved: clue.Solved})
-	}
 	if c.NoticeIDs != nil {
-		out.NoticeIDs = convert(c.NoticeIDs, func(id *int) string { return strconv.Itoa(*id) })
+		out.NoticeIDs = show.List(c.NoticeIDs, func(id *int) string { return strconv.Itoa(*id) })
 	}
 	return out
-}
-
-func restClues(clues []*content.ClueView) []rest.Clue {
-	return convert(clues, func(c **content.ClueView) rest.Clue { return present.Clue(*c) })
 }
 
 func restBoardChanges(c *live.BoardChanges) *rest.LeaderboardChanges {
 	out := &rest.LeaderboardChanges{
 		Watch: rest.Watch(c.Watch), Frozen: c.Page.Board.Frozen, Divisions: c.Page.Board.Divisions,
 		Truncated: c.Page.More, Rank: c.Ranks.Overall, DivisionRank: c.Ranks.Division,
-		Rows: convert(c.Changed, func(r *standings.RankedRow) rest.Row { return restRow(r.Row, r.Rank) }),
+		Rows: show.List(c.Changed, func(r *standings.RankedRow) rest.Row { return restRow(r.Row, r.Rank) }),
 	}
 	if c.Reordered {
-		out.Teams = convert(c.Page.Rows, func(r *standings.RankedRow) fsm.TeamID { return r.Team })
-		out.Ranks = convert(c.Page.Rows, func(r *standings.RankedRow) int { return r.Rank })
+		out.Teams = show.List(c.Page.Rows, func(r *standings.RankedRow) fsm.TeamID { return r.Team })
+		out.Ranks = show.List(c.Page.Rows, func(r *standings.RankedRow) int { return r.Rank })
 	}
 	return out
 }

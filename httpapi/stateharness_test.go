@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -198,7 +199,7 @@ func (p *pipeServer) freshState(f *phone) (want client.State) {
 		}
 	}
 	want.Clues = clues.Clues
-	want.Rounds = clues.Rounds
+	want.Rounds = slices.Concat(clues.Rounds) // nil if empty
 	want.Intro = clues.Intro
 	want.Ending = clues.Ending
 	want.Offers = clues.Offers

@@ -3,16 +3,15 @@ package httpapi
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"cairn/cluster/hunt/offline"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -52,7 +51,7 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 		c.W.Header().Set("Location",
 			c.api.site.Prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
 	}
-	return &rest.TeamCreated{Team: present.Team(out.Team), Token: out.Token}, nil
+	return &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}, nil
 }
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
@@ -79,7 +78,7 @@ func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.PageSize)], present.Team)}
+	out := rest.Teams{Teams: show.List(teams[:min(len(teams), p.PageSize)], c.profile)}
 	for i := range out.Teams {
 		out.Teams[i].Pack = offline.Status(c.session, &teams[i])
 	}
@@ -94,7 +93,7 @@ func getStarts(c *call, _ rest.HuntPath, _ rest.None) (*rest.Starts, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Starts{Teams: starts.Teams, First: optionalTime(starts.First), Last: optionalTime(starts.Last)}, nil
+	return &starts, nil
 }
 
 func shiftTeams(c *call, _ rest.HuntPath, in rest.Shift) (*rest.Shifted, error) {
@@ -111,9 +110,7 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := present.Team(t)
-	out.Clues = convert(t.Clues, present.TeamClue)
-	out.Route = t.Route
+	out := c.game.Teams.Show(c.session, t).Team
 	out.Pack = offline.Status(c.session, t)
 	if p.Rank {
 		ranks, err := c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
@@ -139,7 +136,7 @@ func updateTeam(c *call, p rest.TeamPath, in rest.TeamPatch) (*rest.Team, error)
 	if in.Reason != "" {
 		c.Log().Info("team changed", "hunt", c.session.Ref().ID, "team", p.Team, "reason", in.Reason)
 	}
-	return new(present.Team(t)), nil
+	return new(c.profile(t)), nil
 }
 
 func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
@@ -170,7 +167,7 @@ func rotateTeamToken(c *call, _ rest.TeamPath, _ rest.None) (*rest.TeamCreated, 
 	if err != nil {
 		return nil, err
 	}
-	return &rest.TeamCreated{Team: present.Team(out.Team), Token: out.Token}, nil
+	return &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}, nil
 }
 
 func deleteTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.None, error) {
@@ -187,19 +184,23 @@ func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
 		return nil, err
 	}
 	c.Log().Info("team reset", "hunt", c.session.Ref().ID, "team", p.Team)
-	return new(present.Team(t)), nil
+	return new(c.profile(t)), nil
 }
 
 func teamKind(word string) (view.TeamKind, error) {
-	if k := slices.Index(present.TeamKinds[:], word); k >= 0 {
-		return view.TeamKind(k), nil
+	for kind := range view.TeamKinds {
+		if kind.Name() == word {
+			return kind, nil
+		}
 	}
 	return 0, problem.Invalid("kind", "must be normal, test or guest")
 }
 
 func teamStatus(word string) (view.TeamStatus, error) {
-	if s := slices.Index(present.TeamStatuses[:], word); s >= 0 {
-		return view.TeamStatus(s), nil
+	for status := range view.Disqualified + 1 {
+		if status.Name() == word {
+			return status, nil
+		}
 	}
 	return 0, problem.Invalid("status", "must be active, hidden or disqualified")
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/httpapi/rest"
 )
 
@@ -38,6 +39,8 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 	if err != nil {
 		return nil, err
 	}
-	warnings := convert(result.Warnings, func(w *document.TextWarning) rest.TextWarning { return rest.TextWarning(*w) })
+	warnings := show.List(result.Warnings, func(w *document.TextWarning) rest.TextWarning {
+		return rest.TextWarning(*w)
+	})
 	return &rest.ImportedTexts{Changed: result.Changed, Version: version, Warnings: warnings}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/internal/problem"
@@ -78,7 +79,7 @@ func listJudges(c *call, _ rest.HuntPath, _ rest.None) (*rest.Judges, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Judges{Judges: convert(judges, restToken)}, nil
+	return &rest.Judges{Judges: show.List(judges, restToken)}, nil
 }
 
 func listDisplays(c *call, _ rest.HuntPath, _ rest.None) (*rest.Displays, error) {
@@ -86,7 +87,7 @@ func listDisplays(c *call, _ rest.HuntPath, _ rest.None) (*rest.Displays, error)
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Displays{Displays: convert(displays, restToken)}, nil
+	return &rest.Displays{Displays: show.List(displays, restToken)}, nil
 }
 
 func revokeDelegated(c *call, id string, roles ...string) error {
@@ -171,14 +172,14 @@ func parseTTL(text string, limit time.Duration) (time.Duration, error) {
 
 func restToken(t *controller.Token) rest.Token {
 	out := rest.Token{
-		ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires),
+		ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: show.Time(t.Expires),
 		FromKey: t.FromKey,
 	}
 	out.CreatedBy = t.Creator
 	out.Account = t.Account
-	out.AcceptedAt = optionalTime(t.Accepted)
+	out.AcceptedAt = show.Time(t.Accepted)
 	if t.Pending() {
-		out.AcceptBy = optionalTime(t.AcceptBy)
+		out.AcceptBy = show.Time(t.AcceptBy)
 	}
 	if t.Limited {
 		uses := t.Uses
@@ -200,7 +201,7 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 	dependents := countDependents(tokens, c.game.Webhooks.CountByCreator())
 	tokens = slices.DeleteFunc(tokens, func(t controller.Token) bool { return t.ID <= from })
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
-	out := rest.Tokens{Tokens: convert(tokens[:min(len(tokens), p.PageSize)], restToken)}
+	out := rest.Tokens{Tokens: show.List(tokens[:min(len(tokens), p.PageSize)], restToken)}
 	for i := range out.Tokens {
 		out.Tokens[i].Dependents = dependents[tokens[i].ID]
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/webhook"
 	"cairn/httpapi/rest"
 )
@@ -27,7 +28,7 @@ func listWebhooks(c *call, _ rest.HuntPath, _ rest.None) (*rest.Webhooks, error)
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Webhooks{Webhooks: convert(list, restWebhook)}, nil
+	return &rest.Webhooks{Webhooks: show.List(list, restWebhook)}, nil
 }
 
 func deleteWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.None, error) {
@@ -37,7 +38,7 @@ func deleteWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.None, error)
 func restWebhook(w *webhook.Webhook) rest.Webhook {
 	return rest.Webhook{
 		ID: w.ID, URL: w.URL, Events: w.Types, Created: w.Created,
-		Delivered: w.Delivered, DeliveredAt: optionalTime(w.DeliveredAt), Failure: w.Failure,
-		FailingSince: optionalTime(w.FailingSince),
+		Delivered: w.Delivered, DeliveredAt: show.Time(w.DeliveredAt), Failure: w.Failure,
+		FailingSince: show.Time(w.FailingSince),
 	}
 }

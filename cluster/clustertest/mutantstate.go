@@ -23,8 +23,8 @@ var stateMutants = []Mutant{
 	{
 		"state-no-timer", "a timed unlock is not sent",
 		[]Change{{
-			"cluster/hunt/live/state.go", "	if t.NextChange != 0 {",
-			"	if t.NextChange != 0 && !mutant.On(\"state-no-timer\") {",
+			"cluster/hunt/live/state.go", "	if shown.NextChange != 0 {",
+			"	if shown.NextChange != 0 && !mutant.On(\"state-no-timer\") {",
 		}},
 	},
 	{
@@ -37,8 +37,8 @@ var stateMutants = []Mutant{
 	{
 		"state-keeps-clues", "a phone keeps a clue that is locked again",
 		[]Change{{
-			"cluster/hunt/live/state.go", "	if reordered {\n",
-			"	if reordered && !(mutant.On(\"state-keeps-clues\") && len(ids) < len(before.Clues)) {\n",
+			"cluster/hunt/live/state.go", "; reordered {\n",
+			"; reordered && !(mutant.On(\"state-keeps-clues\") && len(shown.Clues) < len(old.digests.clues)) {\n",
 		}},
 	},
 	{

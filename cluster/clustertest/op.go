@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game"
 )
 
 // Kind is the type of an Op.
@@ -180,7 +181,7 @@ func OutcomeOf(err error) (o Outcome, code string) {
 		o = Unknown
 	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited, fsm.NotLeader:
 		o = NotApplied
-	case fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, fsm.NotEnoughKeys, fsm.AttemptsExhausted,
+	case fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, game.NotEnoughKeys, fsm.AttemptsExhausted,
 		fsm.PreconditionFailed:
 		o = Rejected
 	default:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game"
 )
 
 // vaults are the quiz's last clues, which cost one key each and are never answered. A team starts with one key,
@@ -52,7 +53,7 @@ func (s teamState) buy(r *Request) (teamState, Effect, string) {
 	case p.key != "": // bought by another request, so it is not charged again
 		return s, Effect{Keys: keys}, ""
 	case keys < 1:
-		return s, Effect{}, fsm.NotEnoughKeys.String()
+		return s, Effect{}, game.NotEnoughKeys.String()
 	default:
 		*p = purchase{r.Key, Effect{Cost: 1, Keys: keys - 1}}
 	}

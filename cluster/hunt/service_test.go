@@ -6,12 +6,14 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/hunttest"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]}`
@@ -34,7 +36,7 @@ func TestOperationsCheckRoles(t *testing.T) {
 		t.Fatal(err)
 	}
 	who := &access.Principal{Role: access.RoleTeam, Hunt: h.Ref(), Team: "red", Generation: 1}
-	session, err := s.Access.Authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: "h", Team: "blue"})
+	session, err := s.Access.Authorize(ctx, access.Request{Who: who, Level: permission.Read, Hunt: "h", Team: "blue"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,18 +45,18 @@ func TestOperationsCheckRoles(t *testing.T) {
 	for name, err := range map[string]error{
 		"Team":         getErr,
 		"Teams":        errOf(s.Teams.List(ctx, session, "", "", 1, engine.Default)),
-		"Submit":       errOf(s.Play.Submit(ctx, session, "k", play.Guess{Clue: "a", Answer: "yes"})),
+		"Submit":       errOf(s.Play.Submit(ctx, session, "k", input.Guess{Clue: "a", Answer: "yes"})),
 		"Submissions":  errOf(s.Play.Submissions(ctx, session, 0, 1, engine.Default)),
 		"PatchTeam":    errOf(s.Teams.Patch(ctx, session, game.PatchTeam{})),
 		"RotateToken":  errOf(s.Teams.RotateToken(ctx, session, "k")),
-		"TakeHint":     errOf(s.Play.TakeHint(ctx, session, "k", "a", "h", "", play.Queued{})),
+		"TakeHint":     errOf(s.Play.TakeHint(ctx, session, "k", &game.TakeHint{Clue: "a", Hint: "h"})),
 		"Adjust":       errOf(s.Teams.Adjust(ctx, session, "k", game.Adjust{})),
 		"Undo":         errOf(s.Teams.Undo(ctx, session, "k", 1, "")),
 		"Timeline":     errOf(s.Teams.Timeline(ctx, session, 0, 1, engine.Default)),
 		"Import":       errOf(s.Play.Import(ctx, session)),
 		"ImportTeams":  errOf(s.Teams.Import(session)),
-		"Start":        errOf(s.Play.Start(ctx, session, "k", "\x00")),
-		"Skip":         errOf(s.Play.Skip(ctx, session, "k", "", "", play.Queued{})),
+		"Start":        errOf(s.Play.Start(ctx, session, "k", &game.Start{Player: "\x00"})),
+		"Move":         s.Play.Move(ctx, session, "k", new(game.SkipClue), new(view.SkipResult)),
 		"Contact":      errOf(s.Play.Contact(session)),
 		"Pack":         errOf(s.Offline.Pack(ctx, session, nil)),
 		"Checkpoint":   errOf(s.Offline.Checkpoint(ctx, session)),
@@ -89,7 +91,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 	if _, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(private)); err != nil {
 		t.Fatal(err)
 	}
-	session, err := s.Access.Authorize(ctx, access.Request{Level: access.Preview, Hunt: "h"})
+	session, err := s.Access.Authorize(ctx, access.Request{Level: permission.Preview, Hunt: "h"})
 	if err != nil {
 		t.Fatal(err)
 	}

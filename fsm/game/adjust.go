@@ -255,7 +255,7 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *adjusted) describe(h *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "adjustment"
+	entry.Type = view.EntryAdjustment
 	entry.Detail = e.Kind.String()
 	entry.Clue = h.adjustedClue(e.Change)
 	entry.Text = e.reason

@@ -39,16 +39,22 @@ func unmarshal(data []byte, v any) error {
 
 // DecodeResult decodes the body of a command's result. It ignores unknown fields.
 func DecodeResult[T any](body []byte) (*T, error) {
-	v := new(T)
-	s, ok := any(v).(*view.Submission)
-	if !ok {
-		return v, wire.Unmarshal(body, v)
+	result := new(T)
+	return result, DecodeResultInto(body, result)
+}
+
+// DecodeResultInto is DecodeResult for the zero value that result points to.
+func DecodeResultInto(body []byte, result any) error {
+	s, isSubmission := result.(*view.Submission)
+	if !isSubmission {
+		return wire.Unmarshal(body, result)
 	}
+
 	var c wire.Codec
 	c.StartDecoding(body)
 	c.ShareStrings()
 	codeSubmission(&c, s)
-	return v, c.Err()
+	return c.Err()
 }
 
 // EncodeResult is the inverse of DecodeResult.

@@ -279,14 +279,27 @@ func (e *decided) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Clue = h.ClueID(it.Clue)
 	entry.Text = e.text
 	entry.Value = e.bonus
-	entry.Type = it.Kind.String() + "_" + e.outcome.String()
-	if e.outcome == view.ItemOpen {
-		entry.Type = it.Kind.String() + "_reopened"
-	}
+	entry.Type = e.entryType(it.Kind)
 	if photo := find[*submitted](recordAt(t, it.Seq)); photo != nil {
 		entry.Media = photo.media
 		entry.Form = photo.form
 	}
+}
+
+func (e *decided) entryType(kind view.ItemKind) view.EntryType {
+	switch {
+	case e.outcome == view.ItemAnswered:
+		return view.EntryQuestionAnswered
+	case e.outcome == view.ItemDismissed:
+		return view.EntryQuestionDismissed
+	case e.outcome == view.ItemAccepted:
+		return view.EntryPhotoAccepted
+	case e.outcome == view.ItemRejected:
+		return view.EntryPhotoRejected
+	case kind == view.KindQuestion:
+		return view.EntryQuestionReopened
+	}
+	return view.EntryPhotoReopened
 }
 
 func (e *decided) fields(f *field.Walker) {

@@ -189,7 +189,7 @@ func (e *reset) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 	return nil
 }
 
-func (*reset) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "reset" }
+func (*reset) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = view.EntryReset }
 
 func (e *reset) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.opened = move(e.opened) }
 

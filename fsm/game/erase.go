@@ -100,6 +100,6 @@ func (*erased) points() int64 { return 0 }
 
 func (*erased) fold(*hunt, *state.Team, fsm.Time) error { return nil }
 
-func (*erased) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "erased" }
+func (*erased) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = view.EntryErased }
 
 func (*erased) fields(*field.Walker) {}

@@ -97,6 +97,9 @@ func (f *Fork) ClueID(i int) fsm.ClueID { return f.hunt.Rules.Clues[i].ID }
 // Advance moves the time forward to now, unless it is already later. It starts at the time of the checkpoint.
 func (f *Fork) Advance(now fsm.Time) { f.now = max(f.now, now) }
 
+// Now returns the time at which the fork applies moves.
+func (f *Fork) Now() fsm.Time { return f.now }
+
 // Contains reports whether the team has a record with the kind and key of cmd.
 func (f *Fork) Contains(cmd Command) bool {
 	_, found := f.team.Journal.Find(kindOf(cmd).number, cmd.Header().Key)
@@ -165,9 +168,7 @@ func (f *Fork) append(c *partition.Command, rec *record) *fsm.Error {
 
 // Team returns what GetTeam would, except for the rank and what only staff see.
 func (f *Fork) Team() *view.Team {
-	t := viewTeam(f.hunt, f.team, f.valuer(), f.now, f.now)
-	t.ClearCooldowns(f.now)
-	return t
+	return viewTeam(f.hunt, f.team, f.valuer(), f.now, f.now)
 }
 
 // Timeline returns all of the team's entries.

@@ -213,8 +213,8 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Adjust{Envelope: other("pink", "k2"), Kind: view.AdjustSolve, Clue: "gate", Reason: "r"}},
 		{later, &ConfirmPack{Envelope: other("pink", ""), PackVersion: 2}},
 		{later, &TakeHint{
-			Envelope: other("pink", "k3"), Clue: "start", Hint: "h1", ClaimedAt: later - 1,
-			Contact: Contact{At: epoch, Phone: 7},
+			Envelope: other("pink", "k3"), Clue: "start", Hint: "h1", VerifiedAt: later - 1,
+			VerifiedContact: Contact{At: epoch, Phone: 7},
 		}},
 		{later, prize[0]},
 		{later, prize[1]},
@@ -271,15 +271,17 @@ func goldenValues(t testing.TB, m *machine) []any {
 	return []any{
 		&inbox, item, &view.ListInbox{Closed: true, Kind: new(view.KindPhoto), After: &item.Key, Limit: 5},
 		&timeline[0], &view.HintResult{
-			Clue: "start", Hint: "h1", Cost: 3, Penalty: time.Minute, Score: -3, At: epoch, Replayed: true,
+			Clue: "start", Hint: "h1", Cost: 3, Penalty: fsm.Duration(time.Minute), Score: -3,
+			At: epoch, Replayed: true,
 		},
 		&view.Adjustment{
 			ID: 1, Kind: view.AdjustTime, Clue: "start", Value: 5, Reason: "late", At: epoch, Points: -1, Score: 2,
 			Undone: true, Replayed: true, PlayedAt: epoch - 1,
 		},
-		&view.Purchase{Clue: "vault", Cost: 2, Balance: 1, Replayed: true},
+		&view.Purchase{Clue: "vault", KeyCost: 2, Keys: 1, Replayed: true},
 		&view.SkipResult{
-			Clue: "well", Cost: 2, Penalty: time.Minute, Score: -5, Unlocked: []fsm.ClueID{"mill"}, Replayed: true,
+			Clue: "well", Cost: 2, Penalty: fsm.Duration(time.Minute), Score: -5,
+			Unlocked: []fsm.ClueID{"mill"}, Replayed: true,
 		},
 		&view.GuessPage{
 			Teams: []view.TeamGuesses{

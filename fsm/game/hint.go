@@ -15,9 +15,20 @@ import (
 )
 
 func init() {
-	registerCommand[TakeHint](commandKind{number: 20, player: true})
+	registerCommand[TakeHint](commandKind{
+		number:     20,
+		player:     true,
+		action:     "team.take_hint",
+		rejections: []fsm.Kind{fsm.ClueLocked, HintNotAvailable, fsm.NotArrived, fsm.AttemptsExhausted},
+	})
 	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint)})
 }
+
+// HintNotAvailable rejects a request for a hint that the team cannot take yet.
+var HintNotAvailable = fsm.DeclareKind(22, fsm.KindInfo{
+	Code: "hint_not_available", Status: 409, Title: "The hint is not available yet",
+	Help: "The hint cannot be taken before `available_at`, or before the hint that it `requires`.",
+})
 
 // TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
 // pays for a hint once, and its score may become negative. Before the hint is
@@ -28,13 +39,26 @@ func init() {
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
 // unranked play after the end. What the team pays follows later edits; see state.Scoring.Due.
 type TakeHint struct {
-	partition.Envelope `cbor:"-"`
-	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Hint               string     `cbor:"2,keyasint,omitempty"`
-	Player             string     `cbor:"3,keyasint,omitempty"`
+	partition.Envelope `cbor:"-" json:"-"`
 
-	ClaimedAt fsm.Time `cbor:"4,keyasint,omitempty" level:"2"` // as in Submit, but ignored without Contact
-	Contact   Contact  `cbor:"5,keyasint,omitempty" level:"2"`
+	Clue    fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Hint    string     `cbor:"2,keyasint,omitempty" json:"hint"`             // the hint's id
+	Player  string     `cbor:"3,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
+	Offline `cbor:"-"`
+
+	VerifiedAt      fsm.Time `cbor:"4,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
+	VerifiedContact Contact  `cbor:"5,keyasint,omitempty" json:"-" level:"2"`
+}
+
+// Inputs implements Move.
+func (cmd *TakeHint) Inputs() Inputs {
+	return Inputs{Clue: &cmd.Clue, Hint: &cmd.Hint, Player: &cmd.Player}
+}
+
+// SetVerified implements OfflineMove.
+func (cmd *TakeHint) SetVerified(at fsm.Time, contact Contact) {
+	cmd.VerifiedAt = at
+	cmd.VerifiedContact = contact
 }
 
 func (cmd *TakeHint) validate() *fsm.Error {
@@ -53,7 +77,7 @@ func (cmd *TakeHint) offer(h *hunt, t *state.Team, i int, tm state.Timing) view.
 }
 
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	claim := timeClaim{cmd.ClaimedAt, cmd.Contact}
+	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact}
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
@@ -91,10 +115,10 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	offer := cmd.offer(h, t, i, tm)
 	if now < offer.AvailableAt {
-		return record{}, state.WaitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
+		return record{}, state.WaitUntil(HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
 	if offer.Requires != "" {
-		return record{}, fsm.Errorf(fsm.HintNotAvailable,
+		return record{}, fsm.Errorf(HintNotAvailable,
 			"the hint is not available until hint %s is taken", offer.Requires)
 	}
 	e := &hintTaken{
@@ -103,7 +127,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
 		e.cost = offer.Cost
-		e.penalty = offer.Penalty
+		e.penalty = time.Duration(offer.Penalty)
 	}
 	return newRecord(now, e), nil
 }
@@ -117,7 +141,7 @@ func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
 	if e := find[*hintTaken](rec); e != nil && !e.earlier {
 		r.Cost = e.cost
-		r.Penalty = e.penalty
+		r.Penalty = fsm.Duration(e.penalty)
 	}
 	return r
 }
@@ -205,7 +229,7 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *hintTaken) describe(h *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "hint"
+	entry.Type = view.EntryHint
 	entry.Detail = e.hint
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)

@@ -77,7 +77,7 @@ func (e *joinCodeReplaced) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (*joinCodeReplaced) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "join_code_replaced"
+	entry.Type = view.EntryJoinCodeReplaced
 }
 
 func (*joinCodeReplaced) fields(*field.Walker) {}

@@ -47,6 +47,10 @@ type commandKind struct {
 	optionalTeam bool           // decide is called with a nil team if it does not exist
 	essential    bool           // allowed on a full disk: it deletes data, revokes a credential or is part of a read
 
+	// A Move also declares these.
+	action     string     // its name in the audit log
+	rejections []fsm.Kind // its errors, besides those that any move can get; see Rejections
+
 	new func() Command // set by registerCommand
 }
 

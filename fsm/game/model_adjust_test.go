@@ -141,7 +141,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 	}
 	for _, r := range rule.Hints {
 		hint := view.Hint{
-			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty,
+			ID: r.ID, Cost: r.Cost, Penalty: fsm.Duration(r.Penalty),
 			AvailableAt: max(timer(h.resumed(now), c.UnlockedAt, r.After), r.At),
 		}
 		if !t.took(rule.ID, r.Requires) {
@@ -245,7 +245,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	case !h.over(now) && t.solve(c.Clue) == nil && h.clockRejection(t, 0, now) == fsm.HuntOver:
 		return rejected(fsm.HuntOver)
 	case now < hints[j].AvailableAt, hints[j].Requires != "":
-		return rejected(fsm.HintNotAvailable)
+		return rejected(HintNotAvailable)
 	default:
 		if t.Kind != view.Test && (r.Ends == 0 || now < r.Ends) {
 			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
@@ -253,7 +253,8 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		t.hints = append(t.hints, result)
 		if t.Kind != view.Test && t.done(c.Clue) == fsm.Never {
 			t.charges = append(t.charges, modelCharge{
-				kind: "hint", clue: c.Clue, hint: c.Hint, at: now, cost: result.Cost, penalty: result.Penalty,
+				kind: "hint", clue: c.Clue, hint: c.Hint, at: now, cost: result.Cost,
+				penalty:     time.Duration(result.Penalty),
 				whileClosed: r.State == rules.Closed,
 			})
 		}
@@ -347,7 +348,7 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	return h.adjusted(t, "undo", result, first)
 }
 
-func (h *modelHunt) adjusted(t *modelTeam, entryType string, a view.Adjustment, recorded bool) outcome {
+func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adjustment, recorded bool) outcome {
 	a.Score = h.score(t)
 	if recorded {
 		before := t.accounts[len(t.accounts)-1]

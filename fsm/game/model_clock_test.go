@@ -262,7 +262,7 @@ func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {
 func (t *modelTeam) awaitsStart() bool {
 	return t.StartsAt != 0 && !slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		play := []string{"started", "submission", "hint", "skip", "purchase", "question"}
-		return slices.Contains(play, e.Type) || e.Detail == "solve"
+		return slices.Contains(play, string(e.Type)) || e.Detail == "solve"
 	})
 }
 

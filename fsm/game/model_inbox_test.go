@@ -207,13 +207,14 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 	}
 	it.Judge, it.ClaimedUntil, it.DecidedAt, it.Reply, it.Bonus = c.Judge, 0, now, c.Text, c.Bonus
 	entry := view.Entry{
-		At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text,
+		At: now, Type: view.EntryType(fmt.Sprint(it.Key.Kind, "_", it.State)),
+		Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text,
 		Media: it.Media,
 	}
 	entry.Value = c.Bonus
 	if reopens {
 		it.Judge, it.DecidedAt, it.Reply = view.Judge{}, 0, ""
-		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
+		entry.Type, entry.Value = view.EntryType(fmt.Sprint(it.Key.Kind, "_reopened")), -v.Bonus
 	}
 	if entry.Value != 0 {
 		at := cmp.Or(it.guess.solve.claimed, it.At)

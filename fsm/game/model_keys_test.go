@@ -69,14 +69,14 @@ func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
 	case !h.meets(h.rules.Clues[i].Closes, 0, now):
 		return rejected(fsm.ClueClosed)
 	case h.cannotBuy(t, i):
-		return rejected(fsm.NotEnoughKeys)
+		return rejected(NotEnoughKeys)
 	default:
-		result.Cost = h.rules.Clues[i].KeyCost
-		entry := view.Entry{At: now, Type: "purchase", Clue: c.Clue, Value: int64(result.Cost)}
+		result.KeyCost = h.rules.Clues[i].KeyCost
+		entry := view.Entry{At: now, Type: "purchase", Clue: c.Clue, Value: int64(result.KeyCost)}
 		t.purchases = append(t.purchases, entry)
 		t.record(entry)
 	}
-	result.Balance = h.balance(t)
+	result.Keys = h.balance(t)
 	return outcome{Purchase: &result}
 }
 
@@ -112,9 +112,9 @@ func TestModelKeys(t *testing.T) {
 			if want := naive.apply(now, op); !same(got, want) {
 				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
 			}
-			if deref(got.Purchase).Cost > 0 {
+			if deref(got.Purchase).KeyCost > 0 {
 				bought++
-			} else if deref(got.Err).Kind == fsm.NotEnoughKeys {
+			} else if deref(got.Err).Kind == NotEnoughKeys {
 				unaffordable++
 			}
 			compareQueries(t, m, naive)

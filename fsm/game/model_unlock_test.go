@@ -307,7 +307,8 @@ func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now f
 	c.ClosesAt, c.Closed, c.Skipped = rule.Closes, !h.meets(rule.Closes, 0, now), t.skips[rule.ID] != nil
 	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == fsm.Never {
 		c.Skip = &view.SkipOffer{
-			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
+			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty),
+			AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
 		}
 	}
 	return t.done(rule.ID) != fsm.Never || !h.meets(rule.Closes, 1, now)
@@ -343,7 +344,7 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	case clue.Closed:
 		return rejected(fsm.ClueClosed)
 	case clue.Skip == nil || now < clue.Skip.AvailableAt:
-		return rejected(fsm.SkipNotAvailable)
+		return rejected(SkipNotAvailable)
 	default:
 		var locked []int
 		for j := range r.Clues {
@@ -357,7 +358,7 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 		t.skips[c.Clue] = &modelSkip{now}
 		if t.Kind != view.Test {
 			t.charges = append(t.charges, modelCharge{
-				kind: "skip", clue: c.Clue, at: now, cost: result.Cost, penalty: result.Penalty,
+				kind: "skip", clue: c.Clue, at: now, cost: result.Cost, penalty: time.Duration(result.Penalty),
 			})
 		}
 		t.record(view.Entry{At: now, Type: "skip", Clue: c.Clue})

@@ -51,7 +51,9 @@ func (e *packStored) fold(_ *hunt, t *state.Team, _ fsm.Time) error {
 	return nil
 }
 
-func (*packStored) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "pack_stored" }
+func (*packStored) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = view.EntryPackStored
+}
 
 func (*packStored) fields(*field.Walker) {}
 

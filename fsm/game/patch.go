@@ -130,7 +130,7 @@ func (h *hunt) assignStart(t *state.Team, startsAt, at fsm.Time) {
 	h.RescoreSolves(t)
 }
 
-func (*patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "updated" }
+func (*patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = view.EntryUpdated }
 
 func (e *patched) fields(f *field.Walker) {
 	field.ChangedText[field.Label](f, "name", &e.name, rules.MaxName)

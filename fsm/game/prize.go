@@ -164,13 +164,13 @@ func (e *prizeRecorded) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Detail = e.prize
 	switch {
 	case e.number == 0:
-		entry.Type = "prize_missed"
+		entry.Type = view.EntryPrizeMissed
 	case e.revoked:
-		entry.Type = "prize_revoked"
+		entry.Type = view.EntryPrizeRevoked
 	case e.collected:
-		entry.Type = "prize_collected"
+		entry.Type = view.EntryPrizeCollected
 	default:
-		entry.Type = "prize_won"
+		entry.Type = view.EntryPrizeWon
 	}
 }
 

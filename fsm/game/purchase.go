@@ -14,9 +14,20 @@ import (
 )
 
 func init() {
-	registerCommand[BuyClue](commandKind{number: 95, player: true})
+	registerCommand[BuyClue](commandKind{
+		number:     95,
+		player:     true,
+		action:     "team.buy",
+		rejections: []fsm.Kind{fsm.ClueLocked, fsm.ClueClosed, NotEnoughKeys, fsm.AttemptsExhausted},
+	})
 	registerEvent[purchased](eventKind{number: 95, name: "purchased", command: new(BuyClue)})
 }
+
+// NotEnoughKeys rejects a purchase that the team cannot afford.
+var NotEnoughKeys = fsm.DeclareKind(95, fsm.KindInfo{
+	Code: "not_enough_keys", Status: 409, Title: "Not enough keys",
+	Help: "The clue costs more keys than the team has. Nothing was spent.",
+})
 
 // BuyClue spends keys to unlock an offered clue; its result is a Purchase. Buying a clue that the team already
 // has costs nothing and has no effect.
@@ -24,10 +35,14 @@ func init() {
 // The command fails with ClueLocked if the clue is not offered, with ClueClosed if it has closed, and with
 // NotEnoughKeys.
 type BuyClue struct {
-	partition.Envelope `cbor:"-"`
-	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Player             string     `cbor:"2,keyasint,omitempty"`
+	partition.Envelope `cbor:"-" json:"-"`
+
+	Clue   fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Player string     `cbor:"2,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
 }
+
+// Inputs implements Move.
+func (cmd *BuyClue) Inputs() Inputs { return Inputs{Clue: &cmd.Clue, Player: &cmd.Player} }
 
 // FeatureLevel implements feature.Leveled.
 func (*BuyClue) FeatureLevel() feature.Level { return 2 }
@@ -59,7 +74,7 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 	balance := h.Balance(t)
 	left := balance - int64(rule.KeyCost)
 	if left < 0 {
-		return record{}, fsm.Errorf(fsm.NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
+		return record{}, fsm.Errorf(NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
 			rule.ID, rule.KeyCost, balance)
 	}
 	return newRecord(now, &purchased{clue: h.Numbers[i], cost: rule.KeyCost, balance: left, player: cmd.Player}), nil
@@ -71,9 +86,9 @@ func (cmd *BuyClue) matches(h *hunt, rec *record) bool {
 
 func (cmd *BuyClue) result(h *hunt, t *state.Team, rec *record) any {
 	if e := find[*purchased](rec); e != nil {
-		return &view.Purchase{Clue: cmd.Clue, Cost: e.cost, Balance: e.balance, Replayed: rec.replayed}
+		return &view.Purchase{Clue: cmd.Clue, KeyCost: e.cost, Keys: e.balance, Replayed: rec.replayed}
 	}
-	return &view.Purchase{Clue: cmd.Clue, Balance: h.Balance(t)}
+	return &view.Purchase{Clue: cmd.Clue, Keys: h.Balance(t)}
 }
 
 type purchased struct {
@@ -108,7 +123,7 @@ func (e *purchased) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *purchased) describe(h *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "purchase"
+	entry.Type = view.EntryPurchase
 	entry.Clue = h.ClueID(e.clue)
 	entry.Value = int64(e.cost)
 	entry.Player = abbreviate(e.player)

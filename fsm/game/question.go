@@ -97,7 +97,7 @@ func (e *asked) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *asked) describe(h *hunt, t *state.Team, entry *view.Entry) {
-	entry.Type = "question"
+	entry.Type = view.EntryQuestion
 	entry.Item = t.ItemID(e.seq)
 	entry.Clue = h.ClueID(e.clue)
 	entry.Text = e.text

@@ -23,12 +23,8 @@ func setClaim(op operation, at fsm.Time, contact Contact) {
 	case *Submit:
 		c.ClaimedAt = at
 		c.Contact = contact
-	case *TakeHint:
-		c.ClaimedAt = at
-		c.Contact = contact
-	case *SkipClue:
-		c.ClaimedAt = at
-		c.Contact = contact
+	case OfflineMove:
+		c.SetVerified(at, contact)
 	}
 }
 

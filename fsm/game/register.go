@@ -167,7 +167,9 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	return nil
 }
 
-func (*registered) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "registered" }
+func (*registered) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = view.EntryRegistered
+}
 
 func (e *registered) fields(f *field.Walker) {
 	f.Label("name", &e.name, rules.MaxName)
@@ -254,9 +256,9 @@ func (e *tokenRotated) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *tokenRotated) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "token_rotated"
+	entry.Type = view.EntryTokenRotated
 	if e.expired {
-		entry.Type = "expired"
+		entry.Type = view.EntryExpired
 	}
 }
 

@@ -365,7 +365,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *rejudged) describe(h *hunt, t *state.Team, entry *view.Entry) {
-	entry.Type = "rejudged"
+	entry.Type = view.EntryRejudged
 	entry.Clue = h.ClueID(e.clue)
 	entry.Before = e.before.String()
 	entry.Detail = e.after.String()

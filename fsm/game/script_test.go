@@ -255,12 +255,13 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	switch w.at[0] {
 	case "hint":
 		return &TakeHint{
-			Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3), ClaimedAt: s.instant(w.opt["claimed"]),
-			Contact: s.contact(w),
+			Envelope: e, Clue: fsm.ClueID(w.get(2)), Hint: w.get(3), VerifiedAt: s.instant(w.opt["claimed"]),
+			VerifiedContact: s.contact(w),
 		}
 	case "skip":
 		return &SkipClue{
-			Envelope: e, Clue: fsm.ClueID(w.get(2)), ClaimedAt: s.instant(w.opt["claimed"]), Contact: s.contact(w),
+			Envelope: e, Clue: fsm.ClueID(w.get(2)), VerifiedAt: s.instant(w.opt["claimed"]),
+			VerifiedContact: s.contact(w),
 		}
 	case "buy":
 		return &BuyClue{Envelope: e, Clue: fsm.ClueID(w.get(2))}

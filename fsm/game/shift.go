@@ -64,7 +64,7 @@ func (e *shifted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	return nil
 }
 
-func (*shifted) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "updated" }
+func (*shifted) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = view.EntryUpdated }
 
 func (e *shifted) fields(f *field.Walker) {
 	field.Ranged(f, "by", &e.by, -MaxShift, MaxShift)

@@ -14,9 +14,20 @@ import (
 )
 
 func init() {
-	registerCommand[SkipClue](commandKind{number: 25, player: true})
+	registerCommand[SkipClue](commandKind{
+		number:     25,
+		player:     true,
+		action:     "team.skip",
+		rejections: []fsm.Kind{fsm.ClueLocked, fsm.ClueClosed, SkipNotAvailable, fsm.AttemptsExhausted},
+	})
 	registerEvent[skipped](eventKind{number: 9, name: "skipped", command: new(SkipClue)})
 }
+
+// SkipNotAvailable rejects a skip that the clue does not allow, or not yet.
+var SkipNotAvailable = fsm.DeclareKind(25, fsm.KindInfo{
+	Code: "skip_not_available", Status: 409, Title: "The clue cannot be skipped now",
+	Help: "The clue cannot be skipped, or not before `available_at`.",
+})
 
 // SkipClue gives up an unlocked clue; its result is a SkipResult. The clue earns no points
 // and accepts no more answers, but counts as solved for unlock conditions and routes.
@@ -26,12 +37,23 @@ func init() {
 // The command fails with SkipNotAvailable if the clue has no rules.Skip or it is too early,
 // and with ClueClosed if the clue has closed.
 type SkipClue struct {
-	partition.Envelope `cbor:"-"`
-	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Player             string     `cbor:"2,keyasint,omitempty"`
+	partition.Envelope `cbor:"-" json:"-"`
 
-	ClaimedAt fsm.Time `cbor:"3,keyasint,omitempty" level:"2"` // as in Submit, but ignored without Contact
-	Contact   Contact  `cbor:"4,keyasint,omitempty" level:"2"`
+	Clue    fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Player  string     `cbor:"2,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
+	Offline `cbor:"-"`
+
+	VerifiedAt      fsm.Time `cbor:"3,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
+	VerifiedContact Contact  `cbor:"4,keyasint,omitempty" json:"-" level:"2"`
+}
+
+// Inputs implements Move.
+func (cmd *SkipClue) Inputs() Inputs { return Inputs{Clue: &cmd.Clue, Player: &cmd.Player} }
+
+// SetVerified implements OfflineMove.
+func (cmd *SkipClue) SetVerified(at fsm.Time, contact Contact) {
+	cmd.VerifiedAt = at
+	cmd.VerifiedContact = contact
 }
 
 func (cmd *SkipClue) validate() *fsm.Error {
@@ -39,7 +61,7 @@ func (cmd *SkipClue) validate() *fsm.Error {
 }
 
 func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	claim := timeClaim{cmd.ClaimedAt, cmd.Contact}
+	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact}
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
@@ -65,10 +87,10 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 	if rule.Skip == nil {
-		return record{}, fsm.Errorf(fsm.SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
+		return record{}, fsm.Errorf(SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
 	}
 	if at := h.Estimate(h.UnlockedAt(t, i), rule.Skip.After, now); now < at {
-		return record{}, state.WaitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
+		return record{}, state.WaitUntil(SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
 	p.Skipped = true
 	p.SkippedAt = tm.Played()
@@ -89,7 +111,7 @@ func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
 	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
 	if e := find[*skipped](rec); e != nil {
 		r.Cost = e.cost
-		r.Penalty = e.penalty
+		r.Penalty = fsm.Duration(e.penalty)
 		for _, n := range e.unlocked {
 			r.Unlocked = append(r.Unlocked, h.ClueID(n))
 		}
@@ -166,7 +188,7 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *skipped) describe(h *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "skip"
+	entry.Type = view.EntrySkip
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
 	e.queued.describe(entry)

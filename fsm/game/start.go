@@ -14,16 +14,24 @@ import (
 )
 
 func init() {
-	registerCommand[Start](commandKind{number: 24, player: true})
+	registerCommand[Start](commandKind{
+		number: 24,
+		player: true,
+		action: "team.start",
+	})
 	registerEvent[started](eventKind{number: 6, name: "started", command: new(Start)})
 }
 
 // Start starts a team's clock; its result is a Team. It has no effect if the clock
 // has started, so teammates who send it under different keys cause one start.
 type Start struct {
-	partition.Envelope `cbor:"-"`
-	Player             string `cbor:"1,keyasint,omitempty"`
+	partition.Envelope `cbor:"-" json:"-"`
+
+	Player string `cbor:"1,keyasint,omitempty" json:"player,omitempty"` // who pressed Start; the default is the name given when joining
 }
+
+// Inputs implements Move.
+func (cmd *Start) Inputs() Inputs { return Inputs{Player: &cmd.Player} }
 
 func (cmd *Start) validate() *fsm.Error {
 	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
@@ -65,7 +73,7 @@ func (*started) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *started) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = "started"
+	entry.Type = view.EntryStarted
 	entry.Player = abbreviate(e.player)
 }
 

@@ -22,6 +22,12 @@ func init() {
 	registerEvent[submitted](eventKind{number: eventSubmitted, name: "submitted", command: new(Submit)})
 }
 
+// WouldFinish rejects a code with Submit.NoFinish that would solve the finish clue.
+var WouldFinish = fsm.DeclareKind(27, fsm.KindInfo{
+	Code: "would_finish", Status: 409, Title: "The code would end the team's play",
+	Help: "The code would end the team's play. Ask the player, then send it without `no_finish`.",
+})
+
 // The numbers of the kinds on the submission path.
 const (
 	kindSubmit partition.Kind = 19
@@ -206,7 +212,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 	if e.verdict == view.VerdictCorrect {
 		if cmd.NoFinish && h.Rules.Clock.Enabled && clue == h.Rules.Finish {
-			return record{}, fsm.Errorf(fsm.WouldFinish,
+			return record{}, fsm.Errorf(WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
 		}
 		solve := e.solve(p.Clue, at, at)
@@ -468,7 +474,7 @@ func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	if e.needsReview() {
 		entry.Item = t.ItemID(entry.Seq)
 	}
-	entry.Type = "submission"
+	entry.Type = view.EntrySubmission
 	entry.Detail = e.verdict.String()
 	entry.Clue = h.ClueID(e.clue)
 	entry.Text = abbreviate(e.answer)

@@ -24,7 +24,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	v.GivesKeys = rule.GivesKeys
 	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
-			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.Estimate(unlockedAt, skip.After, now),
+			Cost: skip.Cost, Penalty: fsm.Duration(skip.Penalty), AvailableAt: h.Estimate(unlockedAt, skip.After, now),
 		}
 	}
 	if t.Away(rule, &p) {

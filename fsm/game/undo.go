@@ -140,7 +140,7 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 
 func (e *undone) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	a := t.Adjustment(e.id)
-	entry.Type = "undo"
+	entry.Type = view.EntryUndo
 	entry.Detail = a.Kind.String()
 	entry.Clue = h.adjustedClue(a.Change)
 	entry.Text = e.reason

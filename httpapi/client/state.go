@@ -16,13 +16,12 @@ import (
 
 // State is a copy of a team's state, which rest.Changes keep current. The zero value is empty.
 type State struct {
-	Version  string
-	Hunt     rest.Hunt
-	Team     rest.Team
-	Intro    string
-	Ending   string
-	Rounds   []rest.Round
-	Offers   []rest.Offer
+	Version string
+	Hunt    rest.Hunt
+	Team    rest.Team
+	Intro   string
+	Ending  string
+	rest.Sections
 	Clues    []rest.Clue
 	Notices  []rest.Notice
 	Timeline []rest.Event
@@ -44,12 +43,7 @@ func (s State) Apply(c *rest.Changes) State {
 	if c.Ending != nil {
 		s.Ending = *c.Ending
 	}
-	if c.Offers != nil {
-		s.Offers = slices.Concat(c.Offers) // nil if there are none, as in rest.Clues
-	}
-	if c.Rounds != nil {
-		s.Rounds = c.Rounds
-	}
+	s.Replace(c.Sections)
 
 	s.Clues = merge(s.Clues, c.Clues, c.ClueIDs, func(c rest.Clue) fsm.ClueID { return c.ID })
 	for _, v := range c.Values {

@@ -3,13 +3,14 @@ package rest
 import (
 	"io"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for archives and erasure.
 var (
 	ExportHunt = declare[ExportParams, None, Raw](Operation{
-		ID: "exportHunt", Method: "GET", Path: huntPath + "/export", Access: AccessOrganize,
+		ID: "exportHunt", Method: "GET", Path: huntPath + "/export", Access: permission.Organize,
 		Summary: "Download a hunt as an archive",
 		Doc: "The zip archive has the hunt file, with its answers, and the files that it refers to. With " +
 			"`results=true` it also has the teams, their events and photos, and the pauses, but no tokens or " +
@@ -18,7 +19,7 @@ var (
 		Media: "application/zip", Fresh: true,
 	})
 	ImportArchive = declare[ImportArchiveParams, *io.SectionReader, ArchiveImport](Operation{
-		ID: "importArchive", Method: "POST", Path: "/v1/archives", Access: AccessCreate,
+		ID: "importArchive", Method: "POST", Path: "/v1/archives", Access: permission.Create,
 		Summary: "Create a hunt from an archive",
 		Doc: "The body is an archive from `exportHunt`. With `results=true`, its results are imported too, as by " +
 			"`importResults`. Repeating the request completes an interrupted one, and otherwise has no effect.",
@@ -26,7 +27,7 @@ var (
 		Statuses: createdOnce, Idempotent: true,
 	})
 	ImportResults = declare[HuntPath, *io.SectionReader, ArchiveImport](Operation{
-		ID: "importResults", Method: "POST", Path: huntPath + "/results", Access: AccessOrganize,
+		ID: "importResults", Method: "POST", Path: huntPath + "/results", Access: permission.Organize,
 		Summary: "Import the results of an archive",
 		Doc: "The body is an archive from `exportHunt` with `results=true`. Its teams are created with their " +
 			"recorded events, which are not judged again, and with new tokens and join codes. A hunt without " +
@@ -36,7 +37,7 @@ var (
 		Idempotent: true, Fresh: true,
 	})
 	RestoreHunt = declare[None, *io.SectionReader, RestoredHunt](Operation{
-		ID: "restoreHunt", Method: "POST", Path: "/v1/cluster/restores", Access: AccessAdmin,
+		ID: "restoreHunt", Method: "POST", Path: "/v1/cluster/restores", Access: permission.Admin,
 		Summary: "Restore one hunt from a backup",
 		Doc: "`cairn backup restore-hunt` extracts the body from a backup; its format may change with any release. " +
 			"The hunt cannot be used until it is complete. Repeating the request completes an interrupted one, and " +
@@ -45,7 +46,7 @@ var (
 		Idempotent: true,
 	})
 	EraseHunt = declare[HuntPath, NewErasure, Erasure](Operation{
-		ID: "eraseHunt", Method: "POST", Path: huntPath + "/erase", Access: AccessOrganize,
+		ID: "eraseHunt", Method: "POST", Path: huntPath + "/erase", Access: permission.Organize,
 		Summary: "Erase the teams' personal data",
 		Doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
 			"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
@@ -55,7 +56,7 @@ var (
 		Idempotent: true, Fresh: true,
 	})
 	GetRetention = declare[HuntPath, None, Retention](Operation{
-		ID: "getRetention", Method: "GET", Path: huntPath + "/retention", Access: AccessOrganize,
+		ID: "getRetention", Method: "GET", Path: huntPath + "/retention", Access: permission.Organize,
 		Summary: "Get the dates on which personal data expires",
 		Doc:     "They follow from `privacy.retain` in the hunt's document.",
 	})

@@ -3,13 +3,14 @@ package rest
 import (
 	"time"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for the audit log.
 var (
 	ListAuditRecords = declare[AuditParams, None, AuditLog](Operation{
-		ID: "listAuditRecords", Method: "GET", Path: "/v1/audit", Access: AccessCreate,
+		ID: "listAuditRecords", Method: "GET", Path: "/v1/audit", Access: permission.Create,
 		Summary: "List administrative acts, newest first",
 		Doc: "An admin sees all acts, and an organizer those on the hunts of its token. Requests that were " +
 			"rejected or changed nothing have no record, except for splits. The list needs every partition; " +

@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for backups.
 var (
 	CreateBackup = declare[None, NewBackup, Raw](Operation{
-		ID: "createBackup", Method: "POST", Path: "/v1/cluster/backups", Access: AccessAdmin,
+		ID: "createBackup", Method: "POST", Path: "/v1/cluster/backups", Access: permission.Admin,
 		Summary: "Take a backup and download it",
 		Doc: "The archive has everything that was acknowledged before the request, including the keys that sign " +
 			"tokens, so it is a secret unless it is encrypted. A failure after the first byte aborts the " +
@@ -15,7 +18,7 @@ var (
 		Idempotent: true, Media: "application/octet-stream", OptionalBody: true, GrantsAccess: true,
 	})
 	ListBackups = declare[None, None, Backups](Operation{
-		ID: "listBackups", Method: "GET", Path: "/v1/cluster/backups", Access: AccessAdmin,
+		ID: "listBackups", Method: "GET", Path: "/v1/cluster/backups", Access: permission.Admin,
 		Summary: "List backups",
 	})
 )

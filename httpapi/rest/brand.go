@@ -1,10 +1,13 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // GetBrandPicture is the endpoint for a brand's pictures.
 var GetBrandPicture = declare[BrandPictureParams, None, Raw](Operation{
-	ID: "getBrandPicture", Method: "GET", Path: huntPath + "/brand/{picture}", Access: AccessList,
+	ID: "getBrandPicture", Method: "GET", Path: huntPath + "/brand/{picture}", Access: permission.List,
 	Summary: "Download the logo or the cover of a hunt's brand",
 	Doc: "Use `logo_url` or `cover_url` of the brand. They cannot be guessed, and need no token, even if the hunt " +
 		"is private.",

@@ -3,58 +3,60 @@ package rest
 import (
 	"slices"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for operating the cluster.
 var (
 	GetRouting = declare[None, None, Routing](Operation{
-		ID: "getRouting", Method: "GET", Path: "/v1/routing", Access: AccessToken,
+		ID: "getRouting", Method: "GET", Path: "/v1/routing", Access: permission.Token,
 		Summary: "Get the leader of each partition",
 		Doc: `Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.
 The slot function does not apply to a hunt's first 64 teams, which share a slot.`,
 	})
 	GetCluster = declare[Read, None, Cluster](Operation{
-		ID: "getCluster", Method: "GET", Path: "/v1/cluster", Access: AccessAdmin,
+		ID: "getCluster", Method: "GET", Path: "/v1/cluster", Access: permission.Admin,
 		Summary:   "Get the cluster's status",
 		LocalView: true,
 	})
 	ListNodes = declare[Read, None, Nodes](Operation{
-		ID: "listNodes", Method: "GET", Path: "/v1/cluster/nodes", Access: AccessAdmin,
+		ID: "listNodes", Method: "GET", Path: "/v1/cluster/nodes", Access: permission.Admin,
 		Summary:   "List nodes",
 		LocalView: true,
 	})
 	DrainNode = declare[NodePath, None, Node](Operation{
-		ID: "drainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/drain", Access: AccessAdmin,
+		ID: "drainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/drain", Access: permission.Admin,
 		Summary: "Drain a node of its leaderships",
 		Doc:     "The node keeps its replicas.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	UndrainNode = declare[NodePath, None, Node](Operation{
-		ID: "undrainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/undrain", Access: AccessAdmin,
+		ID: "undrainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/undrain", Access: permission.Admin,
 		Summary: "Cancel a drain or a decommission",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	DecommissionNode = declare[NodePath, None, Node](Operation{
-		ID: "decommissionNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/leave", Access: AccessAdmin,
+		ID: "decommissionNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/leave", Access: permission.Admin,
 		Summary: "Decommission a node",
 		Doc:     "This returns at once. The node's state becomes left when its replicas have moved.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	RemoveNode = declare[RemoveNodeParams, None, Node](Operation{
-		ID: "removeNode", Method: "DELETE", Path: "/v1/cluster/nodes/{node}", Access: AccessAdmin,
+		ID: "removeNode", Method: "DELETE", Path: "/v1/cluster/nodes/{node}", Access: permission.Admin,
 		Summary: "Remove a dead node",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	TransferLeadership = declare[PartitionPath, NewLeader, Partition](Operation{
 		ID: "transferLeadership", Method: "POST", Path: "/v1/cluster/partitions/{partition}/transfer",
-		Access:     AccessAdmin,
+		Access:     permission.Admin,
 		Summary:    "Transfer a partition's leadership",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true,
 	})
 	SplitPartition = declare[PartitionPath, NewSplit, Split](Operation{
-		ID: "splitPartition", Method: "POST", Path: "/v1/cluster/partitions/{partition}/split", Access: AccessAdmin,
+		ID: "splitPartition", Method: "POST", Path: "/v1/cluster/partitions/{partition}/split",
+		Access:  permission.Admin,
 		Summary: "Split a partition",
 		Doc: "Partitions also split automatically, and never merge. The request is safe to repeat: if the " +
 			"partition already ends just below `at`, nothing changes.",
@@ -62,32 +64,32 @@ The slot function does not apply to a hunt's first 64 teams, which share a slot.
 		Idempotent: true,
 	})
 	RecoverPartitions = declare[None, Recover, Recoveries](Operation{
-		ID: "recoverPartitions", Method: "POST", Path: "/v1/cluster/recover", Access: AccessAdmin,
+		ID: "recoverPartitions", Method: "POST", Path: "/v1/cluster/recover", Access: permission.Admin,
 		Summary: "Recover partitions that lost their quorum, accepting data loss",
 		Doc:     "Without accept_loss, the response is the plan and nothing changes.",
 		Errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
 	})
 	FinalizeUpgrade = declare[None, None, Finalized](Operation{
-		ID: "finalizeUpgrade", Method: "POST", Path: "/v1/cluster/finalize", Access: AccessAdmin,
+		ID: "finalizeUpgrade", Method: "POST", Path: "/v1/cluster/finalize", Access: permission.Admin,
 		Summary: "Finalize an upgrade",
 		Doc: "This enables the features of the new version, after which no node can be rolled back. It is rejected " +
 			"unless every member runs that version and responds. Without a pending upgrade it changes nothing.",
 		Errors: []fsm.Kind{fsm.Conflict},
 	})
 	CheckConsistency = declare[None, NewConsistencyCheck, ConsistencyCheck](Operation{
-		ID: "checkConsistency", Method: "POST", Path: "/v1/cluster/consistency-checks", Access: AccessAdmin,
+		ID: "checkConsistency", Method: "POST", Path: "/v1/cluster/consistency-checks", Access: permission.Admin,
 		Summary:    "Check the consistency of partitions' replicas",
 		Doc:        "Each replica hashes its state at the same log index.",
 		Errors:     []fsm.Kind{fsm.NotFound, fsm.Conflict},
 		Idempotent: true,
 	})
 	ListPartitions = declare[Read, None, Partitions](Operation{
-		ID: "listPartitions", Method: "GET", Path: "/v1/cluster/partitions", Access: AccessAdmin,
+		ID: "listPartitions", Method: "GET", Path: "/v1/cluster/partitions", Access: permission.Admin,
 		Summary:   "List partitions with their actual and desired replicas",
 		LocalView: true,
 	})
 	ListSnapshots = declare[None, None, Snapshots](Operation{
-		ID: "listSnapshots", Method: "GET", Path: "/v1/cluster/snapshots", Access: AccessAdmin,
+		ID: "listSnapshots", Method: "GET", Path: "/v1/cluster/snapshots", Access: permission.Admin,
 		Summary: "List snapshots",
 	})
 )

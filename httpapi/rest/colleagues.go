@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for the colleagues of a hunt: its invited organizers, and its judges.
 var (
 	InviteColleague = declare[HuntPath, NewInvitation, Invitation](Operation{
-		ID: "inviteColleague", Method: "POST", Path: huntPath + "/colleagues", Access: AccessOrganize,
+		ID: "inviteColleague", Method: "POST", Path: huntPath + "/colleagues", Access: permission.Organize,
 		Summary: "Invite an organizer or judge to the hunt, with a link that works once",
 		Doc: "The colleague's access ends with the hunt, and with the token that invited them. A hunt can have 50 " +
 			"invited organizers, who can invite only judges.",
@@ -13,19 +16,20 @@ var (
 		Statuses: created, Fresh: true, GrantsAccess: true,
 	})
 	ListColleagues = declare[HuntPath, None, Colleagues](Operation{
-		ID: "listColleagues", Method: "GET", Path: huntPath + "/colleagues", Access: AccessOrganize,
+		ID: "listColleagues", Method: "GET", Path: huntPath + "/colleagues", Access: permission.Organize,
 		Summary: "List the hunt's invited organizers and its judges, oldest first",
 		Doc:     "The list has no secrets, and includes invitations that are open or have expired.",
 	})
 	RevokeColleague = declare[ColleaguePath, None, None](Operation{
-		ID: "revokeColleague", Method: "DELETE", Path: huntPath + "/colleagues/{colleague}", Access: AccessOrganize,
+		ID: "revokeColleague", Method: "DELETE", Path: huntPath + "/colleagues/{colleague}",
+		Access:  permission.Organize,
 		Summary: "Withdraw an invitation, or end a colleague's access",
 		Doc: "The judge tokens, display tokens and webhooks that the colleague created end too. An invited " +
 			"organizer cannot revoke another.",
 		Errors: []fsm.Kind{fsm.NotFound},
 	})
 	AcceptInvitation = declare[None, Acceptance, AcceptedInvitation](Operation{
-		ID: "acceptInvitation", Method: "POST", Path: "/v1/invitations:accept", Access: AccessOpen,
+		ID: "acceptInvitation", Method: "POST", Path: "/v1/invitations:accept", Access: permission.Open,
 		Summary: "Exchange an invitation for a token",
 		Doc: "Only the first request succeeds. Until the invitation expires, a retry with the same nonce " +
 			"returns the same token.",

@@ -3,27 +3,28 @@ package rest
 import (
 	"encoding/json"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for editors, which store nothing.
 var (
 	ValidateHunt = declare[None, Document, Validation](Operation{
-		ID: "validateHunt", Method: "POST", Path: "/v1/hunts:validate", Access: AccessCreate, Draft: true,
+		ID: "validateHunt", Method: "POST", Path: "/v1/hunts:validate", Access: permission.Create, Draft: true,
 		Summary: "Check a hunt's document without storing it",
 		Doc: "An invalid document is not an error of this request: the response lists its problems. The response " +
 			"also has the document as JSON and as YAML, so the operation converts between the two.",
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	RehearseHunt = declare[None, NewRehearsal, Rehearsal](Operation{
-		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: AccessCreate, Draft: true,
+		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: permission.Create, Draft: true,
 		Summary: "Play a document with simulated teams, and report what would go wrong",
 		Doc: "The hunt is played in memory with the real rules, and nothing is stored. The same request always " +
 			"has the same response. An invalid document is an error.",
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	TryGuess = declare[None, NewTrial, Trial](Operation{
-		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: AccessCreate, Draft: true,
+		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: permission.Create, Draft: true,
 		Summary: "Judge a guess against a document without recording it",
 		Doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are " +
 			"ignored. A code without a `value` matches nothing, because it is generated when the hunt is stored.",
@@ -31,14 +32,14 @@ var (
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	PreviewClue = declare[None, NewPreview, Clue](Operation{
-		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: AccessCreate, Draft: true,
+		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: permission.Create, Draft: true,
 		Summary:    "Get a clue of a document as a team would see it",
 		Doc:        "The response is the clue of a team that has just unlocked it.",
 		Errors:     []fsm.Kind{fsm.NotFound},
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	ListTemplates = declare[None, None, Templates](Operation{
-		ID: "listTemplates", Method: "GET", Path: "/v1/templates", Access: AccessCreate,
+		ID: "listTemplates", Method: "GET", Path: "/v1/templates", Access: permission.Create,
 		Summary: "List the templates of new hunts",
 		Doc:     "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
 	})

@@ -3,11 +3,12 @@ package rest
 import (
 	"io"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game"
 )
 
 // Endpoint is an operation with its types: Params holds the path and query parameters (see [Param]), In is
@@ -32,7 +33,7 @@ type Operation struct {
 	ID      string // in the OpenAPI document, such as createHunt
 	Method  string
 	Path    string // with parameters in braces
-	Access  Access
+	Access  permission.Level
 	Summary string // one line
 	Doc     string // Markdown: what the summary and the bodies' fields do not say
 
@@ -66,6 +67,7 @@ type Operation struct {
 	// These follow from the endpoint's types. In and Out are nil for None and Raw.
 	Params  []Param
 	In, Out reflect.Type
+	Move    bool // a pointer to In is a game.Move
 }
 
 // TakesFile reports whether the request's body is a file.
@@ -73,26 +75,6 @@ func (op *Operation) TakesFile() bool { return op.In == reflect.TypeFor[*io.Sect
 
 // TakesDocument reports whether the request's body is a hunt's document.
 func (op *Operation) TakesDocument() bool { return op.In == reflect.TypeFor[Document]() }
-
-// Access says who may use an operation. An admin may use all.
-type Access uint8
-
-// The values of Access. The zero value is the most restrictive.
-const (
-	AccessAdmin    Access = iota // admins only
-	AccessOpen                   // everyone; the token is not read
-	AccessToken                  // any valid token
-	AccessList                   // everyone; the result depends on the token
-	AccessRead                   // everyone if the hunt is public, and otherwise its teams and staff
-	AccessPreview                // AccessRead, and everyone if registration is open
-	AccessRegister               // organizers, and everyone if registration is open
-	AccessTeam                   // the team itself and the hunt's organizers
-	AccessPlay                   // AccessTeam for a guess, whose partition checks that the token is current
-	AccessMember                 // the hunt's teams and organizers
-	AccessJudge                  // the hunt's judges and organizers
-	AccessOrganize               // the hunt's organizers
-	AccessCreate                 // any organizer
-)
 
 // Limits of requests, in bytes. The error beyond them is TooLarge.
 const (
@@ -135,13 +117,34 @@ var operations []*Operation
 func Operations() []*Operation { return slices.Clone(operations) }
 
 // declare completes an operation and adds it to Operations. It panics if Params does not fit the path.
+//
+// The compiler copies a generic function for each endpoint, so this one only passes its types on.
 func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
-	if runtime.GOOS == "js" { // the offline engine uses only some bodies, so the linker can omit the rest
-		return Endpoint[Params, In, Out]{}
+	return Endpoint[Params, In, Out]{add(&op, reflect.TypeFor[Params](), reflect.TypeFor[In](), reflect.TypeFor[Out]())}
+}
+
+// declareMove declares the endpoint of a game.Move, whose command is the request's body. It needs only an id, a
+// path and a summary. The server needs no handler for it if Out is the command's result.
+func declareMove[In, Out any, Move interface {
+	*In
+	game.Move
+}](op Operation) Endpoint[TeamPath, In, Out] {
+	op.Method = "POST"
+	op.Access = permission.Team
+	op.Keyed = true
+	op.Errors = game.Rejections(Move(nil))
+	op.Move = true
+	return declare[TeamPath, In, Out](op)
+}
+
+func add(op *Operation, params, in, out reflect.Type) *Operation {
+	op.Params = paramsOf(params)
+	op.In = bodyType(in)
+	op.Out = bodyType(out)
+	if strings.Contains(URL(op, reflect.Zero(params).Interface()), "{") {
+		panic("rest: a parameter of the path of " + op.ID + " has no field")
 	}
-	op.Params = paramsOf(reflect.TypeFor[Params]())
-	op.In = bodyType[In]()
-	op.Out = bodyType[Out]()
+
 	if op.Keyed || op.Method == "GET" {
 		op.Idempotent = true
 	}
@@ -154,17 +157,12 @@ func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
 			op.Statuses = []int{204}
 		}
 	}
-	e := Endpoint[Params, In, Out]{&op}
-	var zero Params
-	if strings.Contains(e.URL(zero), "{") {
-		panic("rest: a parameter of the path of " + op.ID + " has no field")
-	}
-	operations = append(operations, &op)
-	return e
+
+	operations = append(operations, op)
+	return op
 }
 
-func bodyType[T any]() reflect.Type {
-	t := reflect.TypeFor[T]()
+func bodyType(t reflect.Type) reflect.Type {
 	if t == reflect.TypeFor[None]() || t == reflect.TypeFor[Raw]() {
 		return nil
 	}

@@ -1,11 +1,15 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
 
 // Endpoints for events and notices.
 var (
 	StreamEvents = declare[EventsParams, None, Raw](Operation{
-		ID: "streamEvents", Method: "GET", Path: huntPath + "/events", Access: AccessRead,
+		ID: "streamEvents", Method: "GET", Path: huntPath + "/events", Access: permission.Read,
 		Summary: "Stream server-sent events",
 		Doc: `A comment is sent at once and every 15 s.
 
@@ -26,13 +30,13 @@ var (
 		BigScreen: true,
 	})
 	SendNotice = declare[HuntPath, NewNotice, Notice](Operation{
-		ID: "sendNotice", Method: "POST", Path: huntPath + "/notices", Access: AccessOrganize,
+		ID: "sendNotice", Method: "POST", Path: huntPath + "/notices", Access: permission.Organize,
 		Summary:  "Send a notice to all teams, to some, or to those that have a clue",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
 		Statuses: createdOnce, Keyed: true, MaxBody: maxNoticeBody, Fresh: true,
 	})
 	ListNotices = declare[HuntPath, None, Notices](Operation{
-		ID: "listNotices", Method: "GET", Path: huntPath + "/notices", Access: AccessRead,
+		ID: "listNotices", Method: "GET", Path: huntPath + "/notices", Access: permission.Read,
 		Summary: "List the notices that the caller may see, oldest first",
 		Fresh:   true,
 	})
@@ -115,7 +119,4 @@ type TeamHistory struct {
 }
 
 // ScorePoint is a team's score from a point in time on.
-type ScorePoint struct {
-	At    fsm.Time `json:"at"`    // when the score changed
-	Score int64    `json:"score"` // the new score
-}
+type ScorePoint = view.ScorePoint

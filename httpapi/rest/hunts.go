@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"time"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for hunts.
 var (
 	CreateHunt = declare[None, Document, Hunt](Operation{
-		ID: "createHunt", Method: "POST", Path: "/v1/hunts", Access: AccessCreate,
+		ID: "createHunt", Method: "POST", Path: "/v1/hunts", Access: permission.Create,
 		Summary: "Create a hunt; repeating it with the same document has no effect",
 		Doc: "The body is JSON or YAML. Another document under an existing id is a conflict. Upload files " +
 			"afterwards, under the ids that the document names.",
@@ -18,68 +19,68 @@ var (
 		Statuses: createdOnce, Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	ListHunts = declare[Page, None, Hunts](Operation{
-		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: AccessList,
+		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: permission.List,
 		Summary:   "List the hunts visible to the token",
 		Localized: true,
 	})
 	GetHunt = declare[HuntPath, None, Hunt](Operation{
-		ID: "getHunt", Method: "GET", Path: huntPath, Access: AccessPreview,
+		ID: "getHunt", Method: "GET", Path: huntPath, Access: permission.Preview,
 		Summary:  "Get a hunt; organizers also get its document",
 		Doc:      "The ETag identifies the version, for If-Match of an edit.",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Fresh: true, BigScreen: true,
 		Localized: true,
 	})
 	ReplaceHunt = declare[HuntPath, Document, Hunt](Operation{
-		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: AccessOrganize,
+		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: permission.Organize,
 		Summary: "Replace a hunt's document",
 		Doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
 		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
 	})
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
-		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: AccessOrganize,
+		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: permission.Organize,
 		Summary: "Set a hunt's state to draft, open, paused or closed",
 		Doc:     "Repeating it has no effect.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Fresh:   true,
 	})
 	AddPause = declare[HuntPath, Pause, Hunt](Operation{
-		ID: "addPause", Method: "POST", Path: huntPath + "/pauses", Access: AccessOrganize,
+		ID: "addPause", Method: "POST", Path: huntPath + "/pauses", Access: permission.Organize,
 		Summary: "Enter a past pause",
 		Doc: "No team's clock counts the interval. Guesses made in it still count, and unlocked clues stay " +
 			"unlocked. Pauses that overlap are merged, so repeating it has no effect.",
 		Errors: []fsm.Kind{fsm.Conflict}, Idempotent: true,
 	})
 	RemovePause = declare[RemovePauseParams, None, Hunt](Operation{
-		ID: "removePause", Method: "DELETE", Path: huntPath + "/pauses", Access: AccessOrganize,
+		ID: "removePause", Method: "DELETE", Path: huntPath + "/pauses", Access: permission.Organize,
 		Summary: "Let the clocks count a past interval again",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	DeleteHunt = declare[HuntPath, None, None](Operation{
-		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: AccessOrganize,
+		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: permission.Organize,
 		Summary: "Delete a hunt and its teams",
 		Doc:     "The id can be used again, and the new hunt shares nothing with the old one.",
 		Fresh:   true,
 	})
 	GetBudget = declare[HuntRead, None, Budget](Operation{
-		ID: "getBudget", Method: "GET", Path: huntPath + "/budget", Access: AccessOrganize,
+		ID: "getBudget", Method: "GET", Path: huntPath + "/budget", Access: permission.Organize,
 		Summary: "Get the storage budget and its use",
 		Doc:     "A new hunt has 64 MiB. Deleting, resetting and erasing work even if the budget is used up.",
 		Fresh:   true,
 	})
 	SetBudget = declare[HuntPath, NewBudget, Budget](Operation{
-		ID: "setBudget", Method: "PUT", Path: huntPath + "/budget", Access: AccessAdmin,
+		ID: "setBudget", Method: "PUT", Path: huntPath + "/budget", Access: permission.Admin,
 		Summary: "Set the storage budget",
 		Doc: "A change increments the hunt's version. A budget below the present use stops play, and deletes " +
 			"nothing.",
 	})
 	GetHuntTime = declare[HuntPath, None, HuntTime](Operation{
-		ID: "getHuntTime", Method: "GET", Path: huntPath + "/time", Access: AccessOrganize,
+		ID: "getHuntTime", Method: "GET", Path: huntPath + "/time", Access: permission.Organize,
 		Summary: "Compare a hunt's time with the clock",
 		Doc:     "A hunt's time does not follow the server's clock backward, so it stays ahead after a wrong clock.",
 	})
 	RepairHuntTime = declare[HuntPath, None, HuntTime](Operation{
-		ID: "repairHuntTime", Method: "POST", Path: huntPath + "/time/repair", Access: AccessOrganize,
+		ID: "repairHuntTime", Method: "POST", Path: huntPath + "/time/repair", Access: permission.Organize,
 		Summary: "Repair a hunt's time",
 		Doc: "Moves a hunt that is ahead back to the present, with all events that are dated in the future. They " +
 			"keep their order. Check the server's clock first: this cannot be undone. Repeating it has no effect.",
@@ -153,17 +154,6 @@ type RemovePauseParams struct {
 	From time.Time `query:"from"`
 	// Its end.
 	Until time.Time `query:"until"`
-}
-
-// Round is a round's public view.
-type Round struct {
-	ID    string `json:"id"`    // unique in the hunt
-	Title string `json:"title"` // the round's title, or else its id
-
-	Description string `json:"description,omitempty"` // in a clue list: Markdown
-	Total       int    `json:"total,omitempty"`       // in a clue list: the round's number of clues, locked ones too
-	Solved      *int   `json:"solved,omitempty"`      // in a clue list: how many of them the team has solved or skipped
-	Needed      int    `json:"needed,omitempty"`      // in a clue list: the next value of Solved that an at_least condition asks for, or the last
 }
 
 // Hunts is a page of hunts.

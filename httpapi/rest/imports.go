@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"io"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for other formats.
 var (
 	ImportHunt = declare[ImportHuntParams, *io.SectionReader, Import](Operation{
-		ID: "importHunt", Method: "POST", Path: "/v1/imports", Access: AccessCreate,
+		ID: "importHunt", Method: "POST", Path: "/v1/imports", Access: permission.Create,
 		Summary: "Convert a file of another format to a hunt",
 		Doc: "The body is a GPX, KML, KMZ, GeoJSON, IOF XML 3.0 or CSV file, a zip archive of ctfcli " +
 			"`challenge.yml` files, or a CTFd export, of at most 64 MiB, with at most 64 MiB of attachments. A " +

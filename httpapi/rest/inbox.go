@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for questions and the inbox.
 var (
 	AskQuestion = declare[TeamPath, NewRequest, Request](Operation{
-		ID: "askQuestion", Method: "POST", Path: teamPath + "/requests", Access: AccessTeam,
+		ID: "askQuestion", Method: "POST", Path: teamPath + "/requests", Access: permission.Team,
 		Summary: "Send a question to the staff",
 		Doc: "A team can ask in every state of the hunt. It can have 5 unanswered questions, and 100 in all. The " +
 			"reply arrives as a `team` event of type `question_answered`.",
@@ -15,40 +18,40 @@ var (
 		Statuses: createdOnce, Keyed: true, MaxBody: MaxBody,
 	})
 	ListQuestions = declare[TeamRead, None, Requests](Operation{
-		ID: "listQuestions", Method: "GET", Path: teamPath + "/requests", Access: AccessTeam,
+		ID: "listQuestions", Method: "GET", Path: teamPath + "/requests", Access: permission.Team,
 		Summary: "List a team's questions with their replies, oldest first",
 	})
 	ListInbox = declare[InboxParams, None, Inbox](Operation{
-		ID: "listInbox", Method: "GET", Path: huntPath + "/inbox", Access: AccessJudge,
+		ID: "listInbox", Method: "GET", Path: huntPath + "/inbox", Access: permission.Judge,
 		Summary: "List the questions and photos of all teams",
 		Doc: "Open items are listed oldest first, and closed ones by their decision, latest first. The " +
 			"server-sent event `inbox` reports changes.",
 	})
 	GetInboxItem = declare[ItemPath, None, InboxDetail](Operation{
-		ID: "getInboxItem", Method: "GET", Path: itemPath, Access: AccessJudge,
+		ID: "getInboxItem", Method: "GET", Path: itemPath, Access: permission.Judge,
 		Summary: "Get an item with its clue's text and the team's recent guesses",
 	})
 	DownloadInboxMedia = declare[ItemMediaPath, None, Raw](Operation{
-		ID: "downloadInboxMedia", Method: "GET", Path: itemPath + "/media/{media}", Access: AccessJudge,
+		ID: "downloadInboxMedia", Method: "GET", Path: itemPath + "/media/{media}", Access: permission.Judge,
 		Summary:  "Download an item's photo, or a file that its reference links to",
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
 		CookieOnly: true,
 	})
 	ClaimInboxItem = declare[ItemPath, NewClaim, InboxItem](Operation{
-		ID: "claimInboxItem", Method: "POST", Path: itemPath + "/claim", Access: AccessJudge,
+		ID: "claimInboxItem", Method: "POST", Path: itemPath + "/claim", Access: permission.Judge,
 		Summary:    "Reserve an open item, or renew the reservation",
 		Doc:        "For 2 minutes, only this token can decide the item, unless an organizer takes it over.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Idempotent: true, OptionalBody: true,
 	})
 	ReleaseInboxItem = declare[ItemPath, NewClaim, InboxItem](Operation{
-		ID: "releaseInboxItem", Method: "POST", Path: itemPath + "/release", Access: AccessJudge,
+		ID: "releaseInboxItem", Method: "POST", Path: itemPath + "/release", Access: permission.Judge,
 		Summary:    "End the claim on an item",
 		Doc:        "It has no effect on another judge's claim, unless an organizer sets `take_over`.",
 		Idempotent: true, OptionalBody: true,
 	})
 	AnswerQuestion = declare[ItemPath, NewReply, InboxItem](Operation{
-		ID: "answerQuestion", Method: "POST", Path: itemPath + "/answer", Access: AccessJudge,
+		ID: "answerQuestion", Method: "POST", Path: itemPath + "/answer", Access: permission.Judge,
 		Summary: "Answer a question",
 		Doc: "The team sees the text, but not the judge's name." +
 			decisionDoc,
@@ -56,7 +59,7 @@ var (
 		Keyed:  true, MaxBody: MaxBody,
 	})
 	AcceptPhoto = declare[ItemPath, NewAcceptance, InboxItem](Operation{
-		ID: "acceptPhoto", Method: "POST", Path: itemPath + "/accept", Access: AccessJudge,
+		ID: "acceptPhoto", Method: "POST", Path: itemPath + "/accept", Access: permission.Judge,
 		Summary: "Accept a photo",
 		Doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the team " +
 			"nothing." +
@@ -65,7 +68,7 @@ var (
 		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
 	})
 	RejectInboxItem = declare[ItemPath, NewRejection, InboxItem](Operation{
-		ID: "rejectInboxItem", Method: "POST", Path: itemPath + "/reject", Access: AccessJudge,
+		ID: "rejectInboxItem", Method: "POST", Path: itemPath + "/reject", Access: permission.Judge,
 		Summary: "Reject a photo, or close a question without an answer",
 		Doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." +
 			decisionDoc,
@@ -73,7 +76,7 @@ var (
 		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
 	})
 	ReopenInboxItem = declare[ItemPath, None, InboxItem](Operation{
-		ID: "reopenInboxItem", Method: "POST", Path: itemPath + "/reopen", Access: AccessJudge,
+		ID: "reopenInboxItem", Method: "POST", Path: itemPath + "/reopen", Access: permission.Judge,
 		Summary: "Reverse the decision on an item",
 		Doc: "The item is open again, and the decision's effects on the score are reversed. A judge can reverse " +
 			"its own decisions, and an organizer all. A rejection cannot be reversed while the team has another " +

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
@@ -13,12 +14,12 @@ const PageFilesPrefix = "/sandbox/"
 // Endpoints for interactive clues.
 var (
 	GetCluePage = declare[CluePagePath, None, CluePage](Operation{
-		ID: "getCluePage", Method: "GET", Path: teamPath + "/clues/{clue}/page", Access: AccessTeam,
+		ID: "getCluePage", Method: "GET", Path: teamPath + "/clues/{clue}/page", Access: permission.Team,
 		Summary: "Get the link to an interactive clue's page, and the team's state of it",
 		Doc:     "It is not found until the team has the clue's task.",
 	})
 	SetPageState = declare[CluePagePath, PageState, PageState](Operation{
-		ID: "setPageState", Method: "PUT", Path: teamPath + "/clues/{clue}/page/state", Access: AccessTeam,
+		ID: "setPageState", Method: "PUT", Path: teamPath + "/clues/{clue}/page/state", Access: permission.Team,
 		Summary: "Replace the team's state of an interactive clue, unless it has changed",
 		Doc: "Send the version that was read; any other is a conflict. The keys of the last 16 writes are " +
 			"remembered, and a retry of one returns the current state.",
@@ -26,7 +27,7 @@ var (
 		Keyed:  true, MaxBody: 2 * MaxBody,
 	})
 	PreviewPage = declare[MediaPath, None, PageLink](Operation{
-		ID: "previewPage", Method: "GET", Path: huntPath + "/media/{media}/page", Access: AccessOrganize,
+		ID: "previewPage", Method: "GET", Path: huntPath + "/media/{media}/page", Access: permission.Organize,
 		Summary: "Get a link that shows an uploaded zip archive as an interactive page",
 	})
 )
@@ -36,12 +37,6 @@ type CluePagePath struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	Team fsm.TeamID `path:"team"`
 	Clue fsm.ClueID `path:"clue"` // the clue's id
-}
-
-// PageRef tells an app when to read an interactive clue's page again.
-type PageRef struct {
-	Bundle  string `json:"bundle"`  // the id of the upload with its files
-	Version uint64 `json:"version"` // of the team's state
 }
 
 // PageLink is the address of an interactive clue's files.

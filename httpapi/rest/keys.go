@@ -1,15 +1,18 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for the cluster's keys.
 var (
 	GetKeys = declare[None, None, Keys](Operation{
-		ID: "getKeys", Method: "GET", Path: "/v1/cluster/keys", Access: AccessAdmin,
+		ID: "getKeys", Method: "GET", Path: "/v1/cluster/keys", Access: permission.Admin,
 		Summary: "Get the generation of the keys and the expiry of each node's certificate",
 	})
 	RotateKeys = declare[None, NewRotation, Rotation](Operation{
-		ID: "rotateKeys", Method: "POST", Path: "/v1/cluster/keys/rotate", Access: AccessAdmin,
+		ID: "rotateKeys", Method: "POST", Path: "/v1/cluster/keys/rotate", Access: permission.Admin,
 		Summary: "Rotate the CA and the cluster key",
 		Doc: "This revokes all join tokens and returns at once; the rotation has ended when `getKeys` reports the " +
 			"phase `complete`. It is rejected during another rotation, and while a node is being removed.",

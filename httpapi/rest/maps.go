@@ -1,8 +1,10 @@
 package rest
 
+import "cairn/cluster/hunt/access/permission"
+
 // SearchAddresses is the editor's address search.
 var SearchAddresses = declare[AddressQuery, None, Addresses](Operation{
-	ID: "searchAddresses", Method: "GET", Path: "/v1/addresses", Access: AccessCreate,
+	ID: "searchAddresses", Method: "GET", Path: "/v1/addresses", Access: permission.Create,
 	Summary: "Find the coordinates of an address",
 	Doc: "The node asks the service that its `--geocoder` flag names, at most once a second. " +
 		"Without `q`, the response only says whether there is one.",

@@ -3,13 +3,14 @@ package rest
 import (
 	"io"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for media.
 var (
 	UploadMedia = declare[UploadMediaParams, *io.SectionReader, Media](Operation{
-		ID: "uploadMedia", Method: "POST", Path: huntPath + "/media", Access: AccessMember,
+		ID: "uploadMedia", Method: "POST", Path: huntPath + "/media", Access: permission.Member,
 		Summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
 		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and videos MP4 or WebM. Both are stored without " +
 			"their metadata. A team needs an open clue that asks for one, and its upload is deleted unless a guess " +
@@ -21,7 +22,7 @@ var (
 		Statuses: created, Idempotent: true,
 	})
 	DownloadMedia = declare[DownloadMediaParams, None, Raw](Operation{
-		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: AccessRead,
+		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: permission.Read,
 		Summary: "Download a file that is visible to the caller",
 		Doc: "A file of a locked clue and another team's photo are not found. In a text file of a clue with a " +
 			"`per_team` answer, a team gets the placeholders replaced. The SHA-256 of the content is then not the " +
@@ -30,7 +31,7 @@ var (
 		CookieOnly: true,
 	})
 	DeleteMedia = declare[MediaPath, None, None](Operation{
-		ID: "deleteMedia", Method: "DELETE", Path: huntPath + "/media/{media}", Access: AccessOrganize,
+		ID: "deleteMedia", Method: "DELETE", Path: huntPath + "/media/{media}", Access: permission.Organize,
 		Summary: "Delete a photo, or a file that the hunt does not refer to",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Fresh:   true,

@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for offline play.
 var (
 	GetPack = declare[TeamPath, None, Pack](Operation{
-		ID: "getPack", Method: "GET", Path: teamPath + "/pack", Access: AccessTeam,
+		ID: "getPack", Method: "GET", Path: teamPath + "/pack", Access: permission.Team,
 		Summary: "Download the encrypted clues with which a team plays offline",
 		Doc: "A team can get its pack before the start, but not while the hunt is a draft. A hunt without " +
 			"`offline` has no packs. While the hunt is being prepared the error is `overloaded`, and each retry " +
@@ -15,20 +18,20 @@ var (
 		Localized: true,
 	})
 	GetCheckpoint = declare[TeamPath, None, Checkpoint](Operation{
-		ID: "getCheckpoint", Method: "GET", Path: teamPath + "/checkpoint", Access: AccessTeam,
+		ID: "getCheckpoint", Method: "GET", Path: teamPath + "/checkpoint", Access: permission.Team,
 		Summary:   "Get the state from which a team's offline play continues",
 		Doc:       "It has the keys of what the team may see, so before the start it opens no clue.",
 		Errors:    []fsm.Kind{fsm.HuntNotOpen, fsm.TooLarge},
 		Localized: true,
 	})
 	DownloadPackFile = declare[PackFilePath, None, Raw](Operation{
-		ID: "downloadPackFile", Method: "GET", Path: teamPath + "/pack/files/{file}", Access: AccessTeam,
+		ID: "downloadPackFile", Method: "GET", Path: teamPath + "/pack/files/{file}", Access: permission.Team,
 		Summary:  "Download an encrypted file of a pack",
 		Errors:   []fsm.Kind{fsm.HuntNotOpen, fsm.TooLarge},
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
 	})
 	ConfirmPack = declare[TeamPath, PackReceipt, None](Operation{
-		ID: "confirmPack", Method: "PUT", Path: teamPath + "/pack/receipt", Access: AccessTeam,
+		ID: "confirmPack", Method: "PUT", Path: teamPath + "/pack/receipt", Access: permission.Team,
 		Summary:    "Report that a phone has stored a pack and its files; repeating it has no effect",
 		Doc:        "Organizers see it as the team's `pack`. A pack that has been replaced is a conflict.",
 		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.Conflict, fsm.BudgetExceeded},

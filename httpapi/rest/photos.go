@@ -1,35 +1,38 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for the gallery, the feed and the big screen.
 var (
 	ListGallery = declare[GalleryParams, None, Gallery](Operation{
-		ID: "listGallery", Method: "GET", Path: huntPath + "/gallery", Access: AccessJudge,
+		ID: "listGallery", Method: "GET", Path: huntPath + "/gallery", Access: permission.Judge,
 		Summary: "List all photos, videos and open answers, by team and oldest first",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	ExportPhotos = declare[PhotoExportParams, None, Raw](Operation{
-		ID: "exportPhotos", Method: "GET", Path: huntPath + "/photos.zip", Access: AccessOrganize,
+		ID: "exportPhotos", Method: "GET", Path: huntPath + "/photos.zip", Access: permission.Organize,
 		Summary: "Download the photos, videos and open answers as a zip",
 		Doc:     "Files are named like `Team - Clue.jpg`, with a number if that name is taken.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Media:   "application/zip", Localized: true,
 	})
 	GetScreen = declare[HuntPath, None, Screen](Operation{
-		ID: "getScreen", Method: "GET", Path: huntPath + "/screen", Access: AccessRead,
+		ID: "getScreen", Method: "GET", Path: huntPath + "/screen", Access: permission.Read,
 		Summary:   "Get the big screen's announcements, latest solves and slideshow",
 		Doc:       "Only displays and staff get photos, if the hunt has `photos.slideshow`." + highlightDoc,
 		BigScreen: true, Localized: true,
 	})
 	GetPhotoFeed = declare[PhotoFeedParams, None, PhotoFeed](Operation{
-		ID: "getPhotoFeed", Method: "GET", Path: teamPath + "/feed", Access: AccessTeam,
+		ID: "getPhotoFeed", Method: "GET", Path: teamPath + "/feed", Access: permission.Team,
 		Summary:   "List all teams' accepted photos of the clues that a team has solved",
 		Doc:       "It is empty unless the hunt has `photos.feed`." + highlightDoc,
 		Localized: true,
 	})
 	DownloadSharedPhoto = declare[MediaPath, None, Raw](Operation{
-		ID: "downloadSharedPhoto", Method: "GET", Path: huntPath + "/photos/{media}", Access: AccessRead,
+		ID: "downloadSharedPhoto", Method: "GET", Path: huntPath + "/photos/{media}", Access: permission.Read,
 		Summary:  "Download a photo or video of the caller's slideshow or feed",
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
 		CookieOnly: true, BigScreen: true,

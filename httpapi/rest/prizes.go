@@ -1,6 +1,9 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 const (
 	prizePath  = huntPath + "/prizes/{prize}"
@@ -10,19 +13,19 @@ const (
 // Endpoints for prizes.
 var (
 	ListPrizes = declare[HuntPath, None, Prizes](Operation{
-		ID: "listPrizes", Method: "GET", Path: huntPath + "/prizes", Access: AccessRead,
+		ID: "listPrizes", Method: "GET", Path: huntPath + "/prizes", Access: permission.Read,
 		Summary: "List the prizes and what is left of them",
 		Doc: "Organizers get current numbers and the first winners. Others get numbers that may be two seconds " +
 			"old, and none during a freeze.",
 		Localized: true,
 	})
 	ListPrizeWinners = declare[WinnersParams, None, Winners](Operation{
-		ID: "listPrizeWinners", Method: "GET", Path: prizePath + "/winners", Access: AccessOrganize,
+		ID: "listPrizeWinners", Method: "GET", Path: prizePath + "/winners", Access: permission.Organize,
 		Summary: "List a prize's winners in the order in which they won",
 		Fresh:   true,
 	})
 	RedeemPrizeTicket = declare[HuntPath, Ticket, Collection](Operation{
-		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: AccessJudge,
+		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: permission.Judge,
 		Summary: "Mark the prize of a team's ticket as collected",
 		Doc: "Hand the prize over unless the response has `already_collected`. A forged ticket is not found, and one " +
 			"for a prize that was taken back is a conflict.",
@@ -30,13 +33,13 @@ var (
 		Keyed:  true,
 	})
 	CollectPrize = declare[WinnerPath, None, Collection](Operation{
-		ID: "collectPrize", Method: "POST", Path: winnerPath + "/collect", Access: AccessOrganize,
+		ID: "collectPrize", Method: "POST", Path: winnerPath + "/collect", Access: permission.Organize,
 		Summary: "Mark a team's prize as collected, without its ticket",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Keyed:   true,
 	})
 	RevokePrize = declare[WinnerPath, None, Winner](Operation{
-		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: AccessOrganize,
+		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: permission.Organize,
 		Summary: "Take a prize back from a team",
 		Doc: "The team has then missed it, and cannot win it again. The next team to solve the clue wins instead, " +
 			"except that a code is never issued again.",
@@ -44,7 +47,7 @@ var (
 		Idempotent: true, Fresh: true,
 	})
 	ResumePrize = declare[PrizePath, Resumption, Prize](Operation{
-		ID: "resumePrize", Method: "POST", Path: prizePath + "/resume", Access: AccessOrganize,
+		ID: "resumePrize", Method: "POST", Path: prizePath + "/resume", Access: permission.Organize,
 		Summary:    "Award a prize again after a restore or an unsafe recovery",
 		Doc:        "It has no effect unless the prize is suspended.",
 		Errors:     []fsm.Kind{fsm.Conflict},
@@ -73,18 +76,6 @@ type WinnersParams struct {
 	Prize     string     `path:"prize"`
 	PageSize  int        `query:"page_size"`
 	PageToken string     `query:"page_token"`
-}
-
-// TeamPrize is a team's outcome for a prize whose clue it has solved.
-type TeamPrize struct {
-	ID        string     `json:"id"`                              // the prize's id
-	State     string     `json:"state" enum:"won,missed,pending"` // pending becomes won or missed without another request
-	Title     string     `json:"title,omitempty"`                 // the prize's current title
-	Clue      fsm.ClueID `json:"clue,omitempty"`                  // the clue that wins it
-	Code      string     `json:"code,omitempty"`                  // the team's voucher, if it has won a prize with codes
-	Ticket    string     `json:"ticket,omitempty"`                // if it has won: the proof that staff scan, for redeemPrizeTicket
-	Collected bool       `json:"collected,omitempty"`             // staff have handed it over
-	Revoked   bool       `json:"revoked,omitempty"`               // it is missed because an organizer took it back
 }
 
 // Prizes are the prizes of a hunt.

@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for progress.
 var (
 	GetProgress = declare[ProgressParams, None, Progress](Operation{
-		ID: "getProgress", Method: "GET", Path: huntPath + "/progress", Access: AccessOrganize,
+		ID: "getProgress", Method: "GET", Path: huntPath + "/progress", Access: permission.Organize,
 		Summary: "Get each team's state of each clue, the longest stuck first",
 		Doc: "The response counts all teams and lists the first ones. It has no further pages, because the order " +
 			"changes with every solve; use the filters to see other teams. It lists fewer than `limit` teams if " +

@@ -3,13 +3,14 @@ package rest
 import (
 	"time"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for all teams' guesses.
 var (
 	RejudgeHunt = declare[HuntPath, NewRejudge, Rejudge](Operation{
-		ID: "rejudgeHunt", Method: "POST", Path: huntPath + "/rejudge", Access: AccessOrganize,
+		ID: "rejudgeHunt", Method: "POST", Path: huntPath + "/rejudge", Access: permission.Organize,
 		Summary: "Judge recorded guesses again, by the current version",
 		Doc: "A team gets a solve at the time of its first guess that is now right. One request does a bounded " +
 			"amount of work: repeat it with `page_token` until `done` is true. Any request may be repeated, on " +
@@ -20,14 +21,14 @@ var (
 		Idempotent: true, MaxBody: MaxBody, Fresh: true,
 	})
 	ListHuntSubmissions = declare[HuntSubmissionsParams, None, HuntSubmissions](Operation{
-		ID: "listHuntSubmissions", Method: "GET", Path: huntPath + "/submissions", Access: AccessOrganize,
+		ID: "listHuntSubmissions", Method: "GET", Path: huntPath + "/submissions", Access: permission.Organize,
 		Summary: "List the submissions of all teams, newest first",
 		Doc: "Filters are combined. Following `next_page_token` returns every submission that existed at the " +
 			"first request exactly once. To poll, set `since` a few seconds before the newest submission seen, " +
 			"because partitions commit independently.",
 	})
 	ListWrongAnswers = declare[WrongAnswersParams, None, WrongAnswers](Operation{
-		ID: "listWrongAnswers", Method: "GET", Path: huntPath + "/wrong_answers", Access: AccessOrganize,
+		ID: "listWrongAnswers", Method: "GET", Path: huntPath + "/wrong_answers", Access: permission.Organize,
 		Summary: "List the most common wrong answers",
 		Doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current " +
 			"version accepts or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts " +
@@ -35,7 +36,7 @@ var (
 		Fresh: true,
 	})
 	ListSharedAnswers = declare[WrongAnswersParams, None, SharedAnswers](Operation{
-		ID: "listSharedAnswers", Method: "GET", Path: huntPath + "/shared_answers", Access: AccessOrganize,
+		ID: "listSharedAnswers", Method: "GET", Path: huntPath + "/shared_answers", Access: permission.Organize,
 		Summary: "List the teams that sent another team's answer",
 		Doc: "Wrong guesses are compared with all teams' answers of kind `per_team`, by the clues' current secrets. " +
 			"Unless `consistency` is `strong`, a node reuses its report for a second, or in a large hunt for twenty " +

@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for runs and visitors.
 var (
 	CreateRun = declare[HuntPath, NewRun, Hunt](Operation{
-		ID: "createRun", Method: "POST", Path: huntPath + "/runs", Access: AccessOrganize,
+		ID: "createRun", Method: "POST", Path: huntPath + "/runs", Access: permission.Organize,
 		Summary: "Create the next run of a hunt",
 		Doc: "The run is a draft with the same clues, files and station codes, shifted times, and no teams. It " +
 			"counts as a new hunt, so a token for one hunt cannot create it. A retry with the same " +
@@ -14,7 +17,7 @@ var (
 		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true,
 	})
 	FindRun = declare[HuntPath, RunSearch, FoundRun](Operation{
-		ID: "findRun", Method: "POST", Path: huntPath + "/runs:find", Access: AccessOpen,
+		ID: "findRun", Method: "POST", Path: huntPath + "/runs:find", Access: permission.Open,
 		Summary: "Find the run that a sheet, a poster or a join code leads to",
 		Doc: "That is the run of the join code or, without one, the newest open one. A private run with closed " +
 			"registration needs one of its codes. If there is none, the result is the id in the path, whether " +
@@ -23,7 +26,7 @@ var (
 		Idempotent: true, OptionalBody: true,
 	})
 	GetVisits = declare[HuntRead, None, Visits](Operation{
-		ID: "getVisits", Method: "GET", Path: huntPath + "/visits", Access: AccessOrganize,
+		ID: "getVisits", Method: "GET", Path: huntPath + "/visits", Access: permission.Organize,
 		Summary: "Count a trail's visitors by day, and by where they stop",
 	})
 )

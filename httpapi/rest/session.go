@@ -1,16 +1,19 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for sessions.
 var (
 	GetWhoAmI = declare[SessionParams, None, WhoAmI](Operation{
-		ID: "whoAmI", Method: "GET", Path: "/v1/whoami", Access: AccessToken,
+		ID: "whoAmI", Method: "GET", Path: "/v1/whoami", Access: permission.Token,
 		Summary:   "Get the principal of the token",
 		BigScreen: true, CookieOnly: true,
 	})
 	JoinTeam = declare[HuntPath, Join, Joined](Operation{
-		ID: "joinTeam", Method: "POST", Path: huntPath + "/join", Access: AccessOpen,
+		ID: "joinTeam", Method: "POST", Path: huntPath + "/join", Access: permission.Open,
 		Summary:    "Join a team with its join code, and sign the browser in",
 		Doc:        "Failed attempts are rate limited.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
@@ -18,13 +21,13 @@ var (
 		Localized:  true,
 	})
 	ReplaceJoinCode = declare[TeamPath, None, Team](Operation{
-		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: AccessOrganize,
+		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: permission.Organize,
 		Summary: "Replace a team's join code; its players stay signed in",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
 		Keyed:   true,
 	})
 	SignIn = declare[None, NewSession, WhoAmI](Operation{
-		ID: "signIn", Method: "POST", Path: "/v1/session", Access: AccessOpen,
+		ID: "signIn", Method: "POST", Path: "/v1/session", Access: permission.Open,
 		Summary: "Sign a browser in with a token",
 		Doc: "A team's token is stored in an HttpOnly cookie. Any other is exchanged for a session, which is no " +
 			"bearer token, and ends with sign-out, with its token, or after 30 days without use.",
@@ -32,7 +35,7 @@ var (
 		Headers: []string{SessionKeyHeader},
 	})
 	SignOut = declare[SessionParams, None, None](Operation{
-		ID: "signOut", Method: "DELETE", Path: "/v1/session", Access: AccessOpen,
+		ID: "signOut", Method: "DELETE", Path: "/v1/session", Access: permission.Open,
 		Summary: "Sign a browser out and revoke its session; the token stays valid",
 		Errors:  []fsm.Kind{fsm.Forbidden},
 	})

@@ -1,17 +1,20 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for printing.
 var (
 	PrintStations = declare[PrintStationsParams, None, Raw](Operation{
-		ID: "printStations", Method: "GET", Path: huntPath + "/sheets/stations", Access: AccessOrganize,
+		ID: "printStations", Method: "GET", Path: huntPath + "/sheets/stations", Access: permission.Organize,
 		Summary: "Get a page to print, with a checklist and a sheet for each station code",
 		Doc:     sheetsDoc,
 		Media:   "text/html", Fresh: true,
 	})
 	PrintCards = declare[PrintCardsParams, None, Raw](Operation{
-		ID: "printCards", Method: "GET", Path: huntPath + "/sheets/cards", Access: AccessOrganize,
+		ID: "printCards", Method: "GET", Path: huntPath + "/sheets/cards", Access: permission.Organize,
 		Summary: "Get a page to print, with a card for each team",
 		Doc: sheetsDoc +
 			" It has at most 300 cards, and a link to the next ones. If teams register themselves, the first page " +

@@ -1,15 +1,18 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints with which the console signs staff in through an OpenID Connect provider.
 var (
 	GetIdentityProvider = declare[None, None, IdentityProvider](Operation{
-		ID: "getIdentityProvider", Method: "GET", Path: "/v1/session/oidc", Access: AccessOpen,
+		ID: "getIdentityProvider", Method: "GET", Path: "/v1/session/oidc", Access: permission.Open,
 		Summary: "Get the identity provider through which staff can sign in",
 	})
 	StartSignIn = declare[None, SignInOptions, SignInRedirect](Operation{
-		ID: "startSignIn", Method: "POST", Path: "/v1/session/oidc:start", Access: AccessOpen,
+		ID: "startSignIn", Method: "POST", Path: "/v1/session/oidc:start", Access: permission.Open,
 		Summary: "Start a sign-in at the identity provider",
 		Doc: "It stores nothing, and requires a session key. The provider sends the browser back to " +
 			"`/admin/signin`, with a code and the state.",
@@ -18,7 +21,7 @@ var (
 		Idempotent: true,
 	})
 	FinishSignIn = declare[None, SignInCode, SignedIn](Operation{
-		ID: "finishSignIn", Method: "POST", Path: "/v1/session/oidc:finish", Access: AccessOpen,
+		ID: "finishSignIn", Method: "POST", Path: "/v1/session/oidc:finish", Access: permission.Open,
 		Summary: "Exchange the identity provider's code for a session of 12 hours",
 		Doc: "Any node accepts it, within 15 minutes of the start and with the same session key. A person with " +
 			"neither a role nor an invitation is `forbidden`. After any error, start again.",

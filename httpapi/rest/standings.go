@@ -1,18 +1,21 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for standings.
 var (
 	GetLeaderboard = declare[LeaderboardParams, None, Leaderboard](Operation{
-		ID: "getLeaderboard", Method: "GET", Path: huntPath + "/leaderboard", Access: AccessRead,
+		ID: "getLeaderboard", Method: "GET", Path: huntPath + "/leaderboard", Access: permission.Read,
 		Summary:  "Get the leaderboard",
 		Doc:      "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Media: "text/csv",
 		Variants: []any{CTFtimeFeed{}}, BigScreen: true,
 	})
 	GetResults = declare[ResultsParams, None, Raw](Operation{
-		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: AccessOrganize,
+		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: permission.Organize,
 		Summary: "Download the results of every team, as CSV or IOF XML",
 		Doc: "It includes hidden, disqualified and test teams, and ignores a freeze. Times are in the hunt's " +
 			"`time_zone`, or else in UTC. Teams are read one after another, so pause or close the hunt to get the " +
@@ -22,16 +25,16 @@ var (
 		Media:  "text/csv, application/xml", Fresh: true,
 	})
 	GetStats = declare[HuntRead, None, Stats](Operation{
-		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: AccessOrganize,
+		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: permission.Organize,
 		Summary: "Get counts of teams, verdicts and solves",
 	})
 	GetLeaderboardHistory = declare[HistoryParams, None, History](Operation{
-		ID: "getLeaderboardHistory", Method: "GET", Path: huntPath + "/leaderboard/history", Access: AccessRead,
+		ID: "getLeaderboardHistory", Method: "GET", Path: huntPath + "/leaderboard/history", Access: permission.Read,
 		Summary:  "Get the leading teams' scores over time",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, BigScreen: true,
 	})
 	FreezeHunt = declare[HuntPath, Freeze, Hunt](Operation{
-		ID: "freezeHunt", Method: "POST", Path: huntPath + "/freeze", Access: AccessOrganize,
+		ID: "freezeHunt", Method: "POST", Path: huntPath + "/freeze", Access: permission.Organize,
 		Summary: "Freeze the leaderboard",
 		Doc: "Everyone but organizers then gets leaderboards, counts and values computed from the events before " +
 			"that time. It overrides the document's freeze_at until that is edited. Without a time, it has no " +
@@ -39,7 +42,7 @@ var (
 		OptionalBody: true,
 	})
 	RevealHunt = declare[HuntPath, None, Hunt](Operation{
-		ID: "revealHunt", Method: "POST", Path: huntPath + "/reveal", Access: AccessOrganize,
+		ID: "revealHunt", Method: "POST", Path: huntPath + "/reveal", Access: permission.Organize,
 		Summary: "End the freeze",
 		Doc:     "It also cancels a freeze that has not begun. Repeating it has no effect.",
 	})

@@ -3,13 +3,15 @@ package rest
 import (
 	"encoding/json"
 
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 )
 
 // Endpoints that keep a client's copy of a team's state current.
 var (
 	OpenSocket = declare[StateParams, None, Raw](Operation{
-		ID: "openSocket", Method: "GET", Path: teamPath + "/socket", Access: AccessTeam,
+		ID: "openSocket", Method: "GET", Path: teamPath + "/socket", Access: permission.Team,
 		Summary: "Follow a team's state and submit guesses on a WebSocket",
 		Doc: "The server sends a ServerMessage as soon as it has read the state, after each change, and at least " +
 			"every 15 s. The client may send ClientMessages of up to 20 KiB, which are handled in order and count " +
@@ -19,7 +21,7 @@ var (
 		Localized: true,
 	})
 	AwaitChanges = declare[StateParams, None, Changes](Operation{
-		ID: "awaitChanges", Method: "GET", Path: teamPath + "/changes", Access: AccessPlay,
+		ID: "awaitChanges", Method: "GET", Path: teamPath + "/changes", Access: permission.Play,
 		Summary: "Wait for the changes of a team's state",
 		Doc: "For clients that cannot open a WebSocket. It responds once the state differs from `version`, or " +
 			"after 20 s with that version alone.",
@@ -46,10 +48,9 @@ type Changes struct {
 	Version string `json:"version,omitempty"` // opaque; identifies the copy afterwards. It may be absent with More
 	More    bool   `json:"more,omitempty"`    // further changes follow; do not show the copy until they have
 
-	Hunt      *Hunt        `json:"hunt,omitempty"`      // replaces the hunt
-	Team      *Team        `json:"team,omitempty"`      // replaces the team; it has no clues and no rank
-	Rounds    []Round      `json:"rounds,omitzero"`     // replaces the rounds
-	Offers    []Offer      `json:"offers,omitzero"`     // replaces the clues that the team can buy
+	Hunt *Hunt `json:"hunt,omitempty"` // replaces the hunt
+	Team *Team `json:"team,omitempty"` // replaces the team; it has no clues and no rank
+	Sections
 	Clues     []Clue       `json:"clues,omitempty"`     // adds or replaces these clues; solved is 0 unless the hunt is dynamic
 	Values    []ClueValue  `json:"values,omitempty"`    // replaces two fields of these clues
 	ClueIDs   []fsm.ClueID `json:"clue_ids,omitzero"`   // all clues, in the team's order; drop the others
@@ -62,11 +63,7 @@ type Changes struct {
 }
 
 // ClueValue is what the solves of other teams change of a clue.
-type ClueValue struct {
-	ID     fsm.ClueID `json:"id"`     // the clue's id
-	Value  int64      `json:"value"`  // as in Clue
-	Solved int        `json:"solved"` // as in Clue
-}
+type ClueValue = show.ClueValue
 
 // ServerMessage is a text message from the server. It has at most one field: an empty one shows that the
 // connection works. Ignore fields that you do not know.

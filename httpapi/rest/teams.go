@@ -3,59 +3,61 @@ package rest
 import (
 	"encoding/json"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // Endpoints for teams.
 var (
 	CreateTeam = declare[HuntPath, NewTeam, TeamCreated](Operation{
-		ID: "createTeam", Method: "POST", Path: huntPath + "/teams", Access: AccessRegister,
+		ID: "createTeam", Method: "POST", Path: huntPath + "/teams", Access: permission.Register,
 		Summary:  "Register a team",
 		Doc:      "The response has the team's token and join code.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded},
 		Statuses: createdOnce, Keyed: true,
 	})
 	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
-		ID: "importTeams", Method: "POST", Path: huntPath + "/teams:batch", Access: AccessOrganize,
+		ID: "importTeams", Method: "POST", Path: huntPath + "/teams:batch", Access: permission.Organize,
 		Summary: "Import teams",
 		Doc:     "Each line has one result line, in the same order.",
 		Keyed:   true, Batch: true, Fresh: true,
 	})
 	GetStarts = declare[HuntPath, None, Starts](Operation{
-		ID: "getStarts", Method: "GET", Path: huntPath + "/starts", Access: AccessOrganize,
+		ID: "getStarts", Method: "GET", Path: huntPath + "/starts", Access: permission.Organize,
 		Summary: "Summarize the own starts of the teams that have not played",
 	})
 	ShiftTeams = declare[HuntPath, Shift, Shifted](Operation{
-		ID: "shiftTeams", Method: "POST", Path: huntPath + "/teams:shift", Access: AccessOrganize,
+		ID: "shiftTeams", Method: "POST", Path: huntPath + "/teams:shift", Access: permission.Organize,
 		Summary: "Move the own starts of all teams that have not played",
 		Doc:     "Each team moves once for an `Idempotency-Key`, so a retry moves the teams that a failure left out.",
 		Errors:  []fsm.Kind{fsm.KeyReused, fsm.BudgetExceeded},
 		Keyed:   true,
 	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{
-		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: AccessOrganize,
+		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: permission.Organize,
 		Summary: "List teams by id",
 	})
 	GetTeam = declare[TeamParams, None, Team](Operation{
-		ID: "getTeam", Method: "GET", Path: teamPath, Access: AccessTeam,
+		ID: "getTeam", Method: "GET", Path: teamPath, Access: permission.Team,
 		Summary: "Get a team and its progress",
 	})
 	UpdateTeam = declare[TeamPath, TeamPatch, Team](Operation{
-		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: AccessOrganize,
+		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: permission.Organize,
 		Summary: "Change a team",
 		Doc:     "Fields that are absent keep their values.",
 		Errors:  []fsm.Kind{fsm.BudgetExceeded},
 		MaxBody: MaxBody,
 	})
 	RotateTeamToken = declare[TeamPath, None, TeamCreated](Operation{
-		ID: "rotateTeamToken", Method: "POST", Path: teamPath + "/token", Access: AccessOrganize,
+		ID: "rotateTeamToken", Method: "POST", Path: teamPath + "/token", Access: permission.Organize,
 		Summary: "Rotate a team's token and join code, revoking the old ones",
 		Doc:     "All of the team's players are signed out.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
 		Keyed:   true,
 	})
 	DeleteTeam = declare[TeamPath, None, None](Operation{
-		ID: "deleteTeam", Method: "DELETE", Path: teamPath, Access: AccessOrganize,
+		ID: "deleteTeam", Method: "DELETE", Path: teamPath, Access: permission.Organize,
 		Summary: "Delete a team",
 		Doc: "Its events and photos are deleted, and its tokens and join code are revoked. The id may be used " +
 			"again, for a team that shares nothing with this one. A retry with the same `Idempotency-Key` does " +
@@ -63,7 +65,7 @@ var (
 		Keyed: true,
 	})
 	ResetTeam = declare[TeamPath, None, Team](Operation{
-		ID: "resetTeam", Method: "POST", Path: teamPath + "/reset", Access: AccessOrganize,
+		ID: "resetTeam", Method: "POST", Path: teamPath + "/reset", Access: permission.Organize,
 		Summary: "Clear a team's play",
 		Doc: "Its guesses, solves, hints, skips, adjustments, questions and photos are deleted, and so is a start " +
 			"that it took itself. It keeps its profile, token and join code. A retry of a request that preceded " +
@@ -73,11 +75,7 @@ var (
 )
 
 // Starts are the starts that organizers have given to teams that have not played.
-type Starts struct {
-	Teams int       `json:"teams"`           // the number of such teams
-	First *fsm.Time `json:"first,omitempty"` // the earliest start; absent without teams
-	Last  *fsm.Time `json:"last,omitempty"`  // the latest
-}
+type Starts = view.Starts
 
 // Shift is a request to move starts.
 type Shift struct {
@@ -136,65 +134,6 @@ type TeamLine struct {
 	Token  string   `json:"token,omitempty"`                        // the team's bearer token
 	Status string   `json:"status,omitempty" enum:"created,exists"` // whether this request or an earlier one created the team
 	Error  *Problem `json:"error,omitempty"`                        // why the line failed
-}
-
-// Team is a team. Clues is set only in the response for a single team, and Meta only for
-// organizers.
-type Team struct {
-	ID         fsm.TeamID      `json:"id"`                      // unique in the hunt
-	Name       string          `json:"name"`                    // shown on the leaderboard
-	Kind       string          `json:"kind"`                    // normal, test or guest
-	Status     string          `json:"status"`                  // active, hidden or disqualified; only active teams are ranked
-	Division   string          `json:"division,omitempty"`      // absent if the team has none
-	Meta       json.RawMessage `json:"meta,omitempty"`          // for organizers: a JSON object of their own
-	Created    fsm.Time        `json:"created_at"`              // when the team registered
-	Score      int64           `json:"score"`                   // points, after all costs, adjustments and penalties
-	Solves     uint32          `json:"solves"`                  // the number of ranked solves
-	FinishedAt *fsm.Time       `json:"finished_at,omitempty"`   // when it solved the finish clue
-	LastSolve  *fsm.Time       `json:"last_solve_at,omitempty"` // the time of its latest ranked solve
-	Penalty    string          `json:"penalty,omitempty"`       // the total time penalty, as a duration
-	Rank       int             `json:"rank,omitempty"`          // from 1; present with ?rank=true if the team is on the leaderboard
-	Clues      []TeamClue      `json:"clues,omitzero"`          // its unlocked clues; absent in lists
-	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
-
-	// Keys is what the team can spend on clues. It is negative if keys that it had spent were taken back. It is
-	// absent in a hunt without keys, in lists, and in the response to a change of the team.
-	Keys *int64 `json:"keys,omitempty"`
-
-	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
-
-	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clues that it has solved; absent in lists
-
-	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,
-	// and whether the hunt has been edited since.
-	Pack string `json:"pack,omitempty" enum:"missing,outdated,current"`
-
-	// PlaceStatus says why the team has no place, by all of its own play. The leaderboard shows it after a freeze.
-	PlaceStatus string `json:"place_status,omitempty" enum:"over_time,not_finished,guest"`
-
-	DivisionRank int `json:"division_rank,omitempty"` // its rank in its division; present with Rank
-	// RankUnavailable replaces Rank if that cannot be read within 2 s, as while another partition of the hunt is
-	// down. A strong read fails instead.
-	RankUnavailable bool `json:"rank_unavailable,omitempty"`
-
-	JoinCode  string     `json:"join_code,omitempty"`  // for the team and organizers: signs a player in
-	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
-	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a duration
-	Clock     *TeamClock `json:"clock,omitempty"`      // absent in lists
-
-	ClaimedSolves uint32 `json:"claimed_solves,omitempty"` // how many of its solves count at a time that a phone claimed
-}
-
-// TeamClue is a team's state of one unlocked clue.
-type TeamClue struct {
-	ID            fsm.ClueID `json:"id"`                                                  // the clue's id
-	State         string     `json:"state" enum:"unlocked,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
-	Attempts      uint32     `json:"attempts"`                                            // incorrect answers so far
-	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`                             // absent if attempts are unlimited
-	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`                                 // absent until the team has solved it
-	HintsTaken    []string   `json:"hints_taken"`                                         // the ids of the hints that the team has
-	Away          bool       `json:"away,omitempty"`                                      // the team has yet to arrive, and does not have the task
-	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                           // the end of a running cooldown
 }
 
 // Teams is a page of teams.

@@ -3,20 +3,21 @@ package rest
 import (
 	"io"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Endpoints for translating a hunt.
 var (
 	ExportTexts = declare[HuntPath, None, Raw](Operation{
-		ID: "exportTexts", Method: "GET", Path: huntPath + "/texts", Access: AccessOrganize,
+		ID: "exportTexts", Method: "GET", Path: huntPath + "/texts", Access: permission.Organize,
 		Summary: "Get a hunt's texts and text answers as CSV, with a column for each language",
 		Doc:     "A hunt without `languages` is a conflict.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Media:   "text/csv", Fresh: true,
 	})
 	ImportTexts = declare[HuntPath, *io.SectionReader, ImportedTexts](Operation{
-		ID: "importTexts", Method: "POST", Path: huntPath + "/texts", Access: AccessOrganize,
+		ID: "importTexts", Method: "POST", Path: huntPath + "/texts", Access: permission.Organize,
 		Summary: "Add translations from a CSV file",
 		Doc: "The body is an export of the texts, or a part of it, in UTF-8 and of at most 16 MiB. A new column adds " +
 			"its language. An empty cell changes nothing, and no text in the default language is replaced.",

@@ -1,28 +1,31 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for tokens.
 var (
 	CreateToken = declare[None, NewToken, TokenCreated](Operation{
-		ID: "createToken", Method: "POST", Path: "/v1/tokens", Access: AccessAdmin,
+		ID: "createToken", Method: "POST", Path: "/v1/tokens", Access: permission.Admin,
 		Summary:  "Create an admin, organizer, judge, display or join token",
 		Doc:      "The secret cannot be retrieved later.",
 		Errors:   []fsm.Kind{fsm.Conflict},
 		Statuses: created, GrantsAccess: true,
 	})
 	ListTokens = declare[Page, None, Tokens](Operation{
-		ID: "listTokens", Method: "GET", Path: "/v1/tokens", Access: AccessAdmin,
+		ID: "listTokens", Method: "GET", Path: "/v1/tokens", Access: permission.Admin,
 		Summary: "List tokens, without their secrets",
 	})
 	RevokeToken = declare[TokenPath, None, None](Operation{
-		ID: "revokeToken", Method: "DELETE", Path: "/v1/tokens/{id}", Access: AccessAdmin,
+		ID: "revokeToken", Method: "DELETE", Path: "/v1/tokens/{id}", Access: permission.Admin,
 		Summary: "Revoke a token",
 		Doc:     "Its sessions end, and so do the invitations, judge and display tokens and webhooks that it created.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	CreateJudge = declare[HuntPath, NewHuntToken, TokenCreated](Operation{
-		ID: "createJudge", Method: "POST", Path: huntPath + "/judges", Access: AccessOrganize,
+		ID: "createJudge", Method: "POST", Path: huntPath + "/judges", Access: permission.Organize,
 		Summary: "Create a token for a judge of the hunt",
 		Doc: "A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link " +
 			"`/admin#token=TOKEN` signs a browser in. A hunt can have 200 judges, whose tokens end with it and " +
@@ -31,18 +34,18 @@ var (
 		Statuses: created, Fresh: true, GrantsAccess: true,
 	})
 	ListJudges = declare[HuntPath, None, Judges](Operation{
-		ID: "listJudges", Method: "GET", Path: huntPath + "/judges", Access: AccessOrganize,
+		ID: "listJudges", Method: "GET", Path: huntPath + "/judges", Access: permission.Organize,
 		Summary: "List the hunt's judges, oldest first",
 		Doc:     "The list has no secrets, and includes expired tokens.",
 	})
 	RevokeJudge = declare[JudgePath, None, None](Operation{
-		ID: "revokeJudge", Method: "DELETE", Path: huntPath + "/judges/{judge}", Access: AccessOrganize,
+		ID: "revokeJudge", Method: "DELETE", Path: huntPath + "/judges/{judge}", Access: permission.Organize,
 		Summary: "Revoke a judge's token",
 		Doc:     "No node accepts the token once this returns. The judge's decisions remain in effect.",
 		Errors:  []fsm.Kind{fsm.NotFound},
 	})
 	CreateDisplay = declare[HuntPath, NewHuntToken, TokenCreated](Operation{
-		ID: "createDisplay", Method: "POST", Path: huntPath + "/displays", Access: AccessOrganize,
+		ID: "createDisplay", Method: "POST", Path: huntPath + "/displays", Access: permission.Organize,
 		Summary: "Create a token that shows the hunt's big screen",
 		Doc: "It reads the hunt's summary, leaderboard and score history as a spectator does, even if the hunt is " +
 			"private, and nothing else. The link `/h/HUNT/board#token=TOKEN` signs a screen in. A hunt can have " +
@@ -51,11 +54,11 @@ var (
 		Statuses: created, Fresh: true, GrantsAccess: true,
 	})
 	ListDisplays = declare[HuntPath, None, Displays](Operation{
-		ID: "listDisplays", Method: "GET", Path: huntPath + "/displays", Access: AccessOrganize,
+		ID: "listDisplays", Method: "GET", Path: huntPath + "/displays", Access: permission.Organize,
 		Summary: "List the hunt's display tokens, oldest first",
 	})
 	RevokeDisplay = declare[DisplayPath, None, None](Operation{
-		ID: "revokeDisplay", Method: "DELETE", Path: huntPath + "/displays/{display}", Access: AccessOrganize,
+		ID: "revokeDisplay", Method: "DELETE", Path: huntPath + "/displays/{display}", Access: permission.Organize,
 		Summary: "Revoke a display token",
 		Errors:  []fsm.Kind{fsm.NotFound},
 	})

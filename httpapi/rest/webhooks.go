@@ -1,11 +1,14 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+)
 
 // Endpoints for webhooks.
 var (
 	CreateWebhook = declare[HuntPath, NewWebhook, Webhook](Operation{
-		ID: "createWebhook", Method: "POST", Path: huntPath + "/webhooks", Access: AccessOrganize,
+		ID: "createWebhook", Method: "POST", Path: huntPath + "/webhooks", Access: permission.Organize,
 		Summary: "Send solves, finishes and inbox items to a URL",
 		Doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the " +
 			"freeze. A webhook ends when the token that created it is revoked or expires.",
@@ -13,12 +16,12 @@ var (
 		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
 	})
 	ListWebhooks = declare[HuntPath, None, Webhooks](Operation{
-		ID: "listWebhooks", Method: "GET", Path: huntPath + "/webhooks", Access: AccessOrganize,
+		ID: "listWebhooks", Method: "GET", Path: huntPath + "/webhooks", Access: permission.Organize,
 		Summary: "List webhooks with the state of their deliveries",
 		Fresh:   true,
 	})
 	DeleteWebhook = declare[WebhookPath, None, None](Operation{
-		ID: "deleteWebhook", Method: "DELETE", Path: huntPath + "/webhooks/{webhook}", Access: AccessOrganize,
+		ID: "deleteWebhook", Method: "DELETE", Path: huntPath + "/webhooks/{webhook}", Access: permission.Organize,
 		Summary: "Delete a webhook",
 		Doc:     "Events that have not been delivered are not sent.",
 		Fresh:   true,

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/backup"
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/restore"
@@ -67,7 +68,7 @@ func (s *sim) restored(archive []byte, n int) *sim {
 // teams returns an admin's session for a team of the hunt h.
 func (n *Node) teams(ctx context.Context, id fsm.TeamID) (*gameSession, error) {
 	s, err := n.authorize(ctx, access.Request{
-		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h", Team: id,
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Organize, Hunt: "h", Team: id,
 	})
 	return s, err
 }
@@ -109,7 +110,7 @@ func (s *sim) checkTeamToken(token string) error {
 func (s *sim) position(h HuntRef, from string) (position string, reset bool) {
 	s.do("open a stream", func(ctx context.Context) error {
 		who := &access.Principal{Role: access.RoleTeam, Hunt: h, Team: team(1), Generation: 1}
-		session, err := s.live(0).authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: h.ID})
+		session, err := s.live(0).authorize(ctx, access.Request{Who: who, Level: permission.Read, Hunt: h.ID})
 		if err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
@@ -94,7 +95,7 @@ func (s *clockSim) requireRightTime(h HuntRef) {
 
 func (s *clockSim) organize(h HuntRef) *gameSession {
 	s.t.Helper()
-	req := access.Request{Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: h.ID}
+	req := access.Request{Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Organize, Hunt: h.ID}
 	session, err := s.live(0).authorize(s.t.Context(), req)
 	if err != nil {
 		s.t.Fatal(err)

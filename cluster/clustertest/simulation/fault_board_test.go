@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm/game/view"
 )
 
@@ -41,7 +42,7 @@ func (w *faultWorld) publicBoard(
 	ctx context.Context, i int, c Consistency,
 ) (rows []clustertest.Row, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		s, err := n.authorize(ctx, access.Request{Level: access.Read, Hunt: w.hunt.ID, Consistency: c})
+		s, err := n.authorize(ctx, access.Request{Level: permission.Read, Hunt: w.hunt.ID, Consistency: c})
 		if err != nil {
 			return err
 		}

@@ -40,7 +40,7 @@ func (w *faultWorld) Change(
 			p, _, err := command.Propose[view.Purchase](ctx, n.engine(), admission.Player,
 				&game.BuyClue{Envelope: e, Clue: r.Clue})
 			if err == nil {
-				out = clustertest.Effect{Cost: int64(p.Cost), Keys: p.Balance}
+				out = clustertest.Effect{Cost: int64(p.KeyCost), Keys: p.Keys}
 			}
 			return err
 		case clustertest.Undo:
@@ -66,7 +66,7 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 		entries, _, err := n.Timeline(ctx, w.hunt, team, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
 			entry := clustertest.Entry{
-				Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,
+				Type: string(e.Type), Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,
 				Score: e.Score, PlayedAt: e.PlayedAt,
 			}
 			if e.Type == clustertest.Adjust {

@@ -13,9 +13,10 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -47,12 +48,12 @@ type serialRequest struct {
 
 func asOrganizer(huntID fsm.HuntID, team fsm.TeamID) access.Request {
 	who := &access.Principal{Role: access.RoleOrganizer, Token: "boss"}
-	return access.Request{Who: who, Level: access.Organize, Hunt: huntID, Team: team, Fresh: true}
+	return access.Request{Who: who, Level: permission.Organize, Hunt: huntID, Team: team, Fresh: true}
 }
 
 func asAdmin(huntID fsm.HuntID) access.Request {
 	who := &access.Principal{Role: access.RoleAdmin}
-	return access.Request{Who: who, Level: access.Admin, Hunt: huntID, Fresh: true}
+	return access.Request{Who: who, Level: permission.Admin, Hunt: huntID, Fresh: true}
 }
 
 func isKind(err error, kinds ...fsm.Kind) bool {
@@ -212,11 +213,11 @@ func (c *serialClient) register(huntID fsm.HuntID, id fsm.TeamID) access.Request
 		}
 		return err
 	})
-	return access.Request{Who: &who, Level: access.Team, Hunt: huntID, Team: id}
+	return access.Request{Who: &who, Level: permission.Team, Hunt: huntID, Team: id}
 }
 
-func (c *serialClient) guess(as access.Request, g play.Guess) {
-	as.Level = access.Play
+func (c *serialClient) guess(as access.Request, g input.Guess) {
+	as.Level = permission.Play
 	c.keyed("submit", as, func(ctx context.Context, s *gameSession, key string) error {
 		return onlyErr(s.game.Play.Submit(ctx, s.Session, key, g))
 	})
@@ -270,7 +271,7 @@ func (c *serialClient) copyHunt(from, to fsm.HuntID) *archive.Archive {
 		c.fatalf("the archive of %s: %v", from, err)
 	}
 	creator := asOrganizer("", "")
-	creator.Level = access.Create
+	creator.Level = permission.Create
 	c.must("import "+string(to), creator, func(ctx context.Context, s *gameSession) error {
 		if _, err := s.game.Archives.CreateHunt(ctx, s.Session, a, to); err != nil {
 			return err

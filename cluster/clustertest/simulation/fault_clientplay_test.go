@@ -16,7 +16,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/restore"
 	"cairn/fsm"
@@ -69,7 +69,7 @@ func (p *player) compare() {
 	})
 }
 
-func (p *player) submit(g play.Guess, points int64) {
+func (p *player) submit(g input.Guess, points int64) {
 	p.guess(p.as, g)
 	p.want.guesses++
 	p.want.score += points
@@ -82,7 +82,7 @@ func playOnline(c *serialClient) {
 	for i := range 2 {
 		p := newPlayer(c, "park", team(i))
 		c.keyed("start", p.as, func(ctx context.Context, s *gameSession, key string) error {
-			return onlyErr(s.game.Play.Start(ctx, s.Session, key, ""))
+			return onlyErr(s.game.Play.Start(ctx, s.Session, key, new(game.Start)))
 		})
 		p.want.keys = 3
 		p.want.started = true
@@ -151,19 +151,19 @@ func (p *player) sendFlags() {
 		clue = s.Hunt().Document.Clue("flag")
 		return nil
 	})
-	p.submit(play.Guess{Clue: "flag", Answer: clue.Personalize("{{answer}}", "other")}, 0)
+	p.submit(input.Guess{Clue: "flag", Answer: clue.Personalize("{{answer}}", "other")}, 0)
 	p.compare()
-	p.submit(play.Guess{Clue: "flag", Answer: clue.Personalize("{{answer}}", p.as.Team)}, 1)
+	p.submit(input.Guess{Clue: "flag", Answer: clue.Personalize("{{answer}}", p.as.Team)}, 1)
 }
 
-func (p *player) sendText() { p.sendToJudge(play.Guess{Clue: "motto", Answer: "Ever upward"}) }
+func (p *player) sendText() { p.sendToJudge(input.Guess{Clue: "motto", Answer: "Ever upward"}) }
 
 func (p *player) sendVideo() {
 	b := p.upload(p.as, []byte(video))
-	p.sendToJudge(play.Guess{Clue: "cheer", Media: hex.EncodeToString(b.Hash[:])})
+	p.sendToJudge(input.Guess{Clue: "cheer", Media: hex.EncodeToString(b.Hash[:])})
 }
 
-func (p *player) sendToJudge(g play.Guess) {
+func (p *player) sendToJudge(g input.Guess) {
 	p.submit(g, 0)
 	d := game.Decide{Action: game.ActionReject}
 	if p.rng.IntN(3) > 0 {
@@ -176,11 +176,11 @@ func (p *player) sendToJudge(g play.Guess) {
 func (p *player) buy() {
 	for range 1 + p.rng.IntN(2) { // a second phone pays nothing
 		p.keyed("buy", p.as, func(ctx context.Context, s *gameSession, key string) error {
-			return onlyErr(s.game.Play.Buy(ctx, s.Session, key, "vault", ""))
+			return s.game.Play.Move(ctx, s.Session, key, &game.BuyClue{Clue: "vault"}, new(view.Purchase))
 		})
 	}
 	p.want.keys -= 2
-	p.submit(play.Guess{Clue: "vault", Answer: "x"}, 100)
+	p.submit(input.Guess{Clue: "vault", Answer: "x"}, 100)
 }
 
 // adjust makes two adjustments, and undoes one.
@@ -230,22 +230,24 @@ func playOffline(c *serialClient) {
 		}
 		var steps []func()
 		for _, phone := range []string{"a", "b"} {
-			q := play.Queued{ClaimedAt: new(fsm.TimeOf(time.Now())), Contact: contact, Phone: phone}
+			q := game.Offline{ClaimedAt: new(fsm.TimeOf(time.Now())), Contact: contact, Phone: phone}
 			steps = append(steps, func() {
-				p.submit(play.Guess{Clue: "gate", Answer: "x", Queued: q}, 0)
+				p.submit(queuedGuess("gate", "x", q), 0)
 				charge("solve", 1000)
 			}, func() {
 				wrong := repairWords[c.rng.IntN(2)]
-				p.submit(play.Guess{Clue: "oak", Answer: wrong, Queued: q}, 0)
+				p.submit(queuedGuess("oak", wrong, q), 0)
 				charge(wrong, -1)
 			}, func() {
 				c.keyed("hint", p.as, func(ctx context.Context, s *gameSession, key string) error {
-					return onlyErr(s.game.Play.TakeHint(ctx, s.Session, key, "oak", "h", "", q))
+					hint := &game.TakeHint{Clue: "oak", Hint: "h", Offline: q}
+					return onlyErr(s.game.Play.TakeHint(ctx, s.Session, key, hint))
 				})
 				charge("hint", -10)
 			}, func() {
 				c.keyed("skip", p.as, func(ctx context.Context, s *gameSession, key string) error {
-					return onlyErr(s.game.Play.Skip(ctx, s.Session, key, "well", "", q))
+					skip := &game.SkipClue{Clue: "well", Offline: q}
+					return s.game.Play.Move(ctx, s.Session, key, skip, new(view.SkipResult))
 				})
 				charge("skip", -100)
 			})

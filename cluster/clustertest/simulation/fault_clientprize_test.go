@@ -6,7 +6,7 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -77,7 +77,7 @@ func (f *fair) compareTeam(want fairWinner) {
 func (f *fair) solve() {
 	f.teams++
 	w := fairWinner{team: team(f.teams)}
-	f.guess(f.register(f.id, w.team), play.Guess{Clue: "a", Answer: "x"})
+	f.guess(f.register(f.id, w.team), input.Guess{Clue: "a", Answer: "x"})
 	if f.left > 0 {
 		f.left--
 		f.issued++

@@ -14,8 +14,8 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/hunt/webhook"
@@ -231,7 +231,7 @@ func (o *staff) dropFiles() {
 	for i := range files {
 		files[i] = o.upload(as, clustertest.Photo(o.rng, 2))
 	}
-	o.guess(as, play.Guess{Clue: "a", Media: hex.EncodeToString(files[2].Hash[:])})
+	o.guess(as, input.Guess{Clue: "a", Media: hex.EncodeToString(files[2].Hash[:])})
 	o.awaitAbandoned()
 	o.remove("a file", o.as, func(ctx context.Context, s *gameSession) error {
 		return s.game.Media.Delete(ctx, s.Session, hex.EncodeToString(files[0].Hash[:]))

@@ -6,8 +6,11 @@ import (
 	"context"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -41,18 +44,23 @@ func (w *faultWorld) ConfirmPack(ctx context.Context, i int, pack string) error 
 	})
 }
 
+func queuedGuess(clue fsm.ClueID, answer string, q game.Offline) input.Guess {
+	return input.Guess{Clue: clue, Answer: answer, ClaimedAt: q.ClaimedAt, Contact: q.Contact, Phone: q.Phone}
+}
+
 func (w *faultWorld) SendQueued(ctx context.Context, i int, a clustertest.QueuedAction, key string) error {
 	defer w.inFlight()()
-	q := play.Queued{ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone}
+	q := game.Offline{ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone}
 	return w.inForest(ctx, i, func(ctx context.Context, s *gameSession) error {
 		switch {
 		case a.Answer != "":
-			guess := play.Guess{Clue: a.Clue, Answer: a.Answer, Queued: q}
+			guess := queuedGuess(a.Clue, a.Answer, q)
 			return onlyErr(s.game.Play.Submit(ctx, s.Session, key, guess))
 		case a.Hint != "":
-			return onlyErr(s.game.Play.TakeHint(ctx, s.Session, key, a.Clue, a.Hint, "", q))
+			hint := &game.TakeHint{Clue: a.Clue, Hint: a.Hint, Offline: q}
+			return onlyErr(s.game.Play.TakeHint(ctx, s.Session, key, hint))
 		}
-		return onlyErr(s.game.Play.Skip(ctx, s.Session, key, a.Clue, "", q))
+		return s.game.Play.Move(ctx, s.Session, key, &game.SkipClue{Clue: a.Clue, Offline: q}, new(view.SkipResult))
 	})
 }
 
@@ -65,7 +73,7 @@ func (w *faultWorld) ForestTimeline(ctx context.Context, i int) (out []clusterte
 		entries, _, err := n.Timeline(ctx, s.Ref(), clustertest.ForestTeam, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
 			out = append(out, clustertest.ForestEntry{
-				Type: e.Type, Clue: e.Clue, Score: e.Score, Claimed: e.ClaimedAt != 0,
+				Type: string(e.Type), Clue: e.Clue, Score: e.Score, Claimed: e.ClaimedAt != 0,
 			})
 		}
 		return err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -49,7 +49,7 @@ func (w *faultWorld) SolveForPrize(
 ) ([]clustertest.Award, error) {
 	defer w.inFlight()()
 	return w.asEntrant(ctx, i, team, func(ctx context.Context, s *gameSession) ([]view.TeamPrize, error) {
-		guess := play.Guess{Clue: fsm.ClueID(prize), Answer: clustertest.GiveawayAnswer}
+		guess := input.Guess{Clue: fsm.ClueID(prize), Answer: clustertest.GiveawayAnswer}
 		result, err := s.game.Play.Submit(ctx, s.Session, key, guess)
 		if err != nil {
 			return nil, err

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 )
@@ -16,7 +17,7 @@ import (
 // media returns an admin's session for the files of a hunt.
 func (n *Node) media(ctx context.Context, huntID fsm.HuntID) (*gameSession, error) {
 	s, err := n.authorize(ctx, access.Request{
-		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Member, Hunt: huntID,
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Member, Hunt: huntID,
 	})
 	return s, err
 }

@@ -13,12 +13,13 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -61,7 +62,7 @@ func (w *faultWorld) JoinTrail(ctx context.Context, i int, team fsm.TeamID) erro
 
 func (w *faultWorld) Guess(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) error {
 	return w.organize(ctx, i, clustertest.TrailID, team, func(ctx context.Context, s *gameSession) error {
-		return onlyErr(s.game.Play.Submit(ctx, s.Session, key, play.Guess{Clue: clue, Answer: answer, Player: key}))
+		return onlyErr(s.game.Play.Submit(ctx, s.Session, key, input.Guess{Clue: clue, Answer: answer, Player: key}))
 	})
 }
 
@@ -92,11 +93,11 @@ func (w *faultWorld) Notify(ctx context.Context, i int, clue fsm.ClueID, text, k
 
 // teamCopy is a phone's copy of its team's state. Its slices are replaced, and never modified.
 type teamCopy struct {
-	Hunt     *hunts.View
-	Team     view.Team
-	Rounds   []content.RoundProgress `json:",omitempty"`
-	Clues    []content.ClueView      `json:",omitempty"`
-	Notices  []notices.Notice        `json:",omitempty"`
+	Hunt *hunts.View
+	Team show.Team
+	show.Sections
+	Clues    []show.Clue      `json:",omitempty"`
+	Notices  []notices.Notice `json:",omitempty"`
 	Timeline []view.Entry
 	rows     []standings.RankedRow
 	version  string
@@ -110,12 +111,11 @@ func (c *teamCopy) apply(d *live.Changes) {
 	if d.Team != nil {
 		c.Team = *d.Team
 	}
-	if d.Rounds != nil {
-		c.Rounds = d.Rounds
-	}
-	c.Clues = merge(c.Clues, d.Clues, d.ClueIDs, func(c content.ClueView) fsm.ClueID { return c.ID })
+	c.Replace(d.Sections)
+	c.Clues = merge(c.Clues, show.List(d.Clues, func(c *show.Clue) *show.Clue { return c }),
+		d.ClueIDs, func(c show.Clue) fsm.ClueID { return c.ID })
 	for _, v := range d.Values {
-		i := slices.IndexFunc(c.Clues, func(c content.ClueView) bool { return c.ID == v.ID })
+		i := slices.IndexFunc(c.Clues, func(c show.Clue) bool { return c.ID == v.ID })
 		c.Clues[i].Value, c.Clues[i].Solved = v.Value, v.Solved
 	}
 	c.Notices = merge(c.Notices, slices.Collect(d.Notices), d.NoticeIDs, func(n notices.Notice) int { return n.ID })
@@ -143,7 +143,6 @@ func merge[T any, ID comparable](list []T, changed []*T, order []ID, id func(T) 
 }
 
 func (c teamCopy) screen() *clustertest.Screen {
-	c.Team.Rank, c.Team.ChangedAt, c.Team.Listed = view.RankKey{}, 0, false // the API does not have these
 	s := &clustertest.Screen{Version: c.Hunt.Version, Score: c.Team.Score, Whole: c}
 	for _, clue := range c.Clues {
 		s.Clues = append(s.Clues, clustertest.ShownClue{ID: clue.ID, Prompt: clue.Prompt, Solved: clue.Solved})
@@ -153,7 +152,7 @@ func (c teamCopy) screen() *clustertest.Screen {
 	}
 	for _, e := range c.Timeline {
 		s.Timeline = append(s.Timeline, clustertest.ShownEntry{
-			Type: e.Type, Verdict: e.Detail, Player: e.Player, Clue: e.Clue, Score: e.Score,
+			Type: string(e.Type), Verdict: e.Detail, Player: e.Player, Clue: e.Clue, Score: e.Score,
 		})
 	}
 	for _, r := range c.rows {
@@ -180,7 +179,7 @@ func (d *device) call(ctx context.Context, i int, call func(context.Context, *ga
 			return err
 		}
 		who := &access.Principal{Role: access.RoleTeam, Hunt: h.Ref(), Team: d.team, Generation: 1}
-		s, err := n.authorize(ctx, access.Request{Who: who, Level: access.Play, Hunt: d.hunt, Team: d.team})
+		s, err := n.authorize(ctx, access.Request{Who: who, Level: permission.Play, Hunt: d.hunt, Team: d.team})
 		if err != nil {
 			return err
 		}
@@ -239,11 +238,11 @@ func (d *device) Fresh(ctx context.Context, i int) (screen *clustertest.Screen, 
 		if err != nil {
 			return err
 		}
-		list, err := play.ListClues(ctx, s.Hunt(), team, values)
+		shown, err := s.game.Teams.ShowClues(ctx, s.Session, s.Hunt(), team, values)
 		if err != nil {
 			return err
 		}
-		c := teamCopy{Hunt: s.game.Hunts.Get(s.Session), Team: *team, Rounds: list.Rounds, Clues: list.Clues}
+		c := teamCopy{Hunt: s.game.Hunts.Get(s.Session), Team: shown.Team, Sections: shown.Sections, Clues: shown.Clues}
 		if c.Notices, err = s.game.Notices.List(ctx, s.Session); err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/guesses"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/privacy"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -153,7 +153,7 @@ func (r *repairRun) randomStep() {
 	case n < 15 && m.solvedAt(t, "photo") == 0:
 		r.photo(t)
 	case n < 32 && m.solvedAt(t, clue) == 0:
-		r.submit(t, play.Guess{Clue: clue, Answer: word, Player: "Ann"})
+		r.submit(t, input.Guess{Clue: clue, Answer: word, Player: "Ann"})
 	default:
 		r.resend(3)
 	}
@@ -162,7 +162,7 @@ func (r *repairRun) randomStep() {
 	}
 }
 
-func (r *repairRun) submit(t *repairTeam, g play.Guess) {
+func (r *repairRun) submit(t *repairTeam, g input.Guess) {
 	t.guesses = append(t.guesses, repairGuess{g.Clue, g.Answer, r.step})
 	r.guess(t.as, g)
 }
@@ -171,7 +171,7 @@ func (r *repairRun) submit(t *repairTeam, g play.Guess) {
 func (r *repairRun) photo(t *repairTeam) {
 	content := clustertest.Photo(r.rng, 2)
 	r.upload(t.as, content)
-	r.submit(t, play.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
+	r.submit(t, input.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
 	r.judge("h", game.Decide{Action: game.ActionAccept, Bonus: photoBonus})
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -26,7 +27,7 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 		inbox := func(node int, role, name string, team fsm.TeamID) *gameSession {
 			who := &access.Principal{Role: role, Hunt: h, Token: name, Name: name}
 			session, err := s.live(node).authorize(ctx, access.Request{
-				Who: who, Level: access.Judge, Hunt: h.ID, Team: team,
+				Who: who, Level: permission.Judge, Hunt: h.ID, Team: team,
 			})
 			if err != nil {
 				t.Fatal(err)

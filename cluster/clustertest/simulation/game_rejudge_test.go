@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -48,7 +49,7 @@ func (s *sim) importGuesses(h HuntRef) {
 
 func organizerOf(ctx context.Context, n *Node) (*gameSession, error) {
 	session, err := n.authorize(ctx, access.Request{
-		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h", Fresh: true,
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Organize, Hunt: "h", Fresh: true,
 	})
 	return session, err
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -44,7 +45,7 @@ func (*recorder) Flush()                                 {}
 func record(ctx context.Context, t *testing.T, n *Node, h HuntRef, team fsm.TeamID) *recorder {
 	t.Helper()
 	who := &access.Principal{Role: access.RoleTeam, Hunt: h, Team: team, Generation: 1}
-	session, err := n.authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: h.ID})
+	session, err := n.authorize(ctx, access.Request{Who: who, Level: permission.Read, Hunt: h.ID})
 	if err != nil {
 		t.Fatal(err)
 	}

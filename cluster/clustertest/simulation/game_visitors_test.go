@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm/audit"
@@ -20,7 +21,7 @@ import (
 
 // visit registers a visitor, who solves clue a. Repeating it has no effect.
 func (n *Node) visit(ctx context.Context, h HuntRef, number int) error {
-	session, err := n.authorize(ctx, access.Request{Level: access.Register, Hunt: h.ID})
+	session, err := n.authorize(ctx, access.Request{Level: permission.Register, Hunt: h.ID})
 	if err != nil {
 		return err
 	}

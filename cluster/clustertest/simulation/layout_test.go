@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
@@ -155,7 +156,7 @@ func TestSmallHuntNeedsOnlyItsPartition(t *testing.T) {
 func (n *Node) board(ctx context.Context, h HuntRef) ([]standings.RankedRow, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	session, err := n.authorize(ctx, access.Request{Level: access.Read, Hunt: h.ID})
+	session, err := n.authorize(ctx, access.Request{Level: permission.Read, Hunt: h.ID})
 	if err != nil {
 		return nil, err
 	}

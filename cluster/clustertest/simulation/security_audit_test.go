@@ -14,6 +14,8 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -29,7 +31,7 @@ var noAct audit.Act
 // asAdmin opens an admin's session on this node.
 func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*gameSession, error) {
 	return n.authorize(ctx, access.Request{
-		Who: &access.Principal{Role: access.RoleAdmin, Token: "k"}, Level: access.Admin, Hunt: huntID, Team: team,
+		Who: &access.Principal{Role: access.RoleAdmin, Token: "k"}, Level: permission.Admin, Hunt: huntID, Team: team,
 	})
 }
 
@@ -118,7 +120,7 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 			im, err := session.game.Play.Import(ctx, session.Session)
 			for i := 0; err == nil && i < teams; i++ {
 				line := &play.ImportedSubmission{
-					Key: "line", Team: team(i), Guess: play.Guess{Clue: "a", Answer: "yes"},
+					Key: "line", Team: team(i), Guess: input.Guess{Clue: "a", Answer: "yes"},
 				}
 				im.Submit(ctx, []*play.ImportedSubmission{line})
 				err = line.Err

@@ -22,6 +22,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller"
@@ -107,7 +108,7 @@ func (s *sim) storeSecrets() needles {
 		plain, compressed := sha256.Sum256(h.JSON), sha256.Sum256(deflated(h.JSON))
 		secrets["hash of the document"] = [][]byte{plain[:], compressed[:]}
 		session, err := s.live(0).authorize(ctx, access.Request{
-			Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h",
+			Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Organize, Hunt: "h",
 		})
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -54,7 +55,7 @@ func countSolves(rows []standings.RankedRow) (n int) {
 // watch follows a hunt's stream on one node until ctx ends. who may be nil.
 func watch(ctx context.Context, t *testing.T, n *Node, h HuntRef, who *access.Principal) *screen {
 	t.Helper()
-	session, err := n.authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: h.ID})
+	session, err := n.authorize(ctx, access.Request{Who: who, Level: permission.Read, Hunt: h.ID})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -100,7 +101,7 @@ func (s *Session) BulkAct(action, detail string) *audit.Act {
 func (a *Authorizer) AuditLog(
 	ctx context.Context, s *Session, q audit.Query, c engine.Consistency,
 ) (page audit.Page, _ error) {
-	if err := s.Require(Create); err != nil {
+	if err := s.Require(permission.Create); err != nil {
 		return page, err
 	}
 	who := s.req.Who

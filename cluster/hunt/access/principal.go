@@ -4,6 +4,7 @@
 package access
 
 import (
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/fsm"
 )
@@ -32,42 +33,8 @@ type Principal struct {
 	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
 }
 
-// Level is the permission that an operation needs. An admin has all of them.
-type Level uint8
-
-const (
-	// Open needs no token.
-	Open Level = iota
-	// Token needs a valid token of any role.
-	Token
-	// List admits everyone; the list of hunts is filtered by caller.
-	List
-	// Read admits everyone to a public hunt, and its teams, judges and organizers to a private one.
-	Read
-	// Register admits everyone; registration applies the hunt's settings.
-	Register
-	// Team admits the team itself and the hunt's organizers.
-	Team
-	// Play is Team for a team's commands. The token's generation is
-	// checked when the command is applied, which saves a read.
-	Play
-	// Organize admits the hunt's organizers.
-	Organize
-	// Create admits any organizer; creating a hunt also checks the hunt's id.
-	Create
-	// Admin admits admins only.
-	Admin
-	// Member admits the hunt's teams and organizers.
-	Member
-	// Judge admits the hunt's judges and organizers.
-	Judge
-	// Preview is Read, but also admits everyone to a private hunt with open registration.
-	// Those callers see only what a registration form needs.
-	Preview
-)
-
 // Can is the table of roles. It is false for an anonymous caller.
-func (p *Principal) Can(need Level, hunt fsm.HuntID, team fsm.TeamID) bool {
+func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID) bool {
 	if p == nil {
 		return false
 	}
@@ -77,19 +44,19 @@ func (p *Principal) Can(need Level, hunt fsm.HuntID, team fsm.TeamID) bool {
 	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || p.Hunt.ID == hunt)
 	judge := p.Role == RoleJudge && p.Hunt.ID == hunt
 	switch need {
-	case Token:
+	case permission.Token:
 		return true
-	case Create:
+	case permission.Create:
 		return p.Role == RoleOrganizer
-	case Organize:
+	case permission.Organize:
 		return organizer
-	case Team, Play:
+	case permission.Team, permission.Play:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt && p.Team == team
-	case Judge:
+	case permission.Judge:
 		return organizer || judge
-	case Read:
+	case permission.Read:
 		return organizer || judge || (p.Role == RoleTeam || p.Role == RoleDisplay) && p.Hunt.ID == hunt
-	case Member:
+	case permission.Member:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
 	}
 	return false

@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -25,7 +26,7 @@ func HiddenHunt(id fsm.HuntID) error {
 // Request says who is calling and what the call concerns.
 type Request struct {
 	Who   *Principal
-	Level Level
+	Level permission.Level
 	Hunt  fsm.HuntID // empty if the call concerns no hunt
 	Team  fsm.TeamID // empty if it concerns no team
 	// Fresh makes an authenticated caller see every acknowledged change of the
@@ -85,9 +86,9 @@ func (s *Session) authorize(ctx context.Context) error {
 		return errForbidden
 	}
 	switch s.req.Level {
-	case Open, List, Register:
+	case permission.Open, permission.List, permission.Register:
 		return nil
-	case Read, Preview:
+	case permission.Read, permission.Preview:
 		return s.AuthorizeReader(ctx)
 	}
 	if err := s.Require(s.req.Level); err != nil {
@@ -102,7 +103,7 @@ func (s *Session) authorize(ctx context.Context) error {
 	if s.ref.ID != "" {
 		s.ref = who.Hunt
 	}
-	if s.req.Level == Play {
+	if s.req.Level == permission.Play {
 		return nil
 	}
 	return s.CheckToken(ctx, s.req.Consistency)
@@ -110,7 +111,7 @@ func (s *Session) authorize(ctx context.Context) error {
 
 // Require checks the caller's role. Operations call it again, so that an adapter
 // that opens a session with too weak a Level cannot bypass the check.
-func (s *Session) Require(need Level) error {
+func (s *Session) Require(need permission.Level) error {
 	switch {
 	case s.req.Who == nil:
 		return ErrNoToken
@@ -121,7 +122,7 @@ func (s *Session) Require(need Level) error {
 }
 
 // RequireTeam is Require for an operation on the request's team.
-func (s *Session) RequireTeam(need Level) error {
+func (s *Session) RequireTeam(need permission.Level) error {
 	if err := s.Require(need); err != nil {
 		return err
 	}
@@ -143,19 +144,19 @@ func (s *Session) RequireReader() error {
 func (s *Session) NoTeam() error { return fsm.Errorf(fsm.NotFound, "there is no team %q", s.req.Team) }
 
 // Organizes reports whether the caller is an organizer of the hunt.
-func (s *Session) Organizes() bool { return s.req.Who.Can(Organize, s.ref.ID, "") }
+func (s *Session) Organizes() bool { return s.req.Who.Can(permission.Organize, s.ref.ID, "") }
 
 // Judges reports whether the caller is a judge or an organizer of the hunt.
-func (s *Session) Judges() bool { return s.req.Who.Can(Judge, s.ref.ID, "") }
+func (s *Session) Judges() bool { return s.req.Who.Can(permission.Judge, s.ref.ID, "") }
 
 // Visible reports whether the caller may read the loaded hunt.
 func (s *Session) Visible() bool {
-	return s.hunt.Public() || s.req.Who.Can(Read, s.ref.ID, "")
+	return s.hunt.Public() || s.req.Who.Can(permission.Read, s.ref.ID, "")
 }
 
 // Previews reports whether the caller is admitted only because the hunt's registration is open.
 func (s *Session) Previews() bool {
-	return s.req.Level == Preview && s.hunt.Document.OpenRegistration() && !s.Visible()
+	return s.req.Level == permission.Preview && s.hunt.Document.OpenRegistration() && !s.Visible()
 }
 
 // CheckToken returns Unauthenticated if the caller is a team whose token has been revoked.

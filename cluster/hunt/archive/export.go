@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
@@ -39,9 +40,9 @@ func step(ctx context.Context, request func(context.Context) error) error {
 }
 
 // Export writes the hunt's archive to out. Each team is read at one instant, but not all at the
-// same. After an error, out has received an incomplete archive. It needs access.Organize.
+// same. After an error, out has received an incomplete archive. It needs permission.Organize.
 func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, results bool) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	var schedule *Schedule

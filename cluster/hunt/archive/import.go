@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/media"
@@ -32,11 +33,11 @@ type Restored struct {
 }
 
 // CreateHunt creates the hunt of an archive, under id unless that is empty, and uploads its files.
-// Repeating it returns created false. It needs access.Create, and binds the session to the hunt.
+// Repeating it returns created false. It needs permission.Create, and binds the session to the hunt.
 func (s *Service) CreateHunt(
 	ctx context.Context, session *access.Session, a *Archive, id fsm.HuntID,
 ) (created bool, _ error) {
-	if err := session.Require(access.Create); err != nil {
+	if err := session.Require(permission.Create); err != nil {
 		return false, err
 	}
 	a.Document.ID = cmp.Or(id, a.Document.ID)
@@ -57,9 +58,9 @@ func (s *Service) CreateHunt(
 }
 
 // ImportResults adds the teams of an archive to the hunt, with their events and photos. Repeating it
-// adds what is missing. It is a Conflict if a team exists with other events. It needs access.Organize.
+// adds what is missing. It is a Conflict if a team exists with other events. It needs permission.Organize.
 func (s *Service) ImportResults(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if a.Schedule == nil {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/inbox"
 	"cairn/cluster/hunt/query"
@@ -20,11 +21,11 @@ import (
 
 // ExportPhotos writes a zip of the photos, videos and open answers of q's clue and team, one file at a time.
 // Unless all is set, it has only those that are accepted or await a judge. After an error, out has received an
-// incomplete archive. It needs access.Organize.
+// incomplete archive. It needs permission.Organize.
 func (s *Service) ExportPhotos(
 	ctx context.Context, session *access.Session, out io.Writer, q view.ListGallery, all bool,
 ) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	if err := s.auditExport(ctx, session, "photos"); err != nil {

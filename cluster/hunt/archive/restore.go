@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/media"
@@ -124,9 +125,9 @@ type RestoredHunt struct {
 }
 
 // Restore creates the hunt of a result of WriteExtract. The hunt cannot be used until it is complete, and repeating
-// the call completes it. It is a Conflict if another hunt has the id. It needs access.Admin.
+// the call completes it. It is a Conflict if another hunt has the id. It needs permission.Admin.
 func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.SectionReader) (*RestoredHunt, error) {
-	if err := session.Require(access.Admin); err != nil {
+	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
 	x, err := s.readExtract(in)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/query"
@@ -15,10 +16,10 @@ import (
 // CreateRun creates the next run of the hunt, copies its files, and binds the session to it. Repeating it
 // with the same key copies what is missing, and returns created false.
 //
-// It needs access.Organize for all hunts. An organizer of only this one could not open the run, and must not
+// It needs permission.Organize for all hunts. An organizer of only this one could not open the run, and must not
 // be able to redirect the sheets of the other runs.
 func (s *Service) CreateRun(ctx context.Context, session *access.Session, run catalog.NewRun) (created bool, _ error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
 	if session.Who().Hunt.ID != "" {

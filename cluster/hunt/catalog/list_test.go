@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/hunttest"
@@ -17,7 +18,7 @@ import (
 )
 
 func listHunts(ctx context.Context, e engine.Engine, c *catalog.Catalog, limit int) ([]hunts.View, error) {
-	session, err := access.New(e, c).Authorize(ctx, access.Request{Level: access.List})
+	session, err := access.New(e, c).Authorize(ctx, access.Request{Level: permission.List})
 	if err != nil {
 		return nil, err
 	}

@@ -26,12 +26,23 @@ func Work(steps int, result []byte) admission.Work {
 func Propose[T any](
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (result *T, replayed bool, err error) {
+	result = new(T)
+	if replayed, err = ProposeInto(ctx, e, class, cmd, result); err != nil {
+		return nil, false, err
+	}
+	return result, replayed, nil
+}
+
+// ProposeInto is Propose for the zero value that result points to.
+func ProposeInto(
+	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command, result any,
+) (replayed bool, err error) {
 	res, err := e.Propose(ctx, Encode(class, cmd))
 	admission.Spend(ctx, proposalWork+Work(res.Steps, res.Body))
-	if err == nil {
-		result, err = decode[T](res.Body)
+	if err != nil {
+		return false, err
 	}
-	return result, err == nil && res.Replayed, err
+	return res.Replayed, decode(res.Body, result)
 }
 
 // Encode returns a command as the engine takes it.
@@ -47,15 +58,19 @@ func Result[T any](ctx context.Context, res *partition.Result) (*T, error) {
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	return decode[T](res.Body)
-}
 
-func decode[T any](body []byte) (*T, error) {
-	result, err := game.DecodeResult[T](body)
-	if err != nil {
-		return nil, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
+	result := new(T)
+	if err := decode(res.Body, result); err != nil {
+		return nil, err
 	}
 	return result, nil
+}
+
+func decode(body []byte, result any) error {
+	if err := game.DecodeResultInto(body, result); err != nil {
+		return fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
+	}
+	return nil
 }
 
 // Unconfirmed reports whether a request failed without a definite result, so that it should be retried.

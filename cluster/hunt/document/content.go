@@ -4,7 +4,7 @@ import (
 	"cairn/cluster/hunt/document/content"
 )
 
-// Content returns the texts around the clues. It leaves Closed unset.
+// Content returns the texts around the clues.
 func (d *Document) Content() *content.Hunt {
 	h := &content.Hunt{
 		Story:     content.Story{Intro: d.Intro, Ending: d.Ending},

@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
@@ -17,7 +18,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Service rejudges, lists and counts the guesses of all teams. Its operations need access.Organize. It is
+// Service rejudges, lists and counts the guesses of all teams. Its operations need permission.Organize. It is
 // safe for concurrent use.
 type Service struct {
 	engine  engine.Engine
@@ -53,7 +54,7 @@ type Rejudge struct {
 // answer to the hunt. Afterwards, the session has the version that the step judged by. The session
 // must be Fresh.
 func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudge) (*Step, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if err := checkClue(session.Hunt(), r.Clue); err != nil {
@@ -109,7 +110,7 @@ func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge
 func (s *Service) Feed(
 	ctx context.Context, session *access.Session, f Filter, limit int, c engine.Consistency,
 ) (page view.FeedPage, err error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return page, err
 	}
 	switch {
@@ -133,7 +134,7 @@ func (s *Service) Feed(
 func (s *Service) WrongAnswers(
 	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
 ) (*WrongAnswers, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if err := checkClue(session.Hunt(), clue); err != nil {

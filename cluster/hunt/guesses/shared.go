@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/query"
@@ -45,7 +46,7 @@ type SharedAnswers struct {
 func (s *Service) SharedAnswers(
 	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
 ) (*SharedAnswers, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	h := session.Hunt()

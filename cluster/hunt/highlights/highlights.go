@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/media"
@@ -56,7 +57,7 @@ type Screen struct {
 }
 
 // Screen returns the content of the big screen. A room reads it, so the freeze applies to organizers too. Only
-// displays and staff get photos and the names of clues. It needs access.Read.
+// displays and staff get photos and the names of clues. It needs permission.Read.
 func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
@@ -117,26 +118,26 @@ func (s *Service) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []n
 }
 
 // Feed returns the photos of the clues that the request's team has solved, or of one of them, newest first. It
-// is empty unless the hunt has a feed. It needs access.Team.
+// is empty unless the hunt has a feed. It needs permission.Team.
 func (s *Service) Feed(ctx context.Context, session *access.Session, only fsm.ClueID) ([]view.Highlight, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
 	if err := session.Load(ctx); err != nil || !session.Hunt().Document.Photos.Feed {
 		return nil, err
 	}
-	team, _, err := s.teams.Get(ctx, session, engine.Default)
+	shown, err := s.teams.GetShown(ctx, session)
 	if err != nil {
 		return nil, err
 	}
 	solved := map[fsm.ClueID]bool{}
-	for _, clue := range team.Clues {
-		solved[clue.ID] = clue.SolvedAt != 0 && (only == "" || clue.ID == only)
+	for _, clue := range shown.Team.Clues {
+		solved[clue.ID] = clue.SolvedAt != nil && (only == "" || clue.ID == only)
 	}
 	return s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return solved[p.Clue] })
 }
 
-// File returns a photo of the caller's slideshow or feed. Any other id is NotFound. It needs access.Read.
+// File returns a photo of the caller's slideshow or feed. Any other id is NotFound. It needs permission.Read.
 func (s *Service) File(ctx context.Context, session *access.Session, id string) (_ *media.File, err error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/query"
@@ -30,9 +31,9 @@ type Budget struct {
 // Low reports whether an admin should raise the budget.
 func (b *Budget) Low() bool { return game.IsLow(b.Percent, b.visitors) }
 
-// Budget reads the usage from all partitions. It needs access.Organize.
+// Budget reads the usage from all partitions. It needs permission.Organize.
 func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.Consistency) (*Budget, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	parts, age, err := query.All(ctx, s.engine, session.Scope(), c, view.GetUsage{})
@@ -52,9 +53,9 @@ func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.
 	return b, nil
 }
 
-// SetBudget sets the hunt's budget, and returns once every partition enforces it. It needs access.Admin.
+// SetBudget sets the hunt's budget, and returns once every partition enforces it. It needs permission.Admin.
 func (s *Service) SetBudget(ctx context.Context, session *access.Session, bytes int64) (*Budget, error) {
-	if err := session.Require(access.Admin); err != nil {
+	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
 	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID,
@@ -69,7 +70,7 @@ func (s *Service) SetBudget(ctx context.Context, session *access.Session, bytes 
 // FitBudget raises the budget to a power of two that suits the number of teams, if the caller is an
 // admin and the default is too small for them.
 func (s *Service) FitBudget(ctx context.Context, session *access.Session) error {
-	if !session.Who().Can(access.Admin, session.Ref().ID, "") {
+	if !session.Who().Can(permission.Admin, session.Ref().ID, "") {
 		return nil
 	}
 	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Stale)

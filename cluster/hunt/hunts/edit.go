@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
@@ -16,18 +17,18 @@ import (
 )
 
 // Create creates a hunt from a JSON document, which it does not retain.
-// Repeating it returns created false. It needs access.Create.
+// Repeating it returns created false. It needs permission.Create.
 func (s *Service) Create(
 	ctx context.Context, session *access.Session, source []byte,
 ) (view *View, created bool, err error) {
-	if err := session.Require(access.Create); err != nil {
+	if err := session.Require(permission.Create); err != nil {
 		return nil, false, err
 	}
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
-	if !session.Who().Can(access.Organize, doc.ID, "") {
+	if !session.Who().Can(permission.Organize, doc.ID, "") {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", session.Who().Hunt.ID)
 	}
 	h, created, err := s.catalog.Create(ctx, session.Act(), slices.Clone(source))
@@ -41,9 +42,9 @@ func (s *Service) Create(
 }
 
 // Put replaces the hunt's document if the hunt has version ifVersion. It
-// does not retain the document, and needs access.Organize.
+// does not retain the document, and needs permission.Organize.
 func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion uint64, source []byte) (*View, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	doc, err := document.ParseContext(ctx, source)
@@ -80,9 +81,9 @@ func warningsOf(ctx context.Context, doc *document.Document) document.Problems {
 }
 
 // SetState sets the hunt's state to draft, open, paused or closed. The reason
-// is optional. It needs access.Organize.
+// is optional. It needs permission.Organize.
 func (s *Service) SetState(ctx context.Context, session *access.Session, state, reason string) (*View, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if _, ok := document.ParseState(state); !ok {
@@ -102,9 +103,9 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	return view, nil
 }
 
-// Delete deletes the hunt and its teams. It needs access.Organize.
+// Delete deletes the hunt and its teams. It needs permission.Organize.
 func (s *Service) Delete(ctx context.Context, session *access.Session) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	return s.catalog.Delete(ctx, session.Act(), session.Ref().ID)

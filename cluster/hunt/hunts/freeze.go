@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -13,9 +14,9 @@ import (
 )
 
 // Freeze hides all play from a time on from everyone but organizers. If at is nil that time is
-// now, and a hunt that is frozen already remains as it is. It needs access.Organize.
+// now, and a hunt that is frozen already remains as it is. It needs permission.Organize.
 func (s *Service) Freeze(ctx context.Context, session *access.Session, at *fsm.Time) (*View, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if at != nil && *at <= 0 {
@@ -33,7 +34,7 @@ func (s *Service) Freeze(ctx context.Context, session *access.Session, at *fsm.T
 	})
 }
 
-// Reveal ends the freeze, or cancels one that has not begun. It needs access.Organize.
+// Reveal ends the freeze, or cancels one that has not begun. It needs permission.Organize.
 func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, error) {
 	return s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return 0, false })
 }
@@ -42,7 +43,7 @@ func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, e
 func (s *Service) SetFreeze(
 	ctx context.Context, session *access.Session, choose func(current catalog.Freeze) (fsm.Time, bool),
 ) (*View, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	for attempt := 0; ; attempt++ {

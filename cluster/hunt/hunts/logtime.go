@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -35,18 +36,18 @@ type Time struct {
 // Ahead reports whether the hunt's time stands still because a clock was, or is, wrong.
 func (t Time) Ahead() bool { return t.Log-t.Now > fsm.MaxLead }
 
-// Time returns the hunt's log time. It needs access.Organize.
+// Time returns the hunt's log time. It needs permission.Organize.
 func (s *Service) Time(ctx context.Context, session *access.Session) (Time, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return Time{}, err
 	}
 	return timeRepair{service: s, hunt: session.Ref()}.read(ctx)
 }
 
 // RepairTime moves a hunt that is ahead back to the present, with its events; see fsm.Rewind. If the
-// hunt is not ahead, it only waits for an interrupted repair. It needs access.Organize.
+// hunt is not ahead, it only waits for an interrupted repair. It needs permission.Organize.
 func (s *Service) RepairTime(ctx context.Context, session *access.Session) (Time, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return Time{}, err
 	}
 	repair := timeRepair{service: s, hunt: session.Ref(), act: session.Act(), moveEvents: true}

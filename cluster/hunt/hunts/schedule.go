@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/query"
@@ -17,9 +18,9 @@ import (
 )
 
 // EditPauses adds a past interval to the hunt's pauses, or removes it from them. Repeating it has no effect. It
-// needs access.Organize.
+// needs permission.Organize.
 func (s *Service) EditPauses(ctx context.Context, session *access.Session, p fsm.Pause, remove bool) (*View, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	cmd := &controller.EditPauses{Now: s.meta.Now(), Hunt: session.Ref(), Pause: p, Remove: remove}
@@ -30,9 +31,9 @@ func (s *Service) EditPauses(ctx context.Context, session *access.Session, p fsm
 	return s.fullView(session, h), nil
 }
 
-// Starts summarizes the assigned starts of the teams that have not played. It needs access.Organize.
+// Starts summarizes the assigned starts of the teams that have not played. It needs permission.Organize.
 func (s *Service) Starts(ctx context.Context, session *access.Session) (all view.Starts, _ error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return all, err
 	}
 	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStarts{})

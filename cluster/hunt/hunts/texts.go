@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 )
@@ -13,9 +14,9 @@ import (
 // textByteWork is for a byte of a table of texts. Most of it is the search for spreadsheet formulas.
 const textByteWork admission.Work = 150 * time.Nanosecond
 
-// ExportTexts returns the hunt's texts as CSV; see document.Document.ExportTexts. It needs access.Organize.
+// ExportTexts returns the hunt's texts as CSV; see document.Document.ExportTexts. It needs permission.Organize.
 func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]byte, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	admission.Spend(ctx, textByteWork*admission.Work(len(session.Hunt().JSON)))
@@ -23,11 +24,11 @@ func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]b
 }
 
 // ImportTexts stores the translations in a CSV file, and returns the hunt's version afterwards. That is a new one
-// only if a translation has changed. See document.Document.ImportTexts. It needs access.Organize.
+// only if a translation has changed. See document.Document.ImportTexts. It needs permission.Organize.
 func (s *Service) ImportTexts(
 	ctx context.Context, session *access.Session, file []byte,
 ) (result *document.TextImport, version uint64, err error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, 0, err
 	}
 	admission.Spend(ctx, session.Hunt().Work()+textByteWork*admission.Work(len(file)))

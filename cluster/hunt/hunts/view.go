@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -29,7 +30,7 @@ type View struct {
 	// FreezeAt is zero if no freeze is set. Otherwise Frozen can change without a new version.
 	FreezeAt fsm.Time
 	Frozen   bool
-	// Preview is true if the view has only what a registration form needs; see access.Preview.
+	// Preview is true if the view has only what a registration form needs; see permission.Preview.
 	Preview bool
 
 	Map *document.Map // for the hunt's teams and organizers; not set in lists
@@ -42,7 +43,7 @@ type View struct {
 	Warnings   document.Problems // about a document that was just stored
 }
 
-// Get returns the session's hunt. It needs access.Preview.
+// Get returns the session's hunt. It needs permission.Preview.
 func (s *Service) Get(session *access.Session) *View {
 	h := session.Hunt()
 	if !session.Previews() {
@@ -60,7 +61,7 @@ func (s *Service) Get(session *access.Session) *View {
 	}
 }
 
-// Tiles returns the URL template of the map's tiles, or "". It needs access.Preview. The
+// Tiles returns the URL template of the map's tiles, or "". It needs permission.Preview. The
 // player app's security policy names its origin before a team has joined.
 func (s *Service) Tiles(session *access.Session) string {
 	if m := session.Hunt().Document.Map; m != nil && !session.Previews() {
@@ -70,7 +71,7 @@ func (s *Service) Tiles(session *access.Session) string {
 }
 
 // List returns up to limit hunts that the caller may see, with ids greater
-// than after, and whether more follow. It needs access.List. Anonymous callers are
+// than after, and whether more follow. It needs permission.List. Anonymous callers are
 // served from this node's copy of the catalog. If the deadline passes, the error is
 // Unavailable, and a retry continues from the summaries that were cached.
 func (s *Service) List(
@@ -105,7 +106,7 @@ func (s *Service) List(
 			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
 			continue
 		}
-		if catalog.IsPublic(&entry, sum) || session.Who().Can(access.Read, entry.ID, "") {
+		if catalog.IsPublic(&entry, sum) || session.Who().Can(permission.Read, entry.ID, "") {
 			sum = sum.In(session.Language())
 			page = append(page, s.view(session, &entry, sum))
 			size += sum.Size()
@@ -142,7 +143,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 	v.FreezeAt = f.From
 	v.Frozen = f.At(s.meta.Now()).Frozen
 	switch {
-	case session.Who().Can(access.Organize, entry.ID, ""):
+	case session.Who().Can(permission.Organize, entry.ID, ""):
 		v.Reason = entry.Reason
 		v.FinishClue = sum.FinishClue
 		v.Pauses = entry.Pauses
@@ -158,10 +159,10 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 // fullView is view plus the document, for organizers.
 func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
-	if session.Who().Can(access.Member, h.ID, "") {
+	if session.Who().Can(permission.Member, h.ID, "") {
 		v.Map = h.Document.Map
 	}
-	if session.Who().Can(access.Organize, h.ID, "") {
+	if session.Who().Can(permission.Organize, h.ID, "") {
 		v.Document = h.JSON
 	}
 	return &v

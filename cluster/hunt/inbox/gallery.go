@@ -7,13 +7,14 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm/game/view"
 )
 
-// Gallery returns a page of the photos, videos and open answers in any state. It needs access.Judge.
+// Gallery returns a page of the photos, videos and open answers in any state. It needs permission.Judge.
 func (s *Service) Gallery(ctx context.Context, session *access.Session, q view.ListGallery) (items []Item, _ error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
 	merged, err := ReadGallery(ctx, s.engine, session.ScopeNow(), q)

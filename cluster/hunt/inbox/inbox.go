@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
@@ -70,11 +71,11 @@ func cleanMessage(path string, text *string, required bool) error {
 }
 
 // Ask sends a question of the request's team, once per idempotency key. The clue and the player's
-// name are optional. It needs access.Team.
+// name are optional. It needs permission.Team.
 func (s *Service) Ask(
 	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, text, player string,
 ) (item *view.Item, replayed bool, err error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, false, err
 	}
 	if err := cleanMessage("text", &text, true); err != nil {
@@ -98,10 +99,10 @@ func (s *Service) Ask(
 	})
 }
 
-// Questions returns the questions of the request's team, oldest first. It needs access.Team. The
+// Questions returns the questions of the request's team, oldest first. It needs permission.Team. The
 // caller must not show their Judge to the team.
 func (s *Service) Questions(ctx context.Context, session *access.Session, c engine.Consistency) ([]view.Item, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
 	items, age, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), c,
@@ -123,11 +124,11 @@ func viewOf(session *access.Session, item *view.Item) *Item {
 	}
 }
 
-// List returns a page of all teams' items, and the number of open ones. It needs access.Judge.
+// List returns a page of all teams' items, and the number of open ones. It needs permission.Judge.
 func (s *Service) List(
 	ctx context.Context, session *access.Session, q view.ListInbox, c engine.Consistency,
 ) (items []Item, open int, err error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, 0, err
 	}
 	merged, age, err := query.Paginate(q.Limit,
@@ -160,9 +161,9 @@ type ItemDetail struct {
 	Hints   []string     // the texts of the clue's hints that the team has taken
 }
 
-// Get returns one item. It needs access.Judge.
+// Get returns one item. It needs permission.Judge.
 func (s *Service) Get(ctx context.Context, session *access.Session, id string) (*ItemDetail, error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
 	team, ref, err := parseID(id)
@@ -184,7 +185,7 @@ func (s *Service) Get(ctx context.Context, session *access.Session, id string) (
 }
 
 // File returns an item's photo, or a file that its prompt, solution or taken hints link to. Any
-// other media id is NotFound. It needs access.Judge.
+// other media id is NotFound. It needs permission.Judge.
 func (s *Service) File(ctx context.Context, session *access.Session, id, mediaID string) (*media.File, error) {
 	item, err := s.Get(ctx, session, id)
 	if err != nil {
@@ -220,9 +221,9 @@ func judge(session *access.Session) view.Judge {
 }
 
 // Claim claims or releases an item; see game.Claim. The session supplies the envelope, the item
-// and the judge. It needs access.Judge.
+// and the judge. It needs permission.Judge.
 func (s *Service) Claim(ctx context.Context, session *access.Session, id string, cmd game.Claim) (*Item, error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
 	team, ref, err := parseID(id)
@@ -238,9 +239,9 @@ func (s *Service) Claim(ctx context.Context, session *access.Session, id string,
 }
 
 // Decide decides or reopens an item, once per idempotency key; see game.Decide. The session
-// supplies the envelope, the item and the judge. It needs access.Judge.
+// supplies the envelope, the item and the judge. It needs permission.Judge.
 func (s *Service) Decide(ctx context.Context, session *access.Session, key, id string, cmd game.Decide) (*Item, error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
 	team, ref, err := parseID(id)

@@ -2,16 +2,41 @@ package input
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
+
+// Guess is what a player sends: an Answer, the Media id of a photo, or a Position alone, which is a check-in. It is a
+// body of the API, so the comments of its fields are published.
+type Guess struct {
+	Clue   fsm.ClueID `json:"clue,omitempty"`   // may be absent if Answer is a code
+	Answer string     `json:"answer,omitempty"` // text, a number, coordinates, a code, or comma-separated ids of choices; at most 1,000 characters
+	Player string     `json:"player,omitempty"` // who sent it; the default is the name given when joining
+
+	Position  *Position `json:"position,omitempty"`   // where the phone is
+	Media     string    `json:"media,omitempty"`      // the id of an uploaded photo
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
+
+	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
+	// with would_finish and not recorded, so that the client can ask the player first.
+	NoFinish bool `json:"no_finish,omitempty"`
+
+	// Contact is the stamp of the latest checkpoint that the phone had when the guess was made. With it, timers and
+	// unlocks run from claimed_at, but from no earlier than the stamp. An invalid stamp is ignored.
+	Contact string `json:"contact,omitempty"`
+	Phone   string `json:"phone,omitempty"` // a random id of at most 64 bytes; the times of one phone never decrease
+}
 
 // Position is a device's location on WGS84, in degrees.
 type Position struct {
-	Lat, Lon  float64
-	AccuracyM float64
+	Lat       float64 `json:"lat"`        // degrees north, from -90 to 90
+	Lon       float64 `json:"lon"`        // degrees east, from -180 to 180
+	AccuracyM float64 `json:"accuracy_m"` // the radius of uncertainty, in meters
 }
 
 // maxAccuracyM is the largest valid accuracy: the circumference of the earth.
@@ -54,28 +79,68 @@ func (p *Position) check() error {
 	return nil
 }
 
-// CheckGuess validates the fields of a guess, as far as they do not depend on the hunt.
-func CheckGuess(clue fsm.ClueID, text, media string, position *Position, noFinish bool) error {
-	if clue != "" || text == "" {
-		if err := CheckClue(clue); err != nil {
+// Check validates the fields of a guess, as far as they do not depend on the hunt.
+func (g *Guess) Check() error {
+	if err := CheckClaim(g.Claim()); err != nil {
+		return err
+	}
+	if mayBeCode := g.Clue == "" && g.Answer != ""; !mayBeCode {
+		if err := CheckClue(g.Clue); err != nil {
 			return err
 		}
 	}
+
 	switch {
-	case noFinish && clue != "":
+	case g.NoFinish && g.Clue != "":
 		return Invalid("no_finish", "is only for a code without a clue")
-	case media != "" && text != "":
+	case g.Media != "" && g.Answer != "":
 		return Invalid("media", "cannot be sent together with an answer; submit them separately")
-	case media != "" && !IsMediaID(media):
+	case g.Media != "" && !IsMediaID(g.Media):
 		return Invalid("media", "must be the id of an upload")
-	case text == "" && media == "" && position == nil:
+	case g.Answer == "" && g.Media == "" && g.Position == nil:
 		return Invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
-	case text != "":
-		if err := CheckAnswer(text); err != nil {
+	case g.Answer != "":
+		if err := CheckAnswer(g.Answer); err != nil {
 			return Invalid("answer", err.Error())
 		}
 	}
-	return position.check()
+	return g.Position.check()
+}
+
+// Claim returns what the guess says about having been queued.
+func (g *Guess) Claim() game.Offline {
+	return game.Offline{ClaimedAt: g.ClaimedAt, Contact: g.Contact, Phone: g.Phone}
+}
+
+// Command returns the command for a checked guess. It has yet to be matched, and has no verified contact.
+func (g *Guess) Command(e partition.Envelope) game.Submit {
+	cmd := game.Submit{
+		Envelope: e,
+		Clue:     g.Clue,
+		Answer:   g.Answer,
+		Position: g.Position.Stored(),
+		Media:    g.Media,
+		Player:   g.Player,
+		NoFinish: g.NoFinish,
+	}
+	if g.ClaimedAt != nil {
+		cmd.ClaimedAt = *g.ClaimedAt
+	}
+	return cmd
+}
+
+// maxPhone limits game.Offline.Phone, in bytes.
+const maxPhone = 64
+
+// CheckClaim validates the form of what a phone says about a queued action.
+func CheckClaim(claim game.Offline) error {
+	if claim.ClaimedAt != nil && *claim.ClaimedAt <= 0 {
+		return Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
+	}
+	if len(claim.Phone) > maxPhone {
+		return Invalid("phone", fmt.Sprintf("must have at most %d bytes", maxPhone))
+	}
+	return nil
 }
 
 // MissedPlace returns PoorFix or NotThere for a recorded guess that missed its place without being wrong, and

@@ -111,7 +111,7 @@ func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 	m.update(func(d *delivery) {
 		for i := range entries {
 			switch {
-			case entries[i].Type != "submission":
+			case entries[i].Type != view.EntrySubmission:
 			case len(d.entries) == maxStaffBacklog:
 				d.omitted = true
 			default:

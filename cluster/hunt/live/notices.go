@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
@@ -127,18 +126,18 @@ func (u *unlockedClues) get(
 		u.invalidate()
 		return nil, 0, err
 	}
-	t, _, err := h.teams.Get(ctx, session.ForTeam(session.OwnTeam()), engine.Default)
+	shown, err := h.teams.GetShown(ctx, session.ForTeam(session.OwnTeam()))
 	lease.Release()
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err
 	}
-	u.ids = make([]fsm.ClueID, 0, len(t.Clues))
+	u.ids = make([]fsm.ClueID, 0, len(shown.Team.Clues))
 	u.version = session.Version()
-	u.next = t.NextChange
-	for i := range t.Clues {
-		if !t.Clues[i].Away {
-			u.ids = append(u.ids, t.Clues[i].ID)
+	u.next = shown.NextChange
+	for _, clue := range shown.Team.Clues {
+		if !clue.Away {
+			u.ids = append(u.ids, clue.ID)
 		}
 	}
 	return u.ids, u.next, nil

@@ -21,7 +21,7 @@ var errNotInstalled = fsm.Errorf(fsm.Unavailable, "the team's partition does not
 type teamRead struct {
 	hunt   *catalog.Hunt
 	values *standings.Values
-	tail   *view.Tail // with the team, as it may see itself
+	tail   *view.Tail // with the team, from teams.Service
 	at     fsm.Time   // it includes the changes by time up to this
 
 	began      time.Time

@@ -14,10 +14,10 @@ import (
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Changes turn one state of a team into a later one. A nil field has not changed. They must not be modified.
@@ -27,15 +27,17 @@ type Changes struct {
 	// More means that only a part of the timeline has arrived, so the state must not be shown yet.
 	More bool
 
-	Hunt   *hunts.View
-	Team   *view.Team
-	Rounds []content.RoundProgress
-	Offers []content.Offer
-	Story  *content.Story
-	// ClueIDs are all clues that the team has, in its order. Clues are those that are new or have changed,
-	// except for Values, of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
-	ClueIDs       []fsm.ClueID
-	Clues, Values []*content.ClueView
+	Hunt *hunts.View
+	Team *show.Team
+	show.Sections
+	Story *content.Story
+
+	// ClueIDs are all clues that the team has, in its order. Clues are those that are new or have changed, and
+	// Values those of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
+	ClueIDs []fsm.ClueID
+	Clues   []show.Clue
+	Values  []show.ClueValue
+
 	// NoticeIDs are all notices that the team may see, oldest first. Notices are the new ones, and never nil.
 	// They are decoded one by one, so that a client that does not read cannot make a node hold them all.
 	NoticeIDs []int
@@ -78,52 +80,52 @@ func parseVersion(text string, hunt fsm.Incarnation) version {
 	return version{hunt, n[1], int(uint16(n[2])), uint32(n[3]), view.Digest(n[4]), n[5]}
 }
 
-// state is what a team may see, apart from its timeline. It is immutable, and refers to the texts of its
-// hunt, so it is small.
+// state is what a stream remembers of the copy that its client has, apart from the timeline. It has no texts, so it
+// is small. It is immutable.
 type state struct {
-	hunt    *catalog.Hunt
-	view    *hunts.View
-	team    *view.Team // from teams.Service
-	values  *standings.Values
-	notices []int    // the ids of those that are visible
-	at      fsm.Time // it includes the changes by time up to this
+	// The input of show.Show, from which the state is shown again if only the notices change.
+	hunt   *catalog.Hunt
+	team   *view.Team
+	values *standings.Values
+	at     fsm.Time // the team includes the changes by time up to this
+
+	view       *hunts.View
+	notices    []int // the ids of those that are visible
+	digests    digests
+	nextChange fsm.Time // when the state may change without an event, or fsm.Never
 }
 
-// hash returns a hash of everything that clients are sent of s, whose clues are given. The build is included
-// because another may show the same state differently.
-func (s *state) hash(clues *content.ClueList, build string) uint64 {
-	team := *s.team
-	team.Rank = view.RankKey{} // not shown, and read under any valuation
-	team.ChangedAt = 0
-	team.Listed = false
-	b := append(wire.Marshal(&team), build...)
-	b = strconv.AppendBool(strconv.AppendBool(b, s.view.Frozen), s.view.Stable)
+// hash returns a hash of everything that clients are sent of s. It is never 0. The build is included because
+// another may show the same state differently.
+func (s *state) hash(build string) uint64 {
+	b := binary.AppendUvarint([]byte(build), s.digests.all)
 	b = binary.AppendUvarint(b, s.hunt.Version)
+	b = strconv.AppendBool(strconv.AppendBool(b, s.view.Frozen), s.view.Stable)
 	b = append(b, s.view.Language...)
 	for _, id := range s.notices {
 		b = binary.AppendUvarint(b, uint64(id))
 	}
-	for i := range clues.Clues {
-		c := &clues.Clues[i]
-		b = binary.AppendVarint(binary.AppendUvarint(b, uint64(c.Solved)), c.Bonus)
-	}
 	return max(xxhash.Sum64(b), 1)
 }
 
-// nextChange returns when s may change without an event, or fsm.Never.
-func (s *state) nextChange() fsm.Time {
-	t := s.team
+// findNextChange returns the value of s.nextChange.
+func (s *state) findNextChange(shown *show.State) fsm.Time {
 	next := s.hunt.FreezeInterval().Next(s.at)
-	if t.NextChange != 0 { // it is in the past if the partition's log time could not be advanced
-		next = min(next, t.NextChange)
+	if shown.NextChange != 0 { // it is in the past if the partition's log time could not be advanced
+		next = min(next, shown.NextChange)
 	}
+
+	t := s.team
 	times := []fsm.Time{s.view.StartsAt, s.view.EndsAt, t.StartsAt, t.Clock.Start, t.Clock.Deadline}
 	if s.view.EndsAt != 0 { // hints become available once the grace period is over
 		times = append(times, s.hunt.Pauses.Add(s.view.EndsAt, s.view.Clock.Grace))
 	}
-	for i := range t.Clues {
-		times = append(times, t.Clues[i].NextAttemptAt)
+	for i := range shown.Clues {
+		if cooldownEnd := shown.Clues[i].NextAttemptAt; cooldownEnd != nil {
+			times = append(times, *cooldownEnd)
+		}
 	}
+
 	for _, at := range times {
 		if at > s.at {
 			next = min(next, at)
@@ -134,7 +136,7 @@ func (s *state) nextChange() fsm.Time {
 
 // size estimates the bytes of s, without its hunt and its values, which are shared; see versions.
 func (s *state) size() (bytes int) {
-	const perClue, perHint, perGuess = 256, 96, 128
+	const perClue, perHint, perGuess = 288, 112, 128
 	for i := range s.team.Clues {
 		c := &s.team.Clues[i]
 		bytes += perClue + perHint*len(c.Hints)
@@ -145,49 +147,44 @@ func (s *state) size() (bytes int) {
 	return bytes + perClue/4*len(s.team.Offers()) + 8*len(s.notices)
 }
 
-// diff sets the changes from old, which may be nil, to s. before and clues are their clues. It leaves out Notices.
-func (s *state) diff(c *Changes, old *state, before, clues *content.ClueList) {
-	c.Team = s.team
-	if old == nil || !reflect.DeepEqual(old.view, s.view) {
+// diff sets the changes from old to s, whose content is shown. If old is nil, they have everything. It leaves out
+// Notices.
+func (s *state) diff(c *Changes, old *state, shown *show.State) {
+	first := old == nil
+	if first {
+		old = new(state)
+	}
+
+	c.Team = &shown.Team
+	if first || !reflect.DeepEqual(old.view, s.view) {
 		c.Hunt = s.view
 	}
-	if old == nil || !slices.Equal(before.Rounds, clues.Rounds) {
-		c.Rounds = append([]content.RoundProgress{}, clues.Rounds...)
+	if first || old.digests.story != s.digests.story {
+		c.Story = &shown.Story
 	}
-	if old == nil || !slices.Equal(before.Offers, clues.Offers) {
-		c.Offers = append([]content.Offer{}, clues.Offers...)
+	if first || !slices.Equal(old.notices, s.notices) {
+		c.NoticeIDs = append([]int{}, s.notices...) // never nil, which would mean no change
 	}
-	if old == nil || before.Story != clues.Story {
-		c.Story = &clues.Story
+	c.Sections = shown.Sections.Select(func(i int) bool {
+		return first || old.digests.sections[i] != s.digests.sections[i]
+	})
+
+	before := make(map[fsm.ClueID]clueDigest, len(old.digests.clues))
+	for _, d := range old.digests.clues {
+		before[d.value.ID] = d
 	}
-	if old == nil || !slices.Equal(old.notices, s.notices) {
-		c.NoticeIDs = append([]int{}, s.notices...)
-	}
-	known := make(map[fsm.ClueID]*content.ClueView, len(before.Clues))
-	for i := range before.Clues {
-		known[before.Clues[i].ID] = &before.Clues[i]
-	}
-	ids := make([]fsm.ClueID, len(clues.Clues))
-	reordered := old == nil || len(before.Clues) != len(ids)
-	for i := range clues.Clues {
-		clue := &clues.Clues[i]
-		ids[i] = clue.ID
-		reordered = reordered || before.Clues[i].ID != clue.ID
-		was := known[clue.ID]
-		if was == nil {
-			c.Clues = append(c.Clues, clue)
-			continue
-		}
-		revalued := was.Value != clue.Value || was.Solved != clue.Solved
-		was.Value = clue.Value
-		was.Solved = clue.Solved
-		if !reflect.DeepEqual(was, clue) {
-			c.Clues = append(c.Clues, clue)
-		} else if revalued {
-			c.Values = append(c.Values, clue)
+	for i, now := range s.digests.clues {
+		// In a dynamic hunt, every solve of another team changes values, and the texts need not be sent again.
+		switch was, known := before[now.value.ID]; {
+		case !known || was.rest != now.rest:
+			c.Clues = append(c.Clues, shown.Clues[i])
+		case was.value != now.value:
+			c.Values = append(c.Values, now.value)
 		}
 	}
-	if reordered {
-		c.ClueIDs = ids
+
+	sameID := func(a, b clueDigest) bool { return a.value.ID == b.value.ID }
+	if reordered := first || !slices.EqualFunc(old.digests.clues, s.digests.clues, sameID); reordered {
+		c.ClueIDs = show.List(shown.Clues, func(c *show.Clue) fsm.ClueID { return c.ID })
 	}
 }

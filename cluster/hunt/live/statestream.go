@@ -9,13 +9,14 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -84,9 +85,9 @@ type noticeRule struct {
 }
 
 // OpenState opens a stream for a client whose copy has a Changes.Version, or for one without a copy. Staff get
-// what the team would. The token of a team is checked by Poll. It needs access.Play, and must be closed.
+// what the team would. The token of a team is checked by Poll. It needs permission.Play, and must be closed.
 func (h *Hub) OpenState(ctx context.Context, session *access.Session, known string) (*StateStream, error) {
-	if err := session.RequireTeam(access.Play); err != nil {
+	if err := session.RequireTeam(permission.Play); err != nil {
 		return nil, err
 	}
 	if err := session.Load(ctx); err != nil {
@@ -183,7 +184,7 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 		case !complete:
 			s.dirty = true
 		case len(entries) > 0:
-			tail := &view.Tail{Team: s.hub.teams.Present(s.session, d.team), Entries: entries}
+			tail := &view.Tail{Team: s.hub.teams.Complete(s.session, d.team), Entries: entries}
 			tail.Digest = s.sent.digest.Append(entries)
 			return s.send(ctx, &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}, sink)
 		case s.examined < len(s.hub.meta.State().Notices(s.hunt.ref.Incarnation)):
@@ -218,7 +219,7 @@ func (s *StateStream) isOutdated() bool {
 		s.valued = head.Leaderboard
 		s.revalued = now
 	}
-	return !now.Before(s.valuesDue()) || s.state.nextChange() <= s.hub.meta.Now()
+	return !now.Before(s.valuesDue()) || s.state.nextChange <= s.hub.meta.Now()
 }
 
 // valuesDue returns when the team must be read for the solves of other teams. The cached values of the last read
@@ -244,7 +245,7 @@ func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete 
 	}
 	length := s.sent.length
 	for _, e := range d.entries {
-		if e.entry.Type == "updated" { // another start, limit or division changes past entries
+		if e.entry.Type == view.EntryUpdated { // another start, limit or division changes past entries
 			return nil, false
 		}
 		if e.entry.Seq == length+1 {
@@ -270,26 +271,32 @@ func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
 // entrySize is about the bytes of an entry of a timeline, as it was read and as it is sent.
 const entrySize = 768
 
-// send passes the differences between r and the client's copy to sink.
+// bytesPerItem is the size of the texts that take as long to hash as an item takes to compare; see pausePerItem.
+const bytesPerItem = 32 << 10
+
+// hashWork is the work of hashing bytesPerItem.
+const hashWork admission.Work = 5 * time.Microsecond
+
+// send passes the differences between r and the client's copy to sink, and updates s.sent to match.
+//
+// The timeline is append-only, so its part of the changes is simply the entries of r. Everything else is shown
+// anew, and compared with what the client has.
 func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) error {
+	// The texts must come from the version of the hunt under which the team was read (invariant 1).
 	s.session.SetHunt(r.hunt)
 	if err := s.keepHunts(); err != nil {
 		return err
 	}
 
+	before := s.sent
 	c := &Changes{Timeline: r.tail.Entries, Notices: func(func(*notices.Notice) bool) {}}
-	last := s.sent
-	s.sent.incarnation = r.hunt.Incarnation
-	s.sent.digest = r.tail.Digest
-	if n := len(c.Timeline); n > 0 {
-		s.sent.length = c.Timeline[n-1].Seq
-	}
-	if r.tail.Len > 0 { // it was read
-		s.epoch = r.tail.Epoch
-	}
+	s.advanceTimeline(r)
+
+	// A long timeline is read in pages. Until the last one, r's team is ahead of the entries that the client has,
+	// so only entries are sent, and dirty makes the next poll read on.
 	s.dirty = s.sent.length < r.tail.Len
 	if s.dirty {
-		s.sent.rest = 0
+		s.sent.rest = 0 // a client that reconnects with this version still needs the rest
 		c.More = true
 		c.Version = s.sent.String()
 		if err := admission.Reserve(ctx, entrySize*len(c.Timeline)); err != nil {
@@ -298,44 +305,73 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 		return sink.State(c)
 	}
 
-	hunt := s.session.Hunt() // r may have been read for a phone with another language
-	next := &state{hunt: hunt, view: s.hub.views.Get(s.session), team: r.tail.Team, values: r.values, at: r.at}
-	if err := s.findNotices(ctx, next); err != nil {
-		return err
-	}
-	old := s.state
-	s.state = next
-	clues, err := play.ListClues(ctx, next.hunt, next.team, next.values)
+	old := s.state // nil until the stream has sent its first changes
+	next, shown, err := s.show(ctx, r)
 	if err != nil {
 		return err
 	}
-	s.pause(len(clues.Clues))
+	s.state = next
 	s.sent.hunt = next.hunt.Version
 	s.sent.notice = slices.Max(append([]int{0}, next.notices...))
-	s.sent.rest = next.hash(clues, s.hub.meta.Version())
-	if s.sent == last && old != nil {
+	s.sent.rest = next.hash(s.hub.meta.Version())
+
+	// Many reads find nothing new. The first is reported even then, so that a client which has reconnected learns
+	// that its copy is current.
+	if s.sent == before && old != nil {
 		return nil
 	}
 
+	// If the hashes are equal, the client has this state, perhaps from another node. If they differ and old is
+	// nil, the stream cannot know which parts the client has, and sends all of them.
 	c.Version = s.sent.String()
-	if s.sent.rest != last.rest {
-		before := new(content.ClueList)
-		if old != nil {
-			if before, err = play.ListClues(ctx, old.hunt, old.team, old.values); err != nil {
-				return err
-			}
-		}
-		next.diff(c, old, before, clues)
+	if s.sent.rest != before.rest {
+		next.diff(c, old, shown)
 	}
 	if err := s.addNotices(ctx, c, old); err != nil {
 		return err
 	}
 
-	size := next.size() + play.ListSize(next.hunt, next.team) + entrySize*len(c.Timeline)
+	// The changes stay in memory until the client has read them, which a slow one may never do.
+	size := next.size() + teams.ShownSize(next.hunt, next.team) + entrySize*len(c.Timeline)
 	if err := admission.Reserve(ctx, size); err != nil {
 		return err
 	}
 	return sink.State(c)
+}
+
+// advanceTimeline records that the client is about to get the entries of r.
+func (s *StateStream) advanceTimeline(r *teamRead) {
+	s.sent.incarnation = r.hunt.Incarnation
+	s.sent.digest = r.tail.Digest
+	if n := len(r.tail.Entries); n > 0 {
+		s.sent.length = r.tail.Entries[n-1].Seq
+	}
+
+	// A tail that pollState has made up continues the current timeline, and has neither a length nor an epoch.
+	if fromPartition := r.tail.Len > 0; fromPartition {
+		s.epoch = r.tail.Epoch
+	}
+}
+
+// show returns what the team may see of r, and what the stream must remember of that. It charges for the work.
+func (s *StateStream) show(ctx context.Context, r *teamRead) (*state, *show.State, error) {
+	hunt := s.session.Hunt() // r may have been read for a phone with another language
+	shown, err := s.hub.teams.ShowClues(ctx, s.session, hunt, r.tail.Team, r.values)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	next := &state{hunt: hunt, team: r.tail.Team, values: r.values, at: r.at, view: s.hub.views.Get(s.session)}
+	next.nextChange = next.findNextChange(shown)
+	if next.notices, err = s.findNotices(ctx, shown); err != nil {
+		return nil, nil, err
+	}
+
+	var hashed int
+	next.digests, hashed = digestsOf(shown)
+	admission.Spend(ctx, hashWork*admission.Work(hashed/bytesPerItem))
+	s.pause(len(shown.Clues) + hashed/bytesPerItem)
+	return next, shown, nil
 }
 
 // pause postpones the next changes after a comparison of that many clues or rows.
@@ -344,23 +380,25 @@ func (s *StateStream) pause(items int) {
 	s.resumeAt = time.Now().Add(max(0, time.Until(s.resumeAt)) + wait)
 }
 
-// findNotices sets the notices of a state.
-func (s *StateStream) findNotices(ctx context.Context, next *state) error {
+// findNotices returns the ids of the notices that the team may see. Notices are only ever appended, so each is
+// decoded once to learn its recipients.
+func (s *StateStream) findNotices(ctx context.Context, shown *show.State) (ids []int, _ error) {
 	for stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation); s.examined < len(stored); s.examined++ {
 		n, err := notices.Decode(ctx, stored, s.examined)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if addressed, _ := notices.Audience(s.session, n); addressed {
 			s.addressed = append(s.addressed, noticeRule{n.ID, n.Clue})
 		}
 	}
+
 	for _, n := range s.addressed {
-		if n.clue == "" || next.team.HasTask(n.clue) {
-			next.notices = append(next.notices, n.id)
+		if n.clue == "" || shown.HasTask(n.clue) {
+			ids = append(ids, n.id)
 		}
 	}
-	return nil
+	return ids, nil
 }
 
 // addNotices adds those of c.NoticeIDs that old lacks.
@@ -392,7 +430,7 @@ func (s *StateStream) schedule() {
 		return
 	}
 	wait := time.Until(s.valuesDue())
-	if next := s.state.nextChange(); next != fsm.Never {
+	if next := s.state.nextChange; next != fsm.Never {
 		wait = min(wait, next.Std().Sub(s.hub.meta.Now().Std()))
 	}
 	s.timer.Reset(max(wait, minClueWait-time.Since(s.readAt)))

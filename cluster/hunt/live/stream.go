@@ -118,7 +118,7 @@ func (s *Stream) seek(position string) bool {
 
 // Open opens a stream after a Position, or at the present if that is empty. An
 // unusable position yields a reset. The stream takes over the session, which needs
-// access.Read. It must be closed.
+// permission.Read. It must be closed.
 func (h *Hub) Open(ctx context.Context, session *access.Session, position string) (*Stream, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err

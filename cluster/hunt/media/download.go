@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/notices"
@@ -38,7 +39,7 @@ var ErrNoFile = fsm.Errorf(fsm.NotFound, "there is no such file, or it is not av
 
 // Find returns the file with the given id. Organizers may download every file of their hunt, a
 // judge all photos, a team its own, and everyone what the text that they can see refers to. Any
-// other id is NotFound. It needs access.Read.
+// other id is NotFound. It needs permission.Read.
 func (s *Service) Find(ctx context.Context, session *access.Session, id string) (*File, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 			return &File{Blob: found[i]}, nil
 		}
 		found = nil
-	case who.Can(access.Member, session.Ref().ID, ""):
+	case who.Can(permission.Member, session.Ref().ID, ""):
 		if err := session.CheckToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}
@@ -130,7 +131,7 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 	switch a := session.Hunt().Media()[id].Audience; {
 	case a == catalog.AudienceReaders:
 		return true, nil
-	case a == catalog.AudienceNone || !who.IsTeam() || !who.Can(access.Read, session.Ref().ID, ""):
+	case a == catalog.AudienceNone || !who.IsTeam() || !who.Can(permission.Read, session.Ref().ID, ""):
 		return false, nil
 	case a == catalog.AudienceTeams:
 		return true, session.CheckToken(ctx, engine.Default)
@@ -172,9 +173,9 @@ func (s *Service) Open(ctx context.Context, session *access.Session, f *File) (i
 }
 
 // Delete removes a file of the hunt, and the photos with this id. It is Conflict if the document
-// refers to the file. It needs access.Organize.
+// refers to the file. It needs permission.Organize.
 func (s *Service) Delete(ctx context.Context, session *access.Session, id string) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	hash, ok := catalog.ParseMediaID(id)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
@@ -31,7 +32,7 @@ func (s *Service) Replacements(
 	ctx context.Context, session *access.Session, id string, clue fsm.ClueID,
 ) ([]document.Replacement, error) {
 	who := session.Who()
-	if !who.IsTeam() || !who.Can(access.Member, session.Ref().ID, "") {
+	if !who.IsTeam() || !who.Can(permission.Member, session.Ref().ID, "") {
 		return nil, nil
 	}
 	return s.play.FileReplacements(ctx, session.ForTeam(who.Team), id, clue)

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/query"
@@ -21,7 +22,7 @@ import (
 const MaxTeamUploads = 4
 
 func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Upload) (b partition.Blob, err error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return b, err
 	}
 	end, err := s.beginUpload(engine.Key{Hunt: session.Ref(), Team: session.Team()})

@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
@@ -61,9 +62,9 @@ func uploadAct(session *access.Session, u Upload) func(partition.Blob) *audit.Ac
 
 // Upload stores a file and returns once it is durable. Repeating it has no effect. A photo is
 // stored without its metadata. ctx bounds only the checks before the body is read. It needs
-// access.Member.
+// permission.Member.
 func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload) (partition.Blob, error) {
-	if err := session.Require(access.Member); err != nil {
+	if err := session.Require(permission.Member); err != nil {
 		return partition.Blob{}, err
 	}
 	if team := cmp.Or(u.Team, session.Who().Team); team != "" {

@@ -13,14 +13,15 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
-	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -101,11 +102,11 @@ func (n *Notice) clean() error {
 }
 
 // Send adds a notice with n's text, clue and teams, once per idempotency
-// key. It needs access.Organize and a fresh session.
+// key. It needs permission.Organize and a fresh session.
 func (s *Service) Send(
 	ctx context.Context, session *access.Session, key string, n Notice,
 ) (sent *Notice, created bool, err error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, false, err
 	}
 	if n.Teams != nil && len(n.Teams) == 0 { // an empty selection must not reach everyone
@@ -160,12 +161,12 @@ func (s *Service) checkAudience(ctx context.Context, session *access.Session, n 
 	return nil
 }
 
-// List returns the notices that the caller may see, oldest first. It needs access.Read.
+// List returns the notices that the caller may see, oldest first. It needs permission.Read.
 func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
-	if session.OwnTeam() != "" && session.Hunt().Public() { // access.Read has not checked the token
+	if session.OwnTeam() != "" && session.Hunt().Public() { // permission.Read has not checked the token
 		if err := session.CheckToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}
@@ -175,7 +176,7 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 		return nil, err
 	}
 	var list []Notice
-	var team *view.Team
+	var team *show.State
 	for i := range stored {
 		n, err := Decode(ctx, stored, i)
 		if err != nil {
@@ -183,7 +184,7 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 		}
 		addressed, locked := Audience(session, n)
 		if locked && team == nil {
-			if team, _, err = s.teams.Get(ctx, session.ForTeam(session.OwnTeam()), engine.Default); err != nil {
+			if team, err = s.teams.GetShown(ctx, session.ForTeam(session.OwnTeam())); err != nil {
 				return nil, err
 			}
 		}

@@ -12,7 +12,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/offline/pack"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -38,7 +37,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	if err := authorize(ctx, session); err != nil {
 		return nil, err
 	}
-	t, err := s.teams.GetUnredacted(ctx, session)
+	t, _, err := s.teams.Get(ctx, session, engine.Default)
 	if err != nil {
 		return nil, err
 	}
@@ -102,11 +101,12 @@ func (s *Service) Checkpoint(ctx context.Context, session *access.Session) (*Che
 	if err != nil {
 		return nil, err
 	}
-	shown, err := play.ListClues(ctx, h, s.teams.Present(session, state.Team), values)
+	shown, err := s.teams.ShowClues(ctx, session, h, state.Team, values)
 	if err != nil {
 		return nil, err
 	}
-	data := c.prepared.Checkpoint(state.Team, pack.State{Game: state, Shown: shown, Closed: play.Closed(h, state.Team)})
+	closed := teams.Closed(h, state.Team)
+	data := c.prepared.Checkpoint(state.Team, pack.State{Game: state, Shown: shown, Closed: closed})
 	return &Checkpoint{Pack: c.id(state.Team), Data: data}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
@@ -27,7 +28,7 @@ const (
 
 // Service serves packs. It is safe for concurrent use.
 //
-// Its operations need access.Team. They return NotFound for a hunt without offline play, and HuntNotOpen for a
+// Its operations need permission.Team. They return NotFound for a hunt without offline play, and HuntNotOpen for a
 // draft. After Overloaded or Unavailable, a retry continues the work.
 type Service struct {
 	engine  engine.Engine
@@ -78,7 +79,7 @@ var errEdited = &fsm.Error{Kind: fsm.Unavailable, Msg: "the hunt has just been e
 
 // authorize checks the caller's role, and loads a version of the hunt that has packs.
 func authorize(ctx context.Context, session *access.Session) error {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return err
 	}
 	if err := session.Load(ctx); err != nil {

@@ -17,11 +17,12 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/hunttest"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/offline"
 	"cairn/cluster/hunt/offline/seal"
-	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -74,7 +75,7 @@ func must[T any](value T, err error) T {
 // session returns a session of the hunt's organizer.
 func (c *cluster) session(node int, id fsm.HuntID) *access.Session {
 	who := &access.Principal{Role: access.RoleOrganizer, Token: "token", Hunt: fsm.HuntRef{ID: id}}
-	request := access.Request{Who: who, Level: access.Team, Hunt: id, Team: "red"}
+	request := access.Request{Who: who, Level: permission.Team, Hunt: id, Team: "red"}
 	return must(c.nodes[node].Access.Authorize(c.t.Context(), request))
 }
 
@@ -239,7 +240,7 @@ func TestCrowdDelaysNeitherGuessesNorOtherHunts(t *testing.T) {
 			synctest.Wait()
 			burst := done.Load()
 			began := time.Now()
-			guess := play.Guess{Clue: "riddle", Answer: "oak"}
+			guess := input.Guess{Clue: "riddle", Answer: "oak"}
 			must(node.Play.Submit(t.Context(), c.session(0, "crowded"), name, guess))
 			must(node.Offline.Checkpoint(t.Context(), c.session(0, "crowded")))
 			if burst > 500 || time.Since(began) != 0 {

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/query"
@@ -42,12 +43,12 @@ var errNoPage = fsm.Errorf(fsm.NotFound, "the team has no such clue, or the clue
 
 // visibleBundle returns the media id of a clue's page, or errNoPage unless the team may see the clue's task.
 func (s *Service) visibleBundle(ctx context.Context, session *access.Session, clue fsm.ClueID) (string, error) {
-	t, _, err := s.teams.Get(ctx, session, engine.Default)
+	shown, err := s.teams.GetShown(ctx, session)
 	if err != nil {
 		return "", err
 	}
 	id := bundleOf(session, clue)
-	if id == "" || !t.HasTask(clue) || teams.Barred(session, t) {
+	if id == "" || !shown.HasTask(clue) {
 		return "", errNoPage
 	}
 	return id, nil
@@ -61,7 +62,7 @@ func bundleOf(session *access.Session, clue fsm.ClueID) string {
 }
 
 // Get returns the link to a clue's page, and the team's state of it. It is NotFound unless the team has the
-// clue's task. It needs access.Team.
+// clue's task. It needs permission.Team.
 func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.ClueID) (*Link, *view.PageState, error) {
 	id, err := s.visibleBundle(ctx, session, clue)
 	if err != nil {
@@ -75,9 +76,9 @@ func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.Clu
 	return s.sign(session, id), &state, nil
 }
 
-// Preview returns the link to an uploaded bundle, which the hunt need not refer to. It needs access.Organize.
+// Preview returns the link to an uploaded bundle, which the hunt need not refer to. It needs permission.Organize.
 func (s *Service) Preview(ctx context.Context, session *access.Session, id string) (*Link, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if _, err := s.media.Find(ctx, session, id); err != nil {
@@ -87,11 +88,11 @@ func (s *Service) Preview(ctx context.Context, session *access.Session, id strin
 }
 
 // SetState stores next.Data if the team's state of a clue still has next.Version; see game.SetPageState. It is
-// NotFound unless the team has the clue's task. It needs access.Team.
+// NotFound unless the team has the clue's task. It needs permission.Team.
 func (s *Service) SetState(
 	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, next view.PageState,
 ) (*view.PageState, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
 	if len(next.Data) > game.MaxPageState {

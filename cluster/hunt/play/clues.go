@@ -3,29 +3,31 @@ package play
 import (
 	"context"
 	"slices"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
 // Clues returns the team's unlocked clues and the rounds that contain them. It
-// needs access.Team, and is Forbidden to a disqualified team.
-func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.Consistency) (*content.ClueList, error) {
+// needs permission.Team, and is Forbidden to a disqualified team.
+func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.Consistency) (*show.Clues, error) {
 	t, values, err := s.readTeam(ctx, session, c)
 	if err != nil {
 		return nil, err
 	}
-	return ListClues(ctx, session.Hunt(), t, values)
+	shown, err := s.teams.ShowClues(ctx, session, session.Hunt(), t, values)
+	if err != nil {
+		return nil, err
+	}
+	return shown.ClueList(), nil
 }
 
 // ShowsFile reports whether the result of Clues links to a media id in any language.
@@ -37,7 +39,7 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 	h := session.Hunt()
 	chargeSearch(ctx, h)
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
-		list, err := ListClues(ctx, h.In(language), t, values)
+		list, err := s.teams.ShowClues(ctx, session, h.In(language), t, values)
 		if err != nil {
 			return false, err
 		}
@@ -54,7 +56,7 @@ func chargeSearch(ctx context.Context, h *catalog.Hunt) {
 	admission.Spend(ctx, admission.Work(len(h.JSON)/bytesPerNanosecond))
 }
 
-// readTeam returns the arguments of ListClues.
+// readTeam returns the arguments of teams.Service.ShowClues.
 func (s *Service) readTeam(
 	ctx context.Context, session *access.Session, c engine.Consistency,
 ) (*view.Team, *standings.Values, error) {
@@ -71,61 +73,6 @@ func (s *Service) readTeam(
 		}
 	}
 	return t, values, nil
-}
-
-// listByteWork is the work of building a byte of a content.ClueList, and of comparing it with an earlier one.
-const listByteWork admission.Work = 4 * time.Nanosecond
-
-// ListSize estimates the bytes of a result of ListClues. Most texts are shared with the hunt, and do not count.
-func ListSize(h *catalog.Hunt, t *view.Team) (bytes int) {
-	const perClue, perHint, perRound = 768, 160, 96
-	for i := range t.Clues {
-		if c := h.Document.Clue(t.Clues[i].ID); c != nil {
-			bytes += perClue + perHint*len(c.Hints) + perHint/4*(len(c.Choices)+len(c.Files)) + c.PersonalizedSize()
-		}
-	}
-	return bytes + perClue/8*len(t.Offers()) + perRound*len(h.Document.Rounds)
-}
-
-// ListClues adds texts and values to the clues of a team that teams.Service has returned. It charges the caller
-// for that and reserves the list's memory, or returns Overloaded.
-func ListClues(
-	ctx context.Context, h *catalog.Hunt, t *view.Team, values *standings.Values,
-) (*content.ClueList, error) {
-	size := ListSize(h, t)
-	if err := admission.Reserve(ctx, size); err != nil {
-		return nil, err
-	}
-	admission.Spend(ctx, listByteWork*admission.Work(size))
-
-	texts := h.Document.Content()
-	texts.Closed = Closed(h, t)
-	list := texts.List(t, func(progress *view.Clue) (content.Clue, bool) {
-		d := h.Document.Clue(progress.ID)
-		if d == nil { // it belongs to another version
-			return content.Clue{}, false
-		}
-		c := h.Document.TeamContent(d, t.ID)
-		c.Solved = values.Solves(d.ID)
-		c.Value = d.Value(c.Solved)
-		c.Bonus = values.Bonus(d, t.ID)
-		return c, true
-	})
-	for _, offer := range t.Offers() {
-		if c := h.Document.Clue(offer.Clue); c != nil {
-			list.Offers = append(list.Offers, content.Offer{
-				ID: c.ID, Title: c.DisplayTitle(), Teaser: c.Teaser, KeyCost: offer.Cost,
-			})
-		}
-	}
-	return list, nil
-}
-
-// Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer
-// could still count.
-func Closed(h *catalog.Hunt, t *view.Team) bool {
-	state, _ := document.ParseState(h.State)
-	return state == rules.Closed && t.Version >= h.Version
 }
 
 // HintText returns a team's text of a clue's hint, or "" if the clue is nil or lacks the hint.

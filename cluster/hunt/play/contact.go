@@ -11,42 +11,16 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
 
-// maxPhone limits Queued.Phone, in bytes.
-const maxPhone = 64
-
-// Queued is what a phone says about an action that it could not send at once. It is zero for any other.
-type Queued struct {
-	ClaimedAt *fsm.Time // when the action was made
-	Contact   string    // the latest result of Service.Contact that the phone had by then
-	Phone     string    // distinguishes the team's phones; the default is Contact
-}
-
-func (q *Queued) check() error {
-	if q.ClaimedAt != nil && *q.ClaimedAt <= 0 {
-		return input.Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
-	}
-	if len(q.Phone) > maxPhone {
-		return input.Invalid("phone", fmt.Sprintf("must have at most %d bytes", maxPhone))
-	}
-	return nil
-}
-
-func (q *Queued) claimedAt() fsm.Time {
-	if q.ClaimedAt == nil {
-		return 0
-	}
-	return *q.ClaimedAt
-}
-
 // Contact returns a stamp which proves that the team was connected at this time. Nothing can prove that a phone
-// was not connected later, so a client may present any stamp of its team. It needs access.Team.
+// was not connected later, so a client may present any stamp of its team. It needs permission.Team.
 func (s *Service) Contact(session *access.Session) (string, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return "", err
 	}
 	return s.stamp(session, s.meta.Now()), nil
@@ -63,7 +37,7 @@ func (s *Service) stamp(session *access.Session, at fsm.Time) string {
 
 // verifyContact returns zero unless q has a time and a valid stamp. An invalid stamp is not an error: the action
 // then counts at its arrival, instead of being lost.
-func (s *Service) verifyContact(session *access.Session, q *Queued) game.Contact {
+func (s *Service) verifyContact(session *access.Session, q game.Offline) game.Contact {
 	if q.ClaimedAt == nil || q.Contact == "" {
 		return game.Contact{}
 	}
@@ -78,15 +52,15 @@ func (s *Service) verifyContact(session *access.Session, q *Queued) game.Contact
 	return game.Contact{At: fsm.Time(at), Phone: max(uint32(phone), 1)}
 }
 
-// verifyClaim returns the fields of a hint or a skip. Both are zero without a valid stamp, so that the command
-// needs no higher feature level.
-func (s *Service) verifyClaim(session *access.Session, q *Queued) (fsm.Time, game.Contact, error) {
-	if err := q.check(); err != nil {
-		return 0, game.Contact{}, err
+// verifyClaim passes a move's claimed time on to the partition if its stamp is valid. Otherwise the move gets
+// neither a time nor a contact, so that it needs no higher feature level.
+func (s *Service) verifyClaim(session *access.Session, move game.OfflineMove) error {
+	claim := move.Claim()
+	if err := input.CheckClaim(claim); err != nil {
+		return err
 	}
-	contact := s.verifyContact(session, q)
-	if contact.Phone == 0 {
-		return 0, game.Contact{}, nil
+	if contact := s.verifyContact(session, claim); contact.Phone != 0 {
+		move.SetVerified(*claim.ClaimedAt, contact)
 	}
-	return q.claimedAt(), contact, nil
+	return nil
 }

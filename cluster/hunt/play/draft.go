@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -36,11 +37,11 @@ var trialVerdicts = map[game.Match]string{
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
 // of real submissions, and needs no cluster. team may be empty.
-func Try(doc *document.Document, team fsm.TeamID, g Guess) (Trial, error) {
+func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (Trial, error) {
 	if err := input.CheckClue(g.Clue); err != nil {
 		return Trial{}, err
 	}
-	if err := g.check(); err != nil {
+	if err := g.Check(); err != nil {
 		return Trial{}, err
 	}
 	if doc.Clue(g.Clue) == nil {
@@ -56,7 +57,7 @@ func Try(doc *document.Document, team fsm.TeamID, g Guess) (Trial, error) {
 	for _, c := range clues {
 		c.Secret = cmp.Or(c.Secret, exampleSecret)
 	}
-	s := g.command(partition.Envelope{Team: team})
+	s := g.Command(partition.Envelope{Team: team})
 	match.New(hunt, clues).Match(&s)
 	t := Trial{Verdict: trialVerdicts[s.Match], Reply: s.Reply, DistanceM: float64(s.Distance) / 1000}
 	if s.Part != 0 {
@@ -70,7 +71,7 @@ func Try(doc *document.Document, team fsm.TeamID, g Guess) (Trial, error) {
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue now. With away, the
 // team has yet to arrive, if the clue requires that.
-func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*content.ClueView, error) {
+func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*show.Clue, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err
@@ -80,7 +81,7 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*con
 	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, h := range clue.Hints {
 		progress.Hints = append(progress.Hints, view.Hint{
-			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, Requires: h.Requires,
+			ID: h.ID, Cost: h.Cost, Penalty: fsm.Duration(h.Penalty), Requires: h.Requires,
 			AvailableAt: max(now+fsm.Time(h.After.Microseconds()), h.At),
 		})
 	}
@@ -90,12 +91,19 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*con
 	progress.GivesKeys = uint32(max(clue.GivesKeys, 0))
 	if s := clue.Skip; s != nil {
 		progress.Skip = &view.SkipOffer{
-			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
+			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty), AvailableAt: now + fsm.Time(s.After.Microseconds()),
 		}
 	}
 	clue.Secret = cmp.Or(clue.Secret, exampleSecret)
 	texts := doc.TeamContent(clue, exampleTeam)
-	shown := texts.View(progress)
-	shown.After = texts.After
+	hunt := &show.Hunt{
+		Begun: true,
+		Texts: new(content.Hunt),
+		Clue:  func(*view.Clue) (content.Clue, bool) { return texts, true },
+	}
+	team := &view.Team{Clues: []view.Clue{progress}, Clock: new(view.Clock)}
+	shown := show.Show(hunt, team, show.Player, show.Full, now).Clues[0]
+
+	shown.After = texts.After // the editor has no way to solve the clue
 	return &shown, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -35,9 +36,9 @@ type Import struct {
 	pending map[fsm.TeamID]string
 }
 
-// Import starts an import of submissions. It needs access.Organize.
+// Import starts an import of submissions. It needs permission.Organize.
 func (s *Service) Import(ctx context.Context, session *access.Session) (*Import, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	im := &Import{service: s, session: session, pending: map[fsm.TeamID]string{}}
@@ -52,7 +53,8 @@ type ImportedSubmission struct {
 	Key  string
 	Team fsm.TeamID
 	At   *fsm.Time // nil means now
-	Guess
+	input.Guess
+	form view.Form // of Media, once checkLines has checked it
 
 	// Submit sets one of these.
 	Result *view.Submission
@@ -67,7 +69,7 @@ func (l *ImportedSubmission) Validate() error {
 	case !fsm.ValidID(string(l.Team)):
 		return input.Invalid("team", "must be the id of a team")
 	}
-	return l.check()
+	return l.Check()
 }
 
 // Submit records validated lines, which must belong to different teams, and returns their number. If
@@ -130,8 +132,9 @@ func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*par
 
 func (im *Import) command(l *ImportedSubmission) game.Submit {
 	ref := im.session.Ref()
-	cmd := l.command(partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: l.Team, Key: l.Key})
+	cmd := l.Command(partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: l.Team, Key: l.Key})
 	cmd.Import = true
+	cmd.Form = l.form
 	if l.At != nil {
 		cmd.At = *l.At
 	}

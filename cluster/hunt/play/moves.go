@@ -4,10 +4,11 @@ import (
 	"context"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -15,125 +16,108 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Start starts the team's clock unless it has started, and returns the team as
-// teams.Service.Get does. The player's name is optional. It needs access.Team.
-func (s *Service) Start(ctx context.Context, session *access.Session, key, player string) (*view.Team, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
-		return nil, err
+// Move authorizes, validates, audits and proposes a move of the request's team, and decodes the command's result
+// into the value that result points to. A move takes effect once for each idempotency key. It needs
+// permission.Team.
+func (s *Service) Move(ctx context.Context, session *access.Session, key string, move game.Move, result any) error {
+	if err := checkMove(session, move); err != nil {
+		return err
 	}
-	if err := session.ResolvePlayer(&player); err != nil {
-		return nil, err
-	}
-	t, _, err := teams.Propose(ctx, s.engine, admission.Player, &game.Start{
-		Envelope: session.Envelope(key, "team.start", ""), Player: player,
-	})
-	if err != nil {
-		return nil, err
-	}
-	if current, _, err := s.teams.Get(ctx, session, engine.Default); err == nil {
-		return current, nil
-	}
-	// The start is committed, so the failed read must not be reported as its outcome.
-	if !session.Organizes() {
-		t.Meta = ""
-	}
-	return t, nil
+	return s.propose(ctx, session, key, move, result)
 }
 
-// Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be
-// skipped the error is SkipNotAvailable. The player's name is optional. It needs access.Team.
-func (s *Service) Skip(
-	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, player string, q Queued,
-) (*view.SkipResult, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
-		return nil, err
+// checkMove checks the caller's role and the form of the move's inputs.
+func checkMove(session *access.Session, move game.Move) error {
+	if err := session.RequireTeam(permission.Team); err != nil {
+		return err
 	}
-	if err := input.CheckClue(clue); err != nil {
-		return nil, err
+
+	in := move.Inputs()
+	if in.Hint != nil && !fsm.ValidID(*in.Hint) {
+		return input.Invalid("hint", "must be the id of a hint")
 	}
-	if err := session.ResolvePlayer(&player); err != nil {
-		return nil, err
+	if in.Clue != nil {
+		if err := input.CheckClue(*in.Clue); err != nil {
+			return err
+		}
 	}
-	claimedAt, contact, err := s.verifyClaim(session, &q)
-	if err != nil {
-		return nil, err
+	if in.Player != nil {
+		return session.ResolvePlayer(in.Player)
 	}
-	result, _, err := command.Propose[view.SkipResult](ctx, s.engine, admission.Player, &game.SkipClue{
-		Envelope: session.Envelope(key, "team.skip", audit.Labeled("clue", clue)), Clue: clue, Player: player,
-		ClaimedAt: claimedAt, Contact: contact,
-	})
-	return result, err
+	return nil
 }
 
-// Buy unlocks an offered clue, and takes its keys from the team once. The player's name is optional. It needs
-// access.Team.
-func (s *Service) Buy(
-	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, player string,
-) (*view.Purchase, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
-		return nil, err
+// propose sets the fields of a checked move that the partition trusts, and commits it.
+func (s *Service) propose(ctx context.Context, session *access.Session, key string, move game.Move, result any) error {
+	if offline, ok := move.(game.OfflineMove); ok {
+		if err := s.verifyClaim(session, offline); err != nil {
+			return err
+		}
 	}
-	if err := input.CheckClue(clue); err != nil {
-		return nil, err
-	}
-	if err := session.ResolvePlayer(&player); err != nil {
-		return nil, err
-	}
-	result, _, err := command.Propose[view.Purchase](ctx, s.engine, admission.Player, &game.BuyClue{
-		Envelope: session.Envelope(key, "team.buy", audit.Labeled("clue", clue)), Clue: clue, Player: player,
-	})
-	return result, err
+	*move.Header() = session.Envelope(key, game.AuditAction(move), auditDetail(move.Inputs()))
+
+	_, err := command.ProposeInto(ctx, s.engine, admission.Player, move, result)
+	return err
 }
 
-// TakenHint is the result of taking a hint.
-type TakenHint struct {
-	*view.HintResult
-	Text string // empty only if an edit has removed the hint since it was taken
+// auditDetail names what a move concerns. It omits the player, because the audit log holds no personal data.
+func auditDetail(in game.Inputs) string {
+	var ids []string
+	if in.Clue != nil {
+		ids = append(ids, audit.Labeled("clue", *in.Clue))
+	}
+	if in.Hint != nil {
+		ids = append(ids, audit.Labeled("hint", *in.Hint))
+	}
+	return audit.Details(ids...)
 }
 
-// TakeHint reveals a hint of an unlocked clue, and charges the team for it once.
-// Before the hint is available the error is HintNotAvailable. The player's name is
-// optional. It needs access.Team.
+// Start is Move for the start of the team's clock. It returns the team with the clues that the start has unlocked.
+func (s *Service) Start(
+	ctx context.Context, session *access.Session, key string, move *game.Start,
+) (*show.Team, error) {
+	started := new(view.Team)
+	if err := s.Move(ctx, session, key, move, started); err != nil {
+		return nil, err
+	}
+
+	if current, err := s.teams.GetShown(ctx, session); err == nil {
+		return &current.Team, nil
+	}
+	// The start is committed, so the failed read must not be reported as its outcome. The command's result has
+	// the team without its clues.
+	return new(teams.ShowProfile(session, s.teams.Complete(session, started))), nil
+}
+
+// TakeHint is Move for a hint, and adds its text. That is empty only if an edit has removed the hint since it was
+// taken.
 func (s *Service) TakeHint(
-	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, hint, player string, q Queued,
-) (*TakenHint, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
-		return nil, err
-	}
-	if !fsm.ValidID(hint) {
-		return nil, input.Invalid("hint", "must be the id of a hint")
-	}
-	if err := input.CheckClue(clue); err != nil {
-		return nil, err
-	}
-	if err := session.ResolvePlayer(&player); err != nil {
+	ctx context.Context, session *access.Session, key string, move *game.TakeHint,
+) (*view.HintResult, error) {
+	if err := checkMove(session, move); err != nil {
 		return nil, err
 	}
 	if err := s.teams.RequireBegun(ctx, session); err != nil {
 		return nil, err
 	}
-	claimedAt, contact, err := s.verifyClaim(session, &q)
-	if err != nil {
+
+	taken := new(view.HintResult)
+	if err := s.propose(ctx, session, key, move, taken); err != nil {
 		return nil, err
 	}
-	detail := audit.Details(audit.Labeled("clue", clue), audit.Labeled("hint", hint))
-	res, _, err := command.Propose[view.HintResult](ctx, s.engine, admission.Player, &game.TakeHint{
-		Envelope: session.Envelope(key, "team.take_hint", detail), Clue: clue, Hint: hint, Player: player,
-		ClaimedAt: claimedAt, Contact: contact,
-	})
-	if err != nil {
-		return nil, err
+	taken.Text = HintText(session.Hunt().Document.Clue(move.Clue), move.Hint, session.Team())
+	if taken.Text != "" {
+		return taken, nil
 	}
-	text := HintText(session.Hunt().Document.Clue(clue), hint, session.Team())
-	if text == "" { // this node's catalog may lag behind the partition
-		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
-		if err != nil { // the team has been charged, so no error may claim otherwise
-			return nil, fsm.Errorf(fsm.OutcomeUnknown,
-				"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
-		}
-		if h.Ref() == session.Ref() {
-			text = HintText(h.In(session.Language()).Document.Clue(clue), hint, session.Team())
-		}
+
+	// The partition knows a hint that this node does not, so an edit has added it and the node's catalog lags.
+	h, err := s.catalog.Fresh(ctx, session.Ref().ID)
+	if err != nil { // the team has been charged, so no error may claim otherwise
+		return nil, fsm.Errorf(fsm.OutcomeUnknown,
+			"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
 	}
-	return &TakenHint{res, text}, nil
+	if h.Ref() == session.Ref() {
+		taken.Text = HintText(h.In(session.Language()).Document.Clue(move.Clue), move.Hint, session.Team())
+	}
+	return taken, nil
 }

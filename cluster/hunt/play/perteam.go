@@ -28,7 +28,7 @@ func (s *Service) FileReplacements(
 	var selected *document.Clue
 	selectedUnsolved := false
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
-		list, err := ListClues(ctx, h.In(language), t, values)
+		list, err := s.teams.ShowClues(ctx, session, h.In(language), t, values)
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +40,7 @@ func (s *Service) FileReplacements(
 				return clue.Replacements(t.ID), nil
 			case !selectedUnsolved:
 				selected = clue
-				selectedUnsolved = shown.SolvedAt == 0
+				selectedUnsolved = shown.SolvedAt == nil
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-// Package play shows a team its clues, and executes its moves. A new move is one method in moves.go.
+// Package play shows a team its clues, and executes its moves. A new game.Move needs no code here.
 package play
 
 import (

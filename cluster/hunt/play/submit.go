@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
@@ -18,53 +19,25 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Guess is what a player sends: an Answer, the Media id of a photo, or a Position
-// alone, which is a check-in. Beside an answer or a photo, the position only shows
-// that the player is at the clue's location.
-type Guess struct {
-	Clue     fsm.ClueID // may be empty if Answer is a code
-	Answer   string
-	Position *input.Position
-	Media    string
-	Player   string // optional
-	Queued   Queued
-	NoFinish bool // without Clue: fail with WouldFinish rather than end the team's play
-
-	form view.Form // of Media, once an import has checked it
-}
-
-// check validates everything that does not depend on the hunt.
-func (g *Guess) check() error {
-	if err := g.Queued.check(); err != nil {
-		return err
-	}
-	return input.CheckGuess(g.Clue, g.Answer, g.Media, g.Position, g.NoFinish)
-}
-
-func (g *Guess) command(e partition.Envelope) game.Submit {
-	return game.Submit{
-		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.Stored(), Media: g.Media,
-		Player: g.Player, NoFinish: g.NoFinish, Form: g.form, ClaimedAt: g.Queued.claimedAt(),
-	}
-}
-
-// Submit judges and records the team's guess, once per idempotency key; see Propose. It needs access.Play.
-func (s *Service) Submit(ctx context.Context, session *access.Session, key string, g Guess) (*view.Submission, error) {
-	if err := session.RequireTeam(access.Play); err != nil {
+// Submit judges and records the team's guess, once per idempotency key; see Propose. It needs permission.Play.
+func (s *Service) Submit(
+	ctx context.Context, session *access.Session, key string, g input.Guess,
+) (*view.Submission, error) {
+	if err := session.RequireTeam(permission.Play); err != nil {
 		return nil, err
 	}
-	if err := g.check(); err != nil {
+	if err := g.Check(); err != nil {
 		return nil, err
 	}
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
-	contact := s.verifyContact(session, &g.Queued)
+	contact := s.verifyContact(session, g.Claim())
 	var detail string
 	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
 		detail = audit.Labeled("clue", g.Clue)
 	}
-	cmd := g.command(session.Envelope(key, "team.submit", detail))
+	cmd := g.Command(session.Envelope(key, "team.submit", detail))
 	cmd.Contact = contact
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err == nil {
@@ -139,11 +112,11 @@ func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error 
 	return input.Invalid("media", "is not the id of a picture that this team has uploaded; upload the picture first")
 }
 
-// Submissions returns a page of the team's history; see ReadSubmissions. It needs access.Team.
+// Submissions returns a page of the team's history; see ReadSubmissions. It needs permission.Team.
 func (s *Service) Submissions(
 	ctx context.Context, session *access.Session, below uint32, limit int, c engine.Consistency,
 ) ([]view.Submission, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
 	list, age, err := ReadSubmissions(ctx, s.engine, session.Ref(), session.Team(), below, limit, c)

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
@@ -53,9 +54,9 @@ func (e *Erasure) Kinds() string {
 }
 
 // Erase advances e by a bounded number of teams. After an error, the step can be repeated. It is
-// NotFound, and erases nothing, if a named team does not exist. It needs access.Organize.
+// NotFound, and erases nothing, if a named team does not exist. It needs permission.Organize.
 func (s *Service) Erase(ctx context.Context, session *access.Session, e *Erasure) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	if e.Kinds() == "" {

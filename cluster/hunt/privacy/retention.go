@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -17,9 +18,9 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Expiries returns when the personal data of the hunt's teams expires. It needs access.Organize.
+// Expiries returns when the personal data of the hunt's teams expires. It needs permission.Organize.
 func (s *Service) Expiries(ctx context.Context, session *access.Session) (total view.Expiries, _ error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return total, err
 	}
 	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default,

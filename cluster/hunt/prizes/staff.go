@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
@@ -45,7 +46,7 @@ type Winner struct {
 	Code string // for organizers
 }
 
-// List returns the hunt's prizes. Callers other than organizers share a cached read. It needs access.Read.
+// List returns the hunt's prizes. Callers other than organizers share a cached read. It needs permission.Read.
 func (s *Service) List(ctx context.Context, session *access.Session) (list []Prize, _ error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
@@ -119,7 +120,7 @@ func (s *Service) lookup(
 
 // authorize returns the owner of a prize that the hunt has.
 func (s *Service) authorize(
-	ctx context.Context, session *access.Session, need access.Level, prize string,
+	ctx context.Context, session *access.Session, need permission.Level, prize string,
 ) (owner, error) {
 	if err := session.Require(need); err != nil {
 		return owner{}, err
@@ -158,11 +159,11 @@ func (s *Service) describe(
 	return out
 }
 
-// Winners returns up to limit winners with numbers above after. It needs access.Organize.
+// Winners returns up to limit winners with numbers above after. It needs permission.Organize.
 func (s *Service) Winners(
 	ctx context.Context, session *access.Session, prize string, after uint32, limit int,
 ) ([]Winner, error) {
-	o, err := s.authorize(ctx, session, access.Organize, prize)
+	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
@@ -184,9 +185,9 @@ type Collection struct {
 	Repeated     bool // a request with another key was first
 }
 
-// Redeem marks the prize of a team's ticket as collected. It needs access.Judge.
+// Redeem marks the prize of a team's ticket as collected. It needs permission.Judge.
 func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*Collection, error) {
-	if err := session.Require(access.Judge); err != nil {
+	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
 	t, err := openTicket(s.engine, session.Ref(), text)
@@ -198,11 +199,11 @@ func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text
 }
 
 // Collect marks the prize of the request's team as collected. For number, see game.MarkWinner. It needs
-// access.Organize.
+// permission.Organize.
 func (s *Service) Collect(
 	ctx context.Context, session *access.Session, key, prize string, number uint32,
 ) (*Collection, error) {
-	o, err := s.authorize(ctx, session, access.Organize, prize)
+	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
@@ -247,9 +248,9 @@ func incomplete(err error) error {
 }
 
 // Revoke takes a prize back from the request's team, and returns once another team can win it. For number, see
-// game.MarkWinner. It needs access.Organize.
+// game.MarkWinner. It needs permission.Organize.
 func (s *Service) Revoke(ctx context.Context, session *access.Session, prize string, number uint32) (*Winner, error) {
-	o, err := s.authorize(ctx, session, access.Organize, prize)
+	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
@@ -264,9 +265,9 @@ func (s *Service) Revoke(ctx context.Context, session *access.Session, prize str
 	return &s.describe(ctx, session, p, l.Winners)[0], nil
 }
 
-// Resume ends a prize's suspension, and writes off up to skip of what is left. It needs access.Organize.
+// Resume ends a prize's suspension, and writes off up to skip of what is left. It needs permission.Organize.
 func (s *Service) Resume(ctx context.Context, session *access.Session, prize string, skip int) (*Prize, error) {
-	o, err := s.authorize(ctx, session, access.Organize, prize)
+	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}

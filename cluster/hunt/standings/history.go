@@ -42,7 +42,7 @@ type historyArgs struct {
 }
 
 // History returns the score history of the first MaxHistoryTeams teams of a
-// division, or of all teams. It is cached like the leaderboard, and needs access.Read.
+// division, or of all teams. It is cached like the leaderboard, and needs permission.Read.
 func (s *Service) History(ctx context.Context, session *access.Session, division string) (*History, error) {
 	page, err := s.Leaderboard(ctx, session, BoardQuery{Division: division, Limit: MaxHistoryTeams})
 	if err != nil {

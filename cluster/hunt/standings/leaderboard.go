@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
@@ -97,7 +98,7 @@ type LeaderboardPage struct {
 
 // Ranking identifies the meaning of the hunt's rank keys; a cursor is valid only
 // under the ranking that issued it. With fresh set, it includes every acknowledged
-// edit. It needs access.Read.
+// edit. It needs permission.Read.
 func (s *Service) Ranking(ctx context.Context, session *access.Session, fresh bool) (string, error) {
 	if err := session.RequireReader(); err != nil {
 		return "", err
@@ -119,7 +120,7 @@ func rankingOf(doc *document.Document) string {
 
 // Leaderboard returns a page of the leaderboard; the session sets q.Version. Only
 // an organizer's strong read bypasses the cache, and only an authenticated caller
-// may read strongly. It needs access.Read.
+// may read strongly. It needs permission.Read.
 func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q BoardQuery) (*LeaderboardPage, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
@@ -305,7 +306,7 @@ type Ranks struct {
 func (s *Service) Rank(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
 ) (Ranks, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return Ranks{}, err
 	}
 	if !t.Listed || !session.SeesRanks() {

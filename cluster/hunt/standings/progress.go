@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
@@ -50,14 +51,14 @@ type CheckIn struct {
 	Station  *geo.Point    // nil for a position, and for a station without a location
 }
 
-// Progress returns at most limit teams, the longest stuck first. It needs access.Organize.
+// Progress returns at most limit teams, the longest stuck first. It needs permission.Organize.
 //
 // The partitions are read twice: a scan in bounded steps finds the first teams, and only their
 // rows are then built. A team that advances in between keeps its place until the next report.
 func (s *Service) Progress(
 	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if err := session.Load(ctx); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -41,9 +42,9 @@ type Result struct {
 }
 
 // Results returns every team: those of the leaderboard in its order, and then the others by id. A freeze does
-// not apply. ctx needs no deadline. It needs access.Organize.
+// not apply. ctx needs no deadline. It needs permission.Organize.
 func (s *Service) Results(ctx context.Context, session *access.Session) ([]Result, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
@@ -147,11 +148,11 @@ type Scan struct {
 
 // ReadPlay calls each for the teams in their order, except for those that have been deleted since. It holds one
 // chunk of teams at a time, so they are not read at one instant. Play.Scans is set only on request, because it
-// takes a query for each team that has not finished. ctx needs no deadline. It needs access.Organize.
+// takes a query for each team that has not finished. ctx needs no deadline. It needs permission.Organize.
 func (s *Service) ReadPlay(
 	ctx context.Context, session *access.Session, teams []Result, scans bool, each func(*Play) error,
 ) error {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 	clues := max(len(session.Hunt().Document.Clues), 1)

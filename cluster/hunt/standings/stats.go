@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
@@ -19,9 +20,9 @@ type Stats struct {
 	Values map[fsm.ClueID]int64
 }
 
-// Stats returns the hunt's counters. It needs access.Organize.
+// Stats returns the hunt's counters. It needs permission.Organize.
 func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.Consistency) (*Stats, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	stats, err := s.readStats(ctx, session, c)

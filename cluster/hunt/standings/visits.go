@@ -5,17 +5,18 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
-// Visits counts the hunt's visitors, including deleted ones. It needs access.Organize.
+// Visits counts the hunt's visitors, including deleted ones. It needs permission.Organize.
 func (s *Service) Visits(
 	ctx context.Context, session *access.Session, c engine.Consistency,
 ) (_ *view.Visits, today view.Day, _ error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, 0, err
 	}
 	visits, age, err := ReadVisits(ctx, s.engine, session.Ref(), c, view.GetVisits{})

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -21,9 +22,9 @@ import (
 )
 
 // Patch changes the fields of the request's team that are set in patch. The
-// session supplies the hunt and team. It needs access.Organize.
+// session supplies the hunt and team. It needs permission.Organize.
 func (s *Service) Patch(ctx context.Context, session *access.Session, patch game.PatchTeam) (*view.Team, error) {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
 	if err := cleanPatch(&patch); err != nil {
@@ -83,9 +84,9 @@ func describePatch(p *game.PatchTeam) string {
 }
 
 // RotateToken revokes the team's tokens and join code, and returns new ones. A retry
-// with the same idempotency key returns the same token. It needs access.Organize.
+// with the same idempotency key returns the same token. It needs permission.Organize.
 func (s *Service) RotateToken(ctx context.Context, session *access.Session, key string) (*TeamWithToken, error) {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
 	cmd := &game.RotateToken{
@@ -126,11 +127,11 @@ func Propose(
 }
 
 // Adjust applies an organizer's correction to the request's team, once per
-// idempotency key. The session supplies the envelope. It needs access.Organize.
+// idempotency key. The session supplies the envelope. It needs permission.Organize.
 func (s *Service) Adjust(
 	ctx context.Context, session *access.Session, key string, cmd game.Adjust,
 ) (*view.Adjustment, error) {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
 	if cmd.Reason == "" {
@@ -161,11 +162,11 @@ func describeAdjustment(a *game.Adjust) string {
 }
 
 // Undo reverses an adjustment of the request's team. Repeating it has no effect.
-// The reason is optional. It needs access.Organize.
+// The reason is optional. It needs permission.Organize.
 func (s *Service) Undo(
 	ctx context.Context, session *access.Session, key string, id uint32, reason string,
 ) (*view.Adjustment, error) {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
 	if err := input.CheckReason(reason); err != nil {
@@ -178,12 +179,12 @@ func (s *Service) Undo(
 }
 
 // Delete deletes the team with its events and photos. A retry with the same key succeeds, and does
-// not delete a later team with that id. It needs access.Organize.
+// not delete a later team with that id. It needs permission.Organize.
 func (s *Service) Delete(ctx context.Context, session *access.Session, key string) error {
 	return s.discard(ctx, session, &game.DeleteTeam{Envelope: session.Envelope(key, "team.delete", "")})
 }
 
-// Reset deletes the team's play and photos, once per key, and returns the team. It needs access.Organize.
+// Reset deletes the team's play and photos, once per key, and returns the team. It needs permission.Organize.
 func (s *Service) Reset(ctx context.Context, session *access.Session, key string) (*view.Team, error) {
 	if err := s.discard(ctx, session, &game.ResetTeam{Envelope: session.Envelope(key, "team.reset", "")}); err != nil {
 		return nil, err
@@ -193,7 +194,7 @@ func (s *Service) Reset(ctx context.Context, session *access.Session, key string
 }
 
 func (s *Service) discard(ctx context.Context, session *access.Session, cmd game.Command) error {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return err
 	}
 	result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Operator, cmd)

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -31,9 +32,9 @@ type Import struct {
 	unchecked int // teams since the budget was last compared
 }
 
-// Import starts an import of teams. It needs access.Organize.
+// Import starts an import of teams. It needs permission.Organize.
 func (s *Service) Import(session *access.Session) (*Import, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	return &Import{service: s, session: session}, nil

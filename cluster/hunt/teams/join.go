@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
@@ -66,7 +67,7 @@ func ParseJoinCode(text string) (joincode.Code, error) {
 }
 
 // Join returns the team that has a join code, with a token that names the player.
-// It needs access.Open; the adapter must limit the rate of calls that fail with NotFound.
+// It needs permission.Open; the adapter must limit the rate of calls that fail with NotFound.
 //
 // A missing hunt causes the same reads and the same error as a wrong code, so
 // neither the response nor its latency reveals a private hunt.
@@ -107,9 +108,9 @@ func (s *Service) Join(
 }
 
 // ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
-// who have joined stay signed in. It needs access.Organize.
+// who have joined stay signed in. It needs permission.Organize.
 func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, key string) (t *view.Team, err error) {
-	if err := session.RequireTeam(access.Organize); err != nil {
+	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
 	cmd := &game.ReplaceJoinCode{Envelope: session.Envelope(key, "team.replace_join_code", "")}

@@ -10,15 +10,13 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -30,23 +28,15 @@ const (
 	installRetries = 6
 )
 
-// Get returns the request's team as the caller may see it: without clues if the
-// hunt has not begun for it or it is disqualified, and with Meta and Route for
-// organizers only. A cooldown that has ended is omitted. It also returns the values under
-// which the score was read. It needs access.Team.
+// Get returns the request's team as its partition has it, and the values under which the score was read. The team
+// has more than the caller may see, so it must pass through Show or ShowClues. It needs permission.Team.
 func (s *Service) Get(
 	ctx context.Context, session *access.Session, c engine.Consistency,
 ) (*view.Team, *standings.Values, error) {
-	return s.get(ctx, session, c, Read)
+	return s.readCurrent(ctx, session, c, Read)
 }
 
-// GetUnredacted is a default Get for other services. Its result must pass through Present before it is shown.
-func (s *Service) GetUnredacted(ctx context.Context, session *access.Session) (*view.Team, error) {
-	t, _, err := s.readCurrent(ctx, session, engine.Default, Read)
-	return t, err
-}
-
-// GetCheckpoint is GetUnredacted with the team's state for offline play.
+// GetCheckpoint is a default Get with the team's state for offline play.
 func (s *Service) GetCheckpoint(
 	ctx context.Context, session *access.Session,
 ) (checkpoint *game.Checkpoint, values *standings.Values, err error) {
@@ -71,7 +61,7 @@ func (s *Service) GetTail(
 ) (tail *view.Tail, values *standings.Values, err error) {
 	want.Team = session.Team()
 	want.WithTeam = true
-	_, values, err = s.get(ctx, session, engine.Default, func(
+	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
 		scope.Now = s.meta.Now()
@@ -94,14 +84,13 @@ func (s *Service) GetTail(
 // ErrRevoked ends a stream of a team.
 var ErrRevoked = fsm.Errorf(fsm.Unauthenticated, "the team's token was revoked; use the latest one")
 
-// Present returns a copy of a partition's view of a team, as Get would return it.
-func (s *Service) Present(session *access.Session, t *view.Team) *view.Team {
-	shown := *t
-	shown.Clues = slices.Clone(t.Clues)
-	decryptJoinCode(s.engine, &shown)
-	redact(session, &shown, s.meta.Now())
-	shown.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
-	return &shown
+// Complete returns a copy of a partition's view of a team, as Get would return it: with the join code and the
+// details of prizes, which only a node's keys and catalog can supply.
+func (s *Service) Complete(session *access.Session, t *view.Team) *view.Team {
+	complete := *t
+	decryptJoinCode(s.engine, &complete)
+	complete.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
+	return &complete
 }
 
 // readFunc has the signature of Read.
@@ -109,24 +98,11 @@ type readFunc func(
 	context.Context, engine.Engine, view.Scope, fsm.TeamID, engine.Consistency,
 ) (*view.Team, engine.Staleness, error)
 
-// get redacts the result of readCurrent in place.
-func (s *Service) get(
-	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
-) (*view.Team, *standings.Values, error) {
-	t, values, err := s.readCurrent(ctx, session, c, read)
-	if err != nil {
-		return nil, nil, err
-	}
-	redact(session, t, s.meta.Now())
-	t.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
-	return t, values, nil
-}
-
 // readCurrent returns the result of the last call of read that succeeded.
 func (s *Service) readCurrent(
 	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
 ) (*view.Team, *standings.Values, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, nil, err
 	}
 	t, values, err := s.readInstalled(ctx, session, c, read)
@@ -150,26 +126,9 @@ func (s *Service) readCurrent(
 			}
 		}
 	}
-	return t, values, nil
-}
 
-// redact removes what the caller may not see of a team. All other fields pass.
-func redact(session *access.Session, t *view.Team, now fsm.Time) {
-	if !begun(session.Hunt(), t, now) || Barred(session, t) {
-		t.Clues = nil
-		t.Complete = false
-		if t.Keys != nil {
-			t.Keys = &view.Keys{Balance: t.Keys.Balance}
-		}
-		if state, _ := document.ParseState(session.Hunt().State); state != rules.Open || Barred(session, t) {
-			t.NextChange = 0
-		}
-	}
-	t.ClearCooldowns(now)
-	if !session.Organizes() {
-		t.Meta = ""
-		t.Route = nil
-	}
+	t.Prizes = prizes.Present(s.engine, session.Hunt(), t.ID, t.Prizes)
+	return t, values, nil
 }
 
 // readInstalled reads the team, preferably under the session's version of the hunt or a later one.
@@ -226,48 +185,9 @@ func (s *Service) applyDueChanges(
 	return t
 }
 
-// Barred reports whether the caller is the team itself, and it is disqualified.
-func Barred(session *access.Session, t *view.Team) bool {
-	return t.Status == view.Disqualified && !session.Organizes()
-}
-
-// begun reports whether clues may be shown to a team. Test teams play before the
-// hunt's start, but not in a draft.
-func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
-	switch {
-	case t.StartsAt == 0 && h.Document.Clock.TeamStart:
-		return false
-	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
-		return t.Clock.State == view.ClockRunning
-	}
-	state, _ := document.ParseState(h.State)
-	if t.Kind == view.Test {
-		return state != rules.Draft
-	}
-	played := slices.ContainsFunc(t.Clues, func(c view.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
-	return catalog.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
-}
-
-// RequireBegun returns HuntNotOpen if the hunt's clues are still hidden from the
-// team. The partition alone would give away the hints of a hunt that was closed
-// before it began, because hints are free once a hunt is closed.
-func (s *Service) RequireBegun(ctx context.Context, session *access.Session) error {
-	if err := session.Load(ctx); err != nil {
-		return err
-	}
-	if catalog.Started(&session.Hunt().Hunt, session.Hunt().Document.StartsAt, s.meta.Now(), false) {
-		return nil
-	}
-	t, _, err := s.Get(ctx, session, engine.Default)
-	if err == nil && !begun(session.Hunt(), t, s.meta.Now()) {
-		return fsm.Errorf(fsm.HuntNotOpen, "the hunt has not started")
-	}
-	return err
-}
-
-// Find returns a team other than the request's. It needs access.Organize.
+// Find returns a team other than the request's. It needs permission.Organize.
 func (s *Service) Find(ctx context.Context, session *access.Session, id fsm.TeamID) (*view.Team, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if !fsm.ValidID(string(id)) {
@@ -293,11 +213,11 @@ func Read(
 // MaxSearch is the length of the longest text that List searches for, in bytes.
 const MaxSearch = 256
 
-// List returns a page of the teams; see ReadAll. It needs access.Organize.
+// List returns a page of the teams; see ReadAll. It needs permission.Organize.
 func (s *Service) List(
 	ctx context.Context, session *access.Session, text string, after fsm.TeamID, limit int, c engine.Consistency,
 ) ([]view.Team, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if len(text) > MaxSearch {
@@ -339,11 +259,11 @@ func ReadAll(
 	})
 }
 
-// Timeline returns a page of the team's events; see ReadTimeline. It needs access.Team.
+// Timeline returns a page of the team's events; see ReadTimeline. It needs permission.Team.
 func (s *Service) Timeline(
 	ctx context.Context, session *access.Session, after uint32, limit int, c engine.Consistency,
 ) ([]view.Entry, error) {
-	if err := session.RequireTeam(access.Team); err != nil {
+	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
 	scope, err := s.values.Scope(ctx, session, c)

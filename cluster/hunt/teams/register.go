@@ -87,7 +87,7 @@ type TeamWithToken struct {
 // Register creates a team, or returns the one that an earlier call with the same
 // key created. Callers other than organizers are subject to the hunt's
 // registration settings. In a hunt with visitors they create a visitor, and so does an
-// organizer who describes no team. It needs access.Register.
+// organizer who describes no team. It needs permission.Register.
 func (s *Service) Register(ctx context.Context, session *access.Session, r Registration) (*TeamWithToken, error) {
 	// A player needs the current settings. The hunt is loaded after validation, so
 	// that a validation error does not reveal a private hunt.
@@ -230,7 +230,6 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 	}
 	switch {
 	case err == nil:
-		out.Meta = ""
 		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
 			out.Token = ""
 			out.JoinCode = 0

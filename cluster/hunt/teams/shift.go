@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -25,9 +26,9 @@ const (
 )
 
 // Shift moves the assigned starts of all teams that have not played, and returns their number. Each team moves
-// once per idempotency key, so after an error the same call moves the rest. It needs access.Organize.
+// once per idempotency key, so after an error the same call moves the rest. It needs permission.Organize.
 func (s *Service) Shift(ctx context.Context, session *access.Session, key string, by time.Duration) (int, error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return 0, err
 	}
 	if by == 0 || by.Abs() > game.MaxShift {

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/query"
@@ -28,7 +29,7 @@ import (
 )
 
 // Service manages webhooks, and delivers them while this node leads the controller. Its operations need
-// access.Organize and a fresh session. It is safe for concurrent use.
+// permission.Organize and a fresh session. It is safe for concurrent use.
 type Service struct {
 	engine engine.Engine
 	meta   engine.Metadata
@@ -52,7 +53,7 @@ func New(e engine.Engine, log *slog.Logger, allowed []netip.Prefix) *Service {
 func (s *Service) Add(
 	ctx context.Context, session *access.Session, key, url string, types []string,
 ) (w *Webhook, created bool, err error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, false, err
 	}
 	if err := s.sender.CheckURL(url); err != nil {
@@ -92,7 +93,7 @@ func (s *Service) Add(
 
 // List returns the hunt's webhooks, oldest first.
 func (s *Service) List(session *access.Session) (list []Webhook, err error) {
-	if err := session.Require(access.Organize); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	for _, stored := range s.meta.State().Webhooks() {

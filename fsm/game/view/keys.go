@@ -25,8 +25,8 @@ func (t *Team) Offers() []Offer {
 
 // Purchase is the result of BuyClue.
 type Purchase struct {
-	Clue     fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Cost     uint32     `cbor:"2,keyasint,omitempty"` // of this request, so zero if the team already had the clue
-	Balance  int64      `cbor:"3,keyasint,omitempty"` // afterwards
-	Replayed bool       `cbor:"4,keyasint,omitempty"` // this is the response to a retry
+	Clue     fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`     // the clue's id
+	KeyCost  uint32     `cbor:"2,keyasint,omitempty" json:"key_cost"` // the keys that this request spent: none if the team already had the clue
+	Keys     int64      `cbor:"3,keyasint,omitempty" json:"keys"`     // the team's keys afterwards
+	Replayed bool       `cbor:"4,keyasint,omitempty" json:"replayed"` // this is the stored response to an earlier request with the same Idempotency-Key
 }

@@ -2,7 +2,7 @@ package view
 
 import (
 	"cmp"
-	"slices"
+	"encoding/json"
 	"time"
 
 	"cairn/fsm"
@@ -66,15 +66,6 @@ type Team struct {
 	ClaimedSolves uint32 `cbor:"61,keyasint,omitempty"` // solves that count at a time that a phone claimed
 	// InFinishGrace means that the team has finished, but guesses that were queued still count. Only GetTeam sets it.
 	InFinishGrace bool `cbor:"62,keyasint,omitempty"`
-}
-
-// ClearCooldowns removes the cooldowns that have ended.
-func (t *Team) ClearCooldowns(now fsm.Time) {
-	for i := range t.Clues {
-		if t.Clues[i].NextAttemptAt <= now {
-			t.Clues[i].NextAttemptAt = 0
-		}
-	}
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.
@@ -175,11 +166,6 @@ func (c *Clue) Done() bool {
 	return c.SolvedAt != 0 || c.Skipped || c.Limit > 0 && c.Attempts >= c.Limit
 }
 
-// HasTask reports whether the team has unlocked a clue and, if the clue requires it, has arrived.
-func (t *Team) HasTask(clue fsm.ClueID) bool {
-	return slices.ContainsFunc(t.Clues, func(c Clue) bool { return c.ID == clue && !c.Away })
-}
-
 // Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.
 type Guess struct {
 	Answer   string   `cbor:"1,keyasint,omitempty"`
@@ -188,48 +174,56 @@ type Guess struct {
 	Player   string   `cbor:"4,keyasint,omitempty"`
 }
 
-// Hint is a team's view of one hint of an unlocked clue.
+// Hint is a team's view of one hint of an unlocked clue. Partitions have no texts, so the serving node adds Text.
 type Hint struct {
-	ID          string        `cbor:"1,keyasint,omitempty"`
-	Cost        int64         `cbor:"2,keyasint,omitempty"` // the current price, not what the team may have paid
-	Penalty     time.Duration `cbor:"3,keyasint,omitempty"`
-	AvailableAt fsm.Time      `cbor:"4,keyasint,omitempty"`
-	Taken       bool          `cbor:"5,keyasint,omitempty"`
-	Requires    string        `cbor:"6,keyasint,omitempty"` // a hint that the team has yet to take first
+	ID          string       `cbor:"1,keyasint,omitempty" json:"id"`                    // unique in the clue
+	Cost        int64        `cbor:"2,keyasint,omitempty" json:"cost"`                  // its current price in points
+	Penalty     fsm.Duration `cbor:"3,keyasint,omitempty" json:"penalty,omitzero"`      // its current price in time, as a duration
+	AvailableAt fsm.Time     `cbor:"4,keyasint,omitempty" json:"available_at,omitzero"` // it cannot be taken earlier
+	Requires    string       `cbor:"6,keyasint,omitempty" json:"requires,omitempty"`    // the id of a hint that the team has yet to take first
+	Taken       bool         `cbor:"5,keyasint,omitempty" json:"taken"`                 // the team has it
+	Text        string       `cbor:"-" json:"text,omitempty"`                           // Markdown; present once it is taken
 }
 
 // SkipOffer is a team's view of the terms of skipping a clue.
 type SkipOffer struct {
-	Cost        int64         `cbor:"1,keyasint,omitempty"`
-	Penalty     time.Duration `cbor:"2,keyasint,omitempty"`
-	AvailableAt fsm.Time      `cbor:"3,keyasint,omitempty"`
+	AvailableAt fsm.Time     `cbor:"3,keyasint,omitempty" json:"available_at,omitzero"` // the clue cannot be skipped earlier
+	Cost        int64        `cbor:"1,keyasint,omitempty" json:"cost"`                  // the price in points
+	Penalty     fsm.Duration `cbor:"2,keyasint,omitempty" json:"penalty,omitzero"`      // the price in time, as a duration
 }
 
 // HintResult is the result of TakeHint. Cost and Penalty are what this request
-// was charged, so they are zero if the team already had the hint.
+// was charged, so they are zero if the team already had the hint. The serving node adds Text.
 type HintResult struct {
-	Clue     fsm.ClueID    `cbor:"1,keyasint,omitempty"`
-	Hint     string        `cbor:"2,keyasint,omitempty"`
-	Cost     int64         `cbor:"3,keyasint,omitempty"`
-	Penalty  time.Duration `cbor:"4,keyasint,omitempty"`
-	Score    int64         `cbor:"5,keyasint,omitempty"` // of the team afterwards
-	At       fsm.Time      `cbor:"6,keyasint,omitempty"`
-	Replayed bool          `cbor:"7,keyasint,omitempty"` // this is the response to a retry
+	Clue     fsm.ClueID   `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Hint     string       `cbor:"2,keyasint,omitempty" json:"hint"`             // the hint's id
+	Text     string       `cbor:"-" json:"text"`                                // Markdown
+	Cost     int64        `cbor:"3,keyasint,omitempty" json:"cost"`             // points charged for this request
+	Penalty  fsm.Duration `cbor:"4,keyasint,omitempty" json:"penalty,omitzero"` // time charged for this request, as a duration
+	Score    int64        `cbor:"5,keyasint,omitempty" json:"score"`            // the team's score afterwards
+	At       fsm.Time     `cbor:"6,keyasint,omitempty" json:"-"`
+	Replayed bool         `cbor:"7,keyasint,omitempty" json:"replayed"` // this is the stored response to an earlier request with the same key
 }
 
 // SkipResult is the result of SkipClue. Cost, Penalty and Unlocked are the effects of
 // this request, so they are zero if the clue was already solved or skipped.
 type SkipResult struct {
-	Clue     fsm.ClueID    `cbor:"1,keyasint,omitempty"`
-	Cost     int64         `cbor:"2,keyasint,omitempty"`
-	Penalty  time.Duration `cbor:"3,keyasint,omitempty"`
-	Score    int64         `cbor:"4,keyasint,omitempty"` // of the team afterwards
-	Unlocked []fsm.ClueID  `cbor:"5,keyasint,omitempty"` // in the hunt's order
-	Replayed bool          `cbor:"6,keyasint,omitempty"` // this is the response to a retry
+	Clue     fsm.ClueID   `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Cost     int64        `cbor:"2,keyasint,omitempty" json:"cost"`             // points charged for this request
+	Penalty  fsm.Duration `cbor:"3,keyasint,omitempty" json:"penalty,omitzero"` // time charged for this request, as a duration
+	Score    int64        `cbor:"4,keyasint,omitempty" json:"score"`            // the team's score afterwards
+	Unlocked ClueIDs      `cbor:"5,keyasint,omitempty" json:"unlocked"`         // the clues that it unlocked
+	Replayed bool         `cbor:"6,keyasint,omitempty" json:"replayed"`         // this is the stored response to an earlier request with the same key
 }
 
-// GetTeam returns a team with the clues that it has unlocked by the log time. The caller must hide the
-// clues of a draft.
+// ClueIDs is a list of clues in the hunt's order.
+type ClueIDs []fsm.ClueID
+
+// MarshalJSON writes an empty list as [], because the API has no null.
+func (ids ClueIDs) MarshalJSON() ([]byte, error) { return json.Marshal(append([]fsm.ClueID{}, ids...)) }
+
+// GetTeam returns a team with the clues that it has unlocked by the log time. It has the first clues even
+// before the start; package show hides them.
 type GetTeam struct {
 	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
 }
@@ -271,9 +265,9 @@ func (GetStarts) Number() Number[Starts] { return 37 }
 
 // Starts summarizes the starts that ShiftStart would move.
 type Starts struct {
-	Teams int      `cbor:"1,keyasint,omitempty"`
-	First fsm.Time `cbor:"2,keyasint,omitempty"` // zero without teams
-	Last  fsm.Time `cbor:"3,keyasint,omitempty"` // likewise
+	Teams int      `cbor:"1,keyasint,omitempty" json:"teams"`          // the number of such teams
+	First fsm.Time `cbor:"2,keyasint,omitempty" json:"first,omitzero"` // the earliest start; absent without teams
+	Last  fsm.Time `cbor:"3,keyasint,omitempty" json:"last,omitzero"`  // the latest
 }
 
 // Add includes other starts.

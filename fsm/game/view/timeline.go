@@ -13,10 +13,9 @@ import (
 
 // Entry is one record of a team's journal, as the team may see it.
 type Entry struct {
-	Seq uint32   `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
-	At  fsm.Time `cbor:"2,keyasint,omitempty"`
-	// Type is what happened, such as submission or hint. The API lists all types in rest.Event.
-	Type       string     `cbor:"3,keyasint,omitempty"`
+	Seq        uint32     `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
+	At         fsm.Time   `cbor:"2,keyasint,omitempty"`
+	Type       EntryType  `cbor:"3,keyasint,omitempty"`
 	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's or prize's id, or the adjustment's kind
 	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`
 	Text       string     `cbor:"6,keyasint,omitempty"`  // the abbreviated answer, or the organizer's reason
@@ -47,6 +46,40 @@ type Entry struct {
 	AfterFinish bool `cbor:"21,keyasint,omitempty"` // a guess that arrived in the grace period of the finish
 }
 
+// EntryType says what an Entry records. The OpenAPI document lists the constants below.
+type EntryType string
+
+// The types of entries.
+const (
+	EntryRegistered        EntryType = "registered"
+	EntryUpdated           EntryType = "updated"
+	EntryStarted           EntryType = "started"
+	EntryTokenRotated      EntryType = "token_rotated"
+	EntryJoinCodeReplaced  EntryType = "join_code_replaced"
+	EntryPackStored        EntryType = "pack_stored"
+	EntrySubmission        EntryType = "submission"
+	EntryHint              EntryType = "hint"
+	EntrySkip              EntryType = "skip"
+	EntryPurchase          EntryType = "purchase"
+	EntryAdjustment        EntryType = "adjustment"
+	EntryUndo              EntryType = "undo"
+	EntryRejudged          EntryType = "rejudged"
+	EntryReset             EntryType = "reset"
+	EntryErased            EntryType = "erased"
+	EntryExpired           EntryType = "expired"
+	EntryQuestion          EntryType = "question"
+	EntryQuestionAnswered  EntryType = "question_answered"
+	EntryQuestionDismissed EntryType = "question_dismissed"
+	EntryQuestionReopened  EntryType = "question_reopened"
+	EntryPhotoAccepted     EntryType = "photo_accepted"
+	EntryPhotoRejected     EntryType = "photo_rejected"
+	EntryPhotoReopened     EntryType = "photo_reopened"
+	EntryPrizeWon          EntryType = "prize_won"
+	EntryPrizeMissed       EntryType = "prize_missed"
+	EntryPrizeCollected    EntryType = "prize_collected"
+	EntryPrizeRevoked      EntryType = "prize_revoked"
+)
+
 // Tail is a range of a team's timeline, with what a subscriber needs to continue.
 type Tail struct {
 	Generation uint32 `cbor:"1,keyasint,omitempty"` // of the valid token; 0 if the team has never existed
@@ -72,8 +105,8 @@ func (d Digest) Append(more []Entry) Digest {
 
 // ScorePoint is a team's score from a point in time on.
 type ScorePoint struct {
-	At    fsm.Time `cbor:"1,keyasint,omitempty"`
-	Score int64    `cbor:"2,keyasint,omitempty"`
+	At    fsm.Time `cbor:"1,keyasint,omitempty" json:"at"`    // when the score changed
+	Score int64    `cbor:"2,keyasint,omitempty" json:"score"` // the new score
 }
 
 // Adjustment is the result of Adjust and Undo. Reason, At, Points and Score are

@@ -1,5 +1,9 @@
 // Package view holds the game's queries, their results and the results of commands. They travel
 // between nodes in the tagged encoding, so a reader ignores the fields that it does not know.
+//
+// A type with JSON tags is also a body of the API, and the comments of its fields are published in the OpenAPI
+// document. A type with a field that some callers must not see, such as Team, has no JSON tags: it reaches a
+// client only through package show.
 package view
 
 import "cairn/fsm"

@@ -10,13 +10,13 @@ import (
 	"fmt"
 	"slices"
 
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/offline/payload"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
-	"cairn/httpapi/internal/present"
-	"cairn/httpapi/rest"
 )
 
 // Input is all that a result depends on. Times are Unix milliseconds on the server's clock.
@@ -30,12 +30,12 @@ type Input struct {
 
 // Action is a queued request. Exactly one of Guess, Hint and Skip is set.
 type Action struct {
-	Key    string              `json:"key"` // the idempotency key
-	At     float64             `json:"at"`
-	Guess  *rest.NewSubmission `json:"guess,omitempty"`
-	Upload string              `json:"upload,omitempty"` // photo or video, if Guess has one; it needs no media id
-	Hint   *rest.NewHint       `json:"hint,omitempty"`
-	Skip   *rest.NewSkip       `json:"skip,omitempty"`
+	Key    string         `json:"key"` // the idempotency key
+	At     float64        `json:"at"`
+	Guess  *input.Guess   `json:"guess,omitempty"`
+	Upload string         `json:"upload,omitempty"` // photo or video, if Guess has one; it needs no media id
+	Hint   *game.TakeHint `json:"hint,omitempty"`
+	Skip   *game.SkipClue `json:"skip,omitempty"`
 }
 
 // The states of an Outcome.
@@ -50,17 +50,17 @@ const (
 type Outcome struct {
 	Key        string           `json:"key"`
 	State      string           `json:"state"`
-	Submission *rest.Submission `json:"submission,omitempty"`
-	Hint       *rest.TakenHint  `json:"hint,omitempty"`
-	Skip       *rest.Skip       `json:"skip,omitempty"`
-	Problem    *rest.Problem    `json:"problem,omitempty"`
+	Submission *show.Submission `json:"submission,omitempty"`
+	Hint       *view.HintResult `json:"hint,omitempty"`
+	Skip       *view.SkipResult `json:"skip,omitempty"`
+	Problem    *show.Problem    `json:"problem,omitempty"`
 }
 
 // Output is the team's state after all actions that do not wait.
 type Output struct {
-	Team     rest.Team         `json:"team"`
-	Clues    *rest.Clues       `json:"clues"`
-	Timeline []rest.Event      `json:"timeline"`
+	Team     show.Team         `json:"team"`
+	Clues    *show.Clues       `json:"clues"`
+	Timeline []show.Event      `json:"timeline"`
 	Outcomes []Outcome         `json:"outcomes"` // one for each action
 	Withheld int               `json:"withheld"` // unlocked clues that the phone cannot read
 	Files    []payload.File    `json:"files"`    // those that Clues links to
@@ -111,18 +111,19 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 		return nil, fmt.Errorf("restore the checkpoint: %w", err)
 	}
 	r := replay{hunt: h, fork: fork, matcher: h.matcher(fork)}
-	out := &Output{Outcomes: present.List(in.Actions, r.apply), CodeKeys: in.CodeKeys}
+	out := &Output{Outcomes: show.List(in.Actions, r.apply), CodeKeys: in.CodeKeys}
 	fork.Advance(timeOf(in.Now))
 	team := fork.Team()
-	if len(h.byID) == 0 && team.Clock.State != view.ClockRunning { // the hunt has not begun
-		team.Clues = nil
+	hunt := h.shown(team)
+	shown := show.Show(hunt, team, show.Player, show.Full, fork.Now())
+
+	out.Team = shown.Team
+	out.Clues = shown.ClueList()
+	out.Timeline = show.List(fork.Timeline(), show.EventOf)
+	out.Files = h.filesOf(shown)
+	if hunt.Begun {
+		out.Withheld = len(team.Clues) - len(shown.Clues)
 	}
-	list := h.list(team)
-	out.Team = present.Team(team)
-	out.Clues = present.Clues(list)
-	out.Timeline = present.List(fork.Timeline(), present.Event)
-	out.Withheld = len(team.Clues) - len(list.Clues)
-	out.Files = h.filesOf(list)
 	out.omitWithheld()
 	return out, nil
 }
@@ -130,7 +131,7 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 // omitWithheld removes the clues that cannot be shown from those that actions have unlocked.
 func (out *Output) omitWithheld() {
 	withheld := func(id fsm.ClueID) bool {
-		return !slices.ContainsFunc(out.Clues.Clues, func(c rest.Clue) bool { return c.ID == id })
+		return !slices.ContainsFunc(out.Clues.Clues, func(c show.Clue) bool { return c.ID == id })
 	}
 	for _, o := range out.Outcomes {
 		if o.Submission != nil {

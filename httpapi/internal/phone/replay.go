@@ -7,11 +7,10 @@ import (
 
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/httpapi/internal/present"
-	"cairn/httpapi/rest"
 )
 
 // replay applies actions as if each had reached the server at its time.
@@ -37,9 +36,9 @@ func (r *replay) apply(a *Action) Outcome {
 	case a.Guess != nil:
 		out.Submission, err = r.submit(envelope, *a.Guess, a.Upload)
 	case a.Hint != nil:
-		out.Hint, err = r.takeHint(envelope, a.Hint)
+		out.Hint, err = r.takeHint(envelope, *a.Hint)
 	case a.Skip != nil:
-		out.Skip, err = r.skip(envelope, a.Skip)
+		out.Skip, err = r.skip(envelope, *a.Skip)
 	}
 	switch {
 	case errors.Is(err, errWaits):
@@ -49,7 +48,7 @@ func (r *replay) apply(a *Action) Outcome {
 		out.State = Contained
 	case err != nil:
 		out.State = Rejected
-		out.Problem = present.Problem(err)
+		out.Problem = show.ProblemOf(err)
 	}
 	return out
 }
@@ -72,19 +71,17 @@ func execute[T any](r *replay, cmd game.Command, player *string, known bool) (*T
 	return game.DecodeResult[T](body)
 }
 
-func (r *replay) submit(e partition.Envelope, g rest.NewSubmission, upload string) (*rest.Submission, error) {
+func (r *replay) submit(e partition.Envelope, g input.Guess, upload string) (*show.Submission, error) {
 	if upload != "" && g.Media == "" { // the rules only need an id that differs from that of other uploads
 		sum := sha256.Sum256([]byte(e.Key))
 		g.Media = hex.EncodeToString(sum[:])
 	}
-	position := (*input.Position)(g.Position)
-	if err := input.CheckGuess(g.Clue, g.Answer, g.Media, position, g.NoFinish); err != nil {
+	g.ClaimedAt = nil // the fork applies the guess at that time
+	if err := g.Check(); err != nil {
 		return nil, err
 	}
-	cmd := &game.Submit{
-		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: position.Stored(), Media: g.Media, Player: g.Player,
-		NoFinish: g.NoFinish,
-	}
+
+	cmd := new(g.Command(e))
 	if upload == view.FormVideo.String() {
 		cmd.Form = view.FormVideo
 	}
@@ -99,24 +96,23 @@ func (r *replay) submit(e partition.Envelope, g rest.NewSubmission, upload strin
 	if err := input.MissedPlace(result); err != nil {
 		return nil, err
 	}
-	return new(present.Submission(result)), nil
+	return new(show.SubmissionOf(result)), nil
 }
 
-func (r *replay) takeHint(e partition.Envelope, in *rest.NewHint) (*rest.TakenHint, error) {
-	c := r.hunt.byID[in.Clue]
-	cmd := &game.TakeHint{Envelope: e, Clue: in.Clue, Hint: in.Hint, Player: in.Player}
-	result, err := execute[view.HintResult](r, cmd, &cmd.Player, r.hunt.public.All && c != nil && c.task != nil)
+func (r *replay) takeHint(e partition.Envelope, cmd game.TakeHint) (*view.HintResult, error) {
+	cmd.Envelope = e
+	c := r.hunt.byID[cmd.Clue]
+	known := r.hunt.public.All && c != nil && c.task != nil
+
+	taken, err := execute[view.HintResult](r, &cmd, &cmd.Player, known)
 	if err != nil {
 		return nil, err
 	}
-	return present.TakenHint(result, c.task.Content.HintText(in.Hint)), nil
+	taken.Text = c.task.Content.HintText(cmd.Hint)
+	return taken, nil
 }
 
-func (r *replay) skip(e partition.Envelope, in *rest.NewSkip) (*rest.Skip, error) {
-	cmd := &game.SkipClue{Envelope: e, Clue: in.Clue, Player: in.Player}
-	result, err := execute[view.SkipResult](r, cmd, &cmd.Player, r.hunt.public.All && r.hunt.byID[in.Clue] != nil)
-	if err != nil {
-		return nil, err
-	}
-	return present.Skip(result), nil
+func (r *replay) skip(e partition.Envelope, cmd game.SkipClue) (*view.SkipResult, error) {
+	cmd.Envelope = e
+	return execute[view.SkipResult](r, &cmd, &cmd.Player, r.hunt.public.All && r.hunt.byID[cmd.Clue] != nil)
 }

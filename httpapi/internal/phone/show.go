@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/offline/payload"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
@@ -28,11 +29,9 @@ func (h *hunt) names() []game.ClueNames {
 	return names
 }
 
-// list returns the unlocked clues that the phone can read.
-func (h *hunt) list(t *view.Team) *content.ClueList {
-	texts := content.Hunt{
-		Story: h.story, Solutions: h.public.Solutions, Timed: h.public.Timed, Closed: h.checkpoint.Closed,
-	}
+// shown returns the hunt as far as the phone can read it. Hunts with offline play have no keys, and so no teasers.
+func (h *hunt) shown(t *view.Team) *show.Hunt {
+	texts := &content.Hunt{Story: h.story, Solutions: h.public.Solutions, Timed: h.public.Timed}
 	rounds := map[int]content.Round{}
 	for _, c := range h.byID {
 		if c.heading.Round.ID != "" {
@@ -42,7 +41,15 @@ func (h *hunt) list(t *view.Team) *content.ClueList {
 	for _, i := range slices.Sorted(maps.Keys(rounds)) {
 		texts.Rounds = append(texts.Rounds, rounds[i])
 	}
-	return texts.List(t, h.content)
+
+	return &show.Hunt{
+		// A checkpoint opens no clue before the hunt has begun for the team.
+		Begun:  len(h.byID) > 0 || t.Clock.State == view.ClockRunning,
+		Open:   true,
+		Closed: h.checkpoint.Closed,
+		Texts:  texts,
+		Clue:   h.content,
+	}
 }
 
 func (h *hunt) content(progress *view.Clue) (content.Clue, bool) {
@@ -71,10 +78,10 @@ func (h *hunt) content(progress *view.Clue) (content.Clue, bool) {
 	return out, true
 }
 
-func (h *hunt) filesOf(list *content.ClueList) []payload.File {
+func (h *hunt) filesOf(shown *show.State) []payload.File {
 	files := []payload.File{}
 	for _, id := range slices.Sorted(maps.Keys(h.files)) {
-		if list.RefersTo(id) {
+		if shown.RefersTo(id) {
 			files = append(files, h.files[id])
 		}
 	}

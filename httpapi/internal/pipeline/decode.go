@@ -143,8 +143,8 @@ func decodeFlat(data []byte, v any) bool {
 		return false
 	}
 	fields := reflect.ValueOf(v).Elem()
-	isZero := func(i int) bool { return fields.Field(i).IsZero() }
-	if jsonv2.Unmarshal(data, v, rejectUnknown) != nil || slices.ContainsFunc(requiredFields(fields.Type()), isZero) {
+	missing := func(f bodyField) bool { return f.required && fields.FieldByIndex(f.index).IsZero() }
+	if jsonv2.Unmarshal(data, v, rejectUnknown) != nil || slices.ContainsFunc(bodyFields(fields.Type()), missing) {
 		fields.SetZero()
 		return false
 	}
@@ -152,22 +152,41 @@ func decodeFlat(data []byte, v any) bool {
 }
 
 var (
-	rejectUnknown  = jsonv2.RejectUnknownMembers(true)
-	requiredByType sync.Map // the results of requiredFields
+	rejectUnknown = jsonv2.RejectUnknownMembers(true)
+	fieldsByType  sync.Map // the results of bodyFields
 )
 
-// requiredFields returns the indexes of the fields that a body of type t must have.
-func requiredFields(t reflect.Type) (indexes []int) {
-	if cached, ok := requiredByType.Load(t); ok {
-		return cached.([]int)
+// bodyField is a field that a request may have.
+type bodyField struct {
+	name     string // in JSON
+	index    []int  // for reflect.Value.FieldByIndex
+	required bool
+}
+
+// bodyFields returns the fields of a body of type t, including those of the structs that it embeds.
+func bodyFields(t reflect.Type) (fields []bodyField) {
+	if cached, ok := fieldsByType.Load(t); ok {
+		return cached.([]bodyField)
 	}
-	for i := range t.NumField() {
-		if _, required := jsonName(t.Field(i)); required {
-			indexes = append(indexes, i)
+
+	for f := range t.Fields() {
+		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
+		switch {
+		case name == "-":
+			// A command of the game is also a body, and has fields that only the server may set.
+		case name == "" && f.Anonymous:
+			for _, inner := range bodyFields(f.Type) {
+				inner.index = slices.Concat(f.Index, inner.index)
+				fields = append(fields, inner)
+			}
+		default:
+			optional := strings.Contains(options, "omitempty") || strings.Contains(options, "omitzero")
+			fields = append(fields, bodyField{name: name, index: f.Index, required: !optional})
 		}
 	}
-	requiredByType.Store(t, indexes)
-	return indexes
+
+	fieldsByType.Store(t, fields)
+	return fields
 }
 
 type strictDecoder struct {
@@ -228,9 +247,9 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	if _, err := d.dec.Token(); err != nil { // the closing brace
 		return err
 	}
-	for _, i := range requiredFields(v.Type()) {
-		if name, _ := jsonName(v.Type().Field(i)); !seen[name] {
-			d.addError(name, "is missing")
+	for _, f := range bodyFields(v.Type()) {
+		if f.required && !seen[f.name] {
+			d.addError(f.name, "is missing")
 		}
 	}
 	return nil
@@ -266,16 +285,10 @@ func (d *strictDecoder) nested(name string, field reflect.Value, raw json.RawMes
 	}
 }
 
-// jsonName is a field's name in JSON, and whether it must be there.
-func jsonName(f reflect.StructField) (name string, required bool) {
-	name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-	return name, !strings.Contains(options, "omitempty") && !strings.Contains(options, "omitzero")
-}
-
 func fieldByName(v reflect.Value, name string) (reflect.Value, bool) {
-	for i := range v.NumField() {
-		if n, _ := jsonName(v.Type().Field(i)); n == name {
-			return v.Field(i), true
+	for _, f := range bodyFields(v.Type()) {
+		if f.name == name {
+			return v.FieldByIndex(f.index), true
 		}
 	}
 	return reflect.Value{}, false

@@ -12,8 +12,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
-	"cairn/httpapi/rest"
 )
 
 // Limits are the rate limits of one node; other nodes count separately. A request beyond
@@ -132,7 +132,7 @@ func (c *Call) Charge(authErr error) error {
 		return c.takeWork(c.limits.address, c.Holder.Address)
 	case p.Role != access.RoleTeam:
 		return c.takeWork(c.limits.staff, p.Token) // a token's sessions share its quota
-	case c.limits.address != nil && c.Route.Access == rest.AccessRegister:
+	case c.limits.address != nil && c.Route.Access == permission.Register:
 		// Otherwise each new team would bring a new quota for registering more teams.
 		return c.takeWork(c.limits.address, c.Holder.Address)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -23,7 +24,7 @@ func (p *Pipeline) Router(routes []Route) *chi.Mux {
 		}
 	}
 	other := p.serve(&Route{
-		Operation: &rest.Operation{Path: "other", Access: rest.AccessOpen},
+		Operation: &rest.Operation{Path: "other", Access: permission.Open},
 		Begin:     func(c *Call) Handler { return unrouted{c, mux} },
 	})
 	mux.NotFound(other)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/httpapi/internal/present"
 	"cairn/httpapi/rest"
 )
 
@@ -38,9 +38,9 @@ func Invalid(path, detail string) error {
 	return &InvalidError{[]rest.FieldError{{Path: path, Detail: detail}}}
 }
 
-// Of is present.Problem, with the invalid fields of an InvalidError or a document.
+// Of is show.ProblemOf, with the invalid fields of an InvalidError or a document.
 func Of(err error) *rest.Problem {
-	p := present.Problem(err)
+	p := show.ProblemOf(err)
 	p.Errors = append(p.Errors, fieldErrors(err)...)
 	return p
 }

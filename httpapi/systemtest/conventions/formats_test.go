@@ -20,6 +20,10 @@ var updateFormats = flag.Bool("update", false, "rewrite testdata/golden/formats.
 var renamed = strings.NewReplacer(
 	// A document stores the words, whatever their Go type.
 	"registration OpenRegistration bool", "registration Registration string",
+	// The names of the API went to the fields that the client sets.
+	"SkipClue 3 ClaimedAt", "SkipClue 3 VerifiedAt", "SkipClue 4 Contact", "SkipClue 4 VerifiedContact",
+	"TakeHint 4 ClaimedAt", "TakeHint 4 VerifiedAt", "TakeHint 5 Contact", "TakeHint 5 VerifiedContact",
+	"Purchase 2 Cost", "Purchase 2 KeyCost", "Purchase 3 Balance", "Purchase 3 Keys",
 )
 
 // item is a line of the list of formats: a field, a row of a registry or a value of an enumeration.

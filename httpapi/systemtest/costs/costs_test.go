@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm/game"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/pipeline"
@@ -84,7 +85,7 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 	unread := map[int64]bool{} // the sizes of the responses whose memory has been checked
 	for i, url := range n.urlsOf(op) {
 		for _, role := range roles {
-			if i > 0 && role == "admin" && op.Access != rest.AccessAdmin { // the organizer has tried this variant
+			if i > 0 && role == "admin" && op.Access != permission.Admin { // the organizer has tried this variant
 				continue
 			}
 			next := func() request {

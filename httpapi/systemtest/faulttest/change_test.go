@@ -76,8 +76,9 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 			detail := cmp.Or(e.Verdict, e.Hint, e.Kind)
 			if detail != "" || e.Type == clustertest.Skip || e.Type == clustertest.Buy {
 				entry := clustertest.Entry{
-					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points,
-					Score: e.Score,
+					Type: string(e.Type), Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At,
+					Points: e.Points,
+					Score:  e.Score,
 				}
 				if e.PlayedAt != nil {
 					entry.PlayedAt = *e.PlayedAt

@@ -39,11 +39,12 @@ func (r *remote) SendQueued(ctx context.Context, node int, a clustertest.QueuedA
 		}, client.WithKey(key))
 	case a.Hint != "":
 		_, err = client.Call(ctx, r.organizer(node), rest.TakeHint, forestPath, rest.NewHint{
-			Clue: a.Clue, Hint: a.Hint, ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone,
+			Clue: a.Clue, Hint: a.Hint,
+			Offline: rest.Offline{ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone},
 		}, client.WithKey(key))
 	default:
 		_, err = client.Call(ctx, r.organizer(node), rest.SkipClue, forestPath, rest.NewSkip{
-			Clue: a.Clue, ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone,
+			Clue: a.Clue, Offline: rest.Offline{ClaimedAt: &a.ClaimedAt, Contact: a.Contact, Phone: a.Phone},
 		}, client.WithKey(key))
 	}
 	return err
@@ -57,7 +58,7 @@ func (r *remote) ForestTimeline(ctx context.Context, node int) (out []clustertes
 	}
 	for _, e := range page.Events {
 		out = append(out, clustertest.ForestEntry{
-			Type: e.Type, Clue: e.Clue, Score: e.Score, Claimed: e.ClaimedAt != nil,
+			Type: string(e.Type), Clue: e.Clue, Score: e.Score, Claimed: e.ClaimedAt != nil,
 		})
 	}
 	return out, nil

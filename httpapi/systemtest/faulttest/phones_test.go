@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -175,8 +176,8 @@ func (d *device) Fresh(ctx context.Context, node int) (*clustertest.Screen, erro
 		}
 	}
 	return screenOf(client.State{
-		Hunt: *hunt, Team: *team, Rounds: clues.Rounds, Clues: clues.Clues, Offers: clues.Offers,
-		Notices: notices.Notices, Timeline: timeline,
+		Hunt: *hunt, Team: *team, Clues: clues.Clues, Notices: notices.Notices, Timeline: timeline,
+		Sections: rest.Sections{Rounds: slices.Concat(clues.Rounds), Offers: clues.Offers}, // nil if empty
 	}, board.Leaderboard), nil
 }
 
@@ -191,7 +192,7 @@ func screenOf(state client.State, rows []rest.Row) *clustertest.Screen {
 	}
 	for _, e := range state.Timeline {
 		s.Timeline = append(s.Timeline, clustertest.ShownEntry{
-			Type: e.Type, Verdict: e.Verdict, Player: e.Player, Clue: e.Clue, Score: e.Score,
+			Type: string(e.Type), Verdict: e.Verdict, Player: e.Player, Clue: e.Clue, Score: e.Score,
 		})
 	}
 	for _, r := range rows {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -207,9 +208,9 @@ func teamPage(p *phone) rest.TeamPage { return rest.TeamPage{Hunt: p.Hunt, Team:
 
 // forPlayers reports whether a phone or the big screen can use an endpoint. A new level of access counts as such.
 func forPlayers(op *rest.Operation) bool {
-	staff := []rest.Access{rest.AccessAdmin, rest.AccessCreate, rest.AccessOrganize, rest.AccessJudge}
+	staff := []permission.Level{permission.Admin, permission.Create, permission.Organize, permission.Judge}
 	// The open endpoints outside the API describe one node: health checks, metrics and schemas.
-	node := op.Access == rest.AccessOpen && !strings.HasPrefix(op.Path, "/v1/")
+	node := op.Access == permission.Open && !strings.HasPrefix(op.Path, "/v1/")
 	return op.BigScreen || !slices.Contains(staff, op.Access) && !node
 }
 

@@ -1,5 +1,5 @@
-// Package content decides which of a hunt's texts a team sees. It does not depend on package document, so that
-// phones can run it without the document reader.
+// Package content holds the texts and settings of a hunt that a team may see at some time; package show decides
+// when. It does not depend on package document, so that phones can use it without the document reader.
 package content
 
 import (
@@ -15,8 +15,12 @@ type Hunt struct {
 	Story
 	Solutions string  // on_finish, on_solve, or anything else for the closing
 	Timed     bool    // the hunt has a clock
-	Closed    bool    // no answer can count any more
 	Rounds    []Round // in the document's order
+}
+
+// Story holds the texts before and after a hunt's clues.
+type Story struct {
+	Intro, Ending string
 }
 
 // Round is a group of clues.
@@ -76,7 +80,7 @@ type Task struct {
 	Meta        string
 }
 
-// Worth is the part of a clue that depends on other teams. See ClueView for the fields.
+// Worth is the part of a clue that depends on other teams. See show.Clue for the fields.
 type Worth struct {
 	Value  int64
 	Solved int

@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/offline/keygraph"
 	"cairn/cluster/hunt/offline/payload"
 	"cairn/cluster/hunt/offline/seal"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
@@ -96,8 +96,8 @@ func (c *Contents) Pack(t *view.Team) (data []byte, media []string, err error) {
 // State is a team's state under the version of the hunt that was prepared.
 type State struct {
 	Game   *game.Checkpoint
-	Shown  *content.ClueList // what the team sees online
-	Closed bool              // see content.Hunt
+	Shown  *show.State // what the team sees online
+	Closed bool        // see show.Hunt
 }
 
 // Checkpoint returns a team's encoded payload.Checkpoint.

@@ -38,12 +38,12 @@ type Checkpoint struct {
 	Header Header                 `cbor:"1,keyasint,omitempty"`
 	State  []byte                 `cbor:"2,keyasint,omitempty"` // the input of game.NewFork
 	Keys   map[seal.Node]seal.Key `cbor:"3,keyasint,omitempty"`
-	Closed bool                   `cbor:"4,keyasint,omitempty"` // see content.Hunt
+	Closed bool                   `cbor:"4,keyasint,omitempty"` // see show.Hunt
 	Clues  map[fsm.ClueID]Shown   `cbor:"5,keyasint,omitempty"` // the unlocked ones
 	Ending string                 `cbor:"6,keyasint,omitempty"` // once the closing has revealed it
 }
 
-// Shown is what the server shows of a clue and a pack may lack. See content.ClueView for the fields.
+// Shown is what the server shows of a clue and a pack may lack. See show.Clue for the fields.
 type Shown struct {
 	Value    int64             `cbor:"1,keyasint,omitempty"`
 	Solved   int               `cbor:"2,keyasint,omitempty"`

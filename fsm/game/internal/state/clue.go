@@ -109,7 +109,7 @@ func (h *Ruleset) OfferHint(
 			offer.Requires = rule.Requires
 		}
 		offer.Cost = rule.Cost
-		offer.Penalty = rule.Penalty
+		offer.Penalty = fsm.Duration(rule.Penalty)
 		return offer
 	}
 	if !r.Unranked {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -18,10 +19,10 @@ func TestExitCodes(t *testing.T) {
 		fsm.NotFound:        3,
 		fsm.Unauthenticated: 4, fsm.Forbidden: 4, fsm.ClueLocked: 4, fsm.Conflict: 4,
 		fsm.HuntNotOpen: 4, fsm.HuntPaused: 4, fsm.HuntOver: 4, fsm.AttemptsExhausted: 4,
-		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, fsm.HintNotAvailable: 4,
+		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, game.HintNotAvailable: 4,
 		fsm.RateLimited: 4,
-		fsm.PoorFix:     4, fsm.NotThere: 4, fsm.NotArrived: 4, fsm.NotEnoughKeys: 4,
-		fsm.SkipNotAvailable: 4, fsm.ClueClosed: 4, fsm.WouldFinish: 4, fsm.BudgetExceeded: 4,
+		fsm.PoorFix:     4, fsm.NotThere: 4, fsm.NotArrived: 4, game.NotEnoughKeys: 4,
+		game.SkipNotAvailable: 4, fsm.ClueClosed: 4, game.WouldFinish: 4, fsm.BudgetExceeded: 4,
 		fsm.Overloaded: 5, fsm.Unavailable: 5,
 		fsm.OutcomeUnknown: 6,
 		fsm.Stale:          1, fsm.NotLeader: 1, fsm.Moved: 1, // never leave the cluster

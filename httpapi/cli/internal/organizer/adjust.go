@@ -118,7 +118,7 @@ func timelineTable(events []rest.Event) *term.Table {
 	t := term.NewTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">LATE", ">PENALTY", ">SCORE")
 	for i := range events {
 		e := &events[i]
-		event := strings.ReplaceAll(e.Type, "_", " ")
+		event := strings.ReplaceAll(string(e.Type), "_", " ")
 		claim := claimText(e.ClaimedAt, e.PlayedAt, e.InGrace || e.AfterFinish)
 		detail := strings.TrimSpace(e.Hint + claim)
 		switch {

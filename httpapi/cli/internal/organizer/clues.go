@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -106,7 +108,8 @@ func clueText(p *term.Page, c *rest.Clue) {
 		p.Printf("gives %s\n", term.Count(c.GivesKeys, "key"))
 	}
 	if c.Skip != nil {
-		p.Printf("can be skipped from %s for %s\n", term.Time(c.Skip.AvailableAt), price(c.Skip.Cost, c.Skip.Penalty))
+		p.Printf("can be skipped from %s for %s\n",
+			term.Time(show.Time(c.Skip.AvailableAt)), price(c.Skip.Cost, penalty(c.Skip.Penalty)))
 	}
 	if w := c.WrongAnswer; w != nil && w.OnlyIfSolved {
 		p.Printf("each wrong answer costs %s if the clue gets solved\n", price(w.Cost, w.Penalty))
@@ -127,7 +130,8 @@ func clueText(p *term.Page, c *rest.Clue) {
 	}
 	t := term.NewTable("=HINT", ">COST", ">PENALTY", "@AVAILABLE", "REQUIRES", "TAKEN")
 	for _, h := range c.Hints {
-		t.Add(h.ID, h.Cost, term.OrDash(h.Penalty), h.AvailableAt, term.OrDash(h.Requires), h.Taken)
+		t.Add(h.ID, h.Cost, term.OrDash(penalty(h.Penalty)), show.Time(h.AvailableAt),
+			term.OrDash(h.Requires), h.Taken)
 	}
 	p.Printf("\n")
 	p.Table(t.WithoutEmpty("REQUIRES"))
@@ -195,7 +199,7 @@ CLUE" lists a clue's hints with their prices and the times when they become avai
 	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 	return a.Online(c.Print(func(p *term.Page, h *rest.TakenHint) {
 		p.Printf("%s\ncost %s, score %s\n",
-			strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), term.Thousands(h.Score))
+			strings.TrimSpace(h.Text), price(h.Cost, penalty(h.Penalty)), term.Thousands(h.Score))
 	}))
 }
 
@@ -216,12 +220,15 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 
 	return a.Online(c.Print(func(p *term.Page, s *rest.Skip) {
-		p.Printf("cost %s, score %s\n", price(s.Cost, s.Penalty), term.Thousands(s.Score))
+		p.Printf("cost %s, score %s\n", price(s.Cost, penalty(s.Penalty)), term.Thousands(s.Score))
 		if len(s.Unlocked) > 0 {
 			p.Printf("unlocked %s\n", joinIDs(s.Unlocked, ", "))
 		}
 	}))
 }
+
+// penalty returns "" for none.
+func penalty(d fsm.Duration) string { return show.Duration(time.Duration(d)) }
 
 // price formats the cost and the time penalty of a hint, a skip or a wrong answer.
 func price(cost int64, penalty string) string {

@@ -405,8 +405,8 @@ after "--". A code without a value matches nothing, because the server generates
 				return err
 			}
 
-			trial, err := play.Try(doc, team, play.Guess{
-				Clue: in.Clue, Answer: in.Answer, Position: (*input.Position)(in.Position),
+			trial, err := play.Try(doc, team, input.Guess{
+				Clue: in.Clue, Answer: in.Answer, Position: in.Position,
 			})
 			if err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
@@ -284,7 +285,7 @@ func tagOf(op *rest.Operation) string {
 			return t.name
 		}
 	}
-	if op.Access == rest.AccessTeam || op.Access == rest.AccessPlay {
+	if op.Access == permission.Team || op.Access == permission.Play {
 		return "Play"
 	}
 	return "Other"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -58,20 +59,20 @@ var pathExamples = map[string]any{"hunt": "old-town", "team": "red"} // those of
 
 // accessText describes who may use a route.
 var accessText = [...]string{
-	rest.AccessOpen:  "Public.",
-	rest.AccessToken: "Any token.",
-	rest.AccessList:  "Public: public hunts, and those of the token.",
-	rest.AccessPreview: "Public if the hunt is public; else its teams and organizers. With open registration, " +
+	permission.Open:  "Public.",
+	permission.Token: "Any token.",
+	permission.List:  "Public: public hunts, and those of the token.",
+	permission.Preview: "Public if the hunt is public; else its teams and organizers. With open registration, " +
 		"others get its title.",
-	rest.AccessRead:     "Public if the hunt is public; else its teams and organizers.",
-	rest.AccessRegister: "Organizers; anyone if the hunt's registration is open.",
-	rest.AccessTeam:     "The team itself, and organizers.",
-	rest.AccessPlay:     "The team itself, and organizers.",
-	rest.AccessOrganize: "Organizers.",
-	rest.AccessCreate:   "Organizers.",
-	rest.AccessAdmin:    "Admins.",
-	rest.AccessMember:   "The hunt's teams and organizers.",
-	rest.AccessJudge:    "The hunt's judges and organizers.",
+	permission.Read:     "Public if the hunt is public; else its teams and organizers.",
+	permission.Register: "Organizers; anyone if the hunt's registration is open.",
+	permission.Team:     "The team itself, and organizers.",
+	permission.Play:     "The team itself, and organizers.",
+	permission.Organize: "Organizers.",
+	permission.Create:   "Organizers.",
+	permission.Admin:    "Admins.",
+	permission.Member:   "The hunt's teams and organizers.",
+	permission.Judge:    "The hunt's judges and organizers.",
 }
 
 // describeAccess returns who may use an operation, in words and as security requirements.
@@ -81,9 +82,9 @@ func describeAccess(op *rest.Operation) (string, []map[string][]string) {
 		return "Admins, the node's own machine, and anyone on the port of `--admin`.", optional
 	}
 	switch op.Access {
-	case rest.AccessOpen:
+	case permission.Open:
 		return accessText[op.Access], optional[:0]
-	case rest.AccessList, rest.AccessRead, rest.AccessPreview, rest.AccessRegister:
+	case permission.List, permission.Read, permission.Preview, permission.Register:
 		return accessText[op.Access], optional
 	}
 	return accessText[op.Access], optional[1:]
@@ -112,7 +113,7 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 	if op.Keyed {
 		headers = append(headers, rest.KeyHeader)
 	}
-	if op.Access != rest.AccessOpen {
+	if op.Access != permission.Open {
 		headers = append(headers, "Cairn-Timeout")
 	}
 	for _, name := range headers {
@@ -190,14 +191,14 @@ func responseBodies(op *rest.Operation) (bodies []body) {
 
 // successHeaders returns the headers of a successful response.
 func successHeaders(op *rest.Operation) (names []string) {
-	creates := op.Access == rest.AccessRegister || op.Access == rest.AccessCreate
+	creates := op.Access == permission.Register || op.Access == permission.Create
 	for name, present := range map[string]bool{
 		"ETag":            op.Out == reflect.TypeFor[rest.Hunt]() || slices.Contains(op.Headers, "If-None-Match"),
 		"Idempotency-Key": op.Keyed,
 		"Content-Range":   slices.Contains(op.Headers, "Range"),
 		"Cairn-Staleness": slices.ContainsFunc(op.Params, func(p rest.Param) bool { return p.Name == "consistency" }),
 		"Location":        creates && op.Statuses[0] == http.StatusCreated,
-		"Set-Cookie":      op.Access == rest.AccessOpen && op.Method != http.MethodGet,
+		"Set-Cookie":      op.Access == permission.Open && op.Method != http.MethodGet,
 		"Cairn-Backup-Id": op == rest.CreateBackup.Operation,
 	} {
 		if present {
@@ -213,7 +214,7 @@ func errorKinds(op *rest.Operation) []fsm.Kind {
 	if !op.Exempt {
 		all = append(all, fsm.Invalid, fsm.RateLimited, fsm.Overloaded, fsm.Unavailable, fsm.Internal)
 	}
-	if op.Access != rest.AccessOpen {
+	if op.Access != permission.Open {
 		all = append(all, fsm.Unauthenticated, fsm.Forbidden)
 	}
 	if strings.Contains(op.Path, "{") {

@@ -73,7 +73,11 @@ func (s *source) addFile(pkg string, file *ast.File) {
 		for _, spec := range decl.Specs {
 			switch spec := spec.(type) {
 			case *ast.TypeSpec:
-				s.addComment(pkg+"."+spec.Name.Name, spec.Doc, decl.Doc)
+				doc := spec.Doc
+				if !decl.Lparen.IsValid() { // the comment of a group describes none of its types
+					doc = decl.Doc
+				}
+				s.addComment(pkg+"."+spec.Name.Name, doc)
 				s.addFields(pkg, spec)
 				if pkg == restPackage {
 					s.addAlias(file, spec)

@@ -11,19 +11,15 @@ function merge<T>(list: T[], items: T[] | undefined, order: string[] | undefined
 
 /** Returns the state after the changes. What has not changed keeps its identity. */
 export function applyChanges(old: GameState, changes: Changes): GameState {
-  const { hunt = old.hunt, team = old.team, rounds = old.rounds, timeline, values } = changes;
-  const clues = merge(old.clues, changes.clues, changes.clue_ids, (clue) => clue.id);
+  // These are merged by key. Any other field replaces the old one, so a new section needs no code here.
+  const { more: _, version, clues: changed, clue_ids, values, notices, notice_ids, timeline, ...replaced } = changes;
+  const clues = merge(old.clues, changed, clue_ids, (clue) => clue.id);
   return {
     ...old,
-    version: changes.version,
-    hunt,
-    team,
-    rounds,
-    offers: changes.offers ?? old.offers,
-    intro: changes.intro ?? old.intro,
-    ending: changes.ending ?? old.ending,
+    ...replaced,
+    version,
     clues: values ? clues.map((clue) => ({ ...clue, ...values.find(({ id }) => id === clue.id) })) : clues,
-    notices: merge(old.notices, changes.notices, changes.notice_ids, (notice) => notice.id),
+    notices: merge(old.notices, notices, notice_ids, (notice) => notice.id),
     timeline: timeline ? [...old.timeline.slice(0, timeline[0]!.seq - 1), ...timeline] : old.timeline,
   };
 }

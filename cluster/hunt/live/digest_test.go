@@ -1,0 +1,50 @@
+package live
+
+import (
+	"reflect"
+	"testing"
+
+	"cairn/cluster/hunt/show"
+)
+
+// eachChange calls changed after each change of a value that v can reach. It fills lists and pointers on its way.
+func eachChange(v reflect.Value, path string, changed func(path string)) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for field, value := range v.Fields() {
+			eachChange(value, path+"."+field.Name, changed)
+		}
+		return
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		changed(path)
+		eachChange(v.Elem(), path, changed)
+		return
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		changed(path)
+		eachChange(v.Index(0), path, changed)
+		return
+	case v.Kind() == reflect.String:
+		v.SetString("x")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	default:
+		v.Set(reflect.ValueOf(1).Convert(v.Type()))
+	}
+	changed(path)
+}
+
+// TestEveryShownFieldIsDigested fails for a field whose changes a stream would not send.
+func TestEveryShownFieldIsDigested(t *testing.T) {
+	var shown show.State
+	last, _ := digestsOf(&shown)
+
+	eachChange(reflect.ValueOf(&shown).Elem(), "State", func(path string) {
+		next, _ := digestsOf(&shown)
+		if isSent := path != "State.NextChange"; (next.all != last.all) != isSent {
+			t.Errorf("%s: the digest has changed: %t", path, !isSent)
+		}
+		last = next
+	})
+}

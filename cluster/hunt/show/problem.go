@@ -1,0 +1,74 @@
+package show
+
+import (
+	"errors"
+	"time"
+
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+)
+
+// Problem is an RFC 9457 problem+json body.
+type Problem struct {
+	Type          string       `json:"type"`                      // a URN that ends in the code
+	Title         string       `json:"title"`                     // the code's meaning, in English
+	Status        int          `json:"status"`                    // the response's HTTP status
+	Code          string       `json:"code"`                      // the stable name of the error, which programs should test
+	Detail        string       `json:"detail,omitempty"`          // what is wrong and what to do, in English
+	Errors        []FieldError `json:"errors,omitempty"`          // for invalid: the fields that are wrong
+	RetryAfterMS  int64        `json:"retry_after_ms,omitempty"`  // milliseconds to wait before a retry
+	AvailableAt   *fsm.Time    `json:"available_at,omitempty"`    // for hint_not_available and skip_not_available: when the wait ends
+	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"` // for cooldown: when the wait ends
+}
+
+// FieldError is an error or a warning about one part of a request.
+type FieldError struct {
+	Path   string `json:"path,omitempty"` // the field, such as clues[2].points; absent for the request as a whole
+	Detail string `json:"detail"`         // what is wrong and what to do
+}
+
+// defaultRetry is the retry delay of a retryable error that has none.
+const defaultRetry = time.Second
+
+// ProblemOf returns the response body for err. It discloses only the message of an *fsm.Error,
+// because other errors are not written for users.
+func ProblemOf(err error) *Problem {
+	kind := fsm.KindOf(err)
+	disclosed, isKnown := errors.AsType[*fsm.Error](err)
+	switch {
+	case kind == fsm.Internal:
+		disclosed = &fsm.Error{Msg: "internal error; the node's log has details under this request's id"}
+	case kind.Redirects():
+		kind = fsm.Unavailable
+		disclosed = &fsm.Error{Msg: "the partition is changing its leader or configuration; retry"}
+	case !isKnown: // the request's context has ended
+		disclosed = &fsm.Error{
+			Msg: "the request timed out and may have been applied; retry with the same Idempotency-Key",
+		}
+	}
+
+	const tooManyRequests, serviceUnavailable = 429, 503
+	info := kind.Info()
+	after := disclosed.After
+	if after <= 0 && (info.Status == tooManyRequests || info.Status == serviceUnavailable) {
+		after = defaultRetry
+	}
+
+	p := &Problem{
+		Type:         "urn:cairn:problem:" + info.Code,
+		Title:        info.Title,
+		Status:       info.Status,
+		Code:         info.Code,
+		Detail:       disclosed.Msg,
+		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond), // rounded up
+	}
+	if e, ok := errors.AsType[*input.FieldError](err); ok {
+		p.Errors = []FieldError{{Path: e.Path, Detail: e.Detail}}
+	}
+	if kind == fsm.Cooldown || kind == fsm.NotThere {
+		p.NextAttemptAt = Time(disclosed.At)
+	} else {
+		p.AvailableAt = Time(disclosed.At)
+	}
+	return p
+}

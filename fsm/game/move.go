@@ -1,0 +1,50 @@
+package game
+
+import "cairn/fsm"
+
+// Move is a command that a team sends, and also the body of that request. A field that the client may set has a
+// name in JSON. Every other field is tagged json:"-", because the partition trusts it.
+//
+// A move needs no code on its way from the API to the partition: one function authorizes, validates, audits and
+// proposes all of them. A guess is not a Move, because most of Submit is the result of matching.
+type Move interface {
+	Command
+	// Inputs points to the fields that the serving node must check before it proposes the move.
+	Inputs() Inputs
+}
+
+// Inputs are the texts of a Move. Those that it lacks are nil. The node checks their form, which takes the
+// Unicode tables that fsm must not depend on, and names the ids in the audit log.
+type Inputs struct {
+	Clue   *fsm.ClueID
+	Hint   *string
+	Player *string // defaults to the name with which the caller joined
+}
+
+// OfflineMove is a Move that a phone can make without a connection, and send later. It embeds an Offline.
+type OfflineMove interface {
+	Move
+	Claim() Offline
+	// SetVerified stores the part of the claim that the node has verified. Only that reaches the partition.
+	SetVerified(at fsm.Time, contact Contact)
+}
+
+// Offline is what a phone says about a move that it could not send at once. It is zero for any other move.
+type Offline struct {
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when it was taken offline; ignored without a valid contact
+	Contact   string    `json:"contact,omitempty"`    // as in a submission
+	Phone     string    `json:"phone,omitempty"`      // as in a submission
+}
+
+// Claim implements OfflineMove.
+func (o *Offline) Claim() Offline { return *o }
+
+// AuditAction returns the name under which the audit log records a move that staff make for a team.
+func AuditAction(m Move) string { return kindOf(m).action }
+
+// Rejections returns the kinds of error with which the rules can reject a move.
+func Rejections(m Move) []fsm.Kind {
+	// Any move may find the hunt or the team's clock stopped, its key taken, or the hunt's budget used up.
+	common := []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded}
+	return append(common, kindOf(m).rejections...)
+}

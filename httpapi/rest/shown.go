@@ -1,0 +1,29 @@
+package rest
+
+import "cairn/cluster/hunt/show"
+
+// The bodies that show a team its own state are declared in package show, beside the function that fills them.
+// The offline engine of phones produces the same ones.
+type (
+	Arrival          = show.Arrival
+	Choice           = show.Choice
+	Clue             = show.Clue
+	Clues            = show.Clues
+	Event            = show.Event
+	FieldError       = show.FieldError
+	File             = show.File
+	Guess            = show.Guess
+	Location         = show.Location
+	Offer            = show.Offer
+	PageRef          = show.PageRef
+	Parts            = show.Parts
+	Problem          = show.Problem
+	Round            = show.Round
+	Sections         = show.Sections
+	Submission       = show.Submission
+	Team             = show.Team
+	TeamClock        = show.TeamClock
+	TeamClue         = show.TeamClue
+	TeamPrize        = show.TeamPrize
+	WrongAnswerPrice = show.WrongAnswerPrice
+)
