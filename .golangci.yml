@@ -133,3 +133,6 @@ linters:
       # Splitting a message or a URL would hide it from a search, and a raw string or a struct tag cannot be split.
       - {linters: [lll], source: '^\s*((\w+:\s+)?"([^"\\]|\\.)*"[,)}+ ]*|//\s*\S+)$'}
       - {linters: [lll], source: "`"}
+      # The linter cannot see that a line is inside a raw string, so test data is recognized by its form: JSON and
+      # YAML. Other raw strings need a nolint comment.
+      - {linters: [lll], path: _test\.go$, source: '\{"\w+": ?|^\s*("\w+":\[|- \{)'}

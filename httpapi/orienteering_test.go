@@ -196,6 +196,7 @@ most 10:00:00+02:00 10:32:00+02:00 1920 #1 OK 56 [Additional 33 480] [Additional
 some 10:00:00+02:00 10:02:00+02:00 120 #2 OK 20 [Additional 32 60]
 late 10:00:00+02:00 10:44:00+02:00 2640 OverTime 32 [Additional 31 660] [Additional 32 1320] [Additional 33 1980]
 `)
+	//nolint:lll // CSV
 	const board = `
 rank,team,name,division,score,solves,elapsed,finished_at,last_solve_at,status,division_rank,time_to_last_score,time_to_last_solve,solve_time
 1,most,most <&>,score,56,5,0:32:00,2020-05-01 10:32:00,2020-05-01 10:32:00,,1,,,
@@ -218,6 +219,7 @@ rank,team,name,division,score,solves,elapsed,finished_at,last_solve_at,status,di
 ,test,test <&>,w21,0,0,,,,test,,,,
 `)
 	lines := strings.SplitAfter(strings.ReplaceAll(f.get("/results?format=clues"), "2020-05-01 ", ""), "\n")
+	//nolint:lll // CSV
 	f.want("the solves", fmt.Sprint(lines[0], lines[2], len(lines)-2, " teams\n"), `
 rank,team,name,division,score,solves,status,started_at,Start (loop-start),Control 31 (loop-31),Control 32 (loop-32),Control 31 (loop-31-2),Control 33 (loop-33),Start (short-start),Control 33 (short-33),Control 32 (short-32),Start (score-start),Control 31 (score-31),Control 32 (score-32),Control 33 (score-33),Finish
 2,some,some <&>,score,20,3,,10:00:00,,,,,,,,,10:00:00,,10:01:00,,10:02:00

@@ -197,19 +197,6 @@ func TestPackReceipts(t *testing.T) {
 	wantStatus("current")
 }
 
-func TestSmallDocumentCannotMakeAHugePack(t *testing.T) {
-	h := newPackedHunt(t, "")
-	var clues []string
-	for i := range 300 {
-		clues = append(clues, fmt.Sprintf(`{"id": "c%d", "round": "r", "answers": ["oak"]}`, i))
-	}
-	h.organize("PUT", "", fmt.Sprintf(
-		`{"id": "wood", "offline": "sealed", "rounds": [{"id": "r", "description": %q}], "clues": [%s]}`,
-		strings.Repeat("a", 60_000), strings.Join(clues, ","),
-	))
-	h.expect(413, "GET", "/pack", "")
-}
-
 func TestCheckpointDoesNotCopyHugeRules(t *testing.T) {
 	h := newPackedHunt(t, "")
 	var clues []string

@@ -3,6 +3,8 @@
 package store
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"syscall"
@@ -32,6 +34,16 @@ func TestDiskErrors(t *testing.T) {
 			_, _, err := r.fs.Crash(false)
 			must(t, err)
 			must(t, r.lost(known))
+		})
+	}
+}
+
+func TestPowerCut(t *testing.T) {
+	for _, tear := range []bool{false, true} {
+		t.Run(fmt.Sprintf("tear=%v", tear), func(t *testing.T) {
+			if lost := cuts(t, cutsPerTest(), tear); len(lost) > 0 {
+				t.Fatal(errors.Join(lost...))
+			}
 		})
 	}
 }

@@ -318,16 +318,6 @@ func cutsPerTest() int {
 	return 3
 }
 
-func TestPowerCut(t *testing.T) {
-	for _, tear := range []bool{false, true} {
-		t.Run(fmt.Sprintf("tear=%v", tear), func(t *testing.T) {
-			if lost := cuts(t, cutsPerTest(), tear); len(lost) > 0 {
-				t.Fatal(errors.Join(lost...))
-			}
-		})
-	}
-}
-
 // TestPowerCutControl is the negative control: without syncs, the rig must detect data loss.
 func TestPowerCutControl(t *testing.T) {
 	if lost := cuts(t, cutsPerTest(), true, childNoSync+"=1"); len(lost) == 0 {

@@ -9,3 +9,5 @@ import (
 )
 
 func TestGroupLogModel(t *testing.T) { storetest.RunModel(t, newGroupDisk) }
+
+func TestControllerStoreModel(t *testing.T) { storetest.RunModel(t, newControllerDisk) }

@@ -153,5 +153,3 @@ func TestInmemStore(t *testing.T) {
 }
 
 func TestTinySegmentsModel(t *testing.T) { storetest.RunModel(t, newTinyDisk) }
-
-func TestControllerStoreModel(t *testing.T) { storetest.RunModel(t, newControllerDisk) }

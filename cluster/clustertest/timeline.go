@@ -112,6 +112,7 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 	return out, peak
 }
 
+//nolint:lll // HTML
 var page = template.Must(template.New("timeline").Parse(`<!doctype html>
 <meta charset="utf-8"><title>{{.Title}}</title>
 <style>body{font:14px sans-serif;margin:20px} text{font-size:11px} .ok{fill:#3a7} .none{fill:#bbb} .unknown{fill:#d33} .fault{fill:#e8a33d;opacity:.6}

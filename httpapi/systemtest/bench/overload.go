@@ -118,8 +118,10 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 // measure makes all offers.
 func (p *overload) measure(ctx context.Context, b *testbed, conf load.Config) (*table, error) {
 	capacity, err := b.capacity(ctx, conf, p.duration/2)
-	t := newTable("round", "times", "capacity/s", "offered/s", "accepted/s", "goodput/capacity", "rejected/s", "deferred/s",
-		"p50_ms", "p99_ms", "lag_p50_ms", "lag_p99_ms", "start_rss_mib", "peak_rss_mib", "leader_changes", "errors")
+	t := newTable(
+		"round", "times", "capacity/s", "offered/s", "accepted/s", "goodput/capacity", "rejected/s", "deferred/s",
+		"p50_ms", "p99_ms", "lag_p50_ms", "lag_p99_ms", "start_rss_mib", "peak_rss_mib", "leader_changes", "errors",
+	)
 	for round := range p.rounds {
 		for _, times := range p.multiples {
 			if err != nil {

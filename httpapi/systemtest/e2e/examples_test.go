@@ -17,6 +17,7 @@ import (
 // TestExamples checks that every example hunt can be copied out of the binary, and is valid
 // without a warning.
 func TestExamples(t *testing.T) {
+	parallel(t)
 	examples, err := os.ReadDir("../../../docs/examples")
 	if err != nil || len(examples) < 4 {
 		t.Fatal(examples, err)

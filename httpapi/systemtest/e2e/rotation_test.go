@@ -44,6 +44,7 @@ func TestRotationUnderLoad(t *testing.T) {
 // TestRotationAfterTheft follows the procedure for a stolen data directory, while another member is
 // down.
 func TestRotationAfterTheft(t *testing.T) {
+	parallel(t)
 	c := start(t, 3)
 	if _, err := c.Add(t.Context()); err != nil {
 		t.Fatal(err)

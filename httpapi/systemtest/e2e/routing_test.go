@@ -16,6 +16,7 @@ import (
 // TestRoutingFollowsSplits reads the routing table before and after splits that leave the
 // partitions' numbers out of the order of their slots.
 func TestRoutingFollowsSplits(t *testing.T) {
+	parallel(t)
 	c := start(t, 3, exactly(1)...)
 	doc := quiz("routes", 1)
 	teams, _ := c.open(doc, 24)

@@ -159,6 +159,8 @@ func whyNotCompared(p rest.PartitionConsistency) string {
 }
 
 // Advice for replicas that differ.
+//
+//nolint:lll // a line of the output
 const (
 	differsAdvice = `A divergent node must not lead, or its state can be copied to other replicas:
   1. If it leads the partition ("cairn partitions"), transfer leadership to a node that agrees: cairn operator transfer PARTITION NODE
