@@ -22,16 +22,16 @@ const (
 	batchIdle = 60 * time.Second
 	// flushBytes is how many bytes of results are buffered while more are ready.
 	flushBytes = 32 << 10
-	// headerDelay is how long the response to a batch is not flushed, unless it
-	// is complete or has flushBytes. A proxy built on Go's net/http reads the request body
-	// once more after it has forwarded the last byte, and aborts the response if that has
-	// begun in the meantime.
+	// headerDelay is how long the response to a batch is held back, unless it is complete or has
+	// flushBytes. A proxy built on Go's net/http reads the request body once more after it has
+	// forwarded the last byte, and aborts the response if that has begun in the meantime.
 	headerDelay = 500 * time.Millisecond
 	// bufferedShare is how many bytes of its body any batch may buffer. A larger one needs a
 	// lease of pools.batches, or is Overloaded.
 	bufferedShare = 1 << 20
 
-	// lineWork is for judging and committing a line. It is a fraction of a request, because lines share those.
+	// lineWork is the work of judging and committing one line. It is a fraction of the work of a request,
+	// because the lines of a round share their log entries.
 	lineWork admission.Work = 20 * time.Microsecond
 )
 
@@ -69,34 +69,41 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 
 	c.W.Header().Set("Content-Type", "application/x-ndjson")
 	c.W.WriteHeader(http.StatusOK)
+
 	w := &window[In, T]{lines: lines, size: c.pipeline.cfg.Window, last: map[fsm.TeamID]*slot[T]{}}
 	run := func(round []T) (done int) {
 		ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
+
 		err := allowed(ctx)
 		if err == nil {
 			done = lines.Run(ctx, round)
 			c.Account().Spend(lineWork * admission.Work(done))
 			return done
 		}
+
+		// A revoked token ends the batch. Any other failure of the check may pass, and fails only this round.
 		if fsm.KindOf(err) == fsm.Unauthenticated {
 			body.stop(nil)
 		}
 		lines.Fail(round, err)
 		return len(round)
 	}
+
 	var out bytes.Buffer
 	began := time.Now()
 	for {
 		if c.pipeline.cfg.Stopping.Err() != nil && body.more() {
 			body.stop(ErrStopping)
 		}
+
 		w.fill(body)
 		w.runRound(run)
 		w.write(&out)
 		if len(w.slots) == 0 && !body.more() {
 			return c.sendResults(&out)
 		}
+
 		// Results are sent as they become ready, so that the client can tell progress from a dead node.
 		if out.Len() >= flushBytes || time.Since(began) >= headerDelay {
 			if err := c.sendResults(&out); err != nil {
@@ -127,8 +134,13 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	if c.R.ContentLength > rest.MaxBatch {
 		return nil, errBatchTooLarge
 	}
+
+	// A shutdown must not wait for a slow client. An expired deadline interrupts the read that is in progress.
 	stop := context.AfterFunc(c.pipeline.cfg.Stopping, func() { _ = c.W.SetReadDeadline(time.Now()) })
 	defer stop()
+
+	// CopyN succeeds only if it gets all the bytes that it asks for. Each call asks for one byte more than
+	// its limit, so a nil error means that the body exceeds that limit.
 	var buf bytes.Buffer
 	buf.Grow(int(min(c.R.ContentLength, bufferedShare)) + bytes.MinRead)
 	in := &batchReader{c: c, allowed: allowed, checked: time.Now()}
@@ -140,6 +152,7 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 		buf.Grow(max(int(c.R.ContentLength)-buf.Len(), 0) + bytes.MinRead)
 		_, err = io.CopyN(&buf, in, rest.MaxBatch-bufferedShare)
 	}
+
 	switch {
 	case err == nil:
 		return nil, errBatchTooLarge
@@ -151,6 +164,8 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 		c.W.unread = false
 		return &batchBody{data: buf.Bytes()}, nil
 	}
+
+	// The body was truncated. Its complete lines still run.
 	c.closeConnection()
 	return &batchBody{data: buf.Bytes(), err: err}, nil
 }
@@ -183,7 +198,7 @@ func (r *batchReader) Read(b []byte) (int, error) {
 type batchBody struct {
 	data   []byte
 	err    error // why the body ended early, until that has been reported
-	number int   // of the last line
+	number int   // of the line that next returned last, counted from 1
 }
 
 func (b *batchBody) more() bool { return len(b.data) > 0 || b.err != nil }
@@ -199,10 +214,13 @@ func (b *batchBody) next() ([]byte, error) {
 	b.number++
 	text, after, complete := bytes.Cut(b.data, []byte("\n"))
 	b.data = after
+
+	// In a truncated body, the text after the last newline is only the start of a line.
 	if err := b.err; !complete && err != nil {
 		b.err = nil
 		return nil, truncationError(err, b.number)
 	}
+
 	text = bytes.TrimSpace(text)
 	if len(text) > rest.MaxLine {
 		return nil, fsm.Errorf(fsm.TooLarge, "line %d is longer than %d bytes", b.number, rest.MaxLine)

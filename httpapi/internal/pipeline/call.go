@@ -18,7 +18,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// Call is the state of one request.
+// Call is the state of one request. Pipeline.serve creates it, and passes it to the route's Handler.
 type Call struct {
 	W       *Response
 	R       *http.Request
@@ -29,22 +29,23 @@ type Call struct {
 	Ctx     context.Context // ends at the request's deadline
 	Pools   *Pools
 
-	// Handler.Authorize sets these. Until then, Holder has only the address.
+	// Handler.Authorize sets the next two. Until then, Holder has only the client's address.
 	Principal *access.Principal // nil: no token was sent
-	Holder    admission.Holder
+	Holder    admission.Holder  // whose share of each pool the request's leases count against
 
+	// These are fields so that they share the allocation of the Call.
 	response Response          // W points to it
 	request  http.Request      // R points to it
-	charged  admission.Context // that of request
+	charged  admission.Context // the context of request, which carries the account
 
 	pipeline   *Pipeline
 	handler    Handler
 	limits     *rateLimits
 	logger     *slog.Logger // without the request's attributes; see Log
 	trace      string       // the trace id, if this node records a span
-	policy     *ratePolicy  // that the request is charged to
+	policy     *ratePolicy  // the rate limit that the request is charged to; nil if there is none
 	authorized bool
-	unreadable bool      // reading the body failed, which is no failure of the cluster
+	unreadable bool      // reading the body failed, which is not a failure of the cluster
 	opened     time.Time // when an event stream began, which ends the measured duration
 
 	leases   *leases
@@ -58,7 +59,7 @@ const (
 	lingerFor       = 500 * time.Millisecond // per read
 	maxDrainedBatch = 1 << 20                // bytes
 	maxDrained      = 256 << 10              // bytes of another body
-	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would take
+	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would mistake
 	// the rejection of its photo for a network failure, and send it again.
 	maxDrainedUpload = 2 * media.MaxPhoto
 )
@@ -71,6 +72,7 @@ func (c *Call) fail(err error) {
 		c.Log().Debug("response aborted", "error", err)
 		panic(http.ErrAbortHandler)
 	case c.W.unread && c.R.Header.Get("Expect") == "":
+		// A client that sent "Expect: 100-continue" holds its body back, and a read would ask it to send that.
 		c.drain()
 	}
 	c.writeError(err)
@@ -78,18 +80,20 @@ func (c *Call) fail(err error) {
 
 // drain discards the rest of the body for as long as it keeps arriving.
 func (c *Call) drain() {
-	rc := http.NewResponseController(c.W)
+	control := http.NewResponseController(c.W)
 	left := int64(maxDrained)
 	if c.Route.TakesFile() && c.authorized {
 		left = maxDrainedUpload
 	} else if c.Route.Batch {
 		left = maxDrainedBatch
 	}
+
 	for end := c.Began.Add(readTimeout); ; {
 		now := time.Now()
-		if rc.SetReadDeadline(now.Add(min(lingerFor, end.Sub(now)))) != nil {
+		if control.SetReadDeadline(now.Add(min(lingerFor, end.Sub(now)))) != nil {
 			return
 		}
+
 		n, err := io.CopyN(io.Discard, c.R.Body, min(left, 4<<10))
 		left -= n
 		if errors.Is(err, io.EOF) {
@@ -106,22 +110,26 @@ func (c *Call) drain() {
 // timeout returns the value of Cairn-Timeout, or the default. For a longer timeout it also
 // extends the connection's deadlines, because an expired read deadline cancels the request.
 func (c *Call) timeout() (time.Duration, error) {
-	v := c.R.Header.Get("Cairn-Timeout")
-	if v == "" {
+	header := c.R.Header.Get("Cairn-Timeout")
+	if header == "" {
 		return DefaultTimeout, nil
 	}
-	d, err := time.ParseDuration(v)
+
+	d, err := time.ParseDuration(header)
 	if err != nil || d <= 0 || d > MaxTimeout {
 		return 0, problem.Invalid("Cairn-Timeout",
 			"must be a duration like 3s, more than 0 and at most "+MaxTimeout.String())
 	}
+
+	// These routes need no token, so any client could otherwise hold a connection for longer.
 	if c.Route.Exempt || c.Route.Page {
 		return min(d, DefaultTimeout), nil
 	}
-	if d > DefaultTimeout && !c.Route.Batch {
+
+	if d > DefaultTimeout && !c.Route.Batch { // a batch moves its deadlines as it progresses
 		end := time.Now().Add(d + readTimeout)
-		rc := http.NewResponseController(c.W)
-		err := errors.Join(rc.SetReadDeadline(end), rc.SetWriteDeadline(end))
+		control := http.NewResponseController(c.W)
+		err := errors.Join(control.SetReadDeadline(end), control.SetWriteDeadline(end))
 		if err != nil && !errors.Is(err, http.ErrNotSupported) {
 			return 0, fmt.Errorf("extend the connection's deadlines: %w", err)
 		}
@@ -142,6 +150,7 @@ func (c *Call) setHeaders() {
 	h["X-Request-Id"] = []string{c.ID}
 	h["X-Content-Type-Options"] = nosniff
 	h["Cache-Control"] = noStore
+
 	// These two restrict a response that a browser displays as a document. It never does that for
 	// a write with a bearer token, which neither a link nor a form can send.
 	if c.IsRead() || !strings.HasPrefix(c.R.Header.Get("Authorization"), "Bearer ") {
@@ -150,13 +159,14 @@ func (c *Call) setHeaders() {
 	}
 }
 
-// Account returns the account of the request, which c.Ctx and the context of c.R have too. It stays valid
-// after the handler has returned, and does not retain the request.
+// Account returns the account to which the request's work and memory are charged. c.Ctx and the context of c.R
+// carry it too. It stays valid after the handler has returned, and does not retain the request.
 func (c *Call) Account() *admission.Account { return &c.leases.account }
 
 // Problem returns the body for the error of a request or of a batch's line. It logs an internal
 // error with the request id.
 func (c *Call) Problem(err error) *rest.Problem {
+	// admission.Reject adds the time after which to retry.
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
 		err = admission.Reject(e.Msg)
 	}
@@ -172,8 +182,11 @@ func (c *Call) writeError(err error) {
 		// A read has no outcome that could be unknown.
 		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
 	}
+
+	// A transient error says that this attempt was not applied. But its idempotency key was not looked up, so
+	// an earlier attempt may have been, and a retry with a new key would apply the request twice.
 	p := c.Problem(err)
-	if fsm.KindOf(err).Public().Info().Transient && c.R.Header.Get(rest.KeyHeader) != "" { // the key was not looked up
+	if fsm.KindOf(err).Public().Info().Transient && c.R.Header.Get(rest.KeyHeader) != "" {
 		p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
 	}
 	problem.Write(c.W, p)

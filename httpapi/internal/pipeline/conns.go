@@ -16,18 +16,20 @@ import (
 
 // Conns bounds the open connections of a server.
 //
-// A connection is pinned while it carries a request that has a lease, so the pool of requests decides
-// which clients keep theirs. That pool is smaller than the limit, which leaves unpinned connections
-// for a new one to displace. Those are idle or else pending: a request has not arrived, or was
-// rejected, or the end of its response is unread. The larger of the two groups yields, with the
-// longest idle connection, or with the oldest pending one of the address that has the most.
+// A connection is pinned while it carries a request that has a lease, and a pinned connection is never evicted.
+// The pool of requests thereby decides which clients keep their connections. That pool is smaller than the
+// connection limit, so at the limit there are unpinned connections, and a new connection evicts one of them.
+//
+// An unpinned connection is either idle or pending. Pending means that its request has not arrived, or was
+// rejected, or that the end of its response is unread. The victim comes from the larger of these two groups: it
+// is the connection that has been idle longest, or the oldest pending one of the address that has the most.
 type Conns struct {
 	max      int
 	evicted  prometheus.Counter
 	rejected prometheus.Counter
-	leaving  atomic.Bool
+	leaving  atomic.Bool // see Leave
 
-	unpinned *admission.Pool
+	unpinned *admission.Pool // has a lease for each unpinned connection, and chooses the one to evict
 
 	mu  sync.Mutex
 	all map[net.Conn]*clientConn
@@ -60,10 +62,13 @@ func NewConns(reg prometheus.Registerer, max int) *Conns {
 		Help: "Client connections closed at the connection limit: idle ones, or new ones without an admitted request.",
 	}, []string{"which"})
 	c := &Conns{
-		max: max, evicted: closed.WithLabelValues("idle"), rejected: closed.WithLabelValues("new"),
+		max:      max,
+		evicted:  closed.WithLabelValues("idle"),
+		rejected: closed.WithLabelValues("new"),
 		unpinned: admission.NewPool(admission.PoolConfig{Size: math.MaxInt}), // accept applies the limit
 		all:      map[net.Conn]*clientConn{},
 	}
+
 	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "cairn_http_connections", Help: "Open client connections.",
 	}, func() float64 { return float64(c.Open()) })
@@ -82,6 +87,7 @@ func (c *Conns) Open() int {
 func (c *Conns) Bound(s *http.Server) {
 	s.ConnContext = c.accept
 	s.ConnState = c.onState
+
 	serve := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.leaving.Load() {
@@ -106,12 +112,14 @@ func (c *Conns) accept(ctx context.Context, conn net.Conn) context.Context {
 		closeAbruptly(conn)
 		return ctx
 	}
+
 	state := &clientConn{
 		conns:    c,
 		paced:    pacedConnOf(conn),
 		address:  network(ClientAddr(conn.RemoteAddr().String(), nil, nil)),
 		displace: func() { c.evict(conn) },
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all[conn] = state
@@ -127,6 +135,7 @@ func (c *Conns) evict(conn net.Conn) {
 		c.evicted.Inc()
 	}
 	c.mu.Unlock()
+
 	c.Closed(conn)
 	closeAbruptly(conn)
 }
@@ -134,10 +143,12 @@ func (c *Conns) evict(conn net.Conn) {
 func (c *Conns) onState(conn net.Conn, to http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	state := c.all[conn]
 	if state == nil { // it was displaced
 		return
 	}
+
 	state.idle = to == http.StateIdle
 	if to == http.StateClosed {
 		state.closed = true
@@ -160,6 +171,8 @@ func (c *clientConn) renewLease() {
 	if c.closed || c.pins > 0 {
 		return
 	}
+
+	// The pool evicts from the largest tenant first, so each of the two groups poses as a tenant.
 	claim := admission.Claim{Holder: admission.Holder{Tenant: "pending", Address: c.address}, Displace: c.displace}
 	if c.idle {
 		claim.Holder = admission.Holder{Tenant: "idle"}

@@ -37,12 +37,14 @@ func (c *Call) readBody() ([]byte, error) {
 	if c.R.ContentLength > limit {
 		return nil, TooLarge(limit)
 	}
+
 	// A longer Cairn-Timeout does not extend the time to send a small body.
 	if c.Timeout > DefaultTimeout && limit <= rest.MaxBody {
-		rc := http.NewResponseController(c.W)
-		_ = rc.SetReadDeadline(c.Began.Add(readTimeout)) // on error, the server's timeout applies
-		defer func() { _ = rc.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
+		control := http.NewResponseController(c.W)
+		_ = control.SetReadDeadline(c.Began.Add(readTimeout)) // on error, the server's timeout applies
+		defer func() { _ = control.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
 	}
+
 	body, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
 	c.Account().Spend(decodeWork * admission.Work(len(body)))
 	if err != nil {
@@ -51,6 +53,8 @@ func (c *Call) readBody() ([]byte, error) {
 		return nil, bodyError(err, limit)
 	}
 	c.W.unread = false
+
+	// The client decides how long the body takes, and its token may have been revoked in the meantime.
 	if err := c.handler.Reauthenticate(); err != nil {
 		return nil, err
 	}
@@ -85,10 +89,13 @@ func (c *Call) DecodeBody(v any) error {
 	if c.Route.In == nil || c.Route.TakesFile() || c.Route.Batch {
 		return nil
 	}
+
 	body, err := c.readBody()
 	if err != nil {
 		return err
 	}
+
+	// A hunt's document may be YAML, and has a reader of its own.
 	if document, ok := v.(*rest.Document); ok {
 		*document = body
 		return nil
@@ -118,6 +125,7 @@ func decodeFields(data []byte, v any) error {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return problem.Invalid("", "the body is empty; send a JSON object")
 	}
+
 	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
 	d.dec.UseNumber()
 	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
@@ -125,6 +133,7 @@ func decodeFields(data []byte, v any) error {
 	} else if err != nil {
 		return problem.Invalid("", syntaxDetail(err, d.dec.InputOffset()))
 	}
+
 	if _, err := d.dec.Token(); err != io.EOF {
 		return problem.Invalid("", "there is something after the JSON object")
 	}
@@ -134,14 +143,17 @@ func decodeFields(data []byte, v any) error {
 	return nil
 }
 
-// decodeFlat decodes a valid object without nested values or null. encoding/json/v2 applies the other rules
-// of decodeStrict itself, but reports only the first error. For any other body, or if a required field is
-// zero, decodeFlat leaves v zero and returns false.
+// decodeFlat is the fast path of decodeStrict, for a valid object without nested values or null, such as most
+// guesses. For such a body encoding/json/v2 applies the same rules, but it reports only the first error. So if it
+// fails, or a required field is zero and may be missing, or the body is of another kind, decodeFlat leaves v zero
+// and returns false.
 func decodeFlat(data []byte, v any) bool {
+	// These bytes may also be part of a string. Such a body merely takes the slow path.
 	if bytes.Count(data, []byte("{")) != 1 || bytes.Contains(data, []byte("[")) ||
 		bytes.Contains(data, []byte("null")) {
 		return false
 	}
+
 	fields := reflect.ValueOf(v).Elem()
 	missing := func(f bodyField) bool { return f.required && fields.FieldByIndex(f.index).IsZero() }
 	if jsonv2.Unmarshal(data, v, rejectUnknown) != nil || slices.ContainsFunc(bodyFields(fields.Type()), missing) {
@@ -189,6 +201,7 @@ func bodyFields(t reflect.Type) (fields []bodyField) {
 	return fields
 }
 
+// strictDecoder decodes an object one field at a time, and collects the errors of its fields.
 type strictDecoder struct {
 	dec       *json.Decoder
 	fieldErrs []rest.FieldError
@@ -212,18 +225,21 @@ var (
 	errTooManyFieldErrors = errors.New("too many errors")
 )
 
-// object reads the object into the fields of v. It returns only syntax errors.
+// object reads the object into the fields of v. It adds the errors of fields to d.fieldErrs, and returns only an
+// error that ends the decoding.
 func (d *strictDecoder) object(v reflect.Value) error {
 	if t, err := d.dec.Token(); err != nil {
 		return err
 	} else if t != json.Delim('{') {
 		return errNotObject
 	}
+
 	seen := map[string]bool{}
 	for d.dec.More() {
 		if len(d.fieldErrs) == maxFieldErrors {
 			return errTooManyFieldErrors
 		}
+
 		t, err := d.dec.Token()
 		if err != nil {
 			return err
@@ -233,6 +249,7 @@ func (d *strictDecoder) object(v reflect.Value) error {
 		if err := d.dec.Decode(&raw); err != nil {
 			return err
 		}
+
 		field, known := fieldByName(v, name)
 		switch {
 		case seen[name]:
@@ -247,6 +264,7 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	if _, err := d.dec.Token(); err != nil { // the closing brace
 		return err
 	}
+
 	for _, f := range bodyFields(v.Type()) {
 		if f.required && !seen[f.name] {
 			d.addError(f.name, "is missing")
@@ -255,6 +273,7 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	return nil
 }
 
+// value decodes raw into the field with the given name, or records why it cannot.
 func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMessage) {
 	if string(raw) == "null" {
 		d.addError(name, "must not be null: leave it out instead")
@@ -264,6 +283,7 @@ func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMess
 		d.nested(name, field, raw)
 		return
 	}
+
 	err := json.Unmarshal(raw, field.Addr().Interface())
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		d.addError(name, "must be %s, not %s", wanted(field.Type()), e.Value)
@@ -299,6 +319,7 @@ func wanted(t reflect.Type) string {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+
 	switch {
 	case t == reflect.TypeFor[fsm.Time]():
 		return "a time like 2026-08-26T22:02:00Z"
@@ -324,23 +345,24 @@ func duplicateIn(raw []byte, path string) string {
 	if len(raw) == 0 || raw[0] != '{' && raw[0] != '[' {
 		return ""
 	}
-	if below, bad := duplicate(json.NewDecoder(bytes.NewReader(raw)), 0); bad {
+	if below, bad := findDuplicate(json.NewDecoder(bytes.NewReader(raw)), 0); bad {
 		return path + below
 	}
 	return ""
 }
 
-// duplicate reads a value and returns the relative path of its first error. The path is built
+// findDuplicate reads a value and returns the relative path of its first error. The path is built
 // while unwinding, because building it per element would copy long names repeatedly.
-func duplicate(dec *json.Decoder, depth int) (path string, bad bool) {
+func findDuplicate(dec *json.Decoder, depth int) (path string, bad bool) {
 	t, err := dec.Token()
 	if err != nil || depth > maxNesting {
 		return "", true
 	}
 	open, ok := t.(json.Delim)
-	if !ok {
+	if !ok { // neither an object nor an array
 		return "", false
 	}
+
 	seen := map[string]bool{}
 	for i := 0; dec.More(); i++ {
 		name := ""
@@ -355,14 +377,16 @@ func duplicate(dec *json.Decoder, depth int) (path string, bad bool) {
 			}
 			seen[name] = true
 		}
-		if below, bad := duplicate(dec, depth+1); bad {
+
+		if below, bad := findDuplicate(dec, depth+1); bad {
 			if open == '{' {
 				return "." + name + below, true
 			}
 			return fmt.Sprintf("[%d]%s", i, below), true
 		}
 	}
-	_, err = dec.Token()
+
+	_, err = dec.Token() // the closing brace or bracket
 	return "", err != nil
 }
 

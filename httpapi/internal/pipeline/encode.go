@@ -118,6 +118,7 @@ func copyTokens(out *jsontext.Encoder, raw json.RawMessage) error {
 	if len(raw) <= partSize {
 		return errors.ErrUnsupported // selects the default
 	}
+
 	in := jsontext.NewDecoder(bytes.NewBuffer(raw), jsonv1.DefaultOptionsV1()) // it reads a Buffer in place
 	for {
 		token, err := in.ReadToken()

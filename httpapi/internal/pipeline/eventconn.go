@@ -52,12 +52,15 @@ func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
 	}
 	c.W.WriteHeader(http.StatusOK)
 	c.opened = time.Now()
+
 	conn, _, err := control.Hijack()
 	if err != nil {
+		// HTTP/2 has no connection to take over, so the stream runs inside the handler.
 		_ = control.SetReadDeadline(time.Time{}) // its expiry would cancel the request; fails only in tests
 		run(c.R.Context(), flushingBody{c.W, control})
 		return
 	}
+
 	account := c.Account()
 	c.detach(conn, func() {
 		ctx, cancel := context.WithCancel(admission.WithAccount(context.Background(), account))
@@ -66,6 +69,7 @@ func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
 			_, _ = conn.Read(make([]byte, 1)) // a client sends nothing more, so this returns when it disconnects
 			cancel()
 		}()
+
 		run(ctx, conn)
 	})
 }
@@ -77,6 +81,7 @@ func (c *Call) detach(conn net.Conn, run func()) {
 	go c.pipeline.runDetached(conn, c.leases, run)
 }
 
+// runDetached calls run, and then does the cleanup that net/http and Pipeline.run do for other requests.
 func (p *Pipeline) runDetached(conn net.Conn, held *leases, run func()) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -94,6 +99,7 @@ func (p *Pipeline) runDetached(conn net.Conn, held *leases, run func()) {
 func (c *Call) Hold(d time.Duration) (context.Context, context.CancelFunc) {
 	c.leases.endTurn()
 	c.opened = time.Now()
+
 	// Both fail only if there is no connection, which then has no deadlines.
 	_ = c.W.SetReadDeadline(c.opened.Add(d + readTimeout))
 	_ = c.W.SetWriteDeadline(c.opened.Add(d + WriteTimeout))

@@ -54,6 +54,7 @@ func (s *slowLog) observe(c *Call, took time.Duration) {
 	if took < slowRequest || c.Route.Batch {
 		return
 	}
+
 	last := s.last.Load()
 	now := time.Now().UnixNano()
 	if now-last < int64(slowEvery) || !s.last.CompareAndSwap(last, now) {

@@ -23,11 +23,13 @@ const (
 
 // pacer keeps clients from delaying the messages between nodes.
 //
-// The kernel reports readable sockets in the order of arrival, and the Go runtime asks for more when it has run
-// those that it has. On a node without spare CPU, each Raft message would therefore wait until thousands of
-// requests have been parsed and rejected, and the cluster would lose its leaders. A pacer parks a connection
-// once its bytes are read, which is cheap, and lets a few continue after each pass over all readable sockets.
-// Waiting is thereby measured, too, and counts toward admission.MaxWait.
+// The kernel reports readable sockets in the order of arrival, and the Go runtime asks for more only when it has
+// run the goroutines of the last ones. On a node without spare CPU, each Raft message would therefore wait until
+// thousands of requests have been parsed and rejected, and the cluster would lose its leaders.
+//
+// A pacer parks a client's connection once its bytes are read, which is cheap. After each pass of the runtime over
+// all readable sockets, it lets a few connections continue; that is a round. The time for which a connection was
+// parked is known, too, and counts toward admission.MaxWait.
 type pacer struct {
 	reader, writer *os.File // a pipe; see awaitPass
 	poller         syscall.RawConn
@@ -60,12 +62,14 @@ func (p *pacer) wait() time.Duration {
 		p.mu.Unlock()
 		return 0
 	}
+
 	turn := make(chan struct{})
 	p.waiters.PushBack(turn)
 	if p.waiters.Len() == 1 {
 		go p.release()
 	}
 	p.mu.Unlock()
+
 	began := time.Now()
 	<-turn
 	return time.Since(began)
@@ -84,6 +88,7 @@ func (p *pacer) release() {
 func (p *pacer) releaseRound() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for p.credit = p.perCPU * runtime.GOMAXPROCS(0); p.credit > 0 && p.waiters.Len() > 0; p.credit-- {
 		next := p.waiters.Front()
 		if p.credit%2 == 1 {
@@ -100,6 +105,7 @@ func (p *pacer) releaseRound() bool {
 func (p *pacer) awaitPass() {
 	var b [1]byte
 	written := false
+	// Read calls the function at once, and again when the pipe is reported readable if it returned false.
 	_ = p.poller.Read(func(uintptr) (done bool) {
 		if written {
 			return true
@@ -108,6 +114,7 @@ func (p *pacer) awaitPass() {
 		written = err == nil
 		return !written
 	})
+
 	if written {
 		_, _ = p.reader.Read(b[:])
 	}
@@ -121,6 +128,7 @@ func Pace(l net.Listener) (net.Listener, error) {
 		l.Close()
 		return nil, err
 	}
+
 	downloads, err := newPacer(turnsPerCPU)
 	if err != nil {
 		reads.close()

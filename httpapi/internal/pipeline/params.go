@@ -24,6 +24,8 @@ func (c *Call) DecodeParams(v any) error {
 	if c.R.URL.RawQuery != "" {
 		query = c.R.URL.Query()
 	}
+
+	// Route.Params has an entry for each field of the struct, in the same order.
 	fields := reflect.ValueOf(v).Elem()
 	for i := range c.Route.Params {
 		p := &c.Route.Params[i]
@@ -40,11 +42,13 @@ func (c *Call) DecodeParams(v any) error {
 	return nil
 }
 
+// decodeParam parses the text of a parameter according to the type of its field.
 func decodeParam(p *rest.Param, text string, field reflect.Value) error {
 	if field.Kind() == reflect.Pointer {
 		field.Set(reflect.New(field.Type().Elem()))
 		field = field.Elem()
 	}
+
 	switch {
 	case field.Kind() == reflect.String:
 		field.SetString(text)
@@ -65,7 +69,7 @@ func decodeParam(p *rest.Param, text string, field reflect.Value) error {
 			return fsm.Errorf(fsm.NotFound, "there is no %s %.20q", p.Name, text)
 		}
 		field.SetUint(n)
-	default:
+	default: // a time.Time
 		t, err := time.Parse(time.RFC3339Nano, text)
 		if err != nil {
 			return problem.Invalid(p.Name, "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")

@@ -3,6 +3,17 @@
 // batches, error responses and recovery from panics. It does not know what any endpoint does.
 //
 //	request ─ Router ─ deadline ─ Handler.Authorize ─ leases ─ Handler.Handle ─ response or problem
+//
+// Begin with Pipeline.serve and Pipeline.run, which are these steps.
+//
+// Two mechanisms of package admission keep one client from taking what others need:
+//
+//   - Time (rate.go). Each principal, which is a team, a token or an address, has a rate limit. A request costs
+//     one unit when it arrives, and its further work, such as encoding a large response, is charged to the same
+//     principal as it happens.
+//   - Memory (pools.go). A request holds a lease from a pool for each resource that it occupies. When a pool is
+//     full, a client with a small share displaces a request of the client with the largest share: that request is
+//     interrupted, and fails with Overloaded.
 package pipeline
 
 import (
@@ -50,7 +61,7 @@ type Route struct {
 	Begin func(*Call) Handler
 }
 
-// Handler is the part of one request that depends on the cluster.
+// Handler is the part of one request that depends on the cluster. Package httpapi implements it.
 type Handler interface {
 	// Authorize authenticates the request, charges its rate limit, and checks its access.
 	Authorize() error
@@ -68,7 +79,11 @@ type Config struct {
 	Registry prometheus.Registerer
 	Tracer   trace.TracerProvider
 
-	MaxRequests, MaxStreams, MaxEventStreams, MaxUploads, Window int
+	MaxRequests     int
+	MaxStreams      int
+	MaxEventStreams int
+	MaxUploads      int
+	Window          int
 
 	Rejected       func(reason string)
 	HijackedClosed func(net.Conn)
@@ -93,6 +108,7 @@ func New(cfg Config) *Pipeline {
 		Name: "cairn_http_request_duration_seconds", Help: "Duration of HTTP requests.", Buckets: metrics.Durations,
 	}, []string{"method", "route", "code"})
 	cfg.Registry.MustRegister(p.requests)
+
 	p.SetLimits(Limits{})
 	return p
 }
@@ -129,35 +145,31 @@ func Server(addr string, h http.Handler) *http.Server {
 	}
 }
 
-// serve returns the handler of a route.
+// serve returns the handler of a route. It runs each request, responds with its error if it has one, and records
+// it in the trace, the metrics and the log.
 func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 	observe := p.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request) {
-		c := &Call{
-			response: Response{
-				ResponseWriter: w, unread: r.ContentLength != 0, http1: r.ProtoMajor == 1, file: rt.Page,
-			},
-			Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
-			pipeline: p, limits: p.limits.Load(), logger: p.cfg.Logger, leases: new(leases),
-		}
-		c.charged = admission.Context{Context: r.Context(), Account: c.Account()}
-		c.request = *r.WithContext(&c.charged)
-		c.R = &c.request
-		c.response.leases = c.leases
-		c.W = &c.response
+		c := p.newCall(rt, w, r)
 		c.handler = rt.Begin(c)
 		defer c.W.finish()
 		defer p.tracer.start(c)()
 		c.setHeaders()
+
 		defer func() {
 			if v := recover(); v != nil {
 				p.recovered(c, v)
 			}
+
 			took := time.Since(c.Began)
-			if !c.opened.IsZero() {
+			if !c.opened.IsZero() { // a stream's lifetime is not its latency
 				took = c.opened.Sub(c.Began)
 			}
-			if c.W.status >= http.StatusBadRequest && r.Context().Err() != nil && !c.leases.wasDisplaced() {
+
+			// A client that disconnects cancels its request, and the resulting error is not the node's failure.
+			// A displacement cancels the request too, but that is the node's decision, and keeps its status.
+			clientClosed := c.W.status >= http.StatusBadRequest && r.Context().Err() != nil && !c.leases.wasDisplaced()
+			if clientClosed {
 				observe(statusClientClosed, took)
 			} else {
 				observe(c.W.status, took)
@@ -165,6 +177,7 @@ func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 			c.logAccess(took)
 			p.slow.observe(c, took)
 		}()
+
 		if err := p.run(c); err != nil {
 			if !c.unreadable {
 				c.handler.Failed(err)
@@ -172,6 +185,34 @@ func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 			c.fail(err)
 		}
 	}
+}
+
+// newCall returns the state of a request that has just arrived. The context of its R carries its account.
+func (p *Pipeline) newCall(rt *Route, w http.ResponseWriter, r *http.Request) *Call {
+	c := &Call{
+		response: Response{
+			ResponseWriter: w,
+			unread:         r.ContentLength != 0,
+			http1:          r.ProtoMajor == 1,
+			file:           rt.Page,
+		},
+		Route:    rt,
+		ID:       requestID(r),
+		Began:    time.Now(),
+		Pools:    p.pools,
+		pipeline: p,
+		limits:   p.limits.Load(),
+		logger:   p.cfg.Logger,
+		leases:   new(leases),
+	}
+
+	c.charged = admission.Context{Context: r.Context(), Account: c.Account()}
+	c.request = *r.WithContext(&c.charged)
+	c.R = &c.request
+
+	c.response.leases = c.leases
+	c.W = &c.response
+	return c
 }
 
 // run sets the deadline, and authorizes, admits and handles the request.
@@ -183,6 +224,9 @@ func (p *Pipeline) run(c *Call) (err error) {
 	defer cancel()
 	c.Ctx = admission.WithWaited(ctx, connOf(c.R).waited())
 	c.Holder.Address = network(ClientAddr(c.R.RemoteAddr, c.R.Header["X-Forwarded-For"], c.limits.conf.Proxies))
+
+	// Another client may take one of this request's leases at any time. The request must then end soon,
+	// whether it is waiting for its own client or for the cluster.
 	c.leases.onDisplace(func() {
 		c.W.interrupt()
 		cancel()
@@ -194,13 +238,18 @@ func (p *Pipeline) run(c *Call) (err error) {
 			c.leases.release()
 		}
 	}()
+
 	err = p.admit(c)
 	handled := err == nil
 	if handled {
 		err = c.handler.Handle()
 	}
-	// A write that may have been applied keeps its own error.
-	if err != nil && c.leases.wasDisplaced() && (!handled || c.IsRead() || c.W.unread) {
+
+	// A displaced request fails with whatever the interruption caused, such as a canceled context. Overloaded
+	// is the real reason, but it promises that nothing was applied. A write whose handler has received the whole
+	// body may have been applied, so it keeps its own error.
+	displaced := err != nil && c.leases.wasDisplaced()
+	if displaced && (!handled || c.IsRead() || c.W.unread) {
 		return errDisplaced()
 	}
 	return err
@@ -208,9 +257,10 @@ func (p *Pipeline) run(c *Call) (err error) {
 
 // admit authorizes the request and takes its leases.
 func (p *Pipeline) admit(c *Call) error {
-	if c.Route.Exempt {
+	if c.Route.Exempt { // probes and metrics must work on a node whose pools are full
 		return c.handler.Authorize()
 	}
+
 	if err := p.authorize(c); err != nil {
 		return err
 	}
@@ -218,8 +268,8 @@ func (p *Pipeline) admit(c *Call) error {
 	return c.admit()
 }
 
-// authorize has a pool of its own, because invalid tokens are slow to look up, and a caller that is
-// not known yet must not displace one that is.
+// authorize calls Handler.Authorize with a lease. That comes from a pool of its own, because invalid tokens are
+// slow to look up, and a caller that is not authenticated yet must not displace one that is.
 func (p *Pipeline) authorize(c *Call) error {
 	claim := admission.Claim{Holder: c.Holder, Displace: c.displace, Replace: true}
 	lease, err := p.pools.authorizing.Acquire(c.Ctx, claim)
@@ -230,10 +280,12 @@ func (p *Pipeline) authorize(c *Call) error {
 	return c.handler.Authorize()
 }
 
+// recovered turns the value of a panic into an internal error, or aborts a response that has already begun.
 func (p *Pipeline) recovered(c *Call, v any) {
 	if v == http.ErrAbortHandler { //nolint:errorlint // net/http compares it the same way
 		panic(v)
 	}
+
 	err := fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 	c.handler.Failed(err)
 	if c.W.status == 0 {
@@ -271,18 +323,22 @@ func (p *Pipeline) requestObserver(rt *Route) func(status int, took time.Duratio
 	if method == "" {
 		method = "other"
 	}
-	for _, code := range rt.Statuses { // exported from the start; there would be hundreds of failure codes
+
+	// The series of the route's successes are exported from the start. With its failures there would be hundreds.
+	for _, code := range rt.Statuses {
 		p.requests.WithLabelValues(method, rt.Path, strconv.Itoa(code))
 	}
+
+	// Looking a series up hashes its labels, which the usual request is spared.
 	usual := p.requests.WithLabelValues(method, rt.Path, strconv.Itoa(http.StatusOK))
 	return func(status int, took time.Duration) {
-		o := usual
+		series := usual
 		if status != http.StatusOK {
 			if status == 0 {
 				status = statusClientClosed
 			}
-			o = p.requests.WithLabelValues(method, rt.Path, strconv.Itoa(status))
+			series = p.requests.WithLabelValues(method, rt.Path, strconv.Itoa(status))
 		}
-		o.Observe(took.Seconds())
+		series.Observe(took.Seconds())
 	}
 }

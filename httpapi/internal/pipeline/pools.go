@@ -38,14 +38,19 @@ const (
 // lease of authorizing until its caller is known, then one of requests until it ends, and one of each
 // other pool whose resource it uses.
 type Pools struct {
-	authorizing, requests    *admission.Pool
-	Events                   *admission.Pool
-	documents                *admission.Pool // of hunts
-	streams, batches         *admission.Pool
-	Photos, Files, Downloads *admission.Pool
-	Archives, Imports        *admission.Pool
-	responses                *admission.Pool // in bytes
-	turns                    *admission.Pool // see Call.awaitTurn
+	authorizing *admission.Pool // requests whose token is being checked
+	requests    *admission.Pool // authorized requests
+	Events      *admission.Pool // event streams, sockets and long polls
+	documents   *admission.Pool // requests whose body is a hunt's document
+	streams     *admission.Pool // batches
+	batches     *admission.Pool // batches larger than bufferedShare
+	Photos      *admission.Pool // uploads by teams
+	Files       *admission.Pool // uploads by organizers
+	Downloads   *admission.Pool // of media and of the files of a clue's page
+	Archives    *admission.Pool // exports, printouts and imports of archives
+	Imports     *admission.Pool // imports of hunts in other formats, and of texts
+	responses   *admission.Pool // large responses and messages, in bytes
+	turns       *admission.Pool // see Call.awaitTurn
 
 	unitBytes map[*admission.Pool]int // the most memory that a request holds for one unit
 }
@@ -165,6 +170,7 @@ func (l *leases) release() {
 	l.abort = nil
 	l.unpin()
 	l.mu.Unlock()
+
 	l.account.Memory.Close()
 	l.state.Close()
 	l.request.Release()
@@ -193,6 +199,7 @@ func (c *Call) hold(ctx context.Context, p *admission.Pool, units int) error {
 func (c *Call) Acquire(p *admission.Pool) error {
 	ctx, cancel := context.WithCancel(c.R.Context()) // net/http cancels the parent when the handler returns
 	c.R = c.R.WithContext(ctx)
+
 	abort := c.leases.abort
 	c.leases.onDisplace(func() {
 		abort()
@@ -203,7 +210,8 @@ func (c *Call) Acquire(p *admission.Pool) error {
 
 // admit takes the leases that the route of an authorized request needs.
 func (c *Call) admit() error {
-	// Anonymous clients at one address cannot be told apart, so their oldest request yields.
+	// Anonymous clients at one address cannot be told apart. If no other holder has a larger share, the new
+	// request replaces their oldest, so that one of them cannot lock out the others.
 	claim := admission.Claim{Holder: c.Holder, Displace: c.displace, Replace: c.Principal == nil}
 	lease, err := c.Pools.requests.Acquire(c.Ctx, claim)
 	if err != nil {
@@ -212,6 +220,7 @@ func (c *Call) admit() error {
 	c.leases.request = lease
 	c.leases.pin(connOf(c.R))
 	c.Account().Memory.Bind(c.Pools.responses, c.Holder, c.displace)
+
 	if err := c.awaitEvaluation(); err != nil {
 		return err
 	}

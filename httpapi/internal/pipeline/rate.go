@@ -52,8 +52,9 @@ const (
 	// phones at one address may load the app at once, and a page that fails to load cannot retry.
 	pageRateFactor = 10
 
-	// The debts of work up to which a principal's requests are admitted. People cause work in bursts, as when all
-	// phones of a team load a large hunt. Whatever has caused a debt, the least important requests stop first: an
+	// Work is charged after it is done, so a principal can exceed its limit and be in debt. A credit is the debt up
+	// to which its requests are still admitted. There has to be some, because people cause work in bursts, as when
+	// all phones of a team load a large hunt. The credits differ so that the least important requests stop first: an
 	// editor's checks cannot keep its organizer from saving, and a team's reads cannot keep it from guessing.
 	draftCredit = 20 * time.Second
 	readCredit  = time.Minute
@@ -65,8 +66,13 @@ const (
 
 // rateLimits maps each request to a principal and enforces that principal's limit.
 type rateLimits struct {
-	team, staff, address, pages, registrations *ratePolicy            // nil: unlimited
-	joins                                      *admission.RateLimiter // nil: unlimited
+	// Each of these is nil if it is unlimited.
+	team          *ratePolicy
+	staff         *ratePolicy
+	address       *ratePolicy
+	pages         *ratePolicy
+	registrations *ratePolicy
+	joins         *admission.RateLimiter
 
 	conf     Limits
 	rejected func(reason string)
@@ -75,22 +81,26 @@ type rateLimits struct {
 func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	const seconds, minutes = int(RateWindow / time.Second), int(RegisterWindow / time.Minute)
 	perSecond := func(name string, rate int) *ratePolicy {
-		return newRatePolicy(name, rate*seconds, RateWindow,
-			fmt.Sprintf(
-				"rate limit exceeded: more than %d requests per second over %d seconds, of which a large one counts "+
-					"as several; the request was not applied",
-				rate, seconds,
-			))
+		message := fmt.Sprintf(
+			"rate limit exceeded: more than %d requests per second over %d seconds, of which a large one counts "+
+				"as several; the request was not applied",
+			rate, seconds,
+		)
+		return newRatePolicy(name, rate*seconds, RateWindow, message)
 	}
+	tooManyTeams := fmt.Sprintf(
+		"this address registered more than %d teams per minute over %d minutes; retry later, or ask the "+
+			"organizers to create the team", l.Register, minutes,
+	)
+
 	limits := &rateLimits{
-		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
-		pages: perSecond("pages", l.Address*pageRateFactor),
-		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
-			fmt.Sprintf(
-				"this address registered more than %d teams per minute over %d minutes; retry later, or ask the "+
-					"organizers to create the team", l.Register, minutes,
-			)),
-		conf: l, rejected: rejected,
+		team:          perSecond("team", l.Team),
+		staff:         perSecond("staff", l.Staff),
+		address:       perSecond("address", l.Address),
+		pages:         perSecond("pages", l.Address*pageRateFactor),
+		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow, tooManyTeams),
+		conf:          l,
+		rejected:      rejected,
 	}
 	if l.Join > 0 {
 		limits.joins = admission.NewRateLimiter(l.Join*minutes, RegisterWindow)
@@ -111,8 +121,10 @@ func (l *rateLimits) spent() (work admission.Work) {
 // Charge charges a request whose authentication ended with authErr, and directs its further work to the
 // same principal. It returns nil or RateLimited.
 func (c *Call) Charge(authErr error) error {
+	// The token could not be checked, for example without a quorum. It may well be valid, so the request is
+	// not charged to its address.
 	if authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated {
-		return nil // the principal is unknown
+		return nil
 	}
 
 	switch {
@@ -136,9 +148,11 @@ func (c *Call) Charge(authErr error) error {
 		// Otherwise each new team would bring a new quota for registering more teams.
 		return c.takeWork(c.limits.address, c.Holder.Address)
 	}
+
 	// The players of a team have different tokens, and share one quota.
-	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
-		uint64(p.Generation))
+	key := make([]byte, 0, 96)
+	key = binary.AppendUvarint(key, uint64(p.Hunt.Incarnation))
+	key = binary.AppendUvarint(key, uint64(p.Generation))
 	return c.takeWork(c.limits.team, string(append(key, p.Team...)))
 }
 
@@ -153,8 +167,9 @@ func (c *Call) takeWork(p *ratePolicy, principal string) error {
 	return c.enforce(p, d)
 }
 
-// awaitEvaluation lets only a few requests of one principal be evaluated at a time, so that each is admitted
-// knowing what the earlier ones have cost. The turn ends when the response begins. The error is RateLimited.
+// awaitEvaluation blocks until it is the request's turn. Work is charged after it is done, so a burst of expensive
+// requests would all be admitted before the first has been charged. Only a few requests of one principal are
+// therefore evaluated at a time. The turn ends when the response begins. The error is RateLimited.
 func (c *Call) awaitEvaluation() error {
 	quota := c.Account().Quota()
 	switch p := c.Principal; {
@@ -172,7 +187,10 @@ func (c *Call) awaitEvaluation() error {
 			return nil
 		}
 	}
-	return c.enforce(c.policy, admission.Decision{Reset: max(quota.Debt()-c.Account().Credit(), time.Second)})
+
+	// The request timed out while it waited, or the requests before it have used up the credit.
+	retryAfter := max(quota.Debt()-c.Account().Credit(), time.Second)
+	return c.enforce(c.policy, admission.Decision{Reset: retryAfter})
 }
 
 // ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and
@@ -191,6 +209,7 @@ func (c *Call) ChargePage() error {
 	return c.takeWork(c.limits.pages, c.Holder.Address)
 }
 
+// take charges one request to a principal. p may be nil. It returns nil or RateLimited.
 func (c *Call) take(p *ratePolicy, principal string) error {
 	if p == nil {
 		return nil
@@ -241,20 +260,25 @@ func ClientAddr(remote string, forwarded []string, proxies []netip.Prefix) netip
 	if err != nil {
 		return netip.Addr{} // all non-TCP peers share one address
 	}
+
+	// Each proxy appends its own peer to the header, and the client can put anything before that. So the header
+	// is read from the end, and an entry counts only if a trusted proxy wrote it.
 	addr := peer.Addr().Unmap()
-	rest := strings.Join(forwarded, ",")
+	entries := strings.Join(forwarded, ",")
 	for range maxForwarded {
-		if !Trusted(addr, proxies) || rest == "" {
+		if !Trusted(addr, proxies) || entries == "" {
 			break
 		}
-		i := strings.LastIndexByte(rest, ',')
-		last := strings.TrimSpace(rest[i+1:])
-		rest = rest[:max(i, 0)]
+
+		comma := strings.LastIndexByte(entries, ',')
+		last := strings.TrimSpace(entries[comma+1:])
+		entries = entries[:max(comma, 0)]
+
 		next, err := netip.ParseAddr(last)
 		if err != nil { // Azure Application Gateway and IIS append a port
-			port, withPort := netip.ParseAddrPort(last)
-			next = port.Addr()
-			err = withPort
+			var withPort netip.AddrPort
+			withPort, err = netip.ParseAddrPort(last)
+			next = withPort.Addr()
 		}
 		if err != nil {
 			break // fall back to the proxy that wrote the malformed entry
@@ -297,6 +321,7 @@ func (c *Call) ChargeJoin(err error) error {
 	if c.limits.joins.Take(c.Holder.Address).Allowed {
 		return err
 	}
+
 	c.limits.rejected(admission.ReasonRate)
 	select {
 	case <-time.After(wrongJoinDelay):

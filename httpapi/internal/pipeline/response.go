@@ -9,7 +9,8 @@ import (
 	"cairn/cluster/admission"
 )
 
-// Response records the status and size of a response.
+// Response is the http.ResponseWriter of a request. It records the status and the size, charges for the bytes that
+// it sends, and lets another goroutine interrupt the request.
 type Response struct {
 	http.ResponseWriter
 	leases  *leases // of the request; nil in tests of the writer alone
@@ -25,25 +26,28 @@ type Response struct {
 	interrupted bool // see interrupt
 }
 
-// begin records the status. Before it sends a response, net/http reads the rest of the
-// body in order to reuse the connection. The deadline keeps a client that withholds the
-// body from holding its connection.
+// begin records the status, and completes the headers. Only its first call has an effect.
 func (w *Response) begin(status int) {
 	if w.status != 0 {
 		return
 	}
+
 	if w.leases != nil { // from here on, the request waits for its client
 		w.leases.endTurn()
 	}
 	if w.Private {
 		makePrivate(w.Header())
 	}
+
 	w.mu.Lock()
 	w.status = status
 	if w.interrupted && w.http1 {
 		w.Header().Set("Connection", "close")
 	}
 	w.mu.Unlock()
+
+	// Before it sends a response, net/http reads the rest of the body in order to reuse the connection.
+	// The deadline keeps a client that withholds the body from holding its connection.
 	if w.unread {
 		_ = w.SetReadDeadline(time.Now().Add(lingerFor)) // on error, the server's timeout applies
 	}
@@ -111,6 +115,7 @@ func (w *Response) interrupt() {
 		return
 	}
 	w.interrupted = true
+
 	control := http.NewResponseController(w.ResponseWriter)
 	deadline := time.Now()
 	_ = control.SetReadDeadline(deadline) // fails only if there is no connection to block on

@@ -23,6 +23,7 @@ func (p *Pipeline) Router(routes []Route) *chi.Mux {
 			mux.Head(rt.Path, serve)
 		}
 	}
+
 	other := p.serve(&Route{
 		Operation: &rest.Operation{Path: "other", Access: permission.Open},
 		Begin:     func(c *Call) Handler { return unrouted{c, mux} },
@@ -57,6 +58,7 @@ func reject(c *Call, mux *chi.Mux) error {
 	if c.W.Header().Get("Allow") == "" {
 		return ErrNoRoute
 	}
+
 	p := problem.Of(fsm.Errorf(fsm.Invalid, "this path does not allow %s; see /docs", c.R.Method))
 	p.Status = http.StatusMethodNotAllowed
 	problem.Write(c.W, p)

@@ -28,7 +28,7 @@ const (
 	// minDeflate is the size of the smallest message that is compressed. Compressing the clues of a usual
 	// hunt would delay its start by more than it saves.
 	minDeflate = 16 << 10
-	// closeTimeout is how long a client has to answer a close frame.
+	// closeTimeout is how long a client has to respond to a close frame.
 	closeTimeout = time.Second
 )
 
@@ -54,19 +54,12 @@ type Socket struct {
 	displace func()
 }
 
-// upgrader gives websocket.Accept a connection with small buffers, and keeps it from writing errors.
-type upgrader struct {
-	*Response
-	conn   net.Conn
-	frames *frameMeter
-}
-
 // frameMeter charges a socket for bytes that are not part of its messages. The library consumes pings, pongs and empty
 // fragments by itself, and a client could otherwise occupy a core with them.
 type frameMeter struct {
 	net.Conn
 	account *admission.Account
-	unpaid  atomic.Int64 // bytes
+	unpaid  atomic.Int64 // bytes that have been read, and not charged yet
 }
 
 const (
@@ -77,18 +70,27 @@ const (
 )
 
 func (m *frameMeter) Read(p []byte) (int, error) {
+	// Up to MaxMessage bytes may belong to one message that is still arriving, and that is charged when it is handled.
 	if m.unpaid.Load() > rest.MaxMessage {
 		if m.account.Quota().Debt() > max(writeCredit, m.account.Credit()) {
 			return 0, errors.New("the client sends too many frames")
 		}
 		m.account.Spend(frameByteWork * admission.Work(m.unpaid.Swap(0)))
 	}
+
 	n, err := m.Conn.Read(p)
 	m.unpaid.Add(int64(n))
 	return n, err
 }
 
 func (m *frameMeter) countMessage() { m.unpaid.Store(max(m.unpaid.Load()-paidPerMessage, 0)) }
+
+// upgrader gives websocket.Accept a connection with small buffers, and keeps it from writing errors.
+type upgrader struct {
+	*Response
+	conn   net.Conn
+	frames *frameMeter
+}
 
 func (u *upgrader) WriteHeader(status int) {
 	if status == http.StatusSwitchingProtocols {
@@ -105,6 +107,7 @@ func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	}
 	u.conn = conn
 	u.frames.Conn = conn
+
 	// The response is sent first, so net/http may have read the start of a message. Neither Peek can fail.
 	early, _ := old.Peek(old.Reader.Buffered())
 	r := bufio.NewReaderSize(bytes.NewReader(early), max(socketReadBuffer, len(early)))
@@ -117,7 +120,8 @@ func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 	u := &upgrader{Response: c.W, frames: &frameMeter{account: c.Account()}}
 	ws, err := websocket.Accept(u, c.R, &websocket.AcceptOptions{
-		InsecureSkipVerify: true, CompressionMode: websocket.CompressionNoContextTakeover,
+		InsecureSkipVerify:   true, // it concerns only the origin, which the caller has checked
+		CompressionMode:      websocket.CompressionNoContextTakeover,
 		CompressionThreshold: minDeflate,
 	})
 	if err != nil {
@@ -126,16 +130,28 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 		return errNoUpgrade
 	}
 	ws.SetReadLimit(rest.MaxMessage)
+
+	// The socket outlives the request, so it gets copies of what it needs, and not the Call.
 	s := &Socket{
-		ws: ws, conn: u.conn, frames: u.frames,
-		pipeline: c.pipeline, route: c.Route, principal: c.Principal, client: connOf(c.R),
-		remote: c.R.RemoteAddr, forwarded: c.R.Header["X-Forwarded-For"],
-		account: c.Account(), holder: c.Holder, displace: c.displace,
+		ws:        ws,
+		conn:      u.conn,
+		frames:    u.frames,
+		pipeline:  c.pipeline,
+		route:     c.Route,
+		principal: c.Principal,
+		client:    connOf(c.R),
+		remote:    c.R.RemoteAddr,
+		forwarded: c.R.Header["X-Forwarded-For"],
+		account:   c.Account(),
+		holder:    c.Holder,
+		displace:  c.displace,
 	}
+
 	c.opened = time.Now()
 	c.detach(s.conn, func() {
 		run(admission.WithAccount(context.Background(), s.account), s)
-		// Close waits for 5 s otherwise, in which the socket would count against no limit but that of connections.
+
+		// Close waits up to 5 s for the client's close frame, which is too long to hold the socket's resources.
 		abort := time.AfterFunc(closeTimeout, func() { closeAbruptly(s.conn) })
 		defer abort.Stop()
 		_ = ws.Close(websocket.StatusNormalClosure, "") // the connection is closed in any case
@@ -149,6 +165,7 @@ func (s *Socket) Send(v any) error {
 	if f := measure(v, s.account); f.bytes > maxWhole {
 		return s.send(f.whileStreamed(), func() error { return s.stream(v) })
 	}
+
 	message, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -175,6 +192,7 @@ func (s *Socket) send(size int, write func() error) error {
 	if size == 0 {
 		return write()
 	}
+
 	var message admission.Reservation
 	message.Bind(s.pipeline.pools.responses, s.holder, s.displace)
 	defer message.Close()
@@ -190,11 +208,13 @@ func (s *Socket) stream(v any) error {
 	if err != nil {
 		return err
 	}
+
 	// A compressor takes a megabyte, and would be held for as long as the client does not read. The size of the
 	// first fragment decides whether there is one, so that is empty.
 	if _, err := w.Write(nil); err != nil {
 		return err
 	}
+
 	if err := streamJSON(chargedWriter{w, s.account, sendWork}, v, s.account); err != nil {
 		closeAbruptly(s.conn) // no other message can follow an unfinished one
 		_ = w.Close()         // it only unlocks the socket now
@@ -232,9 +252,14 @@ func (s *Socket) receive(handle func([]byte) error) error {
 
 // Charge charges a message like a request of the socket's principal. It returns nil or RateLimited.
 func (s *Socket) Charge() error {
+	// The rules are those of Call.Charge, so the message poses as a write whose response is discarded.
 	c := &Call{
-		W: &Response{ResponseWriter: &recorder{header: http.Header{}}}, Route: s.route, Principal: s.principal,
-		R: &http.Request{Method: http.MethodPost}, limits: s.pipeline.limits.Load(), leases: new(leases),
+		W:         &Response{ResponseWriter: &recorder{header: http.Header{}}},
+		R:         &http.Request{Method: http.MethodPost},
+		Route:     s.route,
+		Principal: s.principal,
+		limits:    s.pipeline.limits.Load(),
+		leases:    new(leases),
 	}
 	return c.Charge(nil)
 }
@@ -243,9 +268,14 @@ func (s *Socket) Charge() error {
 func (s *Socket) Post(h http.Handler, path string, header http.Header, body []byte) (status int, response []byte) {
 	header["X-Forwarded-For"] = s.forwarded
 	r := &http.Request{
-		Method: http.MethodPost, URL: &url.URL{Path: path}, Header: header, RemoteAddr: s.remote,
-		Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
+		Method:        http.MethodPost,
+		URL:           &url.URL{Path: path},
+		Header:        header,
+		RemoteAddr:    s.remote,
+		Body:          io.NopCloser(bytes.NewReader(body)),
+		ContentLength: int64(len(body)),
 	}
+
 	w := &recorder{header: make(http.Header, 8)}
 	h.ServeHTTP(w, r.WithContext(context.WithValue(context.Background(), connKey{}, s.client)))
 	return w.status, w.body

@@ -13,10 +13,15 @@ import (
 // connection's, so that a batch whose reading has paused does not block the other streams.
 func http2Config() *http.HTTP2Config {
 	return &http.HTTP2Config{
-		MaxConcurrentStreams: 100, MaxReadFrameSize: 16 << 10,
-		MaxReceiveBufferPerStream: 256 << 10, MaxReceiveBufferPerConnection: 1 << 20,
+		MaxConcurrentStreams:          100,
+		MaxReadFrameSize:              16 << 10,
+		MaxReceiveBufferPerStream:     256 << 10,
+		MaxReceiveBufferPerConnection: 1 << 20,
+
 		// A phone that loses its signal sends nothing, not even a reset.
-		SendPingTimeout: idleTimeout, PingTimeout: WriteTimeout, WriteByteTimeout: batchIdle,
+		SendPingTimeout:  idleTimeout,
+		PingTimeout:      WriteTimeout,
+		WriteByteTimeout: batchIdle,
 	}
 }
 

@@ -57,10 +57,12 @@ func (t *requestTracer) start(c *Call) (end func()) {
 	if t.provider == nil || c.Route.Exempt {
 		return func() {}
 	}
+
 	parent := traceparent(c.R.Header)
 	if parent.IsSampled() && !t.clientSampled.Allow() {
 		parent = parent.WithTraceFlags(0)
 	}
+
 	method := cmp.Or(c.Route.Method, "other") // the client's method could be any string
 	ctx := trace.ContextWithRemoteSpanContext(c.R.Context(), parent)
 	ctx, span := t.provider.Tracer(tracing.Scope).Start(ctx, method+" "+c.Route.Path,
@@ -71,11 +73,14 @@ func (t *requestTracer) start(c *Call) (end func()) {
 			c.R = c.R.WithContext(ctx)
 		}
 	}
+
 	return func() {
 		if span.IsRecording() {
 			span.SetAttributes(
-				attribute.String("http.request.method", method), attribute.String("http.route", c.Route.Path),
-				attribute.Int("http.response.status_code", c.W.status), attribute.String("cairn.request", c.ID),
+				attribute.String("http.request.method", method),
+				attribute.String("http.route", c.Route.Path),
+				attribute.Int("http.response.status_code", c.W.status),
+				attribute.String("cairn.request", c.ID),
 			)
 			if c.W.status >= http.StatusInternalServerError {
 				span.SetStatus(codes.Error, "")

@@ -44,10 +44,12 @@ func (c *Call) awaitTurn(n int) error {
 		c.leases.turn -= n
 		return nil
 	}
+
 	conn := connOf(c.R)
 	if conn == nil || conn.paced == nil {
 		return nil
 	}
+
 	lease, err := c.Pools.turns.Acquire(c.R.Context(), admission.Claim{Holder: c.Holder})
 	if err != nil {
 		return err
@@ -100,6 +102,7 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	if !b.call.W.unread {
 		return 0, io.EOF
 	}
+
 	if b.pace == nil {
 		b.pace = newPace(b.call)
 	}
@@ -107,7 +110,10 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	n, err := b.call.R.Body.Read(p)
 	b.pace.bytes += int64(n)
 	b.call.Account().Spend(uploadWork * admission.Work(n))
+
 	if errors.Is(err, io.EOF) {
+		// An upload can take minutes. If its token was revoked meanwhile, an error in place of io.EOF keeps
+		// the caller from storing the file.
 		b.call.W.unread = false
 		b.pace.extend(storeTimeout)
 		b.authErr = b.call.handler.Reauthenticate()

@@ -37,16 +37,19 @@ func (w *window[In, T]) fill(body *batchBody) {
 		if err == nil && len(text) == 0 {
 			continue
 		}
+
 		var zero In
 		*in = zero
 		if err == nil {
 			err = decodeStrict(text, in)
 		}
+
 		line, team := w.lines.Prepare(body.number, in, err)
 		w.add(&slot[T]{line: line, team: team, done: team == ""})
 	}
 }
 
+// add appends a line. It is ready at once, unless it has to wait for an unfinished line of its team.
 func (w *window[In, T]) add(sl *slot[T]) {
 	w.slots = append(w.slots, sl)
 	if sl.done {
@@ -66,11 +69,14 @@ func (w *window[In, T]) runRound(run func([]T) (done int)) {
 	if len(w.ready) == 0 {
 		return
 	}
+
 	w.round = w.round[:0]
 	for _, sl := range w.ready {
 		w.round = append(w.round, sl.line)
 	}
 	done := run(w.round)
+
+	// next overwrites w.ready in place. It gains at most one line for each that has been read.
 	next := w.ready[:0]
 	for _, sl := range w.ready[:done] {
 		sl.done = true

@@ -10,8 +10,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// IdempotencyKey returns the request's key, generating one if it is absent, and echoes it in the
-// Response. A generated key is unguessable, because replaying a registration's key returns the
+// IdempotencyKey returns the request's idempotency key, generating one if it is absent, and echoes it in
+// the response. A generated key is unguessable, because replaying a registration's key returns the
 // team's token.
 func (c *Call) IdempotencyKey() (string, error) {
 	key, err := parseKey(c.R.Header.Get(rest.KeyHeader))
