@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/controller"
-	"cairn/fsm/game/rules"
+	"cairn/fsm/game"
 	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
@@ -89,9 +89,9 @@ func TestDocumentedLimits(t *testing.T) {
 		{rest.CreateJudge.Operation, "have %d judges", controller.MaxDelegated},
 		{rest.InviteColleague.Operation, "have %d invited", controller.MaxInvitedOrganizers},
 		{rest.CreateDisplay.Operation, "have %d,", controller.MaxDelegated},
-		{rest.AskQuestion.Operation, "have %d unanswered", rules.MaxOpenQuestions},
-		{rest.AskQuestion.Operation, "and %d in all", rules.MaxQuestions},
-		{rest.ClaimInboxItem.Operation, "For %v minutes", rules.ClaimTTL.Minutes()},
+		{rest.AskQuestion.Operation, "have %d unanswered", game.MaxOpenQuestions},
+		{rest.AskQuestion.Operation, "and %d in all", game.MaxQuestions},
+		{rest.ClaimInboxItem.Operation, "For %v minutes", game.ClaimTTL.Minutes()},
 		{rest.GetProgress.Operation, "exceed %d.", standings.MaxProgressCells},
 		{rest.GetProgress.Operation, `max:"%d"`, standings.MaxProgressTeams},
 		{rest.GetLeaderboardHistory.Operation, `max:"%d"`, standings.MaxHistoryTeams},

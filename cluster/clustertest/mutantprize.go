@@ -5,7 +5,7 @@ var prizeMutants = []Mutant{
 	{
 		"prize-overrun", "all teams of a claim win if anything is left",
 		[]Change{{
-			"fsm/game/prizeowner.go", "if len(e.winners) == int(l.Left(p)) {",
+			"fsm/game/rule_prize_owner.go", "if len(e.winners) == int(l.Left(p)) {",
 			`if len(e.winners) == int(l.Left(p)) && (l.Left(p) == 0 || !mutant.On("prize-overrun")) {`,
 		}},
 	},
@@ -26,21 +26,21 @@ var prizeMutants = []Mutant{
 	{
 		"prize-reset-forgets", "a reset discards a team's wins",
 		[]Change{{
-			"fsm/game/prize.go", "return e != nil && e.number == 0\n",
+			"fsm/game/rule_prize_team.go", "return e != nil && e.number == 0\n",
 			"return e != nil && (e.number == 0 || mutant.On(\"prize-reset-forgets\"))\n",
 		}},
 	},
 	{
 		"prize-stays-gone", "a partition still considers a prize gone after its count was raised",
 		[]Change{{
-			"fsm/game/hunt.go", "if h.gone.Version != version {",
+			"fsm/game/core_hunt.go", "if h.gone.Version != version {",
 			`if h.gone.Version != version && !mutant.On("prize-stays-gone") {`,
 		}},
 	},
 	{
 		"prize-no-fence", "a prize that was taken back is available under the version in which it was gone",
 		[]Change{{
-			"fsm/game/prizeowner.go", "!p.Codes && l.Left(p) == 0 {",
+			"fsm/game/rule_prize_owner.go", "!p.Codes && l.Left(p) == 0 {",
 			`!p.Codes && l.Left(p) == 0 && !mutant.On("prize-no-fence") {`,
 		}},
 	},
@@ -63,14 +63,14 @@ var prizeMutants = []Mutant{
 	{
 		"prize-not-suspended", "a restored cluster awards prizes before they are resumed",
 		[]Change{{
-			"fsm/game/prizeowner.go", "&& l.Resumed >= h.Rules.Recovered\n",
+			"fsm/game/rule_prize_owner.go", "&& l.Resumed >= h.Rules.Recovered\n",
 			"&& (l.Resumed >= h.Rules.Recovered || mutant.On(\"prize-not-suspended\"))\n",
 		}},
 	},
 	{
 		"prize-no-reconcile", "a restored owner ignores the wins that only teams have recorded",
 		[]Change{{
-			"fsm/game/prizeowner.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
+			"fsm/game/rule_prize_owner.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
 		}},
 	},
 }

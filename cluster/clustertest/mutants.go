@@ -193,7 +193,7 @@ var Mutants = slices.Concat(splitMutants, layoutMutants, stateMutants, raceMutan
 	},
 	{
 		"reset-forgets", "a retry is applied again after its team was reset or deleted",
-		[]Change{{"fsm/game/discard.go", `len(retired) == 0 || e.Key == "" {`, `len(retired) == 0 || e.Key == "" || mutant.On("reset-forgets") {`}},
+		[]Change{{"fsm/game/core_retired.go", `len(retired) == 0 || e.Key == "" {`, `len(retired) == 0 || e.Key == "" || mutant.On("reset-forgets") {`}},
 	},
 	{
 		"keeps-erased", "snapshots keep a journal that was replaced by a shorter one",
@@ -267,7 +267,7 @@ var Mutants = slices.Concat(splitMutants, layoutMutants, stateMutants, raceMutan
 			"fsm/game/internal/state/team.go", "return at < t.LastEvent }",
 			`return at < t.LastEvent && !mutant.On("time-back") }`,
 		}, {
-			"fsm/game/fold.go", "case rec.at > now:", `case rec.at > now && !mutant.On("time-back"):`,
+			"fsm/game/core_fold.go", "case rec.at > now:", `case rec.at > now && !mutant.On("time-back"):`,
 		}},
 	},
 	{

@@ -41,21 +41,21 @@ func NextRelease() []Change {
 		// A command and its event.
 		insert("cluster/hunt/play/moves.go", "import (", `lanternstrings "strings"`),
 		insert("cluster/hunt/play/moves.go", "&game.Start{", `Lanterns: lanternstrings.Count(player, "*"),`),
-		insert("fsm/game/start.go", "type Start struct {", "Lanterns int `"+key+" "+level+"`"),
-		insert("fsm/game/start.go", "type started struct{", "lanterns int `"+level+"`"),
-		insert("fsm/game/start.go", "&started{", "lanterns: h.Rules.Lanterns + cmd.Lanterns,"),
-		insert("fsm/game/start.go", "*started) code(c *wire.Codec) {", added),
-		{File: "fsm/game/start.go", Old: "(*started) fold(", New: "(e *started) fold("},
-		insert("fsm/game/start.go", "*started) fold(h *hunt, t *state.Team, at fsm.Time) error {",
+		insert("fsm/game/rule_start.go", "type Start struct {", "Lanterns int `"+key+" "+level+"`"),
+		insert("fsm/game/rule_start.go", "type started struct{", "lanterns int `"+level+"`"),
+		insert("fsm/game/rule_start.go", "&started{", "lanterns: h.Rules.Lanterns + cmd.Lanterns,"),
+		insert("fsm/game/rule_start.go", "*started) code(c *wire.Codec) {", added),
+		{File: "fsm/game/rule_start.go", Old: "(*started) fold(", New: "(e *started) fold("},
+		insert("fsm/game/rule_start.go", "*started) fold(h *hunt, t *state.Team, at fsm.Time) error {",
 			"t.Lanterns += e.lanterns"),
 
 		// Another effect of an existing command.
-		insert("fsm/game/submit.go", "type submitted struct {", "lanterns int `"+level+"`"),
-		insert("fsm/game/submit.go", "*e = submitted{", "lanterns: h.lanternsPerGuess(),"),
-		insert("fsm/game/submit.go", "*submitted) code(c *wire.Codec) {", added),
-		insert("fsm/game/submit.go", "*submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {",
+		insert("fsm/game/rule_submit_event.go", "type submitted struct {", "lanterns int `"+level+"`"),
+		insert("fsm/game/rule_submit.go", "*e = submitted{", "lanterns: h.lanternsPerGuess(),"),
+		insert("fsm/game/rule_submit_event.go", "*submitted) code(c *wire.Codec) {", added),
+		insert("fsm/game/rule_submit_event.go", "*submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {",
 			"t.Lanterns += e.lanterns"),
-		{File: "fsm/game/lanterns.go", New: fmt.Sprintf(`package game
+		{File: "fsm/game/rule_lanterns.go", New: fmt.Sprintf(`package game
 			func (h *hunt) lanternsPerGuess() int {
 				if h.level() < %d {
 					return 0

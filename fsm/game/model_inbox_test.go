@@ -136,7 +136,7 @@ func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kin
 		return nil, fsm.NotFound
 	case c.Clue != "" && (i < 0 || !h.open(t, i)):
 		return nil, fsm.ClueLocked
-	case len(open) >= rules.MaxOpenQuestions:
+	case len(open) >= MaxOpenQuestions:
 		return nil, fsm.Conflict
 	}
 	seq := uint32(len(t.timeline) + 1)
@@ -168,7 +168,7 @@ func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem,
 		}
 	}
 	if !c.Release {
-		it.Judge, it.ClaimedUntil = c.Judge, now+state.Micros(rules.ClaimTTL)
+		it.Judge, it.ClaimedUntil = c.Judge, now+state.Micros(ClaimTTL)
 	}
 	return it, 0
 }
@@ -192,7 +192,7 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 		return nil, fsm.Conflict
 	case reopens && v.Judge.Token != c.Judge.Token && !c.Judge.Organizer:
 		return nil, fsm.Forbidden
-	case reopens && it.decisions >= rules.MaxDecisions:
+	case reopens && it.decisions >= MaxDecisions:
 		return nil, fsm.TooLarge
 	case reopens && v.State == view.ItemRejected &&
 		(t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):

@@ -82,11 +82,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 	return c.Parts.validate()
 }
 
-// Limits of hints.
-const (
-	MaxHints      = 100    // of one clue
-	MaxHintsTaken = 10_000 // by one team
-)
+// MaxHints limits the hints of one clue.
+const MaxHints = 100
 
 // Hint holds the rules of one hint. Its text is only in the hunt's document.
 type Hint struct {

@@ -69,30 +69,8 @@ const (
 	SolveQuota = 8 << 10
 )
 
-// Limits of adjustments.
-const (
-	MaxAdjustments = 10_000 // of one team
-	MaxReason      = 1_000  // bytes
-)
-
-// Limits of one team's questions.
-const (
-	MaxQuestions     = 100
-	MaxOpenQuestions = 5
-	MaxMessage       = 4_000 // bytes of a question, or of the text of a decision
-)
-
-// MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one
-// is a decision.
-const MaxDecisions = 21
-
-const (
-	// ClaimTTL is how long a claim lasts unless it is renewed.
-	ClaimTTL = 120 * time.Second
-	// MaxClaims limits the claims of one hunt in one partition, and MaxJudgeClaims those of one judge.
-	MaxClaims      = 1_024
-	MaxJudgeClaims = 64
-)
+// MaxMessage limits the bytes of a question, and of the text of a decision.
+const MaxMessage = 4_000
 
 // MaxTime is the end of the year 9999. It keeps sums of imported times far from overflow.
 const MaxTime fsm.Time = 253_402_300_799_999_999

@@ -15,6 +15,7 @@ import (
 
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -84,7 +85,7 @@ func (n *node) textsHunt() *hunt {
 	for i := range controller.MaxNotices - 20 {
 		n.must("POST", h.path("/notices"), apitest.Organizer, encode(object{"text": fmt.Sprint(i, prose(1900))}))
 	}
-	for range rules.MaxQuestions - 2*rules.MaxOpenQuestions {
+	for range game.MaxQuestions - 2*game.MaxOpenQuestions {
 		text := encode(object{"text": prose(1000)})
 		question := n.must("POST", h.path("/teams/heavy/requests"), h.tokens["team"], text)
 		n.must("POST", h.path("/inbox/"+n.field(question, "id")+"/answer"), apitest.Organizer, text)

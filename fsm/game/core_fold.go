@@ -1,0 +1,113 @@
+package game
+
+import (
+	"errors"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// Fold implements partition.Hunt. It is the only function that changes a team.
+// It works from the stored bytes even during Apply, so a field that is missing
+// from an event's encoding has no effect from the start, not just after a restore.
+func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
+	return h.fold(now, id, j, j.Incomplete())
+}
+
+// fold folds the last record of j. If a whole journal is folded, the totals, statistics, leaderboards
+// and inbox are derived once, at its end. An update for each record would take quadratic time, and
+// could scan the other teams each time.
+func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplete bool) error {
+	defer func() { h.foldScratch = foldScratch{} }()
+	if h.Visited != nil { // a command is being applied, rather than a snapshot restored
+		h.scratch.records++
+	}
+
+	stored := j.At(j.Len() - 1)
+	kind, err := commandByNumber(stored.Kind)
+	if err != nil {
+		return err
+	}
+	rec, err := h.foldScratch.decode(stored.Data)
+	if err != nil {
+		return err
+	}
+	if rules.IsPrizeOwner(id) {
+		return h.foldLedger(id, j, rec)
+	}
+	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
+		h.deleted.Set(id, gone)
+		h.teamsMemory += gone.estimateMemory()
+		return nil
+	}
+	t, exists := j.Derived.(*state.Team)
+	switch _, registers := rec.events[0].(*registered); {
+	case exists == registers || !exists && j.Len() > 1:
+		return errors.New("the first record, and no other, must register the team")
+	case rec.at > now:
+		return state.ErrTimeOrder
+	case !exists:
+		t = &state.Team{ID: id, Journal: j, Unindexed: incomplete}
+		h.Teams.Set(id, t)
+		j.Derived = t
+	}
+	before := h.Standing(t)
+	h.Visitors.Remove(t)
+	for _, e := range rec.events {
+		if err := e.fold(h, t, rec.at); err != nil {
+			return err
+		}
+	}
+	if rec.changesScore() {
+		t.MarkLast(state.MarkScore)
+	}
+	if kind.player {
+		t.Stored += int32(len(stored.Key) + len(stored.Data) + state.BytesPerRecord)
+	}
+	indexMilestone(t, rec)
+	h.updateMemory(t)
+	h.Visitors.Add(t)
+	switch {
+	case incomplete:
+		return nil
+	case t.Unindexed:
+		t.Unindexed = false
+		h.RescoreTeam(t, state.Standing{})
+	default:
+		h.updateTotals(t, rec)
+		h.Move(before, h.Standing(t))
+	}
+	h.Inbox.Update(t)
+	h.UpdatePending(t)
+	return nil
+}
+
+// updateTotals is called once the events of rec are folded.
+func (h *hunt) updateTotals(t *state.Team, rec *record) {
+	changedAt := t.ChangedAt
+	guess, _ := rec.events[0].(*submitted)
+	switch solve := find[*solved](rec); {
+	case guess == nil || h.repricedBy(t, rec):
+		t.Totals = h.Total(t, fsm.Never)
+	case solve != nil: // the usual case needs no recount
+		p := t.Progress(solve.clue)
+		h.AddSolve(&t.Totals, t, p.Row())
+	case guess.isPriced(&h.Scoring):
+		h.AddCharge(&t.Totals, t, guess.charge(uint32(t.Journal.Len()), rec.at))
+	default:
+		return
+	}
+	h.ReplaceChange(changedAt, t.ChangedAt)
+}
+
+// indexMilestone is called once the team's last record is folded. A record that only moves a solve
+// in time is no milestone. The times of a team's milestones never decrease.
+func indexMilestone(t *state.Team, rec *record) {
+	seq := uint32(t.Journal.Len())
+	if find[*solved](rec) != nil && find[*unsolved](rec) == nil || t.Item(seq) != nil {
+		t.MarkLast(state.MarkMilestone)
+		t.LastMilestone = rec.at
+	}
+}

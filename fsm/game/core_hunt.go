@@ -1,0 +1,209 @@
+package game
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// hunt is the state of one incarnation of a hunt in one partition.
+//
+// Invariants, enforced by Fold and checked by Verify:
+//
+//  1. The times of a team's events of play never decrease or exceed the log time.
+//  2. A team's score and its other totals equal a recount under the installed rules.
+//  3. A clue that is solved is not solved again, and a hint is not taken twice.
+//  4. Every clue of the rules has a number in the dictionary, which never changes.
+//  5. The invariants of index.Hunt hold.
+type hunt struct {
+	index.Hunt
+	encoded []byte                            // of Durable
+	deleted ordered.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
+
+	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by owner; nor are these
+	gone    gonePrizes                            // under the installed version
+
+	teamsMemory int64 // bytes of the teams, tombstones and ledgers
+
+	// These are zero between commands, so that they do not keep an entry in memory.
+	scratch     scratch
+	foldScratch foldScratch
+}
+
+// NewHunt is the partition.Game that implements these rules.
+func NewHunt(state []byte) (partition.Hunt, error) {
+	h := emptyHunt()
+	if state != nil {
+		if err := h.decodeState(state); err != nil {
+			return nil, err
+		}
+	}
+	for n, id := range h.Durable.Dict {
+		if _, known := h.Number[id]; known {
+			return nil, fmt.Errorf("clue %.64q has two numbers", id)
+		}
+		h.Number[id] = uint32(n)
+	}
+	for i := range h.Durable.Revisions {
+		if err := h.Durable.Revisions[i].Check(len(h.Durable.Dict)); err != nil {
+			return nil, err
+		}
+	}
+	return h, nil
+}
+
+func emptyHunt() *hunt {
+	return &hunt{
+		Hunt:    index.New(),
+		deleted: ordered.NewMap[fsm.TeamID, *deleted](),
+		ledgers: ordered.NewMap[fsm.TeamID, *prizeLedger](),
+	}
+}
+
+// State implements partition.Hunt.
+func (h *hunt) State() []byte {
+	return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits, h.gone})
+}
+
+// storedState is the part of a snapshot that is neither rules nor a journal.
+type storedState struct {
+	Durable []byte       `cbor:"1,keyasint,omitempty"` // a state.History, which is encoded only when it changes
+	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
+
+	PastVisits view.Visits `cbor:"50,keyasint,omitempty" level:"2"`
+	Gone       gonePrizes  `cbor:"80,keyasint,omitempty" level:"2"`
+}
+
+func (h *hunt) decodeState(data []byte) error {
+	var stored storedState
+	if err := wire.UnmarshalStrict(data, &stored); err != nil {
+		return err
+	}
+	h.Claims = stored.Claims
+	h.PastVisits = stored.PastVisits
+	h.gone = stored.Gone
+	s := &h.Durable
+	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
+		return err
+	}
+	switch {
+	case len(h.PastVisits.Submissions) > int(view.Verdicts):
+		return errors.New("the visits have an unknown verdict")
+	case len(s.Kept) != len(s.Dict):
+		return errors.New("the points do not match the dictionary")
+	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > state.MaxRevisions || len(h.Claims) > MaxClaims:
+		return errors.New("the hunt has too many clues, revisions or claims")
+	}
+	return nil
+}
+
+// Install implements partition.Hunt. Malformed rules are Internal, and rules that
+// would overflow the dictionary are TooLarge.
+func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
+	compiled, err := rules.Decode(encoded)
+	if errors.Is(err, wire.ErrUnknownField) {
+		return nil, err
+	}
+	if err != nil {
+		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
+	}
+	if rejected := h.SetRules(now, version, compiled); rejected != nil {
+		return rejected, nil
+	}
+	h.encoded = wire.Marshal(&h.Durable)
+	if h.gone.Version != version {
+		h.gone = gonePrizes{}
+	}
+	return nil, nil
+}
+
+// checkToken returns NotFound if t, the team with this id, is nil, and Unauthenticated for a
+// revoked token. Generation 0 stands for an organizer and is always valid.
+func (h *hunt) checkToken(t *state.Team, id fsm.TeamID, generation uint32) *fsm.Error {
+	switch {
+	case t == nil && generation != 0 && h.Deleted(id):
+		return fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
+	case t == nil:
+		return errNoTeam(id)
+	case generation != 0 && generation != t.Generation:
+		return fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
+	}
+	return nil
+}
+
+func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
+
+// Deleted implements partition.Hunt.
+func (h *hunt) Deleted(id fsm.TeamID) bool {
+	_, found := h.deleted.Get(id)
+	return found || h.wasVisitor(id) || rules.IsPrizeOwner(id)
+}
+
+// Forget implements partition.Hunt.
+func (h *hunt) Forget(id fsm.TeamID) {
+	if l, ok := h.ledgers.Delete(id); ok {
+		h.teamsMemory -= l.estimateMemory()
+	}
+	if gone, ok := h.deleted.Delete(id); ok {
+		h.teamsMemory -= gone.estimateMemory()
+	}
+	if t, ok := h.Teams.Get(id); ok {
+		h.teamsMemory -= t.Memory
+		h.Remove(t)
+	}
+}
+
+// Split implements partition.Hunt. A team's own state moves as it is.
+func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
+	child := h.withoutTeams()
+	h.MoveTeams(&child.Hunt, moves)
+	h.deleted, child.deleted = index.SplitMap(h.deleted, moves)
+	h.ledgers, child.ledgers = index.SplitMap(h.ledgers, moves)
+	child.teamsMemory = sumTeamsMemory(child)
+	h.teamsMemory -= child.teamsMemory
+	return child
+}
+
+// withoutTeams returns a hunt with the same rules, which shares nothing that Install modifies.
+func (h *hunt) withoutTeams() *hunt {
+	state, err := NewHunt(h.State())
+	if err != nil {
+		panic(fmt.Sprintf("game: the hunt's state does not decode: %v", err))
+	}
+	c := state.(*hunt)
+	c.Version = h.Version
+	c.Rules = h.Rules
+	c.encoded = h.encoded
+	c.RulesMemory = h.RulesMemory
+	c.IndexRules()
+	c.InstallGates(nil, 0)
+	return c
+}
+
+// Verify implements partition.Hunt.
+func (h *hunt) Verify(restored partition.Hunt) error {
+	other := restored.(*hunt)
+	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) ||
+		!reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
+		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
+	}
+	if !slices.EqualFunc(h.ledgers.Values(), other.ledgers.Values(), (*prizeLedger).equal) {
+		return errors.New("the ledgers of the prizes differ from the restored ones")
+	}
+	used := h.teamsMemory + h.RulesMemory
+	want := sumTeamsMemory(other) + other.RulesMemory
+	if used != want {
+		return fmt.Errorf("the memory is %d bytes, recounted %d", used, want)
+	}
+	return h.Compare(&other.Hunt)
+}

@@ -1,0 +1,140 @@
+package game
+
+import (
+	"errors"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// Contact is a time at which a phone was connected before it queued an action. The proposer has verified it.
+// With a Contact, the action's claimed time becomes its time of play; see state.Queued.
+type Contact struct {
+	At    fsm.Time `cbor:"1,keyasint,omitempty"`
+	Phone uint32   `cbor:"2,keyasint,omitempty"` // distinguishes the team's phones; 0 if there is no contact
+}
+
+func codeContact(c *wire.Codec, contact *Contact) {
+	wire.Signed(c, &contact.At)
+	wire.Unsigned(c, &contact.Phone)
+}
+
+// timeClaim is what a command says about the time of its action.
+type timeClaim struct {
+	at      fsm.Time // 0 if it says nothing
+	contact Contact
+}
+
+func (c timeClaim) hasContact() bool { return c.at > 0 && c.contact.Phone != 0 }
+
+// earliest returns the claimed time, moved forward to the contact.
+func (c timeClaim) earliest() fsm.Time { return min(max(c.at, c.contact.At), rules.MaxTime) }
+
+// timing returns the times of an action on a clue, for a record of time at.
+func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.Time) state.Timing {
+	tm := state.Timing{Arrival: at}
+	claimed := c.at
+	if c.hasContact() {
+		tm.Contact = c.contact.At
+		tm.Queued = h.BoundClaim(t, clue, c.contact.Phone, c.earliest(), now)
+		claimed = tm.Queued.PlayedAt
+	}
+	tm.GraceClaim = h.AcceptClaim(t, clue, claimed, tm.Counted(), now)
+	tm.AfterFinish = h.level() >= 2 && h.InFinishGrace(t, clue, claimed, at, now)
+	return tm
+}
+
+// timingOfOffer is timing for a hint or a skip, whose claim needs a contact. It moves the claim forward to the
+// result of availableAt, which gets the index of the unlocked clue.
+func (c timeClaim) timingOfOffer(
+	h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time, availableAt func(i int, tm state.Timing) fsm.Time,
+) state.Timing {
+	if !c.hasContact() {
+		return state.Timing{Arrival: now}
+	}
+	if i, exists := h.Index[clue]; exists && h.UnlockedAt(t, i) <= now {
+		c.at = max(c.at, availableAt(i, c.timing(h, t, clue, now, now)))
+	}
+	return c.timing(h, t, clue, now, now)
+}
+
+// checkReset returns Conflict for an action that belongs to the play that a reset has discarded.
+func (c timeClaim) checkReset(t *state.Team) *fsm.Error {
+	if c.hasContact() && c.earliest() < t.ResetAt {
+		return fsm.Errorf(fsm.Conflict, "this was played before the team was reset at %v", t.ResetAt)
+	}
+	return nil
+}
+
+// checkTimedUnlock returns ClueLocked with a time to retry if a clue's timer has run out on the phone but not
+// on the server, because the phone's clock is ahead or it has missed a pause. The error reveals that the clue
+// exists, so it is only for phones that hold all clues.
+func (c timeClaim) checkTimedUnlock(h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time) *fsm.Error {
+	if !c.hasContact() || !h.Rules.OfflineAll {
+		return nil
+	}
+	i, exists := h.Index[clue]
+	if !exists {
+		return nil
+	}
+	since := min(max(c.contact.At, 0), now)
+	paused := now - since - h.Rules.Pauses.Between(since, now)
+	if at := h.UnlockedAt(t, i); now < at && at <= c.earliest()+paused {
+		return state.WaitUntil(fsm.ClueLocked, "the clue is locked", at, now)
+	}
+	return nil
+}
+
+// playable is Ruleset.Playable for an action that may have been queued.
+func (c timeClaim) playable(
+	h *hunt, t *state.Team, clue fsm.ClueID, generation uint32, now fsm.Time,
+) (int, *fsm.Error) {
+	if err := c.checkTimedUnlock(h, t, clue, now); err != nil {
+		return 0, err
+	}
+	return h.Playable(t, clue, generation, now)
+}
+
+// queued is a state.Queued as a field of an event.
+type queued struct{ state.Queued }
+
+func codeQueued(c *wire.Codec, q *queued) {
+	wire.Unsigned(c, &q.Phone)
+	wire.Signed(c, &q.PlayedAt)
+	wire.Bool(c, &q.Counts)
+}
+
+func (q *queued) fields(f *field.Walker) {
+	f.Count("phone", &q.Phone)
+	f.Time("played_at", &q.PlayedAt)
+	f.Visit("counts_as_played", &q.Counts)
+}
+
+// fold indexes the team's last record, which has time at.
+func (q *queued) fold(t *state.Team, struckAt, at fsm.Time) error {
+	if *q == (queued{}) && struckAt == 0 {
+		return nil
+	}
+	if q.Phone == 0 || q.PlayedAt <= 0 || max(q.PlayedAt, struckAt) > at {
+		return errors.New("a queued action needs a phone, and a time of play that does not follow its arrival")
+	}
+	last := state.QueuedRecord{Queued: q.Queued, Seq: uint32(t.Journal.Len()), StruckAt: struckAt}
+	t.SetQueued(append(t.Queued(), last))
+	return nil
+}
+
+func (q *queued) describe(entry *view.Entry) {
+	entry.ClaimedAt = q.PlayedAt
+	entry.PlayedAt = q.CountedTime(0)
+}
+
+// retimeOptional moves a time unless it is 0.
+func retimeOptional(t *fsm.Time, move func(fsm.Time) fsm.Time) {
+	if *t != 0 {
+		*t = move(*t)
+	}
+}

@@ -1,0 +1,61 @@
+package game
+
+import (
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// ErrRetired rejects the retry of a request whose record a deletion or a reset has discarded.
+var ErrRetired = fsm.Errorf(fsm.Conflict, "this Idempotency-Key was used before the team was deleted or reset, "+
+	"so the request is not applied again; use a new key for a new request")
+
+// newRequest includes the join code of a registration. The key of an imported team depends only on
+// its id, so the code tells a later import, which must create the team again, from a retry.
+func newRequest(kind partition.Kind, key string, code joincode.Sealed) state.Request {
+	var w wire.Writer
+	w.String(key)
+	w.String(string(code))
+	return state.Request(xxhash.Sum64(w.B)<<8 | uint64(kind))
+}
+
+func recordedRequest(stored partition.Record, rec *record) state.Request {
+	var code joincode.Sealed
+	if e, ok := rec.events[0].(*registered); ok {
+		code = e.joinCode
+	}
+	return newRequest(stored.Kind, string(stored.Key), code)
+}
+
+func codeLineage(c *wire.Codec, l *state.Lineage) {
+	wire.Unsigned(c, &l.Epoch)
+	wire.List(c, &l.Retired, state.MaxRetired, func(c *wire.Codec, r *state.Request) { wire.Fixed64(c, (*uint64)(r)) })
+}
+
+// checkRetired returns ErrRetired if cmd is the retry of a discarded request. t may be nil.
+func (h *hunt) checkRetired(t *state.Team, cmd Command) *fsm.Error {
+	var retired []state.Request
+	e := cmd.Header()
+	if t != nil {
+		retired = t.Retired
+	} else if gone, ok := h.deleted.Get(e.Team); ok {
+		retired = gone.Retired
+	}
+	if len(retired) == 0 || e.Key == "" {
+		return nil
+	}
+	var code joincode.Sealed
+	if create, ok := cmd.(*CreateTeam); ok {
+		code = create.JoinCode
+	}
+	if slices.Contains(retired, newRequest(kindOf(cmd).number, e.Key, code)) {
+		return ErrRetired
+	}
+	return nil
+}

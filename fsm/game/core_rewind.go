@@ -1,0 +1,55 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// LastRewind implements partition.Hunt.
+func (h *hunt) LastRewind() fsm.Rewind {
+	if h.Rules == nil {
+		return fsm.Rewind{}
+	}
+	return h.Rules.Rewind
+}
+
+// RetimeRecord implements partition.Hunt.
+func (*hunt) RetimeRecord(stored partition.Record, move func(fsm.Time) fsm.Time) []byte {
+	rec := mustDecode(stored)
+	for _, e := range rec.events {
+		if e, ok := e.(timedEvent); ok {
+			e.retime(rec.at, move)
+		}
+	}
+	rec.at = move(rec.at)
+	return marshal(rec)
+}
+
+// RetimeState implements partition.Hunt.
+func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
+	durable := h.Durable
+	durable.Opened = move(durable.Opened)
+	durable.Closed = move(durable.Closed)
+	durable.Revisions = slices.Clone(durable.Revisions)
+	for i := range durable.Revisions {
+		rev := &durable.Revisions[i]
+		rev.Until = move(rev.Until)
+		rev.Pauses = slices.Clone(rev.Pauses)
+		for j, p := range rev.Pauses {
+			rev.Pauses[j] = fsm.Pause{From: move(p.From), Until: p.Until}
+			if p.Until != fsm.Never {
+				rev.Pauses[j].Until = move(p.Until)
+			}
+		}
+	}
+	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims), PastVisits: h.PastVisits}
+	for i := range moved.Claims {
+		c := &moved.Claims[i]
+		c.Expires = move(c.Expires-state.Micros(ClaimTTL)) + state.Micros(ClaimTTL)
+	}
+	return wire.Marshal(moved)
+}

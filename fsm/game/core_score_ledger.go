@@ -1,0 +1,232 @@
+package game
+
+import (
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// ledger replays a team's events under the installed rules and a valuation. Its last score
+// therefore equals the team's, whatever was edited since the events were recorded. The effect
+// of a record does not depend on later ones, except for one of type "updated".
+type ledger struct {
+	h      *state.Ruleset
+	t      state.Team    // a copy, with the AdjustedTime so far
+	valuer *index.Valuer // may be nil
+	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 if none are
+	seq    uint32        // of the record that is being applied
+
+	solves  state.ProgressTable
+	charges map[uint32]*clueCharges
+	excused map[clueGuess]bool
+	score   int64 // before the late penalty
+	penalty fsm.Time
+	late    int64
+}
+
+// clueGuess is a guess, by its journal position, as an answer to a clue.
+type clueGuess struct{ clue, seq uint32 }
+
+// clueCharges are the charges of one clue.
+type clueCharges struct {
+	list []state.Charge
+	due  state.Price // their sum
+}
+
+func newLedger(h *hunt, t *state.Team, v *index.Valuer) *ledger {
+	l := &ledger{h: &h.Ruleset, t: *t, valuer: v}
+	l.t.AdjustedTime = 0
+	return l
+}
+
+// apply adds the record at a journal position to the solves and the score.
+func (l *ledger) apply(rec *record, seq uint32) {
+	l.seq = seq
+	for _, e := range rec.events {
+		if scored, ok := e.(scoredEvent); ok {
+			scored.rescore(l, rec.at)
+		}
+	}
+}
+
+// hides reports whether the cutoff hides what the team did at a time.
+func (l *ledger) hides(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
+
+// adjust applies an adjustment (sign 1) or reverses it (sign -1).
+func (l *ledger) adjust(c state.Change, sign int64) {
+	l.score += sign * c.ValueIf(view.AdjustPoints)
+	added := state.Micros(time.Duration(sign * c.ValueIf(view.AdjustTime)))
+	l.t.AdjustedTime += added
+	l.penalty += added
+}
+
+// expect supplies the times of the record that is being applied, if it has not been folded yet.
+func (l *ledger) expect(q queued) {
+	if q.Phone != 0 && int(l.seq) > l.t.Journal.Len() {
+		l.t.SetQueued(append(slices.Clip(l.t.Queued()), state.QueuedRecord{Queued: q.Queued, Seq: l.seq}))
+	}
+}
+
+func (l *ledger) charge(c state.Charge) {
+	if l.hides(c.At) {
+		return
+	}
+	if l.charges == nil {
+		l.charges = map[uint32]*clueCharges{}
+	}
+	clue := l.charges[c.Clue]
+	if clue == nil {
+		clue = new(clueCharges)
+		l.charges[c.Clue] = clue
+	}
+	clue.list = append(clue.list, c)
+	due := clue.due
+	due.Add(l.due(&c))
+	l.setDue(clue, due)
+}
+
+// dropHint removes the charge that c replaces; see state.Charge.Replace.
+func (l *ledger) dropHint(c *state.Charge) {
+	if clue := l.charges[c.Clue]; clue != nil {
+		clue.list = c.Replace(clue.list)
+		l.reprice(c.Clue)
+	}
+}
+
+func (l *ledger) due(c *state.Charge) state.Price {
+	if c.Kind == state.ChargeWrong && l.excused[clueGuess{c.Clue, c.Seq}] {
+		return state.Price{}
+	}
+	return l.h.Scoring.Due(&l.t, c, &l.solves)
+}
+
+func (l *ledger) setDue(clue *clueCharges, due state.Price) {
+	l.score -= due.Cost - clue.due.Cost
+	l.penalty += due.Penalty - clue.due.Penalty
+	clue.due = due
+}
+
+func (l *ledger) excuse(clue uint32, accepted []state.Acceptance) {
+	if l.excused == nil {
+		l.excused = map[clueGuess]bool{}
+	}
+	for _, a := range accepted {
+		l.excused[clueGuess{clue, a.Seq}] = true
+	}
+}
+
+// reprice follows a change of a clue's solve. It visits the clue's charges.
+func (l *ledger) reprice(n uint32) {
+	if clue := l.charges[n]; clue != nil {
+		state.CountSteps(len(clue.list))
+		var due state.Price
+		for i := range clue.list {
+			due.Add(l.due(&clue.list[i]))
+		}
+		l.setDue(clue, due)
+	}
+}
+
+// settle updates the late penalty, and returns the score after it.
+func (l *ledger) settle() int64 {
+	l.late = l.h.LatePoints(&l.t, l.score, &l.solves)
+	return l.score - l.late
+}
+
+// resume positions a new ledger after the last record of t, without its charges.
+func (l *ledger) resume(t *state.Team) {
+	l.score = t.Score
+	l.solves = t.Clues.Clone()
+	l.t.AdjustedTime = t.AdjustedTime
+}
+
+// scoreRecords returns the journal positions of the records that can change the score under the installed rules.
+func (l *ledger) scoreRecords() []uint32 {
+	seqs := l.t.Marked(state.MarkScore, nil)
+	if !l.h.Scoring.WrongPriced {
+		return seqs
+	}
+	for _, w := range l.t.Wrong {
+		if l.h.Scoring.PricesWrong(uint32(w.Clue)) {
+			seqs = append(seqs, w.Seq)
+		}
+	}
+	slices.Sort(seqs)
+	return seqs
+}
+
+// seek positions a new ledger of t after n records. It decodes only those that can change the score, and returns
+// their number.
+func (l *ledger) seek(t *state.Team, n uint32) (decoded int) {
+	defer l.settle()
+	changes := l.scoreRecords()
+	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only free answers follow
+		if l.valuer != nil {
+			t = l.valuer.Value(t, fsm.Never)
+		}
+		l.resume(t)
+		return 0
+	}
+	for _, seq := range changes {
+		if seq > n {
+			break
+		}
+		l.apply(recordAt(t, seq), seq)
+		decoded++
+	}
+	return decoded
+}
+
+// post applies the next record, and sets its effect in its entry.
+func (l *ledger) post(rec *record, entry *view.Entry) {
+	score := l.score
+	late := l.late
+	penalty := l.penalty
+	l.apply(rec, entry.Seq)
+	if l.score != score || rec.changesScore() {
+		l.settle()
+	}
+	entry.Score = l.score - l.late
+	entry.Points = entry.Score - (score - late)
+	entry.LatePoints = l.late - late
+	entry.Penalty = state.Duration(l.penalty - penalty)
+}
+
+// settle sets the score that t will have once rec is folded.
+func (h *hunt) settle(t *state.Team, rec *record) {
+	rec.score = t.Score + rec.points()
+	guess := find[*submitted](rec) != nil
+	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
+	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {
+		rec.score = h.project(t, rec).settle()
+	}
+}
+
+// repricedBy reports whether rec, a submission of t, can change what earlier charges cost.
+func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
+	e := find[*solved](rec)
+	if e == nil {
+		return false
+	}
+	return e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
+}
+
+// project returns a ledger after all records of t and then rec.
+func (h *hunt) project(t *state.Team, rec *record) *ledger {
+	l := newLedger(h, t, nil)
+	l.resume(t)
+	if clue := rec.changedClue(); clue != state.NoClue {
+		for c := range h.Scoring.Charges(t) {
+			if c.Clue == clue {
+				l.charge(c)
+			}
+		}
+	}
+	l.score = t.Score
+	l.apply(rec, uint32(t.Journal.Len()+1))
+	return l
+}

@@ -1,0 +1,49 @@
+package game
+
+import (
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+func (r Reader) GetExpiries(q view.GetExpiries) (x view.Expiries, _ error) {
+	h := r.hunt
+	if h == nil {
+		return x, nil
+	}
+	r.countAllTeams(false)
+	h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
+		if t.Retention.Expired {
+			x.Expired++
+		} else if at := h.ExpiresAt(t, q.Restored); at != fsm.Never {
+			x.Add(view.Expiries{Scheduled: 1, First: at, Last: at})
+		}
+		return true
+	})
+	return x, nil
+}
+
+// Retain returns that field of a hunt's rules, or 0 if they are not installed.
+func (r Reader) Retain() time.Duration {
+	if h := r.hunt; h != nil {
+		return h.Rules.Retain
+	}
+	return 0
+}
+
+// DueTeams returns up to limit teams on which an Expire with these times would have an effect.
+func (r Reader) DueTeams(now, restored fsm.Time, limit int) (due []fsm.TeamID) {
+	h := r.hunt
+	if h == nil {
+		return nil
+	}
+	h.Teams.Scan(func(id fsm.TeamID, t *state.Team) bool {
+		if h.ExpiresAt(t, restored) <= now {
+			due = append(due, id)
+		}
+		return len(due) < limit
+	})
+	return due
+}

@@ -1,0 +1,66 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func (r Reader) GetUsage(view.GetUsage) (partition.Usage, error) { return r.m.Usage(r.scope.Hunt), nil }
+
+func (r Reader) GetLogTime(view.GetLogTime) (fsm.Time, error) {
+	if r.hunt == nil {
+		return 0, nil
+	}
+	return r.logTime(), nil
+}
+
+func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
+	h := r.hunt
+	if h == nil {
+		return view.TimeSurvey{}, nil
+	}
+	s := view.TimeSurvey{Log: r.logTime()}
+	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) {
+		r.count(recordSteps)
+		s.AddRecorded(t, q.Horizon)
+	})
+	s.Future = fsm.Breakpoints(s.Future)
+	for _, t := range []fsm.Time{h.Scoring.Starts, h.Scoring.Ends, h.Scoring.GraceEnds} {
+		s.AddScheduled(t, q.Horizon)
+	}
+	for t := range h.AllTeams() {
+		s.AddScheduled(t.StartsAt, q.Horizon)
+	}
+	return s, nil
+}
+
+func (r Reader) ListAudit(q view.ListAudit) (audit.Page, error) { return r.m.Audit(&q.Query), nil }
+
+func (r Reader) GetRuleHistory(view.GetRuleHistory) ([]byte, error) {
+	if r.hunt == nil {
+		return nil, nil
+	}
+	return wire.Marshal(storedState{Durable: r.hunt.encoded}), nil
+}
+
+// CheckRules returns the bytes that each partition is charged for next as the next version of a hunt, given
+// a result of GetRuleHistory. It returns TooLarge if installing it would exceed rules.MaxClueIDs.
+func CheckRules(next *rules.Hunt, history []byte) (memory int64, _ error) {
+	if len(history) == 0 {
+		return state.EstimateRules(next, new(state.History)), nil
+	}
+	restored, err := NewHunt(history)
+	if err != nil {
+		return 0, err
+	}
+	h := restored.(*hunt)
+	if _, err := h.NewClues(next); err != nil {
+		return 0, err
+	}
+	return state.EstimateRules(next, &h.Durable), nil
+}

@@ -1,0 +1,71 @@
+package game
+
+import (
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/view"
+)
+
+func (r Reader) ScanBoard(q view.ScanBoard) (view.BoardScan, error) {
+	h := r.hunt
+	if h == nil {
+		return view.BoardScan{}, nil
+	}
+	return h.ScanBoard(q, r.valuer()), nil
+}
+
+func (r Reader) GetBoard(q view.GetBoard) ([]view.Page, error) {
+	pages := []view.Page{r.page(false, q.Division, q.After, q.Limit)}
+	if q.Unlisted {
+		pages = append(pages, r.page(true, q.Division, q.After, q.Limit))
+	}
+	return pages, nil
+}
+
+func (r Reader) page(unlisted bool, division string, after *view.Place, limit int) view.Page {
+	h := r.hunt
+	if h == nil {
+		return view.Page{}
+	}
+	if v := r.valuer(); v != nil {
+		r.countAllTeams(true)
+		return v.Page(unlisted, division, after, limit)
+	}
+	if unlisted {
+		return h.Page(&h.Unlisted, division, after, limit)
+	}
+	return h.Page(&h.Boards, division, after, limit)
+}
+
+func (r Reader) CountBetter(q view.CountBetter) (int, error) {
+	h := r.hunt
+	if h == nil {
+		return 0, nil
+	}
+	if v := r.valuer(); v != nil {
+		r.countAllTeams(true)
+		return v.Better(q.Place), nil
+	}
+	n := index.Better(h.Boards.All, q.Place.Key)
+	if t, ok := h.Teams.Get(q.Place.Team); ok {
+		if s := h.Standing(t); s.Listed && s.Place.Key.Less(q.Place.Key) {
+			n--
+		}
+	}
+	return n, nil
+}
+
+func (r Reader) GetStats(view.GetStats) (view.Stats, error) {
+	if h := r.hunt; h != nil {
+		return h.Stats(), nil
+	}
+	return view.Stats{}, nil
+}
+
+func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+	r.countAllTeams(true)
+	return h.Solves(q.Cutoff), nil
+}

@@ -1,0 +1,77 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/view"
+)
+
+// rewindCursor returns the same position after r.
+func rewindCursor(k view.Cursor, r fsm.Rewind) view.Cursor {
+	if k.Rewind >= r.Number {
+		return k
+	}
+	if r.Affects(k.At) {
+		k.At = r.Apply(k.At)
+	}
+	// A cursor that has missed a rewind repeats milestones rather than skipping them.
+	if end := r.Moves[len(r.Moves)-1].To; k.At > end && k.Rewind+1 < r.Number {
+		k = view.Cursor{At: end}
+	}
+	k.Rewind = r.Number
+	return k
+}
+
+func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, _ error) {
+	owned := r.m.Info().Range
+	now := r.logTime()
+	for _, c := range q.Cursors {
+		first := max(c.Slots.First, owned.First)
+		last := min(c.Slots.Last, owned.Last)
+		if first <= last {
+			pages = append(pages, view.Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
+		}
+	}
+	h := r.hunt
+	if h == nil || len(pages) == 0 || q.Limit <= 0 {
+		return pages, nil
+	}
+	rewind := h.Rules.Rewind
+	for i := range pages {
+		if pages[i].Next.Rewind > rewind.Number { // this replica has yet to apply it
+			return pages, nil
+		}
+		pages[i].Next = rewindCursor(pages[i].Next, rewind)
+	}
+	layout, _ := r.m.Layout(r.scope.Hunt)
+	slotOf := func(team fsm.TeamID) fsm.Slot { return layout.Slot(fsm.SlotOf(r.scope.Hunt.ID, team)) }
+	for i, found := range h.FindMilestones(slotOf, pages, now, q.Limit) {
+		page := &pages[i]
+		for _, k := range index.FirstCursors(found, q.Limit) {
+			page.List = append(page.List, h.describeMilestone(k))
+		}
+		if len(page.List) == q.Limit {
+			page.Next = page.List[q.Limit-1].Cursor
+		} else if now > page.Next.At {
+			page.Next = view.Cursor{At: now, Rewind: rewind.Number}
+		}
+	}
+	return pages, nil
+}
+
+func (h *hunt) describeMilestone(k view.Cursor) view.Milestone {
+	t, _ := h.Teams.Get(k.Team)
+	rec := mustDecode(t.Journal.At(int(k.Seq - 1)))
+	m := view.Milestone{Cursor: k, Name: t.Name, Test: t.Kind == view.Test}
+	if it := t.Item(k.Seq); it != nil {
+		m.Clue = h.ClueID(it.Clue)
+		m.Item = it.Kind.String()
+		m.ItemID = t.ItemID(it.Seq)
+	}
+	if e := find[*solved](rec); e != nil {
+		m.Clue = h.ClueID(e.clue)
+		m.SolvedAt = rec.at - e.age
+		m.Finish = m.Clue == h.Rules.Finish
+	}
+	return m
+}

@@ -1,0 +1,76 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	v := r.valuer()
+	if v != nil {
+		t = v.Public(t)
+	}
+	l := newLedger(h, t, v)
+	l.cutoff = deref(r.scope.Valuation).Cutoff
+	var points []view.ScorePoint
+	var last int64
+	steps := scoreSteps(t, l.scoreRecords())
+	stride := 1
+	if h.LateAfter(t) != fsm.Never { // settle visits every solve
+		stride += len(steps) * t.Clues.Len() / state.MaxWork
+	}
+	for i, s := range steps {
+		l.apply(s.record, s.seq)
+		if i%stride != 0 && i < len(steps)-1 {
+			continue
+		}
+		if score := l.settle(); score != last {
+			points = append(points, view.ScorePoint{At: s.effective, Score: score})
+			last = score
+		}
+	}
+	if len(points) <= q.Limit {
+		return points, nil
+	}
+	sample := make([]view.ScorePoint, max(q.Limit, 2))
+	for i := range sample {
+		sample[i] = points[i*(len(points)-1)/(len(sample)-1)]
+	}
+	return sample, nil
+}
+
+// step is a record that can change the score, with the time at which it takes effect.
+type step struct {
+	*record
+	seq       uint32
+	effective fsm.Time
+}
+
+// scoreSteps returns t's changes in the order of time. A solve that was granted for an earlier guess
+// takes effect at that guess, but not before the previous change of the same clue.
+func scoreSteps(t *state.Team, changes []uint32) []step {
+	steps := make([]step, len(changes))
+	latest := map[uint32]fsm.Time{}
+	for n, seq := range changes {
+		rec := recordAt(t, seq)
+		steps[n] = step{rec, seq, t.CountedTime(seq)}
+		if e := find[*solved](rec); e != nil {
+			if find[*undone](rec) == nil {
+				steps[n].effective = max(rec.at-e.age, latest[e.clue])
+			}
+			latest[e.clue] = steps[n].effective
+		} else if e := find[*unsolved](rec); e != nil {
+			latest[e.clue] = rec.at
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.effective, b.effective) })
+	return steps
+}

@@ -1,0 +1,145 @@
+package game
+
+import (
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// The feed lists the submissions of all teams, newest first. Each team's submissions are in the
+// order of time already, so a query merges the journals, and Apply maintains no index. The cost
+// is one step per team and query.
+
+// maxFeedRecords bounds the submissions that one query examines.
+const maxFeedRecords = 2048
+
+func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
+	h := r.hunt
+	var heads index.FeedHeads
+	if q.Filter.Team != "" {
+		_, t, err := r.lookup(q.Filter.Team, 0)
+		if err != nil {
+			return page, err
+		}
+		heads.Add(t, &q.Filter)
+	} else if h != nil {
+		r.countAllTeams(false)
+		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { heads.Add(t, &q.Filter); return true })
+	}
+	for i := len(heads)/2 - 1; i >= 0; i-- {
+		heads.Sink(i)
+	}
+	var d guessDecoder
+	var last view.FeedPosition
+	text := strings.ToLower(q.Answer)
+	for examined, size := 0, 0; ; examined++ {
+		head, ok := heads.Next(&q.Filter)
+		if !ok {
+			return page, nil
+		}
+		if examined > 0 && (len(page.Rows) >= q.Limit || size > maxPageText || examined == maxFeedRecords) {
+			page.Next = &last
+			return page, nil
+		}
+		last = head.FeedPosition
+		e, _ := d.decode(head.T, head.Seq)
+		r.count(recordSteps + len(e.answer)/16)
+		if (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
+			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
+			(text == "" || strings.Contains(strings.ToLower(e.answer), text)) {
+			stored := head.T.Journal.At(int(head.Seq - 1))
+			s := h.submission(string(stored.Key), mustDecode(stored))
+			page.Rows = append(page.Rows, view.FeedRow{Position: last, TeamName: head.T.Name, Submission: s})
+			size += len(s.Answer) + len(s.Player) + len(s.Reply)
+		}
+	}
+}
+
+// maxPageText bounds the bytes of players' text in a page of submissions. JSON
+// escaping can expand it sixfold, and a slow client keeps the response in memory.
+const maxPageText = 64 << 10
+
+func (r Reader) ListSubmissions(q view.ListSubmissions) ([]view.Submission, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	r.count(t.Journal.Len() / marksPerStep)
+	var out []view.Submission
+	number := uint32(t.Submissions())
+	size := 0
+	for i := t.Journal.Len() - 1; i >= 0 && len(out) < q.Limit && size <= maxPageText; i-- {
+		if t.Mark(i)&state.MarkSubmission == 0 {
+			continue
+		}
+		if q.Below == 0 || number < q.Below {
+			stored := t.Journal.At(i)
+			s := h.submission(string(stored.Key), mustDecode(stored))
+			out = append(out, s)
+			size += len(s.Answer) + len(s.Player) + len(s.Reply)
+		}
+		number--
+	}
+	return out, nil
+}
+
+func (r Reader) WasSubmitted(q view.WasSubmitted) (bool, error) {
+	_, t, err := r.lookup(q.Team, q.Generation)
+	if err != nil {
+		return false, err
+	}
+	_, recorded := t.Journal.Find(kindSubmit, q.Key)
+	return recorded || slices.Contains(t.Retired, newRequest(kindSubmit, q.Key, "")), nil
+}
+
+// NearQuota reports whether a command's team has used three quarters of its storage. If it has not,
+// CheckRepeat returns nil.
+func (r Reader) NearQuota(e *partition.Envelope) bool {
+	_, t, err := r.lookup(e.Team, e.Generation)
+	return err == nil && t.NearQuota(e.Generation)
+}
+
+// CheckRepeat returns AttemptsExhausted if a team that has used three quarters of
+// its storage repeats a miss or answers a solved clue. This reserves the rest
+// for new answers when a faulty client resends under new keys. It returns nil for
+// a known key, and for a submission that Apply would reject anyway.
+//
+// The rejection is not recorded and starts no cooldown. It therefore depends only on what the team has
+// sent and was told before, and never on c.Match, which would let it try answers or places for free.
+func (r Reader) CheckRepeat(c *Submit) error {
+	h, t, err := r.lookup(c.Team, c.Generation)
+	if err != nil || !t.NearQuota(c.Generation) {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	now := r.logTime()
+	n, exists := h.Number[c.Clue]
+	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
+	if !exists || retry || c.Version != h.Version ||
+		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	if t.Progress(n).Solved || c.repeatsMiss(t, n) {
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
+			"and is too close to its submission limit for repetitions to be accepted")
+	}
+	return nil
+}
+
+// repeatsMiss reports whether the team has sent exactly this guess before, and it has missed under the same version
+// of the hunt. An equal digest is not enough, because all check-ins at a clue have the same one.
+func (cmd *Submit) repeatsMiss(t *state.Team, clue uint32) bool {
+	for e := range sameAnswers(t, new(guessDecoder), clue, cmd.Digest, cmd.Answer) {
+		same := e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media
+		advanced := e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial ||
+			e.verdict == view.VerdictPending || e.verdict == view.VerdictArrived
+		if same && e.version == cmd.Version && !advanced && !e.erased {
+			return true
+		}
+	}
+	return false
+}

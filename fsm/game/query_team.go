@@ -1,0 +1,215 @@
+package game
+
+import (
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.Clue {
+	rule := &h.Rules.Clues[i]
+	p := t.Progress(h.Numbers[i])
+	v := view.Clue{
+		ID: rule.ID, Attempts: p.Attempts, Limit: state.AttemptLimit(rule, p), SolvedAt: p.SolvedAt, Ranked: p.Ranked,
+		UnlockedAt: unlockedAt, NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
+	}
+	v.ClosesAt = rule.Closes
+	v.Closed = h.Missed(rule.Closes, 0, now)
+	v.Skipped = p.Skipped
+	v.GivesKeys = rule.GivesKeys
+	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
+		v.Skip = &view.SkipOffer{
+			Cost: skip.Cost, Penalty: fsm.Duration(skip.Penalty), AvailableAt: h.Estimate(unlockedAt, skip.After, now),
+		}
+	}
+	if t.Away(rule, &p) {
+		v.Away = true
+		v.Limit = 0
+		return v
+	}
+	viewGuesses(t, &v, rule, p)
+	v.PageVersion = t.Journal.Cell(string(rule.ID)).Version
+	for j := range rule.Hints {
+		hint := h.OfferHint(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
+		hint.Taken = t.HasHint(p.Clue, hint.ID)
+		v.Hints = append(v.Hints, hint)
+	}
+	return v
+}
+
+// listClues sets the Clues, Keys, Route, NextChange and Complete of a team's view. The log time decides
+// which clues are unlocked, and now how they are shown.
+func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
+	h := u.H
+	shown.Keys = h.ViewKeys(u.T)
+	next := fsm.Never
+	expect := func(at fsm.Time) {
+		if at > logTime {
+			next = min(next, at)
+		}
+	}
+	var played, remaining bool
+	orders := map[string][]state.Stop{} // what remains of each route
+	for i := range h.Gates.Current.Routes {
+		r := &h.Gates.Current.Routes[i]
+		orders[r.Round] = r.Order(h, u.T)
+	}
+	for i, g := range h.Gates.Current.Gates {
+		if order := orders[g.Round]; len(order) > 0 { // a route's clues fill its positions in the team's order
+			id := h.ClueID(uint32(order[0].Clue))
+			i = h.Index[id]
+			orders[g.Round] = order[1:]
+			if h.Offers(u.T, order[0].Clue) {
+				shown.Route = append(shown.Route, id)
+			}
+		}
+		at := u.At(i)
+		expect(at)
+		if at > logTime {
+			offer := u.Offer(i)
+			switch closes := h.Rules.Clues[i].Closes; {
+			case offer.From > logTime:
+				expect(offer.From)
+				remaining = remaining || h.Offers(u.T, uint16(h.Numbers[i]))
+			case !h.Missed(closes, 0, now):
+				expect(closes)
+				shown.Keys.Offers = append(shown.Keys.Offers, offer)
+				remaining = remaining || int64(offer.Cost) <= shown.Keys.Balance
+			}
+			continue
+		}
+		clue := viewClue(h, u.T, i, at, now)
+		shown.Clues = append(shown.Clues, clue)
+		played = played || clue.Done()
+		remaining = remaining || !clue.Done() && !clue.Closed
+		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
+			expect(clue.ClosesAt)
+			expect(h.LastAnswer(&h.Rules.Clues[i]))
+		}
+	}
+	shown.Complete = shown.Clock.Finished || h.Rules.Finish == "" && played && !remaining
+	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
+		expect(h.Scoring.GraceEnds)
+	}
+	graceEnd := h.FinishGraceEnd(u.T)
+	shown.InFinishGrace = logTime < graceEnd
+	expect(graceEnd)
+	if next != fsm.Never {
+		shown.NextChange = next
+	}
+}
+
+// maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
+const maxAcceptedText = 256
+
+// viewGuesses adds the team's parts, accepted guesses and pending photo to v.
+func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress) {
+	v.Pending = p.Pending != 0 && !p.Solved
+	v.Found = state.PartsFound(&rule.Parts, p)
+	v.Needed = rule.Parts.Needed
+	show := func(seq uint32) {
+		e := find[*submitted](mustDecode(t.Journal.At(int(seq - 1))))
+		v.Accepted = append(v.Accepted, view.Guess{
+			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
+			Player: abbreviate(e.player),
+		})
+	}
+	seen := map[uint32]bool{}
+	for _, a := range p.Accepted.List() {
+		if !seen[a.Part] && (p.Solved || slices.Contains(rule.Parts.IDs, a.Part)) {
+			show(a.Seq)
+		}
+		seen[a.Part] = true
+	}
+	if p.Pending != 0 && p.SolvedBy != 0 {
+		show(p.Pending)
+	}
+}
+
+func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	r.countUnlocks(1)
+	r.countScore(t)
+	return viewTeam(h, t, r.valuer(), r.logTime(), r.now()), nil
+}
+
+func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *view.Team {
+	shown := h.ViewAt(t, now)
+	v.Revise(shown, t)
+	shown.Prizes = h.ViewPrizes(t, "")
+	listClues(&state.Unlocks{H: &h.Ruleset, T: t}, shown, logTime, now)
+	return shown
+}
+
+func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
+	text := strings.ToLower(q.Search)
+	matches := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
+	h := r.hunt
+	if h == nil || q.Limit <= 0 {
+		return nil, nil
+	}
+	var out []view.Team
+	v := r.valuer()
+	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
+		r.count(teamSteps + (len(id)+len(t.Name)+len(t.Division))/16)
+		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
+			out = append(out, *h.View(t, r.now()))
+			r.countScore(t)
+			v.Revise(&out[len(out)-1], t)
+		}
+		return len(out) < q.Limit
+	})
+	return out, nil
+}
+
+func (r Reader) CheckToken(q view.CheckToken) (struct{}, error) {
+	_, _, err := r.lookup(q.Team, q.Generation)
+	return struct{}{}, err
+}
+
+func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
+	if err := r.m.CheckHash(r.scope.Hunt, q.Slot); err != nil {
+		return "", err
+	}
+	if h := r.hunt; h != nil {
+		h.JoinCodes.Ascend(&state.Team{JoinCode: q.Code}, func(t *state.Team) bool {
+			if t.JoinCode == q.Code {
+				id = t.ID
+			}
+			return false
+		})
+	}
+	if id == "" {
+		return "", fsm.Errorf(fsm.NotFound, "no team has this join code")
+	}
+	return id, nil
+}
+
+func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {
+	if r.hunt == nil {
+		return starts, nil
+	}
+	r.countAllTeams(false)
+	for t := range r.hunt.AllTeams() {
+		if t.AwaitsStart() {
+			starts.Add(view.Starts{Teams: 1, First: t.StartsAt, Last: t.StartsAt})
+		}
+	}
+	return starts, nil
+}
+
+func (r Reader) GetPageState(q view.GetPageState) (view.PageState, error) {
+	_, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return view.PageState{}, err
+	}
+	return pageState(t, q.Clue), nil
+}

@@ -1,0 +1,91 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ error) {
+	h, t, err := r.lookup(q.Team, q.Generation)
+	if err != nil {
+		return none, err
+	}
+	now := r.now()
+	if err := h.CheckOpen(t, now, now); err != nil {
+		return none, err
+	}
+	rejection := fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue that asks for a photo")
+	for _, clue := range q.Clues {
+		i, locked := h.Playable(t, clue, q.Generation, now)
+		if locked != nil {
+			continue
+		}
+		rejection = h.checkSolvable(t, i, now)
+		if rejection == nil {
+			return none, nil
+		}
+	}
+	return none, rejection
+}
+
+// checkSolvable assumes the claim that favors the team most, because an upload has none.
+func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
+	const earliest = 1
+	rule := &h.Rules.Clues[i]
+	tm := state.Timing{
+		Arrival: now, GraceClaim: h.AcceptClaim(t, rule.ID, earliest, now, now),
+		AfterFinish: h.InFinishGrace(t, rule.ID, earliest, now, now),
+	}
+	if h.Rules.Clock.ClaimedTimes {
+		tm.Queued = h.BoundClaim(t, rule.ID, 0, earliest, now)
+	}
+	if err := h.CheckAnswerTime(t, rule.ID, tm, now); err != nil {
+		return err
+	}
+	p := t.Progress(h.Numbers[i])
+	if p.Solved {
+		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
+	}
+	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
+		return err
+	}
+	return state.CheckAttempt(rule, t, p, h.Rules.Pauses, true, now)
+}
+
+func (r Reader) GetBlob(q view.GetBlob) (found []partition.Blob, _ error) {
+	if b, ok := r.m.Blob(r.scope.Hunt, q.Owner, q.Hash); ok {
+		found = append(found, b)
+	}
+	return found, r.m.CheckOwner(r.scope.Hunt, q.Owner)
+}
+
+func (r Reader) GetHuntBlobs(q view.GetHuntBlobs) (found []partition.Blob, _ error) {
+	for _, hash := range q.Hashes {
+		if b, ok := r.m.Blob(r.scope.Hunt, "", hash); ok {
+			found = append(found, b)
+		}
+	}
+	return found, r.m.CheckOwner(r.scope.Hunt, "")
+}
+
+func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {
+	return r.m.BlobsWithHash(r.scope.Hunt, q.Hash, q.Limit), nil
+}
+
+func (r Reader) GetPhotoUsage(view.GetPhotoUsage) (view.PhotoUsage, error) {
+	temporary := r.m.TemporaryBlobBytes(r.scope.Hunt)
+	return view.PhotoUsage{Kept: r.m.TeamBlobUsage(r.scope.Hunt).Bytes - temporary, Temporary: temporary}, nil
+}
+
+func (r Reader) CheckUploader(q view.CheckUploader) (restricted bool, err error) {
+	_, t, err := r.lookup(q.Team, q.Generation)
+	if err != nil {
+		return false, err
+	}
+	if t.Status == view.Disqualified && q.Generation != 0 {
+		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", q.Team)
+	}
+	return t.Restricted(q.Generation), nil
+}

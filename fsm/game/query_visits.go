@@ -1,0 +1,21 @@
+package game
+
+import "cairn/fsm/game/view"
+
+// AdmitsVisitors reports whether the hunt is installed, and its rules admit visitors.
+func (r Reader) AdmitsVisitors() bool { return r.hunt != nil && r.hunt.Rules.Visitors }
+
+func (r Reader) GetVisits(q view.GetVisits) (v view.Visits, _ error) {
+	h := r.hunt
+	if h == nil {
+		return v, nil
+	}
+	v.Add(&h.PastVisits)
+	if !q.OnlyDeleted {
+		r.countAllTeams(true)
+		for t := range h.AllTeams() {
+			h.CountVisit(&v, t)
+		}
+	}
+	return v, nil
+}

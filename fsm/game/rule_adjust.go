@@ -1,0 +1,310 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[Adjust](commandKind{number: 21})
+	registerEvent[adjusted](eventKind{number: 10, name: "adjusted", command: new(Adjust)})
+}
+
+// Limits of adjustments.
+const (
+	MaxAdjustments = 10_000 // of one team
+	MaxReason      = 1_000  // bytes
+)
+
+// adjustmentKinds lists for each kind whether it requires a clue,
+// and the range of its value. A range other than 0..0 excludes 0.
+var adjustmentKinds = [...]struct {
+	needClue bool
+	min, max int64
+}{
+	view.AdjustPoints:        {false, -rules.MaxPoints, rules.MaxPoints},
+	view.AdjustTime:          {false, -int64(rules.MaxDuration), int64(rules.MaxDuration)},
+	view.AdjustAttempts:      {true, 1, rules.MaxSubmissions},
+	view.AdjustCooldownReset: {false, 0, 0},
+	view.AdjustUnlock:        {true, 0, 0},
+	view.AdjustSolve:         {true, 0, 0},
+	view.AdjustUnsolve:       {true, 0, 0},
+	view.AdjustArrive:        {true, 0, 0},
+	view.AdjustKeys:          {false, -rules.MaxKeys, rules.MaxKeys},
+}
+
+// checkAdjustment returns Invalid unless the kind allows the clue and the value.
+func checkAdjustment(k view.AdjustmentKind, hasClue bool, value int64) *fsm.Error {
+	if k >= view.AdjustmentKinds {
+		return fsm.Errorf(fsm.Invalid, "unknown adjustment kind %d", k)
+	}
+	switch kind := adjustmentKinds[k]; {
+	case kind.needClue && !hasClue:
+		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s requires a clue", k)
+	case kind.max == 0 && value != 0:
+		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s takes no value", k)
+	case kind.max != 0 && value == 0:
+		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s requires a nonzero value", k)
+	case k == view.AdjustTime && (value < kind.min || value > kind.max):
+		return fsm.Errorf(fsm.Invalid, "the value of a time adjustment must be from -%v to %v",
+			rules.MaxDuration, rules.MaxDuration)
+	case value < kind.min || value > kind.max:
+		return fsm.Errorf(fsm.Invalid, "the value of an adjustment of kind %s must be from %d to %d",
+			k, kind.min, kind.max)
+	}
+	return nil
+}
+
+func takesTime(k view.AdjustmentKind) bool { return k == view.AdjustSolve || k == view.AdjustUnlock }
+
+// Adjust records an organizer's correction; its result is an Adjustment. It is
+// accepted in every state of the hunt and of the team.
+//
+// A solve with At counts as the same play at that time would have. If the clue was solved later, its solve moves.
+type Adjust struct {
+	partition.Envelope `cbor:"-"`
+	Kind               view.AdjustmentKind `cbor:"1,keyasint,omitempty"`
+	// Clue is only informational for AdjustPoints, AdjustTime and AdjustKeys.
+	Clue   fsm.ClueID `cbor:"2,keyasint,omitempty"`
+	Value  int64      `cbor:"3,keyasint,omitempty"`
+	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team
+	At     fsm.Time   `cbor:"5,keyasint,omitempty"` // a past time of an AdjustSolve or AdjustUnlock, or 0
+}
+
+func (cmd *Adjust) validate() *fsm.Error {
+	if err := checkAdjustment(cmd.Kind, cmd.Clue != "", cmd.Value); err != nil {
+		return err
+	}
+	if cmd.At < 0 || cmd.At != 0 && !takesTime(cmd.Kind) {
+		return fsm.Errorf(fsm.Invalid, "at: must be after 1970, and is only for the kinds solve and unlock")
+	}
+	if blank(cmd.Reason) {
+		return fsm.Errorf(fsm.Invalid, "an adjustment requires a reason")
+	}
+	return checkLengths(textLimit{"reason", cmd.Reason, MaxReason})
+}
+
+func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if len(t.Adjustments) >= MaxAdjustments {
+		return record{}, fsm.Errorf(fsm.TooLarge, "a team can have at most %d adjustments", MaxAdjustments)
+	}
+	e := &adjusted{
+		id: uint32(len(t.Adjustments) + 1), Change: state.Change{Kind: cmd.Kind, Value: cmd.Value}, reason: cmd.Reason,
+		playedAt: cmd.At,
+	}
+	if cmd.At != 0 {
+		if err := h.CheckRepair(t, cmd.At, now); err != nil {
+			return record{}, err
+		}
+	}
+	i, exists := h.Index[cmd.Clue]
+	if cmd.Kind == view.AdjustUnsolve { // also for a clue that was removed from the hunt
+		_, exists = h.Number[cmd.Clue]
+	}
+	if exists {
+		e.HasClue = true
+		e.Clue = h.Number[cmd.Clue]
+	} else if cmd.Clue != "" {
+		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
+	}
+	switch p := t.Progress(e.Clue); {
+	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
+		return record{}, fsm.Errorf(fsm.Conflict,
+			"clue %s has no attempt limit to raise; to end a wait, reset its cooldown", cmd.Clue)
+	case cmd.Kind == view.AdjustArrive && h.Rules.Clues[i].Arrive == rules.NoArrival:
+		return record{}, fsm.Errorf(fsm.Conflict, "clue %s shows its task without a scan or a check-in", cmd.Clue)
+	case cmd.Kind == view.AdjustKeys && !h.Rules.UsesKeys():
+		return record{}, fsm.Errorf(fsm.Conflict, "the hunt has no keys")
+	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
+		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
+	case cmd.Kind == view.AdjustSolve:
+		solve := h.solve(t, solved{
+			clue: p.Clue, practice: t.Kind == view.Test, adjustment: e.id, grant: cmd.grant(h, t, i, now),
+			age: now - cmp.Or(cmd.At, now),
+		}, now, now)
+		return newRecord(now, slices.Concat([]event{e}, revocation(p), []event{solve})...), nil
+	case cmd.Kind == view.AdjustUnsolve && !p.Solved && p.Pending == 0 && p.Accepted.Len() == 0:
+		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
+	case cmd.Kind == view.AdjustUnsolve:
+		return newRecord(now, append([]event{e}, revocation(p)...)...), nil
+	}
+	return newRecord(now, e), nil
+}
+
+// grant returns how the solve of clue i of the rules counts.
+func (cmd *Adjust) grant(h *hunt, t *state.Team, i int, now fsm.Time) state.Grant {
+	switch staff := h.Rules.Clues[i].Staff; {
+	case cmd.At != 0, staff && h.CheckPlay(t, now, now) == nil && h.Ranked(t, now):
+		return state.GrantPlay
+	case staff:
+		return state.GrantJudged
+	}
+	return state.GrantCorrection
+}
+
+func (cmd *Adjust) matches(h *hunt, rec *record) bool {
+	e := find[*adjusted](rec)
+	return e.Kind == cmd.Kind && h.adjustedClue(e.Change) == cmd.Clue && e.Value == cmd.Value &&
+		e.reason == cmd.Reason && e.playedAt == cmd.At
+}
+
+func (cmd *Adjust) result(h *hunt, _ *state.Team, rec *record) any {
+	e := find[*adjusted](rec)
+	shown := h.viewAdjustment(e.Change, e.id, cmd.Reason, rec)
+	shown.PlayedAt = e.playedAt
+	return shown
+}
+
+func (h *hunt) adjustedClue(c state.Change) fsm.ClueID {
+	if !c.HasClue {
+		return ""
+	}
+	return h.ClueID(c.Clue)
+}
+
+// adjusted is the event of an adjustment. For AdjustSolve and AdjustUnsolve, a
+// change of the solve is a separate event that follows it.
+type adjusted struct {
+	id uint32 // position among the team's adjustments, from 1
+	state.Change
+	reason   string
+	playedAt fsm.Time // see Adjust.At
+}
+
+func (e *adjusted) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.id)
+	wire.Unsigned(c, &e.Kind)
+	wire.Bool(c, &e.HasClue)
+	if e.HasClue {
+		wire.Unsigned(c, &e.Clue)
+	}
+	wire.Signed(c, &e.Value)
+	c.Require(checkAdjustment(e.Kind, e.HasClue, e.Value) == nil, "invalid adjustment")
+	wire.String(c, &e.reason)
+	wire.Signed(c, &e.playedAt)
+}
+
+// retime moves playedAt, because the solve that follows is moved too.
+func (e *adjusted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.playedAt = move(e.playedAt) }
+
+func (e *adjusted) rescore(l *ledger, _ fsm.Time) { l.adjust(e.Change, 1) }
+
+func (e *adjusted) points() int64 { return e.ValueIf(view.AdjustPoints) }
+
+func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if int(e.id) != len(t.Adjustments)+1 {
+		return errors.New("adjustment ids are not consecutive")
+	}
+	if e.playedAt > at || e.playedAt != 0 && !takesTime(e.Kind) {
+		return errors.New("only a solve or an unlock has a time of play, which precedes the adjustment")
+	}
+	if e.HasClue {
+		if err := h.CheckClues(e.Clue); err != nil {
+			return err
+		}
+	}
+	a := state.Adjustment{Change: e.Change, At: cmp.Or(e.playedAt, at), Seq: uint32(t.Journal.Len())}
+	p := t.Progress(e.Clue)
+	switch e.Kind {
+	case view.AdjustSolve: // the only way to play a clue that staff judge
+		t.Retention.Played = true
+		t.Retention.Extend(at)
+		if p.Solved {
+			a.Before = []state.Progress{p.Recorded()}
+		}
+	case view.AdjustPoints:
+		t.AdjustedPoints += e.Value
+		t.CorrectedAt = at
+	case view.AdjustTime:
+		t.AdjustedTime += state.Micros(time.Duration(e.Value))
+	case view.AdjustAttempts:
+		p.Granted += e.Value
+		h.SetProgress(t, p)
+	case view.AdjustCooldownReset:
+		t.AddWork(8 * t.Clues.Len())
+		for _, p := range append(slices.Collect(t.Clues.All()), t.Progress(state.NoClue)) {
+			if p.Strikes > 0 && (!e.HasClue || p.Clue == e.Clue) {
+				a.Before = append(a.Before, p.Recorded())
+				p.Strikes = 0
+				h.SetProgress(t, p)
+			}
+		}
+	case view.AdjustUnlock:
+		if !p.Forced || a.At < p.ForcedAt {
+			p.Forced = true
+			p.ForcedAt = a.At
+			h.SetProgress(t, p)
+		}
+	case view.AdjustKeys: // see Ruleset.Balance
+	case view.AdjustArrive:
+		p.Admissions++
+		h.SetProgress(t, p)
+	case view.AdjustUnsolve:
+		a.Before = []state.Progress{p.Recorded()}
+		p.Accepted = state.Acceptances{}
+		p.Pending = 0
+		h.SetProgress(t, p)
+	}
+	t.Retained += int32(state.ProgressSize * len(a.Before) * 3 / 2)
+	t.Adjustments = append(t.Adjustments, a)
+	return t.Advance(at)
+}
+
+func (e *adjusted) describe(h *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = view.EntryAdjustment
+	entry.Detail = e.Kind.String()
+	entry.Clue = h.adjustedClue(e.Change)
+	entry.Text = e.reason
+	entry.Adjustment = e.id
+	entry.Value = e.Value
+	entry.PlayedAt = e.playedAt
+}
+
+func (e *adjusted) fields(f *field.Walker) {
+	f.Count("id", &e.id)
+	adjustmentKindNames.Field(f, "kind", &e.Kind)
+	if !e.HasClue {
+		e.Clue = state.NoClue
+	}
+	f.OptionalClue("clue", &e.Clue)
+	e.HasClue = e.Clue != state.NoClue
+	if !e.HasClue {
+		e.Clue = 0
+	}
+	if e.Kind == view.AdjustTime {
+		f.Visit("value", (*time.Duration)(&e.Value))
+	} else {
+		f.Visit("value", &e.Value)
+	}
+	f.Require("value", checkAdjustment(e.Kind, e.HasClue, e.Value) == nil)
+	field.Bounded(f, "reason", &e.reason, MaxReason)
+	f.Time("played_at", &e.playedAt)
+}
+
+func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
+	switch {
+	case len(t.Adjustments) >= MaxAdjustments:
+		return tooMany(MaxAdjustments, "adjustments")
+	case c.solve != nil && c.solve.adjustment != e.id:
+		return impossible("the solve names another adjustment")
+	}
+	replaces := e.Kind == view.AdjustUnsolve || e.Kind == view.AdjustSolve && e.playedAt != 0
+	return c.require(e.Clue, replaces && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
+}
+
+func (h *hunt) viewAdjustment(c state.Change, id uint32, reason string, rec *record) *view.Adjustment {
+	return &view.Adjustment{
+		ID: id, Kind: c.Kind, Clue: h.adjustedClue(c), Value: c.Value, Reason: reason,
+		At: rec.at, Points: rec.points(), Score: rec.score, Replayed: rec.replayed,
+	}
+}

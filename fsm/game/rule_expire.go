@@ -1,0 +1,45 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/partition"
+)
+
+func init() {
+	registerCommand[Expire](commandKind{number: 35, optionalKey: true, essential: true})
+}
+
+// Expire erases all personal data of a team whose retention period is over, and revokes its tokens
+// and join code; its result is a Rewritten. It has no effect on any other team, so it may race with
+// play, with edits and with itself. A visitor is deleted instead.
+type Expire struct {
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	// Now is a time that has certainly passed. The log time is not used, because a wrong clock
+	// advances it at once.
+	Now           fsm.Time     `cbor:"1,keyasint,omitempty"`
+	Restored      fsm.Time     `cbor:"2,keyasint,omitempty"` // when the cluster was restored from a backup, or 0
+	Typed         []fsm.ClueID `cbor:"3,keyasint,omitempty"` // see Erase
+	MinGeneration uint32       `cbor:"4,keyasint,omitempty"` // see CreateTeam
+}
+
+func (cmd *Expire) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
+
+func (cmd *Expire) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if at := h.ExpiresAt(t, cmd.Restored); at == fsm.Never || cmd.Now < at {
+		return record{}, nil
+	}
+	if t.IsVisitor() {
+		return record{rewrite: &rewrite{visitor: t}}, nil
+	}
+	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: cmd.Typed}
+	w, err := all.rewriteJournal(h, t)
+	if err != nil {
+		return record{}, err
+	}
+	rec := newRecord(now, &tokenRotated{generation: max(t.Generation+1, cmd.MinGeneration), expired: true})
+	w.useReserve = true
+	rec.rewrite = w
+	return rec, nil
+}

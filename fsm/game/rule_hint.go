@@ -1,0 +1,261 @@
+package game
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[TakeHint](commandKind{
+		number:     20,
+		player:     true,
+		action:     "team.take_hint",
+		rejections: []fsm.Kind{fsm.ClueLocked, HintNotAvailable, fsm.NotArrived, fsm.AttemptsExhausted},
+	})
+	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint)})
+}
+
+// MaxHintsTaken limits the hints that one team can take.
+const MaxHintsTaken = 10_000
+
+// HintNotAvailable rejects a request for a hint that the team cannot take yet.
+var HintNotAvailable = fsm.DeclareKind(22, fsm.KindInfo{
+	Code: "hint_not_available", Status: 409, Title: "The hint is not available yet",
+	Help: "The hint cannot be taken before `available_at`, or before the hint that it `requires`.",
+})
+
+// TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
+// pays for a hint once, and its score may become negative. Before the hint is
+// available, the command fails with HintNotAvailable.
+//
+// Once the clue is solved or skipped, or it or the hunt has closed and the grace period
+// is over, every hint is available and free.
+// Hints also cost nothing while solves would earn nothing: for test teams, and in
+// unranked play after the end. What the team pays follows later edits; see state.Scoring.Due.
+type TakeHint struct {
+	partition.Envelope `cbor:"-" json:"-"`
+
+	Clue    fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
+	Hint    string     `cbor:"2,keyasint,omitempty" json:"hint"`             // the hint's id
+	Player  string     `cbor:"3,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
+	Offline `cbor:"-"`
+
+	VerifiedAt      fsm.Time `cbor:"4,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
+	VerifiedContact Contact  `cbor:"5,keyasint,omitempty" json:"-" level:"2"`
+}
+
+// Inputs implements Move.
+func (cmd *TakeHint) Inputs() Inputs {
+	return Inputs{Clue: &cmd.Clue, Hint: &cmd.Hint, Player: &cmd.Player}
+}
+
+// SetVerified implements OfflineMove.
+func (cmd *TakeHint) SetVerified(at fsm.Time, contact Contact) {
+	cmd.VerifiedAt = at
+	cmd.VerifiedContact = contact
+}
+
+func (cmd *TakeHint) validate() *fsm.Error {
+	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
+}
+
+// offer returns the terms of the hint of clue i of the rules at its time of play, or zero if there is no such hint.
+func (cmd *TakeHint) offer(h *hunt, t *state.Team, i int, tm state.Timing) view.Hint {
+	clue := &h.Rules.Clues[i]
+	rule := rules.FindHint(clue.Hints, cmd.Hint)
+	if rule == nil {
+		return view.Hint{}
+	}
+	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), tm)
+	return h.OfferHint(t, clue, p, rule, h.UnlockedAt(t, i), tm.Played())
+}
+
+func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact}
+	if err := claim.checkReset(t); err != nil {
+		return record{}, err
+	}
+	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, tm state.Timing) fsm.Time {
+		return cmd.offer(h, t, i, tm).AvailableAt
+	})
+	over := h.CheckTiming(t, tm, now)
+	if over != nil && (over.Kind != fsm.HuntOver || h.Start(t) == fsm.Never || now < t.StartsAt) {
+		return record{}, over
+	}
+	i, err := claim.playable(h, t, cmd.Clue, cmd.Generation, now)
+	if err != nil {
+		return record{}, err
+	}
+	rule := rules.FindHint(h.Rules.Clues[i].Hints, cmd.Hint)
+	p := t.Progress(h.Numbers[i])
+	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
+		return record{}, err
+	}
+	p = h.AsPlayed(t, p, tm)
+	free := p.Solved || p.Skipped || t.Kind == view.Test
+	taken := t.HasHint(p.Clue, cmd.Hint)
+	switch {
+	case rule == nil:
+		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
+	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, tm)):
+		return newRecord(now), nil
+	case over != nil && !p.Solved && !h.Rules.Over(tm.Played()): // other teams are still playing
+		return record{}, over
+	case len(t.Hints) >= MaxHintsTaken:
+		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", MaxHintsTaken)
+	}
+	if err := t.CheckQuota(cmd.Generation); err != nil {
+		return record{}, err
+	}
+	offer := cmd.offer(h, t, i, tm)
+	if now < offer.AvailableAt {
+		return record{}, state.WaitUntil(HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
+	}
+	if offer.Requires != "" {
+		return record{}, fsm.Errorf(HintNotAvailable,
+			"the hint is not available until hint %s is taken", offer.Requires)
+	}
+	e := &hintTaken{
+		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: free, earlier: taken,
+		whileClosed: h.Rules.State == rules.Closed, queued: queued{tm.Queued},
+	}
+	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
+		e.cost = offer.Cost
+		e.penalty = time.Duration(offer.Penalty)
+	}
+	return newRecord(now, e), nil
+}
+
+func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
+	e := find[*hintTaken](rec)
+	return h.ClueID(e.clue) == cmd.Clue && e.hint == cmd.Hint
+}
+
+func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
+	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
+	if e := find[*hintTaken](rec); e != nil && !e.earlier {
+		r.Cost = e.cost
+		r.Penalty = fsm.Duration(e.penalty)
+	}
+	return r
+}
+
+type hintTaken struct {
+	clue    uint32
+	hint    string
+	cost    int64         // under the rules of that time
+	penalty time.Duration // likewise
+	player  string
+
+	free        bool // under any rules
+	whileClosed bool // see state.Charge.IfSolved
+
+	queued queued `level:"2"`
+	// earlier means that the team has the hint, but this phone took it first. The event replaces the other charge,
+	// which a solve in between would make free.
+	earlier bool `level:"2"`
+}
+
+func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
+	return state.Charge{
+		Kind: state.ChargeHint, At: e.queued.CountedTime(at), Clue: e.clue, Seq: seq, Hint: e.hint,
+		Paid: state.PriceOf(e.cost, e.penalty), IfSolved: e.whileClosed,
+	}, !e.free
+}
+
+func (e *hintTaken) rescore(l *ledger, at fsm.Time) {
+	if c, due := e.charge(l.seq, at); due {
+		l.expect(e.queued)
+		if e.earlier {
+			l.dropHint(&c)
+		}
+		l.charge(c)
+	}
+}
+
+func (e *hintTaken) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.String(c, &e.hint)
+	wire.Signed(c, &e.cost)
+	wire.Signed(c, &e.penalty)
+	wire.String(c, &e.player)
+	wire.Bool(c, &e.free)
+	wire.Bool(c, &e.whileClosed)
+	wire.Added(c, 1, &e.queued, codeQueued)
+	wire.Added(c, 2, &e.earlier, wire.Bool)
+}
+
+func (e *hintTaken) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.queued.PlayedAt, move)
+}
+
+func (e *hintTaken) points() int64 { return -e.cost }
+
+func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if err := h.CheckClues(e.clue); err != nil {
+		return err
+	}
+	if err := e.queued.fold(t, 0, at); err != nil {
+		return err
+	}
+	if err := t.Advance(at); err != nil {
+		return err
+	}
+	if t.HasHint(e.clue, e.hint) != e.earlier {
+		return errors.New("the hint is already taken, or there is none to replace")
+	}
+	if t.Hints == nil {
+		t.Hints = map[state.HintKey]struct{}{}
+	}
+	e.hint = strings.Clone(e.hint)
+	t.Hints[state.HintKey{Clue: e.clue, ID: e.hint}] = struct{}{}
+	t.Retained += int32(len(e.hint))
+	if c, due := e.charge(uint32(t.Journal.Len()), at); due {
+		if e.earlier {
+			t.AddWork(int(t.Progress(e.clue).Attempts) + len(t.Charges)) // see ledger.reprice
+			t.Charges = c.Replace(t.Charges)
+		}
+		t.Charges = append(t.Charges, c)
+		t.HintWhileClosed = t.HintWhileClosed || c.IfSolved
+	}
+	return nil
+}
+
+func (e *hintTaken) describe(h *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = view.EntryHint
+	entry.Detail = e.hint
+	entry.Clue = h.ClueID(e.clue)
+	entry.Player = abbreviate(e.player)
+	e.queued.describe(entry)
+}
+
+func (e *hintTaken) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	field.Bounded(f, "hint", &e.hint, fsm.MaxID)
+	f.Points("cost", &e.cost)
+	f.Duration("penalty", &e.penalty)
+	f.Label("player", &e.player, rules.MaxName)
+	f.Visit("free", &e.free)
+	f.Visit("while_closed", &e.whileClosed)
+	e.queued.fields(f)
+	f.Visit("earlier", &e.earlier)
+}
+
+func (e *hintTaken) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }
+
+func (*hintTaken) checkImported(t *state.Team, c consequences) *fsm.Error {
+	if len(t.Hints) >= MaxHintsTaken {
+		return tooMany(MaxHintsTaken, "hints")
+	}
+	return c.requireNone()
+}

@@ -1,0 +1,352 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[Decide](commandKind{number: 29})
+	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), inbox: true})
+}
+
+// MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one
+// is a decision.
+const MaxDecisions = 21
+
+// Action is what a judge does with an item.
+type Action uint8
+
+const (
+	ActionAnswer Action = iota // a question
+	ActionAccept               // a photo
+	ActionReject               // a photo, or a question, which dismisses it
+	ActionReopen               // reverses the decision in effect
+)
+
+// Decide closes an open item, or reopens a decided one; its result is the Item. It is accepted in
+// every state of the hunt. The item need not be claimed. If it is closed, or claimed by another
+// judge, the command fails with Conflict, so only one of two concurrent decisions has an effect.
+//
+// Accepting a photo solves its clue at the time at which the photo was sent. Rejecting one that
+// counted already revokes it, and the solve that depended on it. A judge can reopen only its own
+// decisions, and an organizer all.
+type Decide struct {
+	partition.Envelope `cbor:"-"`
+	Item               view.ItemRef `cbor:"1,keyasint,omitempty"`
+	Action             Action       `cbor:"2,keyasint,omitempty"`
+	Judge              view.Judge   `cbor:"3,keyasint,omitempty"`
+	Text               string       `cbor:"4,keyasint,omitempty"` // shown to the team; required for ActionAnswer
+	Bonus              int64        `cbor:"5,keyasint,omitempty"` // points, for ActionAccept
+}
+
+func (cmd *Decide) validate() *fsm.Error {
+	switch {
+	case cmd.Action > ActionReopen:
+		return fsm.Errorf(fsm.Invalid, "unknown action %d", cmd.Action)
+	case cmd.Action == ActionAnswer && blank(cmd.Text):
+		return fsm.Errorf(fsm.Invalid, "an answer requires a text")
+	case cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
+		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", rules.MaxPoints)
+	}
+	if err := validateJudge(&cmd.Judge); err != nil {
+		return err
+	}
+	return checkLengths(textLimit{"text", cmd.Text, rules.MaxMessage})
+}
+
+// outcome returns the state in which the action leaves an item of the given kind.
+func (a Action) outcome(kind view.ItemKind) (view.ItemState, *fsm.Error) {
+	switch {
+	case a == ActionReopen:
+		return view.ItemOpen, nil
+	case a == ActionAnswer && kind == view.KindQuestion:
+		return view.ItemAnswered, nil
+	case a == ActionReject && kind == view.KindQuestion:
+		return view.ItemDismissed, nil
+	case a == ActionAccept && kind == view.KindPhoto:
+		return view.ItemAccepted, nil
+	case a == ActionReject:
+		return view.ItemRejected, nil
+	case kind == view.KindPhoto:
+		return 0, fsm.Errorf(fsm.Invalid, "this item is a photo; accept or reject it")
+	}
+	return 0, fsm.Errorf(fsm.Invalid, "this item is a question; answer it, or reject it to close it without an answer")
+}
+
+func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	it, err := t.FindItem(cmd.Item)
+	if err != nil {
+		return record{}, err
+	}
+	outcome, err := cmd.Action.outcome(it.Kind)
+	if err != nil {
+		return record{}, err
+	}
+	if cmd.Bonus > 0 && !cmd.Judge.Organizer {
+		if limit := h.maxJudgeBonus(it); cmd.Bonus > limit {
+			return record{}, fsm.Errorf(fsm.Invalid,
+				"a judge can give this photo a bonus of at most %d points; an organizer can give more", limit)
+		}
+	}
+	e := &decided{item: it.Seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
+	if outcome == view.ItemOpen {
+		err = cmd.checkReopen(h, t, it, e)
+	} else {
+		err = h.checkAvailable(t, it, cmd.Judge, false, now)
+	}
+	if err != nil {
+		return record{}, err
+	}
+	if it.Kind == view.KindQuestion {
+		return newRecord(now, e), nil
+	}
+	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
+}
+
+// smallBonus is the bonus that a judge can give even if the clue has fewer points.
+const smallBonus = 10
+
+// maxJudgeBonus returns the most that a judge can add to a photo: as much as its clue is worth. It does
+// not apply to organizers, who can adjust any score.
+func (h *hunt) maxJudgeBonus(it *state.Item) int64 {
+	if i, ok := h.Index[h.ClueID(it.Clue)]; ok {
+		return max(h.Rules.Clues[i].Points, smallBonus)
+	}
+	return smallBonus
+}
+
+// checkReopen returns an error unless the item's decision can be reversed, and sets e to refund
+// its bonus.
+func (cmd *Decide) checkReopen(h *hunt, t *state.Team, it *state.Item, e *decided) *fsm.Error {
+	if it.Outcome == view.ItemOpen {
+		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.Kind)
+	}
+	was := find[*decided](recordAt(t, it.Decision))
+	e.bonus = -was.bonus
+	switch p := t.Progress(it.Clue); {
+	case was.judge.Token != cmd.Judge.Token && !cmd.Judge.Organizer:
+		return fsm.Errorf(fsm.Forbidden, "only %s or an organizer can reverse this decision", was.judge.Name)
+	case it.Decisions >= MaxDecisions:
+		return fsm.Errorf(fsm.TooLarge, "this %s has been reopened too often; use an adjustment", it.Kind)
+	case it.Outcome == view.ItemRejected && p.Solved && !(it.Counted && h.partsOf(it.Clue).Needed > 0):
+		return fsm.Errorf(fsm.Conflict, "the team has solved clue %s since this photo was rejected", h.ClueID(it.Clue))
+	case it.Outcome == view.ItemRejected && p.Pending != 0:
+		return fsm.Errorf(fsm.Conflict, "the team has sent another photo since this one was rejected; decide that one")
+	}
+	return nil
+}
+
+// photoEffects returns the change of the solve, if any, that follows from a photo's new outcome.
+func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemState, now fsm.Time) []event {
+	before := t.Progress(it.Clue)
+	after := withOutcome(t, before, it, outcome)
+	var solver uint32
+	if it.Counted {
+		solver = state.CompletingGuess(h.partsOf(it.Clue), after)
+	} else if outcome == view.ItemAccepted { // the decision solves the whole clue
+		solver = it.Seq
+	} else if before.SolvedAt != t.CountedTime(it.Seq) { // a rejudge has found an earlier guess that solves it
+		return nil
+	}
+	switch {
+	case after.Accepted.Len() > before.Accepted.Len() && solver != 0 && !before.Solved:
+		return solveAtGuess(h, t, it.Clue, solver, now)
+	case after.Accepted.Len() < before.Accepted.Len() && solver == 0 && before.Solved && before.SolvedBy == 0:
+		return []event{&unsolved{clue: it.Clue, award: before.Award}}
+	}
+	return nil
+}
+
+// withOutcome returns the progress of a photo's clue once the photo has the given outcome.
+func withOutcome(t *state.Team, p state.Progress, it *state.Item, outcome view.ItemState) state.Progress {
+	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.Counted
+	accepted := p.Accepted.List()
+	i, listed := slices.BinarySearchFunc(accepted, it.Seq, func(a state.Acceptance, seq uint32) int {
+		return int(a.Seq) - int(seq)
+	})
+	switch {
+	case counts && !listed && !(it.Counted && it.Outcome == view.ItemAccepted):
+		// not if an adjustment has revoked it since
+		p.Accepted = state.AcceptancesOf(slices.Insert(slices.Clone(accepted), i, state.Acceptance{
+			Seq: it.Seq, Part: find[*submitted](recordAt(t, it.Seq)).part,
+		}))
+	case !counts && listed:
+		p.Accepted = state.AcceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
+	}
+	switch {
+	case it.Counted:
+	case outcome == view.ItemOpen:
+		p.Pending = max(p.Pending, it.Seq)
+	default:
+		p.Pending = 0
+	}
+	return p
+}
+
+// partsOf returns the parts of a clue, which are none if the clue has been removed.
+func (h *hunt) partsOf(clue uint32) rules.Parts {
+	if i, ok := h.Index[h.ClueID(clue)]; ok {
+		return h.Rules.Clues[i].Parts
+	}
+	return rules.Parts{}
+}
+
+func (cmd *Decide) matches(_ *hunt, rec *record) bool {
+	e := find[*decided](rec)
+	question, _ := cmd.Action.outcome(view.KindQuestion)
+	photo, _ := cmd.Action.outcome(view.KindPhoto)
+	sameAction := (cmd.Action == ActionReopen) == (e.outcome == view.ItemOpen) &&
+		(e.outcome == question || e.outcome == photo)
+	sameText := e.erased || e.text == cmd.Text
+	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText &&
+		max(e.bonus, 0) == cmd.Bonus
+}
+
+// result is the item as it is now, so a retry may find the decision reversed.
+func (cmd *Decide) result(h *hunt, t *state.Team, rec *record) any {
+	return h.viewItem(t, t.Item(cmd.Item.Seq), rec.at)
+}
+
+// decided is the event of a decision or of its reversal. A change of the clue's solve follows it.
+type decided struct {
+	item    uint32
+	outcome view.ItemState // ItemOpen for a reversal
+	judge   view.Judge
+	text    string
+	bonus   int64 // negative if a reversal takes it back
+	erased  bool  // Erase has removed the text
+}
+
+func (e *decided) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.item)
+	wire.Unsigned(c, &e.outcome)
+	c.Require(e.outcome < view.ItemObsolete, "unknown outcome")
+	codeJudge(c, &e.judge)
+	wire.String(c, &e.text)
+	wire.Signed(c, &e.bonus)
+	wire.Bool(c, &e.erased)
+}
+
+func (e *decided) points() int64 { return e.bonus }
+
+func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Use(at)
+	it := t.Item(e.item)
+	switch {
+	case it == nil || it.Decisions >= MaxDecisions ||
+		(it.Outcome == view.ItemOpen) == (e.outcome == view.ItemOpen):
+		return errors.New("the decision matches no open item, or the reversal no decided one")
+	case e.outcome != view.ItemOpen && (it.Kind == view.KindPhoto) != (e.outcome >= view.ItemAccepted),
+		e.bonus != 0 && it.Kind != view.KindPhoto:
+		return errors.New("the decision is not one for this kind of item")
+	}
+	if it.Kind == view.KindPhoto {
+		h.SetProgress(t, withOutcome(t, t.Progress(it.Clue), it, e.outcome))
+	}
+	if e.bonus != 0 {
+		t.Charges = append(t.Charges, e.charge(t))
+	}
+	it.Outcome = e.outcome
+	it.Decision = uint32(t.Journal.Len())
+	it.DecidedAt = at
+	it.Decisions++
+	if e.outcome == view.ItemOpen {
+		it.Decision = 0
+		it.DecidedAt = 0
+	}
+	return t.Advance(at)
+}
+
+// charge returns the photo's bonus. Its time is that of the photo, so that the bonus counts
+// only if the photo was sent during the hunt, and a freeze hides it along with the solve.
+func (e *decided) charge(t *state.Team) state.Charge {
+	rec := recordAt(t, e.item)
+	photo := find[*submitted](rec)
+	at := cmp.Or(photo.graceClaim, photo.queued.CountedTime(rec.at))
+	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: photo.clue, Paid: state.Price{Cost: -e.bonus}}
+}
+
+// describe omits the judge, whom only the staff see.
+func (e *decided) describe(h *hunt, t *state.Team, entry *view.Entry) {
+	it := t.Item(e.item)
+	entry.Item = t.ItemID(e.item)
+	entry.Clue = h.ClueID(it.Clue)
+	entry.Text = e.text
+	entry.Value = e.bonus
+	entry.Type = e.entryType(it.Kind)
+	if photo := find[*submitted](recordAt(t, it.Seq)); photo != nil {
+		entry.Media = photo.media
+		entry.Form = photo.form
+	}
+}
+
+func (e *decided) entryType(kind view.ItemKind) view.EntryType {
+	switch {
+	case e.outcome == view.ItemAnswered:
+		return view.EntryQuestionAnswered
+	case e.outcome == view.ItemDismissed:
+		return view.EntryQuestionDismissed
+	case e.outcome == view.ItemAccepted:
+		return view.EntryPhotoAccepted
+	case e.outcome == view.ItemRejected:
+		return view.EntryPhotoRejected
+	case kind == view.KindQuestion:
+		return view.EntryQuestionReopened
+	}
+	return view.EntryPhotoReopened
+}
+
+func (e *decided) fields(f *field.Walker) {
+	f.Count("item", &e.item)
+	outcomeNames.Field(f, "outcome", &e.outcome)
+	f.Label("judge", &e.judge.Name, rules.MaxName)
+	f.Visit("organizer", &e.judge.Organizer)
+	field.Bounded(f, "text", &e.text, rules.MaxMessage)
+	f.Visit("erased", &e.erased)
+	field.Ranged(f, "bonus", &e.bonus, -rules.MaxPoints, rules.MaxPoints)
+}
+
+func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
+	it := t.Item(e.item)
+	switch {
+	case it == nil:
+		return impossible("the decision matches no item")
+	case it.Kind == view.KindQuestion:
+		return c.requireNone()
+	case e.outcome == view.ItemOpen && it.Outcome != view.ItemOpen:
+		if e.bonus != -find[*decided](recordAt(t, it.Decision)).bonus {
+			return impossible("a reversal must take back the bonus of the decision")
+		}
+	case e.bonus < 0 || e.bonus > 0 && e.outcome != view.ItemAccepted:
+		return impossible("only an accepted photo has a bonus")
+	}
+	return c.requireClue(it.Clue)
+}
+
+func (e *decided) erase(cmd *Erase, _ *hunt, t *state.Team) {
+	kind := t.Item(e.item).Kind
+	if e.text != "" && (kind == view.KindQuestion && cmd.Questions || kind == view.KindPhoto && cmd.Photos) {
+		e.text = ""
+		e.erased = true
+	}
+}
+
+func (e *decided) detach(*hunt, *state.Team) { e.judge.Token = "" }
+
+func (*decided) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
+
+func (e *decided) rescore(l *ledger, _ fsm.Time) {
+	if e.bonus != 0 {
+		l.charge(e.charge(&l.t))
+	}
+}

@@ -1,0 +1,249 @@
+package game
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerEvent[ledgerChanged](eventKind{number: 81, command: new(ClaimPrize)})
+}
+
+// prizeLedger is the fold of the journal of a prize's owner.
+//
+// Invariants, enforced by foldLedger:
+//
+//  1. A number belongs to one claimant forever, and a claimant has one number.
+//  2. No number exceeds Issued, which never decreases.
+type prizeLedger struct {
+	view.PrizeStatus
+	winners     ordered.Map[uint32, view.Winner] // by number
+	numbers     map[fsm.TeamID][]uint32          // several if the id was used again
+	undelivered ordered.Set[uint32]
+	fencedAt    fsm.Time
+
+	records, entries, bytes int // in the journal
+}
+
+// ledgerOf returns an empty ledger if the owner has none.
+func (h *hunt) ledgerOf(owner fsm.TeamID) *prizeLedger {
+	if l, ok := h.ledgers.Get(owner); ok {
+		return l
+	}
+	return newPrizeLedger()
+}
+
+func newPrizeLedger() *prizeLedger {
+	return &prizeLedger{
+		winners:     ordered.NewMap[uint32, view.Winner](),
+		numbers:     map[fsm.TeamID][]uint32{},
+		undelivered: ordered.NewSet(cmp.Less[uint32]),
+	}
+}
+
+func (l *prizeLedger) find(c view.Claimant) (view.Winner, bool) {
+	for _, number := range l.numbers[c.Team] {
+		if w, _ := l.winners.Get(number); w.Claimant == c {
+			return w, true
+		}
+	}
+	return view.Winner{}, false
+}
+
+// estimateMemory leaves out the winners within the prize's count, which the catalog deducts from the whole
+// budget. The share of one partition could not hold them.
+func (l *prizeLedger) estimateMemory() int64 {
+	const ledgerMemory = 1 << 10
+	if l.records == 0 {
+		return 0
+	}
+	return ledgerMemory + rules.WinnerMemory*int64(l.Released)
+}
+
+func (l *prizeLedger) equal(other *prizeLedger) bool {
+	return l.PrizeStatus == other.PrizeStatus && slices.Equal(l.winners.Values(), other.winners.Values()) &&
+		slices.Equal(l.undelivered.Items(), other.undelivered.Items())
+}
+
+// ledgerChanged is the only event of an owner's journal. It sets the counters, and adds or replaces winners.
+type ledgerChanged struct {
+	issued                      uint32
+	fenced, reconciled, resumed uint64
+	winners                     []view.Winner
+}
+
+// unchanged returns an event without effect.
+func (l *prizeLedger) unchanged() *ledgerChanged {
+	return &ledgerChanged{issued: l.Issued, fenced: l.Fenced, reconciled: l.Reconciled, resumed: l.Resumed}
+}
+
+// record returns a record with e, or without events if e has no effect.
+func (l *prizeLedger) record(now fsm.Time, e *ledgerChanged) record {
+	if len(e.winners) == 0 && e.fenced == l.Fenced && e.reconciled == l.Reconciled && e.resumed == l.Resumed {
+		return newRecord(now)
+	}
+	return newRecord(now, e)
+}
+
+func (*ledgerChanged) FeatureLevel() feature.Level { return 2 }
+
+func (e *ledgerChanged) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.issued)
+	wire.Unsigned(c, &e.fenced)
+	wire.Unsigned(c, &e.reconciled)
+	wire.Unsigned(c, &e.resumed)
+	wire.List(c, &e.winners, rules.MaxWinners, func(c *wire.Codec, w *view.Winner) {
+		wire.String(c, &w.Team)
+		wire.Unsigned(c, &w.Generation)
+		wire.Unsigned(c, &w.Number)
+		wire.Signed(c, &w.At)
+		wire.Signed(c, &w.CollectedAt)
+		wire.Unsigned(c, &w.Collector)
+		wire.Bool(c, &w.Revoked)
+		wire.Bool(c, &w.Delivered)
+		wire.Bool(c, &w.Released)
+	})
+}
+
+func (*ledgerChanged) points() int64 { return 0 }
+
+func (*ledgerChanged) fold(*hunt, *state.Team, fsm.Time) error {
+	return errors.New("a team's journal has an event of a prize's owner")
+}
+
+func (*ledgerChanged) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (*ledgerChanged) fields(*field.Walker) {}
+
+func (e *ledgerChanged) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	for i := range e.winners {
+		w := &e.winners[i]
+		w.At = move(w.At)
+		w.CollectedAt = move(w.CollectedAt)
+	}
+}
+
+// foldLedger is Fold for a prize's owner.
+func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) error {
+	l := h.ledgerOf(owner)
+	e := find[*ledgerChanged](rec)
+	if e == nil || len(rec.events) > 1 || e.issued < l.Issued || e.issued > rules.MaxWinners {
+		return errors.New("the record is not a valid change of a prize's ledger")
+	}
+	if l.records == 0 {
+		h.ledgers.Set(owner, l)
+	}
+	h.teamsMemory -= l.estimateMemory()
+	if e.fenced != l.Fenced {
+		l.fencedAt = rec.at
+	}
+	if e.reconciled != l.Reconciled { // the teams' partitions may have lost what was delivered
+		for _, w := range l.winners.Values() {
+			w.Delivered = false
+			l.put(w)
+		}
+	}
+	l.Issued = e.issued
+	l.Fenced = e.fenced
+	l.Reconciled = e.reconciled
+	l.Resumed = e.resumed
+	for _, w := range e.winners {
+		if w.Number == 0 || w.Number > l.Issued || l.contradicts(w) {
+			return errors.New("the winner contradicts the prize's ledger")
+		}
+		l.put(w)
+	}
+	l.records = j.Len()
+	l.bytes = j.Size()
+	l.entries += len(e.winners)
+	h.teamsMemory += l.estimateMemory()
+	return nil
+}
+
+// contradicts reports whether w's number has another claimant, or its claimant another number.
+func (l *prizeLedger) contradicts(w view.Winner) bool {
+	if old, taken := l.winners.Get(w.Number); taken {
+		return old.Claimant != w.Claimant
+	}
+	_, hasNumber := l.find(w.Claimant)
+	return hasNumber
+}
+
+func (l *prizeLedger) put(w view.Winner) {
+	if old, exists := l.winners.Get(w.Number); exists {
+		w.Team = old.Team
+		l.count(old, -1)
+	} else {
+		w.Team = fsm.TeamID(strings.Clone(string(w.Team)))
+		l.numbers[w.Team] = append(l.numbers[w.Team], w.Number)
+	}
+	l.winners.Set(w.Number, w)
+	l.count(w, 1)
+	if w.Delivered {
+		l.undelivered.Delete(w.Number)
+	} else {
+		l.undelivered.Set(w.Number)
+	}
+}
+
+func (l *prizeLedger) count(w view.Winner, sign int) {
+	if w.Released {
+		l.Released += uint32(sign)
+	}
+	if !w.Revoked {
+		l.Won += uint32(sign)
+	}
+	if !w.Revoked && w.CollectedAt != 0 {
+		l.Collected += uint32(sign)
+	}
+}
+
+// needsCompaction reports whether the journal is near a limit, or consists mostly of replaced entries. All winners
+// together take at most 13 MiB.
+func (l *prizeLedger) needsCompaction() bool {
+	const slack = 1024
+	return l.records+l.entries > 2*l.winners.Len()+slack ||
+		l.records > partition.MaxRecords/2 || l.bytes > partition.MaxJournal-2*partition.MaxEntry
+}
+
+// commitLedger is commit for a prize's owner. Its changes have no tags, so subscribers ignore them.
+func (h *hunt) commitLedger(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
+	rec.checkLevel(h.level())
+	l := h.ledgerOf(c.Team)
+	if !l.needsCompaction() {
+		return tx.AppendUnkeyed(c.Kind, marshal(rec), 0)
+	}
+	all := l.unchanged()
+	all.winners = l.winners.Values()
+	var compacted partition.Journal
+	for _, r := range []record{newRecord(rec.at, all), *rec} {
+		if err := compacted.Append(c.Kind, "", marshal(&r)); err != nil {
+			return err
+		}
+	}
+	return tx.Replace(&compacted, 0)
+}
+
+// viewLedger returns a prize's status, and those of the claimants that are winners.
+func (h *hunt) viewLedger(owner fsm.TeamID, claimants ...view.Claimant) *view.Ledger {
+	l := h.ledgerOf(owner)
+	out := &view.Ledger{PrizeStatus: l.PrizeStatus, Version: h.Version, Undelivered: l.undelivered.Len()}
+	for _, c := range claimants {
+		if w, ok := l.find(c); ok {
+			out.Winners = append(out.Winners, w)
+		}
+	}
+	return out
+}

@@ -1,0 +1,205 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// This file is the team's side of the protocol in cluster/hunt/prizes/DESIGN.md.
+
+const kindRecordPrize partition.Kind = 80
+
+func init() {
+	registerCommand[RecordPrize](commandKind{number: kindRecordPrize, optionalKey: true, essential: true})
+	registerEvent[prizeRecorded](eventKind{number: 80, name: "prize", command: new(RecordPrize), profile: true})
+}
+
+// RecordPrize copies a decision of a prize's owner to a team's journal; its result is the team's []TeamPrize.
+// Such commands may be repeated and reordered. It is NotFound if the team has been deleted, and Conflict if a
+// recovery has happened since the decision.
+type RecordPrize struct {
+	partition.Envelope `cbor:"-"`
+	Prize              string      `cbor:"1,keyasint,omitempty"`
+	DecidedUnder       uint64      `cbor:"2,keyasint,omitempty"` // the owner's version of the hunt
+	Winner             view.Winner `cbor:"3,keyasint,omitempty"` // without a Number if the team has missed it
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*RecordPrize) FeatureLevel() feature.Level { return 2 }
+
+func (cmd *RecordPrize) validate() *fsm.Error {
+	if !fsm.ValidID(cmd.Prize) || cmd.DecidedUnder == 0 || cmd.Winner.Number > rules.MaxWinners {
+		return fsm.Errorf(fsm.Invalid, "the outcome of the prize is out of range")
+	}
+	return nil
+}
+
+var errRecovered = fsm.Errorf(fsm.Conflict, "the cluster was recovered during the request; repeat it")
+
+// requireVersion makes the leader install a version that another partition already has.
+func (h *hunt) requireVersion(version uint64) *fsm.Error {
+	if h.Version < version {
+		return fsm.Errorf(fsm.Stale, "needs version %d, but version %d is installed", version, h.Version)
+	}
+	return nil
+}
+
+func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if err := h.requireVersion(cmd.DecidedUnder); err != nil {
+		return record{}, err
+	}
+	w := &cmd.Winner
+	switch {
+	case w.Claimant != t.Claimant():
+		return record{}, errNoTeam(t.ID)
+	case cmd.DecidedUnder < h.Rules.Recovered:
+		return record{}, errRecovered
+	case w.Number == 0 && cmd.settlesMiss(h, t):
+		return newRecord(now, &prizeRecorded{prize: cmd.Prize}), nil
+	case w.Number == 0:
+		return newRecord(now), nil
+	}
+	e := &prizeRecorded{cmd.Prize, w.Number, cmd.DecidedUnder, w.CollectedAt != 0, w.Revoked}
+	if old := t.Outcome(cmd.Prize); old.IsFinal() && old.Number != 0 {
+		collected := old.CollectedAt != 0
+		if (collected || !e.collected) && (old.Revoked || !e.revoked) {
+			return newRecord(now), nil
+		}
+		e = &prizeRecorded{cmd.Prize, old.Number, old.Version, collected || e.collected, old.Revoked || e.revoked}
+	}
+	return newRecord(now, e), nil
+}
+
+// settlesMiss reports whether a miss still applies. A later version may have more to win.
+func (cmd *RecordPrize) settlesMiss(h *hunt, t *state.Team) bool {
+	return cmd.DecidedUnder == h.Version &&
+		slices.ContainsFunc(h.Rules.Prizes, func(p rules.Prize) bool { return p.ID == cmd.Prize && h.IsPending(t, p) })
+}
+
+// gonePrizes are those of which the partition has learned that none is left under a version of the hunt.
+type gonePrizes struct {
+	Version uint64   `cbor:"1,keyasint,omitempty"`
+	Prizes  []string `cbor:"2,keyasint,omitempty"`
+}
+
+func (cmd *RecordPrize) apply(h *hunt, t *state.Team, _ fsm.Time) partition.Tags {
+	if cmd.Winner.Number == 0 && cmd.settlesMiss(h, t) && !slices.Contains(h.gone.Prizes, cmd.Prize) {
+		h.gone = gonePrizes{h.Version, append(h.gone.Prizes, strings.Clone(cmd.Prize))}
+	}
+	return 0
+}
+
+func (*RecordPrize) matches(*hunt, *record) bool { return true }
+
+func (*RecordPrize) result(h *hunt, t *state.Team, _ *record) any { return h.ViewPrizes(t, "") }
+
+// pendingButGone returns a bit for each prize of the rules that is gone, and pending for t. t may be nil.
+func (h *hunt) pendingButGone(t *state.Team) (prizes uint32) {
+	for i, p := range h.Rules.Prizes {
+		if slices.Contains(h.gone.Prizes, p.ID) && h.IsPending(t, p) {
+			prizes |= 1 << i
+		}
+	}
+	return prizes
+}
+
+// recordMisses settles the prizes that are gone, and that the current submission has made pending. If one may
+// have been pending before, the owner may have a win that has not been delivered, and must be asked.
+func (h *hunt) recordMisses(tx *partition.Tx, t *state.Team, pendingBefore uint32, now fsm.Time) {
+	if t.ResetAt != 0 || t.LostSolve {
+		return
+	}
+	missed := h.pendingButGone(t) &^ pendingBefore
+	for i, p := range h.Rules.Prizes {
+		if missed&(1<<i) != 0 {
+			rec := newRecord(now, &prizeRecorded{prize: p.ID})
+			h.settle(t, &rec)
+			_ = tx.AppendUnkeyed(kindRecordPrize, h.scratch.encode(&rec), TagProgress) // or it remains pending
+		}
+	}
+}
+
+// prizeRecorded replaces the team's state.Outcome for a prize.
+type prizeRecorded struct {
+	prize     string
+	number    uint32
+	version   uint64
+	collected bool
+	revoked   bool
+}
+
+func (*prizeRecorded) FeatureLevel() feature.Level { return 2 }
+
+func (e *prizeRecorded) code(c *wire.Codec) {
+	wire.String(c, &e.prize)
+	wire.Unsigned(c, &e.number)
+	wire.Unsigned(c, &e.version)
+	wire.Bool(c, &e.collected)
+	wire.Bool(c, &e.revoked)
+}
+
+func (*prizeRecorded) points() int64 { return 0 }
+
+func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
+	old := t.Outcome(e.prize)
+	o := state.Outcome{Prize: e.prize, Number: e.number, Version: e.version, At: cmp.Or(old.At, at), Revoked: e.revoked}
+	if e.collected {
+		o.CollectedAt = cmp.Or(old.CollectedAt, at)
+	}
+	t.SetOutcome(o)
+	return nil
+}
+
+func (e *prizeRecorded) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Detail = e.prize
+	switch {
+	case e.number == 0:
+		entry.Type = view.EntryPrizeMissed
+	case e.revoked:
+		entry.Type = view.EntryPrizeRevoked
+	case e.collected:
+		entry.Type = view.EntryPrizeCollected
+	default:
+		entry.Type = view.EntryPrizeWon
+	}
+}
+
+func (e *prizeRecorded) fields(f *field.Walker) {
+	f.Label("prize", &e.prize, fsm.MaxID)
+	f.Require("prize", fsm.ValidID(e.prize))
+	field.Ranged(f, "number", &e.number, 0, rules.MaxWinners)
+	f.Visit("collected", &e.collected)
+	f.Visit("revoked", &e.revoked)
+}
+
+// detach clears the version, so that an imported win is shown only once the new hunt's owner has confirmed it.
+func (e *prizeRecorded) detach(*hunt, *state.Team) { e.version = 0 }
+
+func (e *prizeRecorded) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) { e.version = 0 }
+
+// missesPrize reports whether rec is a miss, which unlike a win does not outlast a reset.
+func (rec *record) missesPrize() bool {
+	e := find[*prizeRecorded](rec)
+	return e != nil && e.number == 0
+}
+
+// codeTeamPrize codes what a partition sets.
+func codeTeamPrize(c *wire.Codec, p *view.TeamPrize) {
+	wire.String(c, &p.ID)
+	wire.Unsigned(c, &p.State)
+	wire.Unsigned(c, &p.Number)
+	wire.Bool(c, &p.Revoked)
+	wire.Bool(c, &p.Collected)
+	wire.Unsigned(c, &p.Version)
+	wire.Unsigned(c, &p.Generation)
+}

@@ -1,0 +1,330 @@
+package game
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// submitted is the event of a recorded answer; a correct one is followed by
+// solved. It includes the counters of the response, which a retry must repeat.
+type submitted struct {
+	number    uint32
+	verdict   view.Verdict
+	ranked    bool   // under the rules of that time
+	practice  bool   // by a test team
+	clue      uint32 // or noClue
+	version   uint64
+	digest    uint64
+	solves    uint32 // before this submission
+	attempts  uint32 // including this submission
+	limit     uint32
+	strike    bool     // counts towards the cooldown
+	wait      fsm.Time // microseconds of the cooldown that it started
+	reply     string
+	answer    string
+	player    string
+	claimedAt fsm.Time // see Submit
+	details
+	form view.Form `level:"2"`
+
+	queued      queued   `level:"2"`
+	struckAt    fsm.Time `level:"2"` // of a queued strike; see StrikeTime
+	afterFinish bool     `level:"2"` // see InFinishGrace
+}
+
+// details holds the fields of a submitted event that a text answer to a clue
+// with one part does not use. They take one byte if all are zero.
+type details struct {
+	position view.Position
+	media    string
+	distance uint64 // see Submit.Distance
+	part     uint32 // the part that the guess matched, or 0
+	found    uint32 // parts found, including this submission
+	needed   uint32 // 0 unless the clue has parts
+	implicit bool   // the request named no clue
+
+	graceClaim fsm.Time // the result of AcceptClaim
+	cost       int64    // of a wrong answer, under the rules of that time
+
+	erased      bool // Erase has removed a part of the guess, so it cannot be judged again
+	photoErased bool // that part includes media
+}
+
+// isJudged reports whether the guess is a photo, a video or an open answer, which only staff can judge.
+func (e *submitted) isJudged() bool { return e.media != "" || e.photoErased || e.form == view.FormText }
+
+// needsReview reports whether the submission is a photo for the inbox.
+func (e *submitted) needsReview() bool {
+	return e.isJudged() &&
+		(e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial)
+}
+
+// isWrong reports whether the submission is a wrong answer that some rules have a price for.
+func (e *submitted) isWrong() bool {
+	return e.verdict == view.VerdictIncorrect && e.clue != state.NoClue && !e.practice
+}
+
+func (e *submitted) missedPlace() bool {
+	return e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere
+}
+
+func (e *submitted) isPriced(s *state.Scoring) bool { return e.isWrong() && s.PricesWrong(e.clue) }
+
+func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
+	at = e.queued.CountedTime(at)
+	return state.Charge{Kind: state.ChargeWrong, At: at, Clue: e.clue, Seq: seq, InGrace: e.graceClaim != 0}
+}
+
+func (e *submitted) points() int64 { return -e.cost }
+
+func (e *submitted) rescore(l *ledger, at fsm.Time) {
+	if e.isPriced(&l.h.Scoring) {
+		l.expect(e.queued)
+		l.charge(e.charge(l.seq, at))
+	}
+}
+
+func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if e.clue != state.NoClue || e.verdict != view.VerdictIncorrect {
+		if err := h.CheckClues(e.clue); err != nil {
+			return err
+		}
+	}
+	if err := t.Advance(at); err != nil {
+		return err
+	}
+	if err := e.queued.fold(t, e.struckAt, at); err != nil {
+		return err
+	}
+	p := t.Progress(e.clue)
+	seq := uint32(t.Journal.Len())
+	changed := true
+	switch {
+	case e.verdict == view.VerdictIncorrect && e.clue != state.NoClue:
+		p.Attempts++
+	case e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial:
+		p.Accepted = p.Accepted.With(state.Acceptance{Seq: seq, Part: e.part})
+	case e.verdict == view.VerdictPending:
+		p.Pending = seq
+		p.PendingAt = min(cmp.Or(p.PendingAt, at), e.queued.PlayTime(at))
+	default:
+		changed = e.strike
+	}
+	if e.strike {
+		p.Strikes++
+		p.LastStrike = seq
+	}
+	if changed {
+		h.SetProgress(t, p)
+	}
+	if e.isWrong() {
+		wrong := state.WrongAnswer{Seq: seq, Clue: uint16(e.clue), InGrace: e.graceClaim != 0}
+		t.Wrong = append(partition.Grow(t.Wrong, 1), wrong)
+	}
+	if e.position.Valid {
+		t.Located = seq
+	}
+	if e.needsReview() {
+		t.Items = append(t.Items, state.Item{
+			Seq: seq, Clue: e.clue, At: at, Kind: view.KindPhoto, Counted: e.verdict != view.VerdictPending,
+		})
+	}
+	t.Verdicts[e.verdict]++
+	if t.Competes() {
+		h.Tally.Verdicts[e.verdict]++
+	}
+	t.MarkLast(state.AnswerMark(e.clue, e.digest))
+	if int(e.number) != t.Submissions() || e.attempts != p.Attempts {
+		return fmt.Errorf("recorded number and attempts are %d, %d, but the events add up to %d, %d",
+			e.number, e.attempts, t.Submissions(), p.Attempts)
+	}
+	return nil
+}
+
+func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
+	if e.needsReview() {
+		entry.Item = t.ItemID(entry.Seq)
+	}
+	entry.Type = view.EntrySubmission
+	entry.Detail = e.verdict.String()
+	entry.Clue = h.ClueID(e.clue)
+	entry.Text = abbreviate(e.answer)
+	entry.Player = abbreviate(e.player)
+	entry.Media = e.media
+	entry.Form = e.form
+	entry.ClaimedAt = e.claimedAt
+	entry.PlayedAt = e.queued.CountedTime(0)
+	entry.AfterFinish = e.afterFinish
+	entry.InGrace = e.graceClaim != 0
+}
+
+func (e *submitted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.queued.PlayedAt, move)
+	retimeOptional(&e.struckAt, move)
+}
+
+func (e *submitted) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.number)
+	codeVerdict(c, &e.verdict)
+	wire.Unsigned(c, &e.clue)
+	wire.Unsigned(c, &e.version)
+	wire.Fixed64(c, &e.digest)
+	wire.Unsigned(c, &e.solves)
+	wire.Unsigned(c, &e.attempts)
+	wire.String(c, &e.answer)
+	b := c.Bitmap()
+	b.Flag(&e.ranked)
+	b.Flag(&e.practice)
+	b.Flag(&e.strike)
+	wire.Sparse(&b, &e.limit, wire.Unsigned)
+	wire.Sparse(&b, &e.wait, wire.Signed)
+	wire.Sparse(&b, &e.reply, wire.String)
+	wire.Sparse(&b, &e.player, wire.String)
+	wire.Sparse(&b, &e.claimedAt, wire.Signed)
+	b.End()
+	e.details.code(c)
+	wire.Added(c, 1, &e.form, codeForm)
+	wire.Added(c, 2, &e.queued, codeQueued)
+	wire.Added(c, 3, &e.struckAt, wire.Signed)
+	wire.Added(c, 4, &e.afterFinish, wire.Bool)
+}
+
+func (d *details) code(c *wire.Codec) {
+	present := *d != details{}
+	wire.Bool(c, &present)
+	if !present {
+		return
+	}
+	codePosition(c, &d.position)
+	wire.String(c, &d.media)
+	wire.Unsigned(c, &d.distance)
+	wire.Unsigned(c, &d.part)
+	wire.Unsigned(c, &d.found)
+	wire.Unsigned(c, &d.needed)
+	wire.Bool(c, &d.implicit)
+	wire.Bool(c, &d.erased)
+	wire.Bool(c, &d.photoErased)
+	wire.Signed(c, &d.graceClaim)
+	wire.Signed(c, &d.cost)
+	c.Require(*d != details{}, "empty details")
+}
+
+func codeVerdict(c *wire.Codec, v *view.Verdict) {
+	wire.Unsigned(c, v)
+	c.Require(*v < view.Verdict(view.Verdicts), "unknown verdict")
+}
+
+func codeForm(c *wire.Codec, f *view.Form) {
+	wire.Unsigned(c, f)
+	c.Require(*f < view.Forms, "unknown form")
+}
+
+func codePosition(c *wire.Codec, p *view.Position) {
+	wire.Bool(c, &p.Valid)
+	if p.Valid {
+		wire.Signed(c, &p.Lat)
+		wire.Signed(c, &p.Lon)
+		wire.Unsigned(c, &p.Accuracy)
+		c.Require(p.InRange(), "position out of range")
+	}
+}
+
+func (e *submitted) fields(f *field.Walker) {
+	f.Count("number", &e.number)
+	f.OptionalClue("clue", &e.clue)
+	verdictNames.Field(f, "verdict", &e.verdict)
+	field.Bounded(f, "answer", &e.answer, rules.MaxAnswer)
+	f.Visit("position", &e.position)
+	f.Require("position", e.position.InRange())
+	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
+	formNames.Field(f, "form", &e.form)
+	f.Label("player", &e.player, rules.MaxName)
+	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
+	f.Time("claimed_at", &e.claimedAt)
+	f.Time("grace_claim", &e.graceClaim)
+	e.queued.fields(f)
+	f.Time("cooldown_from", &e.struckAt)
+	f.Visit("after_finish", &e.afterFinish)
+	f.Points("cost", &e.cost)
+	f.Visit("ranked", &e.ranked)
+	f.Visit("practice", &e.practice)
+	f.Visit("without_clue", &e.implicit)
+	f.Visit("erased", &e.erased)
+	f.Visit("photo_erased", &e.photoErased)
+	f.Visit("hunt_version", &e.version)
+	f.Count("solves_before", &e.solves)
+	f.Count("attempts", &e.attempts)
+	f.Count("attempt_limit", &e.limit)
+	f.Visit("strike", &e.strike)
+	f.Micros("cooldown_us", &e.wait)
+	field.Ranged(f, "distance_mm", &e.distance, 0, math.MaxInt64)
+	f.Count("part", &e.part)
+	f.Count("parts_found", &e.found)
+	f.Count("parts_needed", &e.needed)
+	digest := field.Digest(e.digest)
+	f.Visit("digest", &digest)
+	e.digest = uint64(digest)
+}
+
+func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
+	const renumbering = 1 << 20 // the same events can take more bytes in another hunt
+	// See earlierMistake.
+	queuedMistake := e.queued.Phone != 0 && (e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate)
+	switch {
+	case t.Submissions() >= rules.MaxSubmissions:
+		return tooMany(rules.MaxSubmissions, "submissions")
+	case t.Size() >= rules.MaxHistory+renumbering:
+		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
+	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved) && !queuedMistake:
+		return impossible("the verdict contradicts the earlier solves")
+	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0 && e.queued.Phone == 0):
+		return impossible("the solve of a correct answer has no adjustment or age")
+	}
+	moves := e.verdict == view.VerdictAlreadySolved && e.queued.Phone != 0 && c.solve != nil // see earlierSolve
+	return c.require(e.clue, moves, moves || e.verdict == view.VerdictCorrect)
+}
+
+func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
+	cmd.eraseGuess(e, cmd.isTyped(h, h.ClueID(e.clue)))
+	cmd.eraseNickname(&e.player)
+}
+
+// eraseGuess removes the digest with what it was computed from, because there are few enough places
+// near a hunt to try them all.
+func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
+	before := *e
+	if cmd.Photos && e.media != "" {
+		e.media = ""
+		e.photoErased = true
+	}
+	if cmd.Photos && e.form == view.FormText {
+		e.answer = ""
+	}
+	if cmd.Positions {
+		e.position = view.Position{}
+		e.distance = 0
+		if e.missedPlace() { // it may state a distance
+			e.reply = ""
+		}
+		if typed && e.form != view.FormText {
+			e.answer = ""
+		}
+	}
+	if *e == before {
+		return
+	}
+	if e.media != before.media || e.answer != before.answer || e.media == "" && e.answer == "" {
+		e.digest = 0
+	}
+	e.erased = true
+}

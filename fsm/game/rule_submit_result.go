@@ -1,0 +1,79 @@
+package game
+
+import (
+	"cmp"
+
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+func (cmd *Submit) matches(h *hunt, rec *record) bool {
+	e := find[*submitted](rec)
+	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.ClueID(e.clue) == cmd.Clue)
+	// A position that the clue does not use is dropped, and an edit may come between two attempts.
+	samePosition := e.position == cmd.Position || !e.position.Valid || !cmd.Position.Valid
+	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
+}
+
+func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
+	h.scratch.result = h.submission(cmd.Key, rec)
+	if s := &h.scratch.result; s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved {
+		s.Prizes = h.ViewPrizes(t, s.Clue)
+	}
+	return &h.scratch.result
+}
+
+func (h *hunt) submission(key string, rec *record) view.Submission {
+	e := find[*submitted](rec)
+	s := view.Submission{
+		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.ClueID(e.clue), At: rec.at, Version: e.version,
+		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
+		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
+		ClaimedAt: e.claimedAt, InGrace: e.graceClaim != 0, PlayedAt: e.queued.CountedTime(0),
+		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
+	}
+	if e.wait > 0 {
+		s.NextAttemptAt = cmp.Or(e.struckAt, rec.at) + e.wait
+	}
+	if solve := find[*solved](rec); solve != nil {
+		if solve.ranked && e.verdict == view.VerdictCorrect {
+			s.Solves++
+		}
+		for _, n := range solve.unlocked {
+			s.Unlocked = append(s.Unlocked, h.ClueID(n))
+		}
+	}
+	return s
+}
+
+func codeSubmission(c *wire.Codec, s *view.Submission) {
+	wire.Unsigned(c, &s.Number)
+	wire.String(c, &s.Key)
+	codeVerdict(c, &s.Verdict)
+	wire.String(c, &s.Clue)
+	wire.Signed(c, &s.At)
+	wire.Unsigned(c, &s.Version)
+	wire.Signed(c, &s.Points)
+	wire.Signed(c, &s.Score)
+	wire.Unsigned(c, &s.Solves)
+	wire.Unsigned(c, &s.Attempts)
+	wire.Unsigned(c, &s.Limit)
+	wire.String(c, &s.Reply)
+	wire.List(c, &s.Unlocked, rules.MaxClues, wire.String)
+	wire.Bool(c, &s.Ranked)
+	wire.Bool(c, &s.Replayed)
+	wire.String(c, &s.Answer)
+	wire.String(c, &s.Player)
+	wire.Signed(c, &s.NextAttemptAt)
+	wire.Signed(c, &s.ClaimedAt)
+	codePosition(c, &s.Position)
+	wire.String(c, &s.Media)
+	wire.Unsigned(c, &s.Distance)
+	wire.Unsigned(c, &s.Found)
+	wire.Unsigned(c, &s.Needed)
+	wire.Bool(c, &s.InGrace)
+	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
+	wire.AddedList(c, 80, &s.Prizes, rules.MaxPrizes, codeTeamPrize)
+}

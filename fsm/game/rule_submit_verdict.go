@@ -1,0 +1,163 @@
+package game
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// judge sets the verdict of e and its effect on the clue.
+func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing, e *submitted) {
+	counts := rule.Cooldown.Enabled() && !cmd.imported() && !p.Solved
+	e.clue = p.Clue
+	e.attempts = p.Attempts
+	e.limit = state.AttemptLimit(rule, p)
+	e.found = state.PartsFound(&rule.Parts, p)
+	e.needed = rule.Parts.Needed
+	switch {
+	case p.Solved && !cmd.earlierMistake(h, t, rule, p, tm):
+		e.verdict = view.VerdictAlreadySolved
+	case cmd.Match == Arrived, cmd.isArrival(rule) && !t.Away(rule, &p):
+		e.verdict = view.VerdictArrived
+	case cmd.Match == Nudged:
+		e.verdict = view.VerdictNudge
+		e.reply = cmd.Reply
+	case cmd.Match == NearMiss:
+		e.verdict = view.VerdictPoorFix
+		e.reply = cmd.Reply
+		e.distance = cmd.Distance
+	case cmd.Match == NotThere:
+		e.verdict = view.VerdictNotThere
+		e.reply = cmd.Reply
+		e.strike = counts && cmd.Position.Valid
+	case cmd.Match == Correct || cmd.Match == Pending:
+		e.verdict = cmd.accept(h, t, rule, p, e)
+	default:
+		if incorrect, verbatim := cmd.repeats(h, t, p.Clue); incorrect {
+			e.verdict = view.VerdictDuplicate
+			e.strike = counts && !verbatim
+		} else {
+			e.verdict = view.VerdictIncorrect
+			e.strike = counts
+			e.attempts++
+		}
+		e.distance = cmd.Distance
+	}
+	if e.strike {
+		e.startCooldown(h, t, rule, p)
+	}
+}
+
+// accept returns the verdict of a guess that matched an answer of an unsolved clue.
+// e.found counts the parts that were found before it.
+func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) view.Verdict {
+	// Without this check, a revoked photo could be sent again.
+	if e.isJudged() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
+		return view.VerdictDuplicate
+	}
+	if cmd.Match == Pending {
+		return view.VerdictPending
+	}
+	e.reply = cmd.Reply
+	if slices.Contains(rule.Parts.IDs, cmd.Part) {
+		e.part = cmd.Part
+	}
+	isNew := e.part != 0 && !p.HasPart(e.part)
+	if isNew {
+		e.found++
+	}
+	switch {
+	case e.found >= e.needed: // even for a known part, if an edit has lowered the need
+		return view.VerdictCorrect
+	case isNew:
+		return view.VerdictPartial
+	}
+	return view.VerdictDuplicate
+}
+
+// sentPhoto reports whether the photo has been accepted or queued for review before.
+func sentPhoto(t *state.Team, d *guessDecoder, clue uint32, digest uint64) bool {
+	for e := range sameAnswers(t, d, clue, digest, "") {
+		if e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial || e.verdict == view.VerdictPending {
+			return true
+		}
+	}
+	return false
+}
+
+// repeats reports whether t has had an incorrect answer with cmd's digest for a clue. If so, it also reports
+// whether it has sent the very same text.
+func (cmd *Submit) repeats(h *hunt, t *state.Team, clue uint32) (incorrect, verbatim bool) {
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, "") {
+		if incorrect = e.verdict == view.VerdictIncorrect; incorrect {
+			break
+		}
+	}
+	if !incorrect {
+		return false, false
+	}
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, cmd.Answer) {
+		if e.answer == cmd.Answer {
+			return true, true
+		}
+	}
+	return true, false
+}
+
+// sameAnswers yields the team's submissions with this clue and digest, oldest first. It decodes
+// them with d, so each is valid until the next.
+//
+// Unless text is empty, it may omit those with another answer. A team can have thousands of spellings of one answer,
+// and searching a record for the text takes a fraction of the time of decoding it.
+func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64, text string) iter.Seq[*submitted] {
+	return func(yield func(*submitted) bool) {
+		want := state.AnswerMark(clue, digest)
+		for i := range t.Journal.Len() {
+			if t.Mark(i).Answer() != want || !bytes.Contains(t.Journal.At(i).Data, []byte(text)) {
+				continue
+			}
+			if e, _ := d.decode(t, uint32(i+1)); e.clue == clue && e.digest == digest && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// startCooldown completes a strike.
+func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress) {
+	e.wait = rule.Cooldown.Wait(p.Strikes + 1)
+	if e.queued.Phone != 0 {
+		e.struckAt = h.StrikeTime(rule, t, p, e.queued.PlayedAt)
+	}
+}
+
+// earlierMistake reports whether cmd is a wrong answer that was played before its clue's solve but arrived later.
+// It costs what it would have cost if its phone had returned first.
+func (cmd *Submit) earlierMistake(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing) bool {
+	if cmd.Match != Wrong || cmd.isArrival(rule) || h.AsPlayed(t, p, tm).Solved {
+		return false
+	}
+	limit := state.AttemptLimit(rule, p)
+	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, tm, tm.Arrival) == nil
+}
+
+// earlierSolve returns the events that move a solve back to e, a right answer that was played before it but
+// arrived later. The result then does not depend on which of two phones returns first.
+func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, tm state.Timing) []event {
+	solves := cmd.Match == Correct && e.needed == 0 && !e.isJudged()
+	if !solves || e.queued.Phone == 0 || p.SolvedBy != 0 || tm.Played() >= p.PlayedAt() {
+		return nil
+	}
+	if h.CheckTiming(t, tm, tm.Arrival) != nil { // the finish may be repeated at any time
+		return nil
+	}
+	solve := e.solve(p.Clue, tm.Arrival, tm.Arrival)
+	solve.age = max(solve.age, tm.Arrival-p.SolvedAt)
+	solve.practice = p.Practice
+	solve.afterFinish = p.AfterFinish
+	return append(revocation(p), h.solve(t, solve, tm.Arrival, tm.Arrival))
+}

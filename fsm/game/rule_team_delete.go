@@ -1,0 +1,72 @@
+package game
+
+import (
+	"errors"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[DeleteTeam](commandKind{number: 31, optionalTeam: true, essential: true})
+	registerEvent[deleted](eventKind{number: 18, command: new(DeleteTeam)})
+}
+
+// DeleteTeam replaces a team's journal with a tombstone, and removes its photos; its result is a
+// Rewritten. A later team with the same id continues the generations of the tokens, and rejects the
+// retries of the registration and of the organizers' requests.
+type DeleteTeam struct {
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+}
+
+func (*DeleteTeam) validate() *fsm.Error { return nil }
+
+func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if t == nil {
+		return record{}, errNoTeam(cmd.Team)
+	}
+	requests := slices.Clone(t.Retired)
+	for i := range t.Journal.Len() {
+		if stored := t.Journal.At(i); len(stored.Key) > 0 {
+			requests = append(requests, recordedRequest(stored, mustDecode(stored)))
+		}
+	}
+	// A player's retry has a revoked token, so remembering it would only waste memory.
+	requests = slices.DeleteFunc(requests, func(r state.Request) bool {
+		kind, err := commandByNumber(r.Kind())
+		return err != nil || kind.player && !kind.optionalTeam
+	})
+	if cmd.Key != "" {
+		requests = append(requests, newRequest(kindOf(cmd).number, cmd.Key, ""))
+	}
+	rec := newRecord(now, &deleted{t.Generation, state.Lineage{Epoch: t.Epoch}.Next(requests)})
+	rec.rewrite = &rewrite{removeFiles: true, removePages: true}
+	return rec, nil
+}
+
+// deleted is the tombstone of a team: the only event of its journal. Fold keeps it in hunt.deleted.
+type deleted struct {
+	generation uint32 // of the team's last token
+	state.Lineage
+}
+
+func (e *deleted) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.generation)
+	codeLineage(c, &e.Lineage)
+}
+
+func (*deleted) points() int64 { return 0 }
+
+func (*deleted) fold(*hunt, *state.Team, fsm.Time) error {
+	return errors.New("a tombstone must be the only event of its journal")
+}
+
+func (*deleted) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (*deleted) fields(*field.Walker) {}

@@ -1,0 +1,107 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+func init() {
+	registerCommand[ImportVisits](commandKind{number: 50, optionalKey: true, optionalTeam: true})
+}
+
+const (
+	// evictPercent is the use of a partition's share from which visitors are evicted. It is below
+	// LargeTeamPercent, so visitors never cause a rejection.
+	evictPercent = 70
+	// maxEvictions bounds the work of one command. They free more than a record adds, so a hunt also shrinks
+	// to a budget that was lowered.
+	maxEvictions = 64
+)
+
+// canEvict reports whether a team's new record needs room, and deleting other visitors would make some.
+func (h *hunt) canEvict(team fsm.TeamID, rec *record, now fsm.Time) bool {
+	return h.Rules.Visitors && len(rec.events) > 0 && rec.rewrite == nil &&
+		h.scratch.usage.Percent() >= evictPercent && h.Visitors.NextToEvict(now, team) != nil
+}
+
+// evict is part of the command that needs the room, because a flood could outpace a background job.
+// The content of the visitors' photos is collected like any other without a reference.
+func (h *hunt) evict(tx *partition.Tx, except fsm.TeamID, now fsm.Time) {
+	for range maxEvictions {
+		t := h.Visitors.NextToEvict(now, except)
+		if t == nil || tx.Usage().Percent() < evictPercent {
+			return
+		}
+		h.deleteVisitor(tx, t)
+	}
+}
+
+// deleteVisitor leaves only t's counts, and returns the references to its photos.
+func (h *hunt) deleteVisitor(tx *partition.Tx, t *state.Team) []partition.Blob {
+	h.CountVisit(&h.PastVisits, t)
+	h.Claims = slices.DeleteFunc(h.Claims, func(held index.Claim) bool { return held.Team == t.ID })
+	return tx.Remove(t.ID, TagProgress|TagRewritten)
+}
+
+// wasVisitor reports whether id may be that of a deleted visitor. Those have no tombstones, so in a hunt
+// with visitors it holds for every unknown team.
+func (h *hunt) wasVisitor(id fsm.TeamID) bool {
+	if id == "" || !h.Rules.Visitors && h.PastVisits.Visitors == 0 {
+		return false
+	}
+	_, exists := h.Teams.Get(id)
+	return !exists
+}
+
+// ImportVisits sets the counts of deleted visitors from an archive; its result is empty. It has no effect
+// if the partition has such counts, so it needs no key. Its Team only selects the partition.
+type ImportVisits struct {
+	partition.Envelope `cbor:"-"`
+	Visits             view.Visits `cbor:"1,keyasint,omitempty"`
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*ImportVisits) FeatureLevel() feature.Level { return 2 }
+
+// maxImportedCount keeps sums of imported counts far from overflow.
+const maxImportedCount = 1 << 30
+
+func (cmd *ImportVisits) validate() *fsm.Error {
+	v := &cmd.Visits
+	counts := append([]int{v.Visitors, v.Finished}, v.Submissions...)
+	for _, d := range v.Days {
+		counts = append(counts, d.Visitors, d.Finished)
+	}
+	for _, c := range v.Clues {
+		if !fsm.ValidID(string(c.ID)) {
+			return fsm.Errorf(fsm.Invalid, "%.64q is not a valid clue id", c.ID)
+		}
+		counts = append(counts, c.Solved, c.Attempts, c.Stopped)
+	}
+	if v.Visitors == 0 || slices.Min(counts) < 0 || slices.Max(counts) > maxImportedCount ||
+		len(v.Days) > view.MaxVisitDays || len(v.Submissions) > int(view.Verdicts) {
+		return fsm.Errorf(fsm.Invalid, "the counts of deleted visitors are out of range")
+	}
+	return checkClueCount(len(v.Clues))
+}
+
+func (*ImportVisits) decide(_ *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
+	return newRecord(now), nil
+}
+
+func (cmd *ImportVisits) apply(h *hunt, _ *state.Team, _ fsm.Time) partition.Tags {
+	if h.PastVisits.Visitors == 0 {
+		h.PastVisits.Add(&cmd.Visits)
+	}
+	return 0
+}
+
+func (*ImportVisits) matches(*hunt, *record) bool { return true }
+
+func (*ImportVisits) result(*hunt, *state.Team, *record) any { return &struct{}{} }
