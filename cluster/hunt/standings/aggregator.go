@@ -17,6 +17,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
+// standingsRequest asks the aggregator for the changes of a hunt's rows after a position in its log.
 type standingsRequest struct {
 	Cutoff fsm.Time `cbor:"1,keyasint,omitempty"`
 	From   position `cbor:"2,keyasint,omitempty"`
@@ -37,7 +38,8 @@ type merged struct {
 	staleness engine.Staleness
 }
 
-// serve runs on the aggregator. For stale reads, it also runs on a node that cannot reach that.
+// serve responds to a standingsRequest from the last round, or from a new one if that is too old. It runs on the
+// aggregator. For a stale read, it also runs on a node that cannot reach the aggregator.
 func (s *Snapshots) serve(
 	ctx context.Context, h *catalog.Hunt, req standingsRequest, c engine.Consistency,
 ) (standingsResponse, error) {
@@ -52,10 +54,12 @@ func (s *Snapshots) serve(
 		})
 		return m, err
 	}
+
 	m, age, err := s.rounds.Serve(ctx, s.catalog.Holder(h.ID), fetchKey{key, h.Version}, round)
 	if err != nil {
 		return standingsResponse{}, err
 	}
+
 	return standingsResponse{Delta: m.log.since(req.From), Age: age, Mark: m.mark, staleness: m.staleness}, nil
 }
 
@@ -68,19 +72,22 @@ type aggregation struct {
 	logged map[fsm.Range]position // of the parts, when log was last replaced
 }
 
-// update reads all partitions, and replaces the log once their rows are comparable. That is not so while an
-// edit is being installed, for which a stale read does not wait.
+// update reads all partitions, and replaces the log with their rows. Rank keys of two versions of the hunt are not
+// comparable, so it retries while an edit is being installed. A stale read does not wait for that.
 func (a *aggregation) update(
 	ctx context.Context, e engine.Engine, h *catalog.Hunt, cutoff fsm.Time, c engine.Consistency,
 ) (engine.Staleness, error) {
 	scope := func() view.Scope { return newValues(h, cutoff, a.solves).Scope(h.Ref()) }
 	for attempt := 0; ; attempt++ {
-		// The rows depend on the values, and those on the solves. Usually the last values still apply.
+		// The rows depend on the clues' values, which depend on the solves in all partitions. Usually the last
+		// round's values still apply, so one read gets the rows under those values together with the solves.
 		assumed := scope()
 		staleness, err := a.read(ctx, e, assumed, c)
 		if err != nil {
 			return 0, err
 		}
+
+		// If the solves give other values, the scores that were just read are outdated.
 		var solves [][]view.ClueSolves
 		for _, part := range a.parts {
 			solves = append(solves, part.summary.Solves)
@@ -93,6 +100,7 @@ func (a *aggregation) update(
 			}
 			staleness = max(staleness, second)
 		}
+
 		if c == engine.Stale || oneVersion(a.pages(), h.Version) {
 			a.publish()
 			return staleness, nil
@@ -108,13 +116,15 @@ func (a *aggregation) read(
 	ctx context.Context, e engine.Engine, scope view.Scope, c engine.Consistency,
 ) (oldest engine.Staleness, _ error) {
 	scope.Now = e.Metadata().Now()
+
 	var mu sync.Mutex
-	parts := map[fsm.Range]*mirror{}
+	parts := map[fsm.Range]*mirror{} // a new map, so that the mirror of a partition that has split is dropped
 	err := e.Scatter(ctx, scope.Hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
 		part := a.parts[slots]
 		if part == nil {
 			part = new(mirror)
 		}
+
 		var staleness engine.Staleness
 		err := part.sync(func(from position) (delta, error) {
 			d, age, err := query.Read(read, scope, RowsQuery{From: from})
@@ -124,12 +134,14 @@ func (a *aggregation) read(
 		if err != nil {
 			return err
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		parts[slots] = part
 		oldest = max(oldest, staleness)
 		return nil
 	})
+
 	if err == nil {
 		a.parts = parts
 	}
@@ -152,6 +164,7 @@ func (a *aggregation) pages() (pages []view.Page) {
 	return pages
 }
 
+// publish replaces the log with the rows of all parts, unless nothing has changed.
 func (a *aggregation) publish() {
 	positions := map[fsm.Range]position{}
 	s := &summary{Solves: a.solves}
@@ -159,10 +172,13 @@ func (a *aggregation) publish() {
 		positions[slots] = part.at
 		s.include(part.summary.Version, part.summary.AsOf, part.summary.Divisions)
 	}
-	// With the same parts, the solves still differ if the last round read them before the rows.
+
+	// Equal positions are not enough. A round that reads twice keeps the solves of its first read, so the next round
+	// can find other solves in the same parts.
 	if maps.Equal(positions, a.logged) && reflect.DeepEqual(s, a.log.summary) {
 		return
 	}
+
 	a.logged = positions
 	a.log.replace(s, func(yield func(*view.Row) bool) {
 		for _, part := range a.parts {
@@ -187,6 +203,7 @@ func sumSolves(parts [][]view.ClueSolves) (all []view.ClueSolves) {
 		s.First = s.First[:min(len(s.First), rules.MaxBonuses)]
 		byClue[part.ID] = s
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(byClue)) {
 		all = append(all, byClue[id])
 	}

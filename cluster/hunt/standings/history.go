@@ -48,27 +48,32 @@ func (s *Service) History(ctx context.Context, session *access.Session, division
 	if err != nil {
 		return nil, err
 	}
-	if len(page.Rows) == 0 { // a made-up division must not become a key of the cache
+
+	// The caller chooses the division, and must not be able to fill the cache with names that no team has.
+	if len(page.Rows) == 0 {
 		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
+
 	visible := page.Board.Visibility
 	return s.histories.Get(ctx, session.Hunt(), historyArgs{division, visible.Cutoff, visible.Frozen})
 }
 
-// readHistory reads the leading teams' scores again only after the leaderboard has changed.
+// readHistory computes a history on the aggregator. It keeps the result with the leaderboard, so it reads the
+// teams' scores again only after that has changed.
 func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args historyArgs) (*History, error) {
-	f, _, err := s.snapshots.get(ctx, h, args.Cutoff, engine.Default)
+	current, _, err := s.snapshots.get(ctx, h, args.Cutoff, engine.Default)
 	if err != nil {
 		return nil, err
 	}
-	b := f.Value.board(boardKey{whole: args.Division != "", frozen: args.Frozen}, args.Cutoff)
-	if known, ok := b.histories.Load(args.Division); ok {
+	board := current.Value.board(boardKey{whole: args.Division != "", frozen: args.Frozen}, args.Cutoff)
+	if known, ok := board.histories.Load(args.Division); ok {
 		return known.(*History), nil
 	}
-	rows := b.rows[args.Division]
+
+	rows := board.rows[args.Division]
 	rows = rows[:min(len(rows), MaxHistoryTeams)]
-	out := &History{AsOf: b.AsOf, Frozen: b.Frozen, Teams: make([]TeamHistory, len(rows))}
-	scope := f.Value.values.Scope(h.Ref())
+	out := &History{AsOf: board.AsOf, Frozen: board.Frozen, Teams: make([]TeamHistory, len(rows))}
+	scope := current.Value.values.Scope(h.Ref())
 	var reads errgroup.Group
 	for i, row := range rows {
 		reads.Go(func() error {
@@ -80,7 +85,8 @@ func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args history
 	if err := reads.Wait(); err != nil {
 		return nil, err
 	}
-	b.histories.Store(args.Division, out)
+
+	board.histories.Store(args.Division, out)
 	return out, nil
 }
 

@@ -39,21 +39,21 @@ type Leaderboard struct {
 	Version    uint64 // see BoardPage
 	Visibility catalog.Visibility
 
-	valued    bool                      // its scores follow a view.Valuation
-	index     func() map[fsm.TeamID]int // of each team in Rows; built on first use
-	rows      map[string][]RankedRow    // by division; "" has all
-	more      bool                      // there are further rows
-	histories sync.Map                  // a *History by division, on the aggregator
+	hasValuation bool                      // its scores depend on a view.Valuation
+	index        func() map[fsm.TeamID]int // of each team in Rows; built on first use
+	rows         map[string][]RankedRow    // by division; "" has all
+	more         bool                      // there are further rows
+	histories    sync.Map                  // a *History by division, on the aggregator
 	rendered
 }
 
-// rendered lets an adapter keep its encoded form of a cached value, so that both expire together.
+// rendered lets the HTTP layer keep the encoded form of a cached value inside it, so that both expire together.
 type rendered struct {
 	once      sync.Once
 	rendering any
 }
 
-// Rendering returns the result of the first build that it was given.
+// Rendering calls build on its first call, and returns that result on every call.
 func (r *rendered) Rendering(build func() any) any {
 	r.once.Do(func() { r.rendering = build() })
 	return r.rendering
@@ -103,6 +103,7 @@ func (s *Service) Ranking(ctx context.Context, session *access.Session, fresh bo
 	if err := session.RequireReader(); err != nil {
 		return "", err
 	}
+
 	if fresh {
 		if err := session.Refresh(ctx); err != nil {
 			return "", err
@@ -111,6 +112,7 @@ func (s *Service) Ranking(ctx context.Context, session *access.Session, fresh bo
 			return "", err
 		}
 	}
+
 	return rankingOf(session.Hunt().Document), nil
 }
 
@@ -129,6 +131,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 		empty := newLeaderboard(summary{Version: session.Version()}, catalog.Visibility{}, nil)
 		return empty.page(q), nil
 	}
+
 	if q.Consistency == engine.Strong {
 		if session.Who() == nil {
 			return nil, fsm.Errorf(fsm.Unauthenticated,
@@ -140,6 +143,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
 		}
+
 		if session.Organizes() {
 			b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), q)
 			if err != nil {
@@ -148,6 +152,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 			return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
 		}
 	}
+
 	b, result, err := s.cachedBoard(ctx, session, boardFor(session, q), q.Consistency)
 	if err != nil {
 		return nil, err
@@ -159,11 +164,13 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 
 // boardFor returns the key of the leaderboard from which a caller's page is cut.
 func boardFor(session *access.Session, q BoardQuery) boardKey {
+	// Anyone may be able to register a team, which must not be enough to read the list of a draft's teams.
 	if session.Who().IsTeam() && catalog.IsDraft(&session.Hunt().Hunt) {
-		q.Unlisted = false // a stranger may have registered, and must not read the list of teams
+		q.Unlisted = false
 	}
-	top := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
-	return boardKey{whole: !top, unlisted: q.Unlisted}
+
+	withinTop := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
+	return boardKey{whole: !withinTop, unlisted: q.Unlisted}
 }
 
 func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
@@ -176,8 +183,13 @@ func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
 	if q.Limit > 0 {
 		end = min(end, start+q.Limit)
 	}
+
 	return &LeaderboardPage{
-		Board: b, Rows: rows[start:end], Start: start, Whole: end-start == len(rows), More: b.more || end < len(rows),
+		Board: b,
+		Rows:  rows[start:end],
+		Start: start,
+		Whole: end-start == len(rows),
+		More:  b.more || end < len(rows),
 	}
 }
 
@@ -188,11 +200,14 @@ func (s *Service) cachedBoard(
 	ctx context.Context, session *access.Session, key boardKey, c engine.Consistency,
 ) (*Leaderboard, CacheResult, error) {
 	visible := session.Visibility()
-	f, hit, err := s.snapshots.get(ctx, session.Hunt(), visible.Cutoff, c)
+	current, hit, err := s.snapshots.get(ctx, session.Hunt(), visible.Cutoff, c)
 	if err != nil {
 		return nil, 0, err
 	}
-	if f.Value.summary.Version > session.Hunt().Version && c != engine.Stale { // this node's catalog may lack a freeze
+
+	// The rows are of a newer version of the hunt than this node has. That version may have frozen the leaderboard,
+	// and these rows would then show the play that the freeze hides.
+	if current.Value.summary.Version > session.Hunt().Version && c != engine.Stale {
 		if err := session.Refresh(ctx); err != nil {
 			return nil, 0, err
 		}
@@ -200,10 +215,12 @@ func (s *Service) cachedBoard(
 			return s.cachedBoard(ctx, session, key, c)
 		}
 	}
-	age := (time.Since(f.Began) + time.Millisecond - 1).Truncate(time.Millisecond) // rounded up
-	session.Observe(f.Value.staleness + engine.Staleness(age))
+
+	age := (time.Since(current.Began) + time.Millisecond - 1).Truncate(time.Millisecond) // rounded up
+	session.Observe(current.Value.staleness + engine.Staleness(age))
+
 	key.frozen = visible.Frozen
-	b := f.Value.board(key, visible.Cutoff)
+	b := current.Value.board(key, visible.Cutoff)
 	if hit {
 		return b, CacheHit, nil
 	}
@@ -215,6 +232,8 @@ func (f *fetched) board(key boardKey, cutoff fsm.Time) *Leaderboard {
 	if build, ok := f.boards.Load(key); ok {
 		return build.(func() *Leaderboard)()
 	}
+
+	// The map holds functions, so that concurrent requests wait for one build instead of each making its own.
 	build, _ := f.boards.LoadOrStore(key, sync.OnceValue(func() *Leaderboard {
 		b := newLeaderboard(f.summary, catalog.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
 		f.rows.Scan(func(row *view.Row) bool {
@@ -243,11 +262,13 @@ func (s *Service) readBoard(
 	if err != nil {
 		return nil, err
 	}
+
 	q.Version = h.Version
 	page, _, err := ReadBoard(ctx, s.engine, view.Scope{Hunt: h.Ref(), Valuation: valuation}, q)
 	if err != nil {
 		return nil, err
 	}
+
 	b := newLeaderboard(summary{Version: page.Version, AsOf: page.AsOf, Divisions: page.Divisions}, visible, valuation)
 	b.more = page.More
 	for i := range page.Rows {
@@ -259,8 +280,13 @@ func (s *Service) readBoard(
 // newLeaderboard returns a leaderboard without rows.
 func newLeaderboard(s summary, visible catalog.Visibility, valuation *view.Valuation) *Leaderboard {
 	b := &Leaderboard{
-		AsOf: s.AsOf, Frozen: visible.Frozen, Divisions: s.Divisions, Version: s.Version, Visibility: visible,
-		valued: valuation != nil, rows: map[string][]RankedRow{},
+		AsOf:         s.AsOf,
+		Frozen:       visible.Frozen,
+		Divisions:    s.Divisions,
+		Version:      s.Version,
+		Visibility:   visible,
+		hasValuation: valuation != nil,
+		rows:         map[string][]RankedRow{},
 	}
 	b.index = sync.OnceValue(func() map[fsm.TeamID]int {
 		index := make(map[fsm.TeamID]int, len(b.Rows()))
@@ -282,7 +308,7 @@ func (b *Leaderboard) add(row *view.Row, rank int) {
 	}
 }
 
-// nextRank returns the rank of the row that follows rows.
+// nextRank returns the rank of the row that follows rows. Rows with equal keys share a rank.
 func nextRank(rows []RankedRow, next *view.Row) int {
 	if n := len(rows); n > 0 && rows[n-1].Key == next.Key {
 		return rows[n-1].Rank
@@ -293,7 +319,8 @@ func nextRank(rows []RankedRow, next *view.Row) int {
 // rankWait is how long a team's read waits for its ranks, which need all partitions of the hunt.
 const rankWait = 2 * time.Second
 
-// Ranks are a team's ranks. A rank is 0 if the team is not listed, has no place or has no division.
+// Ranks are a team's ranks. Both are 0 if the team is not listed or not ranked (see view.Placing), and Division
+// also if it has no division.
 type Ranks struct {
 	Overall     int
 	Division    int
@@ -312,6 +339,8 @@ func (s *Service) Rank(
 	if !t.Listed || !session.SeesRanks() {
 		return Ranks{}, nil
 	}
+
+	// Ranks need every partition. If another one has no quorum, the team must still be able to read its own state.
 	if c != engine.Strong {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, rankWait)
@@ -334,6 +363,7 @@ func (s *Service) readRanks(
 		}
 		overall, division = b.ranks(t)
 	}
+
 	if session.Organizes() {
 		var age engine.Staleness
 		overall, age, err = ReadRank(ctx, s.engine, values.Scope(session.Ref()), view.Place{Key: t.Rank, Team: t.ID}, c)
@@ -349,20 +379,25 @@ func (b *Leaderboard) ranks(t *view.Team) (overall, division int) {
 	return b.rank("", t), division
 }
 
-// rank returns the rank of t among the other teams of a division.
+// rank returns the rank of t among the other teams of a division. t was read separately from b, so b's row of the
+// team may have another score.
 func (b *Leaderboard) rank(division string, t *view.Team) int {
 	key := t.Rank
-	ahead := 0
+	ownRowsAhead := 0
 	if i, listed := b.index()[t.ID]; listed {
 		switch own := b.Rows()[i]; {
-		case b.valued: // t was read under other values, so its key is not comparable
+		case b.hasValuation:
+			// t may have been read under other clue values, so its key is not comparable with those of b.
 			key = own.Key
-		case own.Key.Less(key) && (division == "" || division == own.Division): // the team has lost points since
-			ahead = 1
+		case own.Key.Less(key) && (division == "" || division == own.Division):
+			// The team has lost points since b was read. Its old row must not count as a better team.
+			ownRowsAhead = 1
 		}
 	}
+
 	rows := b.rows[division]
-	return key.Rank(sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) }) - ahead)
+	better := sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) })
+	return key.Rank(better - ownRowsAhead)
 }
 
 // Head is the head of a leaderboard, for streams.

@@ -31,7 +31,7 @@ type BoardPage struct {
 	More    bool   // more rows follow
 	Version uint64 // the newest that a partition has installed
 
-	Divisions []string // of all competing teams; see game.FirstDivisions
+	Divisions []string // of all competing teams; see view.FirstDivisions
 }
 
 // ReadRank returns the rank of a leaderboard position: one plus the number of teams
@@ -49,7 +49,7 @@ func ReadRank(
 }
 
 // ReadBoard merges the partitions' pages into one page with exact ranks; see
-// game.Page. Rank keys of different hunt versions are not comparable, so it
+// view.Page. Rank keys of different hunt versions are not comparable, so it
 // retries while an edit is being installed. A stale read does not wait.
 func ReadBoard(
 	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
@@ -61,6 +61,7 @@ func ReadBoard(
 		read = scanPages
 		limit = math.MaxInt
 	}
+
 	for attempt := 0; ; attempt++ {
 		pages, age, err := read(ctx, e, scope, q)
 		if err != nil {
@@ -107,31 +108,33 @@ func readPages(
 func scanPages(
 	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
 ) ([]view.Page, engine.Staleness, error) {
-	pages, age, err := engine.Gather(ctx, e, scope.Hunt,
-		q.Consistency, func(read engine.ReadFunc) (pages []view.Page, _ error) {
-			for after := fsm.TeamID(""); ; {
-				scan, _, err := query.Read(read, scope,
-					view.ScanBoard{Unlisted: q.Unlisted, After: after, Limit: view.MaxPage})
-				if q.Division != "" {
-					scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {
-						return r.Division != q.Division
-					})
-				}
-				pages = append(pages, scan.Page)
-				after = scan.Next
-				if err != nil || after == "" {
-					return pages, err
-				}
+	scanPartition := func(read engine.ReadFunc) (pages []view.Page, _ error) {
+		for after := fsm.TeamID(""); ; {
+			scan, _, err := query.Read(read, scope,
+				view.ScanBoard{Unlisted: q.Unlisted, After: after, Limit: view.MaxPage})
+			if q.Division != "" {
+				scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {
+					return r.Division != q.Division
+				})
 			}
-		})
+
+			pages = append(pages, scan.Page)
+			after = scan.Next
+			if err != nil || after == "" {
+				return pages, err
+			}
+		}
+	}
+
+	pages, age, err := engine.Gather(ctx, e, scope.Hunt, q.Consistency, scanPartition)
 	return slices.Concat(pages...), age, err
 }
 
 // merge combines the partitions' pages for one cursor.
 func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
 	out := &BoardPage{}
-	before := 0
-	better := 0
+	before := 0 // rows at or before the cursor
+	better := 0 // rows whose key is strictly better than the cursor's
 	for _, p := range pages {
 		out.Rows = append(out.Rows, p.Rows...)
 		out.AsOf = max(out.AsOf, p.AsOf)
@@ -141,16 +144,20 @@ func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
 		out.Divisions = append(out.Divisions, p.Divisions...)
 	}
 	out.Divisions = view.FirstDivisions(out.Divisions)
+
 	slices.SortFunc(out.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
 	out.More = len(out.Rows) > limit
 	if out.More {
 		out.Rows = out.Rows[:limit]
 	}
+
 	for i, row := range out.Rows {
 		switch {
 		case i > 0 && row.Key == out.Rows[i-1].Key:
+			// Tied teams share a rank.
 			out.Ranks = append(out.Ranks, out.Ranks[i-1])
 		case i == 0 && after != nil && row.Key == after.Key:
+			// The tie began on an earlier page, so this row's position does not give its rank.
 			out.Ranks = append(out.Ranks, row.Key.Rank(better))
 		default:
 			out.Ranks = append(out.Ranks, row.Key.Rank(before+i))

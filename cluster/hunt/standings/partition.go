@@ -25,6 +25,7 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 	if v := q.Scope.Valuation; v != nil {
 		cutoff = v.Cutoff
 	}
+
 	var first fsm.Slot
 	err := inView(func(m *partition.Machine) error {
 		first = m.Info().Range.First
@@ -33,6 +34,7 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 	if err != nil {
 		return nil, err
 	}
+
 	return game.Answer(q, func(args RowsQuery) (d delta, _ error) {
 		err := s.logs.Update(ctx, q.Scope.Hunt.Incarnation, cutoff, first, func(log *rowLog) (int, error) {
 			scan := &partitionScan{query: q, cutoff: cutoff}
@@ -41,6 +43,7 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 					return log.size(), err
 				}
 			}
+
 			log.replace(&scan.summary, scan.rows)
 			d = log.since(args.From)
 			return log.size(), nil
@@ -60,6 +63,7 @@ type partitionScan struct {
 	done    bool
 }
 
+// step reads the next page of teams. The last step also reads the solves.
 func (s *partitionScan) step(m *partition.Machine) error {
 	r, err := s.query.Reader(m)
 	if err != nil {
@@ -69,10 +73,14 @@ func (s *partitionScan) step(m *partition.Machine) error {
 	if err != nil {
 		return err
 	}
-	if s.after != "" && page.Version != s.summary.Version { // the keys of two versions are not comparable
+
+	// An edit of the hunt was installed between two steps. The rank keys of two versions are not comparable, so the
+	// scan starts again.
+	if s.after != "" && page.Version != s.summary.Version {
 		*s = partitionScan{query: s.query, cutoff: s.cutoff}
 		return nil
 	}
+
 	s.summary.include(page.Version, page.AsOf, page.Divisions)
 	s.pages = append(s.pages, page.Rows)
 	s.after = page.Next

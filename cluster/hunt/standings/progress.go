@@ -54,7 +54,7 @@ type CheckIn struct {
 // Progress returns at most limit teams, the longest stuck first. It needs permission.Organize.
 //
 // The partitions are read twice: a scan in bounded steps finds the first teams, and only their
-// rows are then built. A team that advances in between keeps its place until the next report.
+// rows are then built. A team that advances in between keeps its position until the next report.
 func (s *Service) Progress(
 	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {
@@ -64,9 +64,11 @@ func (s *Service) Progress(
 	if err := session.Load(ctx); err != nil {
 		return nil, err
 	}
+
 	doc := session.Hunt().Document
 	clues := max(len(doc.Clues), 1)
 	limit = min(limit, MaxProgressTeams, MaxProgressCells/clues)
+
 	out := &Progress{At: s.meta.Now()}
 	keys, age, err := scanProgress(ctx, s.engine, session.Ref(), f, limit+1, c, out)
 	if err != nil {
@@ -75,6 +77,7 @@ func (s *Service) Progress(
 	out.More = len(keys) > limit
 	keys = keys[:min(len(keys), limit)]
 	session.Observe(age)
+
 	for chunk := range slices.Chunk(keys, maxQueryCells/clues) {
 		rows, age, err := progressRows(ctx, s.engine, session.Ref(), chunk, out.At, c)
 		if err != nil {
@@ -82,7 +85,7 @@ func (s *Service) Progress(
 		}
 		session.Observe(age)
 		for _, key := range chunk {
-			if row := rows[key.Team]; row != nil { // or it was deleted after the scan
+			if row := rows[key.Team]; row != nil { // nil if the team was deleted after the scan
 				out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
 			}
 		}
@@ -95,19 +98,20 @@ func scanProgress(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, f view.ProgressFilter, limit int,
 	c engine.Consistency, p *Progress,
 ) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
-	parts, oldest, err := engine.Gather(ctx, e, h,
-		c, func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
-			for {
-				step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},
-					view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
-				part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
-				part.Next = step.Next
-				part.Totals.Add(step.Totals)
-				if err != nil || part.Next == "" {
-					return part, err
-				}
+	scanPartition := func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
+		for {
+			step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},
+				view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
+			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
+			part.Next = step.Next
+			part.Totals.Add(step.Totals)
+			if err != nil || part.Next == "" {
+				return part, err
 			}
-		})
+		}
+	}
+
+	parts, oldest, err := engine.Gather(ctx, e, h, c, scanPartition)
 	for _, part := range parts {
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
@@ -115,6 +119,7 @@ func scanProgress(
 	return view.FirstKeys(keys, limit), oldest, err
 }
 
+// progressRows reads the rows of the teams in keys. A team that does not exist has none.
 func progressRows(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
 ) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
@@ -123,6 +128,7 @@ func progressRows(
 		q.Teams = append(q.Teams, key.Team)
 	}
 	lists, oldest, err := query.All(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
+
 	rows = map[fsm.TeamID]*view.TeamProgress{}
 	for _, list := range lists {
 		for i := range list {
@@ -132,22 +138,27 @@ func progressRows(
 	return rows, oldest, err
 }
 
+// lastCheckIn returns the latest of a team's reported position, its arrivals at clues and its solves of stations,
+// or nil if it has none of them.
 func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 	if row.Position.Valid {
 		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
 	}
+
+	isLatest := func(at fsm.Time) bool { return last == nil || at > last.At }
 	for _, c := range row.Clues {
-		if clue := d.Clue(c.ID); clue != nil && c.ArrivedAt != 0 && (last == nil || c.ArrivedAt > last.At) {
+		if clue := d.Clue(c.ID); clue != nil && c.ArrivedAt != 0 && isLatest(c.ArrivedAt) {
 			last = &CheckIn{At: c.ArrivedAt, Clue: c.ID, Station: d.StationPoint(clue)}
 			if clue.Location != nil {
 				last.Station = clue.Location.Point
 			}
 		}
-		if !c.Guessed || last != nil && c.DoneAt <= last.At {
+
+		if !c.Guessed || !isLatest(c.DoneAt) {
 			continue
 		}
 		switch clue := d.Clue(c.ID); {
-		case clue == nil: // the partition has another version
+		case clue == nil: // the partition has another version of the hunt
 		case clue.Location != nil:
 			last = &CheckIn{At: c.DoneAt, Clue: c.ID, Station: clue.Location.Point}
 		case slices.ContainsFunc(clue.Answers, isCode):

@@ -49,6 +49,8 @@ func (s *Service) Results(ctx context.Context, session *access.Session) ([]Resul
 	}
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
 	defer cancel()
+
+	// The result is held in memory, so the teams are counted before any row is read.
 	stats, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
 	if err != nil {
 		return nil, err
@@ -61,7 +63,8 @@ func (s *Service) Results(ctx context.Context, session *access.Session) ([]Resul
 		return nil, fsm.Errorf(fsm.TooLarge,
 			"results are limited to %d teams; read the leaderboard and the teams in pages", MaxResultTeams)
 	}
-	b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
+
+	board, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
 		BoardQuery{Unlisted: true, Consistency: engine.Strong})
 	if err != nil {
 		return nil, err
@@ -70,11 +73,13 @@ func (s *Service) Results(ctx context.Context, session *access.Session) ([]Resul
 	if err != nil {
 		return nil, err
 	}
-	results := b.Results("")
-	return append(results, slices.DeleteFunc(others, func(r Result) bool {
-		_, listed := b.index()[r.Team] // its status has changed between the two reads
+
+	// A team that was disqualified or hidden between the two reads is in both lists.
+	others = slices.DeleteFunc(others, func(r Result) bool {
+		_, listed := board.index()[r.Team]
 		return listed
-	})...), nil
+	})
+	return append(board.Results(""), others...), nil
 }
 
 // Results returns the rows of a division with their ranks in it, or those of all divisions for "".
@@ -105,6 +110,7 @@ func (s *Service) unranked(ctx context.Context, session *access.Session) ([]Resu
 	return all, err
 }
 
+// scanUnranked returns one partition's test teams, and its teams that are not active.
 func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ error) {
 	const step = 250 // with the longest names and metadata, a page fits in a message between nodes
 	for after := fsm.TeamID(""); ; {
@@ -117,11 +123,20 @@ func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ err
 			} else if t.Status == view.Active {
 				continue
 			}
+
 			found = append(found, Result{Status: status, Row: &view.Row{
-				Place: view.Place{Team: t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
-				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed, ClaimedSolves: t.ClaimedSolves,
+				Place:         view.Place{Team: t.ID},
+				Name:          t.Name,
+				Division:      t.Division,
+				Score:         t.Score,
+				Solves:        t.Solves,
+				FinishedAt:    t.FinishedAt,
+				LastSolve:     t.LastSolve,
+				Elapsed:       t.Elapsed,
+				ClaimedSolves: t.ClaimedSolves,
 			}})
 		}
+
 		if err != nil || len(teams) < step {
 			return found, err
 		}
@@ -160,6 +175,7 @@ func (s *Service) ReadPlay(
 		return fsm.Errorf(fsm.TooLarge,
 			"results by clue are limited to %d teams times clues; export the archive instead", MaxResultCells)
 	}
+
 	for chunk := range slices.Chunk(teams, min(MaxProgressTeams, maxQueryCells/clues)) {
 		plays, err := s.readPlays(ctx, session, chunk, scans)
 		if err != nil {
@@ -174,11 +190,13 @@ func (s *Service) ReadPlay(
 	return nil
 }
 
+// readPlays reads one chunk of teams for ReadPlay.
 func (s *Service) readPlays(
 	ctx context.Context, session *access.Session, teams []Result, scans bool,
 ) (plays []*Play, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
 	defer cancel()
+
 	keys := make([]view.ProgressKey, len(teams))
 	for i := range teams {
 		keys[i].Team = teams[i].Team
@@ -187,11 +205,12 @@ func (s *Service) readPlays(
 	if err != nil {
 		return nil, err
 	}
+
 	var reads errgroup.Group
 	reads.SetLimit(scanReaders)
 	for i := range teams {
 		row := rows[teams[i].Team]
-		if row == nil {
+		if row == nil { // the team has been deleted
 			continue
 		}
 		p := newPlay(&teams[i], row)
@@ -205,8 +224,11 @@ func (s *Service) readPlays(
 
 func newPlay(r *Result, row *view.TeamProgress) *Play {
 	p := &Play{
-		Result: r, Clock: *row.Team.Clock, Submitted: row.Team.Submitted,
-		Solved: map[fsm.ClueID]fsm.Time{}, Skipped: map[fsm.ClueID]bool{},
+		Result:    r,
+		Clock:     *row.Team.Clock,
+		Submitted: row.Team.Submitted,
+		Solved:    map[fsm.ClueID]fsm.Time{},
+		Skipped:   map[fsm.ClueID]bool{},
 	}
 	for _, c := range row.Clues {
 		if c.State == view.ClueSolved {
@@ -218,9 +240,12 @@ func newPlay(r *Result, row *view.TeamProgress) *Play {
 	return p
 }
 
+// readScans sets p.Scans.
 func (s *Service) readScans(ctx context.Context, session *access.Session, p *Play) error {
 	list, _, err := query.Team(ctx, s.engine, session.Scope(), p.Team, engine.Default,
 		view.ListSubmissions{Team: p.Team, Limit: maxScans})
+
+	// The list has the newest submission first, so it is read back to the last solve and then reversed.
 	series := string(session.Hunt().Series())
 	for _, sub := range list {
 		if sub.Verdict == view.VerdictCorrect {

@@ -20,11 +20,11 @@ const (
 	maxDeltaBytes = 2 << 20
 	// rowBytes bounds the encoding of a row without its strings, and estimates its memory.
 	rowBytes = 256
-	// minRemoved is how many removed rows a log remembers, or as many as it has others.
+	// A log remembers minRemoved removed rows, or as many as it has live rows if those are more.
 	minRemoved = 1024
 )
 
-// position is the number of changes in one rowLog.
+// position is a point in a rowLog: the log's identity, and the number of changes up to that point.
 type position struct {
 	Log uint64 `cbor:"1,keyasint,omitempty"` // random
 	Seq uint64 `cbor:"2,keyasint,omitempty"`
@@ -79,7 +79,7 @@ type logEntry struct {
 	row     view.Row // only Team is set if it was removed
 	removed bool
 	seq     uint64
-	pass    uint64 // the last that had the row
+	pass    uint64 // the last call of replace that had the row
 }
 
 func sizeOf(r *view.Row) int { return rowBytes + len(r.Team) + len(r.Name) + len(r.Division) }
@@ -89,15 +89,18 @@ func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byTeam == nil {
-		l.end.Log = rand.Uint64() | 1
+		l.end.Log = rand.Uint64() | 1 // never 0, the log of an empty mirror
 		l.byTeam = map[fsm.TeamID]*logEntry{}
 		l.bySeq = ordered.NewMap[uint64, *logEntry]()
 	}
+
 	if !reflect.DeepEqual(s, l.summary) {
 		l.end.Seq++
 		l.summary = s
 		l.summarySeq = l.end.Seq
 	}
+
+	// Record the rows that are new or have changed, and mark all that are present.
 	l.pass++
 	live := 0
 	for row := range rows {
@@ -111,6 +114,9 @@ func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
 	if live == len(l.byTeam) {
 		return
 	}
+
+	// The unmarked rows are gone. Each leaves a tombstone, from which mirrors learn of the removal. Once there are
+	// too many tombstones, the log drops them all and takes a new identity, so that every mirror starts afresh.
 	forget := len(l.byTeam)-live > max(live, minRemoved)
 	if forget {
 		l.end.Log = rand.Uint64() | 1
@@ -126,6 +132,7 @@ func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
 	}
 }
 
+// put appends e to the log, in place of the team's previous entry.
 func (l *rowLog) put(e logEntry) *logEntry {
 	l.delete(e.row.Team)
 	l.end.Seq++
@@ -148,6 +155,8 @@ func (l *rowLog) delete(team fsm.TeamID) {
 func (l *rowLog) since(from position) delta {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	// A position in another log, such as that of a previous leader, says nothing about this one.
 	if from.Log != l.end.Log {
 		from.Seq = 0
 	}
@@ -158,6 +167,7 @@ func (l *rowLog) since(from position) delta {
 	if l.bySeq == nil {
 		return d
 	}
+
 	size := 0
 	l.bySeq.Ascend(from.Seq+1, func(seq uint64, e *logEntry) bool {
 		size += sizeOf(&e.row)
@@ -211,14 +221,17 @@ func (m *mirror) sync(next func(position) (delta, error)) error {
 func (m *mirror) size() int { return m.bytes + m.summary.size() }
 
 func (m *mirror) apply(d *delta) {
+	// A delta from another log starts at that log's beginning, and does not name the rows that it lacks.
 	if d.End.Log != m.at.Log {
 		less := func(a, b *view.Row) bool { return a.Less(b.Place) }
 		*m = mirror{byTeam: map[fsm.TeamID]*view.Row{}, byPlace: ordered.NewSet(less)}
 	}
+
 	m.at = d.End
 	if d.Summary != nil {
 		m.summary = *d.Summary
 	}
+
 	for _, team := range d.Removed {
 		m.delete(team)
 	}

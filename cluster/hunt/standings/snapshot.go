@@ -19,8 +19,8 @@ import (
 const (
 	// staleWait is how long a stale read waits for the aggregator, before it reads any replicas itself.
 	staleWait = 250 * time.Millisecond
-	// maxWaits bounds a node's requests that wait for a change, which take calls of the transport from
-	// other work. Further hunts are polled.
+	// maxWaits bounds a node's requests that wait for a change, because each occupies one of the transport's
+	// concurrent calls. Further hunts are polled.
 	maxWaits = 1024
 )
 
@@ -31,13 +31,16 @@ type Snapshots struct {
 	engine  engine.Engine
 	catalog *catalog.Catalog
 
+	// As a partition's replica.
 	logs *cache.States[fsm.Slot, rowLog] // by the first slot of the partition
 
+	// As a hunt's aggregator.
 	rounds       *cache.Recent[fetchKey, merged]
 	aggregations *cache.States[bool, aggregation] // by whether they are stale
 	watches      *watches
 	computations atomic.Uint64
 
+	// As the server of requests.
 	callStandings aggregate.Method[standingsRequest, standingsResponse]
 	callChange    aggregate.Method[changeMark, changeResponse]
 	waits         chan struct{} // a semaphore; see maxWaits
@@ -63,7 +66,8 @@ func NewSnapshots(
 	e engine.Engine, hunts *catalog.Catalog, server *aggregate.Server, rejected func(reason string),
 ) *Snapshots {
 	s := &Snapshots{
-		engine: e, catalog: hunts,
+		engine:       e,
+		catalog:      hunts,
 		logs:         cache.NewStates[fsm.Slot, rowLog](),
 		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
 		aggregations: cache.NewStates[bool, aggregation](),
@@ -94,7 +98,7 @@ func (s *Snapshots) Maintain(context.Context) {
 type snapshot struct {
 	at      position
 	summary summary
-	rows    ordered.Set[*view.Row] // of all competing teams, by place
+	rows    ordered.Set[*view.Row] // of all competing teams, in the order of the leaderboard
 
 	boards sync.Map // a func() *Leaderboard by boardKey
 }
@@ -123,10 +127,14 @@ func (s *Snapshots) get(
 	if c == engine.Strong {
 		get = s.fetches.Next
 	}
+
 	return get(ctx, s.catalog.Holder(h.ID), key, func(ctx context.Context) (*fetched, time.Duration, error) {
 		if c != engine.Stale {
 			return s.fetch(ctx, h, key.stateKey, s.callStandings)
 		}
+
+		// A stale read prefers the aggregator's result, which is shared. If that does not arrive in time, this node
+		// does the aggregator's work itself, on any replica of each partition.
 		began := time.Now()
 		short, cancel := context.WithTimeout(ctx, staleWait)
 		defer cancel()
@@ -153,11 +161,15 @@ func (s *Snapshots) fetch(
 		if err != nil {
 			return c.size(), err
 		}
+
+		// The snapshot is kept while the rows stay the same, and with it the leaderboards that were built from it.
 		if c.last == nil || c.last.at != c.at {
 			c.last = &snapshot{at: c.at, summary: c.summary, rows: ordered.Clone(c.byPlace)}
 		}
 		f = &fetched{
-			snapshot: c.last, values: newValues(h, key.cutoff, c.summary.Solves), mark: resp.Mark,
+			snapshot:  c.last,
+			values:    newValues(h, key.cutoff, c.summary.Solves),
+			mark:      resp.Mark,
 			staleness: resp.staleness,
 		}
 		return c.size(), nil
@@ -173,6 +185,7 @@ func (s *Snapshots) awaitChange(ctx context.Context, h *catalog.Hunt, since chan
 	default:
 		return
 	}
+
 	for {
 		if resp, err := s.callChange(ctx, h, since); err != nil || resp.Changed {
 			return

@@ -25,6 +25,7 @@ func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.C
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	stats, err := s.readStats(ctx, session, c)
 	if err != nil {
 		return nil, err
@@ -33,6 +34,7 @@ func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.C
 	if err != nil {
 		return nil, err
 	}
+
 	values := map[fsm.ClueID]int64{}
 	for _, counts := range stats.Clues {
 		if clue := h.Document.Clue(counts.ID); clue != nil {
@@ -70,6 +72,7 @@ func ReadStats(
 	if err != nil {
 		return nil, 0, err
 	}
+
 	var total view.Stats
 	clues := map[fsm.ClueID]view.ClueStats{}
 	for _, part := range parts {
@@ -82,6 +85,7 @@ func ReadStats(
 			clues[clue.ID] = addClue(clues[clue.ID], clue)
 		}
 	}
+
 	for i := range h.Document.Clues {
 		id := h.Document.Clues[i].ID
 		clue := clues[id]
@@ -89,6 +93,7 @@ func ReadStats(
 		total.Clues = append(total.Clues, clue)
 		delete(clues, id)
 	}
+	// What is left are the clues that an edit has removed.
 	for _, id := range slices.Sorted(maps.Keys(clues)) {
 		total.Clues = append(total.Clues, clues[id])
 	}
@@ -101,6 +106,7 @@ func addClue(a, b view.ClueStats) view.ClueStats {
 	b.Solved += a.Solved
 	b.Ranked += a.Ranked
 	b.Attempts += a.Attempts
+
 	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
 	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {
 		b.FirstSolve = a.FirstSolve

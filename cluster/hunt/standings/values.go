@@ -42,7 +42,7 @@ type Values struct {
 func newValues(h *catalog.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Values {
 	v := &Values{solves: solves, version: h.Version}
 	if h.Summary.Dynamic || cutoff != 0 {
-		v.Valuation = v.valuation(h.Document, cutoff)
+		v.Valuation = v.computeValuation(h.Document, cutoff)
 	}
 	return v
 }
@@ -50,14 +50,15 @@ func newValues(h *catalog.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Valu
 // FinalValuation returns what the clues are worth after the solves of a hunt that has a single partition.
 func FinalValuation(doc *document.Document, solves []view.ClueSolves) *view.Valuation {
 	v := Values{solves: sumSolves([][]view.ClueSolves{solves})}
-	return v.valuation(doc, 0)
+	return v.computeValuation(doc, 0)
 }
 
-func (v *Values) valuation(doc *document.Document, cutoff fsm.Time) *view.Valuation {
+// computeValuation computes the value and the bonuses of each dynamic clue.
+func (v *Values) computeValuation(doc *document.Document, cutoff fsm.Time) *view.Valuation {
 	out := &view.Valuation{Cutoff: cutoff}
 	for i := range doc.Clues {
 		if c := &doc.Clues[i]; c.Dynamic() {
-			s := v.of(c.ID)
+			s := v.solvesOf(c.ID)
 			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
 			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
 				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
@@ -68,7 +69,7 @@ func (v *Values) valuation(doc *document.Document, cutoff fsm.Time) *view.Valuat
 	return out
 }
 
-func (v *Values) of(clue fsm.ClueID) view.ClueSolves {
+func (v *Values) solvesOf(clue fsm.ClueID) view.ClueSolves {
 	i, found := slices.BinarySearchFunc(v.solves, clue, func(s view.ClueSolves, id fsm.ClueID) int {
 		return cmp.Compare(s.ID, id)
 	})
@@ -82,11 +83,11 @@ func (v *Values) of(clue fsm.ClueID) view.ClueSolves {
 func (v *Values) Scope(h fsm.HuntRef) view.Scope { return view.Scope{Hunt: h, Valuation: v.Valuation} }
 
 // Solves returns the number of ranked solves of a clue by competing teams.
-func (v *Values) Solves(clue fsm.ClueID) int { return v.of(clue).Count }
+func (v *Values) Solves(clue fsm.ClueID) int { return v.solvesOf(clue).Count }
 
 // Bonus returns the points that a team has for being among the first to solve a clue.
 func (v *Values) Bonus(c *document.Clue, team fsm.TeamID) int64 {
-	i := slices.IndexFunc(v.of(c.ID).First, func(f view.FirstSolve) bool { return f.Team == team })
+	i := slices.IndexFunc(v.solvesOf(c.ID).First, func(f view.FirstSolve) bool { return f.Team == team })
 	if i < 0 || i >= len(c.FirstSolves) {
 		return 0
 	}
@@ -169,17 +170,22 @@ func (c *ValueCache) Shared(
 		c.remember(key, knownValues{Values: f.Value.values, began: f.Began})
 		return f.Value.values, nil
 	}
+
 	if cons == engine.Strong {
 		return fetch(ctx)
 	}
+
 	last, ok := c.known.Get(key)
 	if !ok {
 		last.Values = newValues(h, cutoff, nil)
 	}
 	if time.Since(last.began) < cache.MaxAge {
-		return last.under(h, cutoff), nil
+		return last.forVersion(h, cutoff), nil
 	}
-	fallback := *last.under(h, cutoff)
+
+	// While a partition has no leader, every fetch fails. So that not every request waits for that, none waits just
+	// after a failure, and the wait stays short for some time.
+	fallback := *last.forVersion(h, cutoff)
 	fallback.Outdated = true
 	if time.Since(last.failed) < cache.MaxAge {
 		return &fallback, nil
@@ -190,9 +196,12 @@ func (c *ValueCache) Shared(
 	}
 	short, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+
 	if v, err := fetch(short); err == nil {
 		return v, nil
 	}
+
+	// A caller that has given up says nothing about the partitions.
 	if ctx.Err() == nil {
 		last.failed = time.Now()
 		c.remember(key, last)
@@ -200,8 +209,8 @@ func (c *ValueCache) Shared(
 	return &fallback, nil
 }
 
-// under returns the values of the same solves under another version of the hunt.
-func (v *Values) under(h *catalog.Hunt, cutoff fsm.Time) *Values {
+// forVersion returns the values of the same solves under another version of the hunt.
+func (v *Values) forVersion(h *catalog.Hunt, cutoff fsm.Time) *Values {
 	if v.version == h.Version {
 		return v
 	}

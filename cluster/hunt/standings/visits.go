@@ -28,6 +28,7 @@ func (s *Service) Visits(
 func ReadVisits(
 	ctx context.Context, e engine.Engine, ref fsm.HuntRef, c engine.Consistency, q view.GetVisits,
 ) (*view.Visits, engine.Staleness, error) {
+
 	total := new(view.Visits)
 	// Until the cluster's level allows visitors, a hunt has none, and a node may not know the query.
 	if err := e.Metadata().CheckLevel(ctx, &rules.Hunt{Visitors: true}); fsm.KindOf(err) == fsm.Conflict {
@@ -35,6 +36,7 @@ func ReadVisits(
 	} else if err != nil {
 		return nil, 0, err
 	}
+
 	parts, age, err := query.All(ctx, e, view.Scope{Hunt: ref}, c, q)
 	if err != nil {
 		return nil, 0, err

@@ -39,6 +39,7 @@ type watches struct {
 	hunts map[fsm.HuntRef]*watch
 }
 
+// watch is the state of one subscribed hunt.
 type watch struct {
 	last    uint64        // the count of the hunt's last change or gap
 	changed chan struct{} // closed at the next
@@ -57,9 +58,12 @@ func (ws *watches) mark() changeMark {
 	return ws.now
 }
 
+// handle wakes the requests that wait for the hunts in a partition's report. A gap may hide a change, so it counts
+// as one.
 func (ws *watches) handle(_ context.Context, c engine.Changes) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
+
 	ws.now.Count++
 	notify := func(ref fsm.HuntRef) {
 		if w := ws.hunts[ref]; w != nil && w.last != ws.now.Count {
@@ -68,6 +72,7 @@ func (ws *watches) handle(_ context.Context, c engine.Changes) error {
 			w.changed = make(chan struct{})
 		}
 	}
+
 	for _, change := range c.List {
 		notify(change.Hunt)
 	}
@@ -82,16 +87,22 @@ func (ws *watches) await(ctx context.Context, h *catalog.Hunt, since changeMark)
 	ws.mu.Lock()
 	w := ws.hunts[h.Ref()]
 	if w == nil {
+		// Changes between the mark and the subscription are not lost: a new topic begins with a gap.
 		w = &watch{changed: make(chan struct{})}
 		ws.hunts[h.Ref()] = w
 		ws.sub.Add(engine.Topic{Hunt: h.Ref()})
 	}
 	w.holds++
+
+	// A mark from another process, as after a failover, cannot be compared with this one's count.
 	missed := since.Process != ws.now.Process || w.last > since.Count
 	changed := w.changed
 	ws.mu.Unlock()
+
+	// The subscription outlives the request, because the node usually sends its next one at once.
 	ref := h.Ref()
 	defer func() { time.AfterFunc(watchLinger, func() { ws.release(ref) }) }()
+
 	if missed {
 		return changeResponse{Changed: true}, nil
 	}
