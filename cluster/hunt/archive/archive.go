@@ -54,6 +54,7 @@ type Origin struct {
 	Level      feature.Level `json:"feature_level"` // of the cluster
 }
 
+// results is the part of the manifest that only an archive with results has.
 type results struct {
 	State        string               `json:"state"`
 	Pauses       []pause              `json:"pauses"`

@@ -25,12 +25,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// stepTimeout bounds one request of an export or an import, with its retries.
-const stepTimeout = 40 * time.Second
+// retryTimeout bounds one request of an export or an import, with its retries.
+const retryTimeout = 40 * time.Second
 
-// step runs an idempotent request until it has a definite result or stepTimeout has passed.
-func step(ctx context.Context, request func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+// retry runs an idempotent request until it has a definite result or retryTimeout has passed.
+func retry(ctx context.Context, request func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
 		if err := request(ctx); !command.Unconfirmed(err) || !delay.Backoff(ctx, attempt) {
@@ -41,16 +41,19 @@ func step(ctx context.Context, request func(context.Context) error) error {
 
 // Export writes the hunt's archive to out. Each team is read at one instant, but not all at the
 // same. After an error, out has received an incomplete archive. It needs permission.Organize.
-func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, results bool) error {
+func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, withResults bool) error {
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
+
 	var schedule *Schedule
-	if results {
+	if withResults {
 		if err := s.auditExport(ctx, session, "with results"); err != nil {
 			return err
 		}
+
 		schedule = &Schedule{State: session.Hunt().State, Pauses: session.Hunt().Pauses, Opened: session.Hunt().Opened}
+		// An organizer's override of the freeze applies only until an edit changes the document's own freeze_at.
 		if f := session.Hunt().Freeze; f.Set && f.Replaces == session.Hunt().Document.FreezeAt {
 			schedule.FreezeAt = &f.At
 		}
@@ -60,13 +63,14 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		}
 		schedule.PastVisits = past
 	}
+
 	files, err := s.huntFiles(ctx, session)
 	if err != nil {
 		return err
 	}
-	origin := Origin{
-		ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level(),
-	}
+
+	origin := Origin{ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level()}
+	// The loaded document is shared with other requests, so the codes are removed from a copy.
 	doc, err := document.ParseStored(session.Hunt().JSON)
 	if err != nil {
 		return err
@@ -76,13 +80,15 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 	if err != nil {
 		return err
 	}
-	if results {
+
+	if withResults {
 		photos, err := s.exportTeams(ctx, session, w)
 		if err != nil {
 			return err
 		}
 		files = append(files, photos...)
 	}
+
 	for _, b := range files {
 		if err := s.exportFile(ctx, session, w, b); err != nil {
 			return err
@@ -94,17 +100,17 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 // auditExport records an export of personal data, before any of it is sent.
 func (s *Service) auditExport(ctx context.Context, session *access.Session, detail string) error {
 	record := &controller.Audited{Act: session.Act().Describe("hunt.export", "", detail)}
-	return step(ctx, func(ctx context.Context) error {
+	return retry(ctx, func(ctx context.Context) error {
 		_, err := s.meta.Propose(ctx, record)
 		return err
 	})
 }
 
-// huntFiles returns those of the files that the document refers to that have been uploaded.
+// huntFiles returns the files that the document refers to, without those that have not been uploaded.
 func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files []partition.Blob, _ error) {
 	for _, id := range slices.Sorted(maps.Keys(session.Hunt().Media())) {
 		hash, _ := catalog.ParseMediaID(id)
-		if err := step(ctx, func(ctx context.Context) error {
+		if err := retry(ctx, func(ctx context.Context) error {
 			found, err := query.Blob(ctx, s.engine, session.Ref(), "", hash)
 			files = append(files, found...)
 			return err
@@ -117,7 +123,7 @@ func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files
 
 func (s *Service) exportFile(ctx context.Context, session *access.Session, w *Writer, b partition.Blob) error {
 	var content io.ReadSeekCloser
-	if err := step(ctx, func(ctx context.Context) (err error) {
+	if err := retry(ctx, func(ctx context.Context) (err error) {
 		content, err = s.engine.Blobs().Open(ctx, session.Ref(), b)
 		return err
 	}); err != nil {
@@ -127,8 +133,8 @@ func (s *Service) exportFile(ctx context.Context, session *access.Session, w *Wr
 	return w.File(b, content)
 }
 
-// exportStep is the number of teams whose first pages an export holds in memory.
-const exportStep = 256
+// exportPageSize is the number of teams whose first pages an export holds in memory.
+const exportPageSize = 256
 
 // exportTeams writes the events of all teams, in the order of their ids, and returns their photos.
 func (s *Service) exportTeams(
@@ -136,12 +142,14 @@ func (s *Service) exportTeams(
 ) (photos []partition.Blob, _ error) {
 	for after := fsm.TeamID(""); ; {
 		var list []view.Team
-		if err := step(ctx, func(ctx context.Context) (err error) {
-			list, _, err = teams.ReadAll(ctx, s.engine, session.Scope(), "", after, exportStep, engine.Default)
+		if err := retry(ctx, func(ctx context.Context) (err error) {
+			list, _, err = teams.ReadAll(ctx, s.engine, session.Scope(), "", after, exportPageSize, engine.Default)
 			return err
 		}); err != nil || len(list) == 0 {
 			return photos, err
 		}
+
+		// Most teams fit in one page, so the first pages are read concurrently. The archive is written in order.
 		pages := make([]*game.Export, len(list))
 		var reads errgroup.Group
 		reads.SetLimit(teamWorkers)
@@ -154,9 +162,10 @@ func (s *Service) exportTeams(
 		if err := reads.Wait(); err != nil {
 			return nil, err
 		}
+
 		for i, first := range pages {
 			after = list[i].ID
-			if first == nil {
+			if first == nil { // the team was deleted after it was listed
 				continue
 			}
 			if err := s.exportTeam(ctx, session, w, after, first); err != nil {
@@ -172,11 +181,13 @@ func (s *Service) exportTeam(
 	ctx context.Context, session *access.Session, w *Writer, team fsm.TeamID, first *game.Export,
 ) (err error) {
 	for page := first; ; {
+		// The team may still be playing. Records that it has added since the first page are left out.
 		page.Records = page.Records[:min(len(page.Records), int(first.Len-page.Offset))]
 		next := page.Offset + uint32(len(page.Records))
 		if err := w.Events(team, &page.Excerpt); err != nil || next == first.Len {
 			return err
 		}
+
 		if page, err = s.readExport(ctx, session, team, next); err != nil {
 			return err
 		}
@@ -189,7 +200,7 @@ func (s *Service) exportTeam(
 func (s *Service) readExport(
 	ctx context.Context, session *access.Session, team fsm.TeamID, offset uint32,
 ) (page *game.Export, _ error) {
-	err := step(ctx, func(ctx context.Context) error {
+	err := retry(ctx, func(ctx context.Context) error {
 		read, _, err := query.Team(ctx, s.engine, session.Scope(), team, engine.Default,
 			game.ExportTeam{Team: team, Offset: offset})
 		if err == nil {

@@ -40,20 +40,24 @@ func (s *Service) CreateHunt(
 	if err := session.Require(permission.Create); err != nil {
 		return false, err
 	}
+
 	a.Document.ID = cmp.Or(id, a.Document.ID)
 	if err := cleanPictures(ctx, a); err != nil {
 		return false, err
 	}
-	if err := step(ctx, func(ctx context.Context) error {
+
+	if err := retry(ctx, func(ctx context.Context) error {
 		stored, isNew, err := s.hunts.Create(ctx, session, a.Document.JSON())
 		if err != nil {
 			return err
 		}
+		// A retry finds the hunt that an earlier attempt has created.
 		created = created || isNew
 		return session.BindCreated(ctx, stored.HuntRef)
 	}); err != nil {
 		return false, err
 	}
+
 	return created, s.uploadAll(ctx, session, a, a.Media)
 }
 
@@ -66,7 +70,8 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	if a.Schedule == nil {
 		return nil, fsm.Errorf(fsm.Invalid, "the archive has no results; export the hunt with them")
 	}
-	if err := step(ctx, func(ctx context.Context) error {
+
+	if err := retry(ctx, func(ctx context.Context) error {
 		return s.restoreSchedule(ctx, session, a.Schedule)
 	}); err != nil {
 		return nil, err
@@ -74,6 +79,7 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	if err := s.importVisits(ctx, session, a.Schedule.PastVisits); err != nil {
 		return nil, err
 	}
+
 	if err := s.suspendPrizes(ctx, session); err != nil {
 		return nil, err
 	}
@@ -84,42 +90,53 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	if err := s.suspendPrizes(ctx, session); err != nil {
 		return nil, err
 	}
+
 	out.Photos = len(a.Photos)
 	return out, s.uploadAll(ctx, session, a, a.Photos)
 }
 
-// suspendPrizes is called before teams are imported, so that none takes the prize of a later one, and afterwards, so
-// that their wins are reconciled as after a restore.
+// suspendPrizes is called twice. Teams are imported in no particular order, so before that it keeps an early team
+// from winning the prize that a later one holds. Afterwards it has the imported wins added to the ledger, as after
+// a restore.
 func (s *Service) suspendPrizes(ctx context.Context, session *access.Session) error {
 	if !session.Hunt().HasPrizes {
 		return nil
 	}
-	return step(ctx, func(ctx context.Context) error {
+	return retry(ctx, func(ctx context.Context) error {
 		cmd := &controller.AdvanceHunt{Hunt: session.Ref(), Suspend: true}
 		_, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 		return err
 	})
 }
 
-// restoreSchedule leaves a hunt that has teams as it is: either an earlier attempt has restored the
-// schedule, and an organizer may have changed the state since, or it would alter those teams' times.
+// restoreSchedule gives the hunt the state, pauses and freeze of an archive.
 func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, want *Schedule) error {
 	existing, _, err := teams.ReadAll(ctx, s.engine, session.Scope(), "", "", 1, engine.Default)
 	if err != nil {
 		return err
 	}
+
+	// A hunt that has teams is left as it is. Either an earlier attempt has restored the schedule, and an organizer
+	// may have changed the state since, or the teams were there before, and other pauses would alter their times.
+	// The hunt's pauses must then begin with the archive's, of which an unfinished one may have ended.
 	if len(existing) > 0 {
 		has := session.Hunt().Pauses[:min(len(session.Hunt().Pauses), len(want.Pauses))]
-		if !slices.EqualFunc(has, want.Pauses, func(a, b fsm.Pause) bool {
-			return a == b || a.From == b.From && b.Until == fsm.Never
-		}) {
+		samePause := func(actual, archived fsm.Pause) bool {
+			return actual == archived || actual.From == archived.From && archived.Until == fsm.Never
+		}
+		if !slices.EqualFunc(has, want.Pauses, samePause) {
 			return fsm.Errorf(fsm.Conflict,
 				"hunt %s has teams, and other pauses than the archive; import into a new hunt", session.Ref().ID)
 		}
 		return nil
 	}
+
 	cmd := &controller.SetHuntState{
-		Now: s.meta.Now(), Hunt: session.Ref().ID, State: want.State, Pauses: want.Pauses, Opened: want.Opened,
+		Now:    s.meta.Now(),
+		Hunt:   session.Ref().ID,
+		State:  want.State,
+		Pauses: want.Pauses,
+		Opened: want.Opened,
 	}
 	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
 		_, err = s.hunts.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
@@ -127,6 +144,7 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 	return err
 }
 
+// importTeams sends the archive's events, for up to teamWorkers teams at a time.
 func (s *Service) importTeams(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
 	var (
 		out   Restored
@@ -135,6 +153,7 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(teamWorkers)
+
 	err := a.Events(func(b *Batch) error {
 		send := func() error {
 			n, err := s.importBatch(ctx, session, b, nonce)
@@ -142,13 +161,17 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 			return err
 		}
 		out.Events += len(b.Records)
+
+		// A team's batches must arrive in order, so only its last one can be sent in the background.
 		if !b.Last {
-			return send() // before the team's next batch
+			return send()
 		}
 		out.Teams++
 		workers.Go(send)
 		return context.Cause(ctx)
 	})
+
+	// When a worker fails, the reader usually just sees the cancellation. The worker's error is the cause.
 	if failed := workers.Wait(); failed != nil {
 		err = failed
 	}
@@ -165,7 +188,8 @@ func (s *Service) importBatch(
 	cmd.Incarnation = session.Ref().Incarnation
 	cmd.Team = b.Team
 	cmd.Act = session.BulkAct("import.results", "")
-	err := step(ctx, func(ctx context.Context) (err error) {
+
+	err := retry(ctx, func(ctx context.Context) (err error) {
 		cmd.JoinCode = teams.NewJoinCode(s.engine, "import "+nonce, cmd.Envelope)
 		result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 		if err == nil {
@@ -179,7 +203,7 @@ func (s *Service) importBatch(
 // uploadAll stores files as an organizer's uploads, so they are subject to the same checks and quotas.
 func (s *Service) uploadAll(ctx context.Context, session *access.Session, a *Archive, files []File) error {
 	return forEach(ctx, media.MaxTeamUploads, files, func(ctx context.Context, f File) error {
-		if err := step(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, f) }); err != nil {
+		if err := retry(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, f) }); err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
 		return nil
@@ -201,19 +225,27 @@ func forEach[T any](ctx context.Context, limit int, items []T, do func(context.C
 	return workers.Wait()
 }
 
+// upload stores one file of an archive, unless the hunt has it already.
 func (s *Service) upload(ctx context.Context, session *access.Session, a *Archive, f File) error {
 	hash, _ := catalog.ParseMediaID(f.ID)
 	if found, err := query.Blob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
 		return err
 	}
+
 	content, err := a.Open(f.Path)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
+
 	b, err := s.media.Upload(ctx, session, media.Upload{
-		Team: f.Team, Size: -1, Body: content, Picture: f.Clean, Bulk: session.BulkAct("import.media", ""),
+		Team:    f.Team,
+		Size:    -1,
+		Body:    content,
+		Picture: f.Clean,
+		Bulk:    session.BulkAct("import.media", ""),
 	})
+	// The document and the events refer to a file by its hash, so they would not find one with other content.
 	if err == nil && b.Hash != hash {
 		return fsm.Errorf(fsm.Invalid, "the file has been changed: its id is now %s", hex.EncodeToString(b.Hash[:]))
 	}
@@ -227,6 +259,7 @@ func cleanPictures(ctx context.Context, a *Archive) error {
 	for _, f := range a.Media {
 		files[f.ID] = f
 	}
+
 	cleaned := map[string]string{} // by the original's id
 	err := a.Document.ReplacePictures(ctx, func(id string) (string, error) {
 		f, found := files[id]
@@ -236,6 +269,7 @@ func cleanPictures(ctx context.Context, a *Archive) error {
 		if cleaned[id] != "" {
 			return cleaned[id], nil
 		}
+
 		newID, err := cleanedID(a, f)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", f.Path, err)
@@ -246,6 +280,8 @@ func cleanPictures(ctx context.Context, a *Archive) error {
 		}
 		return newID, nil
 	})
+
+	// Drop the originals that the document no longer refers to.
 	for ref := range a.Document.Media() {
 		delete(cleaned, ref.ID)
 	}

@@ -31,26 +31,28 @@ type line struct {
 	Events []map[string]json.RawMessage `json:"events"`
 }
 
-// appendLine leaves out the fields that are zero.
+// appendLine appends the line of a record to b. It leaves out the fields that are zero.
 func appendLine(b []byte, team fsm.TeamID, x *game.Excerpt, rec *game.ExcerptRecord) (_ []byte, err error) {
 	out := bytes.NewBuffer(b)
 	enc := json.NewEncoder(out)
 	enc.SetEscapeHTML(false)
-	field := func(name string, value any) {
+	writeField := func(name string, value any) {
 		if v := reflect.ValueOf(value).Elem(); err == nil && !v.IsZero() {
 			out.WriteString(`,"` + name + `":`)
 			err = enc.Encode(jsonValue(v))
 			out.Truncate(out.Len() - 1) // the encoder's newline
 		}
 	}
+
 	out.WriteString(`{"team":"` + string(team) + `"`)
-	field("at", &rec.At)
-	field("key", &rec.Key)
-	field("score", &rec.Score)
+	writeField("at", &rec.At)
+	writeField("key", &rec.Key)
+	writeField("score", &rec.Score)
+
 	separator := `,"events":[`
 	for _, e := range rec.Events {
 		out.WriteString(separator + `{"type":"` + e.Type() + `"`)
-		_ = x.Visit(e, field) // an export must not fail for a value that an import would reject
+		_ = x.Visit(e, writeField) // an export must not fail for a value that an import would reject
 		out.WriteByte('}')
 		separator = ","
 	}
@@ -97,7 +99,8 @@ func (l *line) record(x *game.Excerpt) (game.ExcerptRecord, error) {
 	return rec, nil
 }
 
-// parseEvent consumes fields. An unknown one is an error, so that an import drops nothing.
+// parseEvent builds an event, and deletes each field that it uses from the map. An unknown field is an error, so
+// that an import drops nothing.
 func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Event, malformed error) {
 	var typ string
 	_ = json.Unmarshal(fields["type"], &typ) // anything but a string is an unknown type
@@ -106,6 +109,7 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 	if !ok {
 		return e, fmt.Errorf("unknown type of event %.64q", typ)
 	}
+
 	outOfRange := x.Visit(e, func(name string, value any) {
 		v := reflect.ValueOf(value).Elem()
 		v.SetZero()
@@ -116,6 +120,7 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 			delete(fields, name)
 		}
 	})
+
 	if len(fields) > 0 {
 		return e, fmt.Errorf("the event %s has the unknown field %.64q",
 			typ, slices.Min(slices.Collect(maps.Keys(fields))))
@@ -126,7 +131,7 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 	return e, outOfRange
 }
 
-// position is a game.Position as the API writes it.
+// position is a view.Position as the API writes it.
 type position struct {
 	Lat       float64 `json:"lat"`
 	Lon       float64 `json:"lon"`
@@ -142,7 +147,9 @@ func jsonValue(v reflect.Value) any {
 		return fmt.Sprintf("%016x", uint64(value))
 	case view.Position:
 		return position{
-			float64(value.Lat) / view.Degree, float64(value.Lon) / view.Degree, float64(value.Accuracy) / 1000,
+			Lat:       float64(value.Lat) / view.Degree,
+			Lon:       float64(value.Lon) / view.Degree,
+			AccuracyM: float64(value.Accuracy) / 1000,
 		}
 	case field.Meta:
 		return json.RawMessage(cmp.Or(value, "{}"))
@@ -156,6 +163,7 @@ func parseValue(text json.RawMessage, v reflect.Value) error {
 		v.Set(reflect.New(v.Type().Elem()))
 		v = v.Elem()
 	}
+
 	switch to := v.Addr().Interface().(type) {
 	case *time.Duration:
 		return parseString(text, to, time.ParseDuration)
@@ -212,8 +220,11 @@ func parsePosition(text json.RawMessage, to *view.Position) error {
 	if math.Abs(p.Lat) > 90 || math.Abs(p.Lon) > 180 || p.AccuracyM < 0 || p.AccuracyM*1000 >= math.MaxInt64 {
 		return errors.New("is out of range")
 	}
+
 	*to = view.Position{
-		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
+		Valid:    true,
+		Lat:      int64(math.Round(p.Lat * view.Degree)),
+		Lon:      int64(math.Round(p.Lon * view.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
 	}.Rounded()
 	return nil

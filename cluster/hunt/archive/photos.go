@@ -31,33 +31,38 @@ func (s *Service) ExportPhotos(
 	if err := s.auditExport(ctx, session, "photos"); err != nil {
 		return err
 	}
+
 	w := zip.NewWriter(out)
 	names := fileNames{}
-	q.Limit = exportStep
+	q.Limit = exportPageSize
 	for {
 		var items []view.Item
-		if err := step(ctx, func(ctx context.Context) (err error) {
+		if err := retry(ctx, func(ctx context.Context) (err error) {
 			items, err = inbox.ReadGallery(ctx, s.engine, session.Scope(), q)
 			return err
 		}); err != nil {
 			return err
 		}
+
 		for _, item := range items {
 			q.AfterTeam = item.Key.Team
 			q.AfterSeq = item.Key.Seq
-			if !all && item.State != view.ItemOpen && item.State != view.ItemAccepted {
+			openOrAccepted := item.State == view.ItemOpen || item.State == view.ItemAccepted
+			if !all && !openOrAccepted {
 				continue
 			}
 			if err := s.exportItem(ctx, session, w, names, &item); err != nil {
 				return err
 			}
 		}
+
 		if len(items) < q.Limit {
 			return w.Close()
 		}
 	}
 }
 
+// exportItem adds an item as a file named "TEAM - CLUE.EXT".
 func (s *Service) exportItem(
 	ctx context.Context, session *access.Session, w *zip.Writer, names fileNames, item *view.Item,
 ) error {
@@ -66,12 +71,14 @@ func (s *Service) exportItem(
 		return err
 	}
 	defer content.Close()
+
 	var title string
 	if clue := session.Hunt().Document.Clue(item.Clue); clue != nil {
 		title = clue.Title
 	}
 	team := cmp.Or(namePart(item.TeamName), string(item.Key.Team))
 	name := names.unique(team + " - " + cmp.Or(namePart(title), string(item.Clue)))
+
 	file, err := w.CreateHeader(&zip.FileHeader{Name: name + extension, Modified: item.At.Std()})
 	if err == nil {
 		_, err = io.Copy(file, content)
@@ -86,11 +93,12 @@ func (s *Service) openItem(
 	if item.Text != "" {
 		return io.NopCloser(strings.NewReader(item.Text + "\n")), ".txt", nil
 	}
+
 	hash, ok := catalog.ParseMediaID(item.Media)
 	if !ok {
 		return nil, "", nil
 	}
-	err := step(ctx, func(ctx context.Context) error {
+	err := retry(ctx, func(ctx context.Context) error {
 		found, err := query.Blob(ctx, s.engine, session.Ref(), item.Key.Team, hash)
 		if err != nil || len(found) == 0 {
 			return err

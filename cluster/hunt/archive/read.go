@@ -27,7 +27,7 @@ type Archive struct {
 	Photos   []File    // of the teams
 
 	files   fs.FS
-	removed map[fsm.ClueID]int64
+	removed map[fsm.ClueID]int64 // the points of clues that have events, but are no longer in the document
 }
 
 // File is a media file in an archive.
@@ -47,6 +47,7 @@ func Open(ctx context.Context, r io.ReaderAt, size int64) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a := &Archive{files: files}
 	if err := a.readManifest(); err != nil {
 		return nil, err
@@ -72,6 +73,7 @@ func (a *Archive) readDocument(ctx context.Context) (*document.Document, error) 
 		limit = document.MaxDocument
 		parse = document.ParseContext
 	}
+
 	text, err := a.readFile(name, limit)
 	if err != nil {
 		return nil, err
@@ -105,6 +107,7 @@ func (a *Archive) Open(name string) (io.ReadCloser, error) {
 	return entry{f, name}, nil
 }
 
+// entry is an open file whose read errors are Invalid, because they mean that the archive is corrupt.
 type entry struct {
 	fs.File
 	name string
@@ -123,6 +126,9 @@ func (a *Archive) readManifest() error {
 	if err != nil {
 		return err
 	}
+
+	// A newer release may write a manifest that this one cannot decode. The advice to upgrade is then more useful
+	// than the decoding error, so the version is checked first.
 	var m manifest
 	malformed := json.Unmarshal(text, &m)
 	switch {
@@ -139,6 +145,7 @@ func (a *Archive) readManifest() error {
 	case m.Results == nil:
 		return nil
 	}
+
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
 	a.removed = m.Results.RemovedClues
@@ -150,6 +157,7 @@ func (a *Archive) readManifest() error {
 	} else if r.FreezeAt > 0 {
 		a.Schedule.FreezeAt = &r.FreezeAt
 	}
+
 	if _, ok := document.ParseState(a.Schedule.State); !ok || !a.Schedule.Pauses.Valid() {
 		return invalid("%s: the state is unknown, or the pauses overlap or are more than %d",
 			manifestName, fsm.MaxPauses)
@@ -195,6 +203,7 @@ func (a *Archive) Events(handle func(*Batch) error) error {
 		return err
 	}
 	defer f.Close()
+
 	r := eventReader{removed: a.removed, handle: handle, seen: map[fsm.TeamID]bool{}}
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, maxLine)
@@ -203,12 +212,14 @@ func (a *Archive) Events(handle func(*Batch) error) error {
 			continue
 		}
 		if err := r.add(lines.Bytes()); err != nil {
-			if readErr := lines.Err(); readErr != nil { // it has cut the line short
+			// After a read error the scanner still returns the partial line, so that error is the cause.
+			if readErr := lines.Err(); readErr != nil {
 				return readErr
 			}
 			return err
 		}
 	}
+
 	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
 		return fsm.Errorf(fsm.TooLarge, "%s, line %d: exceeds %d KiB", eventsName, r.line, maxLine>>10)
 	} else if err != nil {
@@ -226,15 +237,19 @@ type eventReader struct {
 	batch   *Batch
 }
 
+// add parses a line, and appends its record to the batch of its team.
 func (r *eventReader) add(text []byte) (err error) {
 	fail := func(cause any) error { return invalid("%s, line %d: %v", eventsName, r.line, cause) }
 	l, err := parseLine(text)
 	if err != nil {
 		return fail(err)
 	}
+
+	sameTeam := r.batch != nil && r.batch.Team == l.Team
 	switch b := r.batch; {
-	case b != nil && b.Team == l.Team && b.size < batchBytes:
-	case b != nil && b.Team == l.Team:
+	case sameTeam && b.size < batchBytes:
+	// The batch has room.
+	case sameTeam:
 		next := &Batch{Team: l.Team, Excerpt: game.Excerpt{Offset: b.Offset + uint32(len(b.Records))}}
 		err = r.flush(false)
 		r.batch = next
@@ -250,15 +265,19 @@ func (r *eventReader) add(text []byte) (err error) {
 	if err != nil {
 		return err
 	}
+
 	b := r.batch
-	clues := len(b.Clues)
+	knownClues := len(b.Clues)
 	rec, err := l.record(&b.Excerpt)
 	if err != nil {
 		return fail(err)
 	}
 	b.Records = append(b.Records, rec)
 	b.size += rec.Size()
-	for i := clues; i < len(b.Clues); i++ {
+
+	// The record may have added clues to the batch. The hunt does not know the points of a removed clue, so they
+	// come from the manifest.
+	for i := knownClues; i < len(b.Clues); i++ {
 		clue := &b.Clues[i]
 		clue.Points, clue.Removed = r.removed[clue.ID]
 		b.size += len(clue.ID)

@@ -28,9 +28,10 @@ import (
 	"cairn/fsm/wire"
 )
 
-// extract carries one hunt from a backup to a cluster, so that neither the backup's keys nor its other hunts leave
-// the operator's machine. It is the first entry of a zip file. The others are the hunt's files, named by their
-// hashes; if a name is repeated, the last one counts. It is never stored, so the format may change with any release.
+// extract carries one hunt from a backup to a cluster, so that neither the backup's encryption keys nor its other
+// hunts leave the operator's machine. It is the first entry of a zip file. The others are the hunt's files, named by
+// their hashes; if a name is repeated, the last one counts. It is never stored, so the format may change with any
+// release.
 type extract struct {
 	Level    feature.Level       `cbor:"1,keyasint,omitempty"`
 	Entry    controller.Hunt     `cbor:"2,keyasint,omitzero"`
@@ -49,6 +50,7 @@ const (
 
 // WriteExtract writes the input of Restore.
 func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
+	// The receiving cluster may have other encryption keys, so the document and the join codes are decrypted here.
 	stored, _ := b.Controller.Document(b.Entry.Hash)
 	doc, err := catalog.OpenDocument(b.Cipher, stored)
 	if err != nil {
@@ -64,17 +66,24 @@ func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 	}); err != nil {
 		return err
 	}
+
 	z := zip.NewWriter(out)
 	w, err := z.Create(extractName)
 	if err != nil {
 		return err
 	}
-	if _, err := w.Write(wire.Marshal(extract{
-		Level: b.Controller.Level(), Entry: b.Entry, Document: doc, Notices: b.Controller.Notices(b.Entry.Incarnation),
-		Game: *state, Blobs: b.Blobs,
-	})); err != nil {
+	encoded := wire.Marshal(extract{
+		Level:    b.Controller.Level(),
+		Entry:    b.Entry,
+		Document: doc,
+		Notices:  b.Controller.Notices(b.Entry.Incarnation),
+		Game:     *state,
+		Blobs:    b.Blobs,
+	})
+	if _, err := w.Write(encoded); err != nil {
 		return err
 	}
+
 	if err := b.ReadFiles(func(hash [sha256.Size]byte, content io.Reader) error {
 		w, err := z.CreateHeader(&zip.FileHeader{Name: hex.EncodeToString(hash[:])})
 		if err == nil {
@@ -87,6 +96,7 @@ func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 	return z.Close()
 }
 
+// readExtract decodes the output of WriteExtract, and encrypts its join codes for this cluster.
 func (s *Service) readExtract(in *io.SectionReader) (*extract, error) {
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
@@ -96,6 +106,7 @@ func (s *Service) readExtract(in *io.SectionReader) (*extract, error) {
 	for _, f := range z.File {
 		x.files[f.Name] = f
 	}
+
 	if f := x.files[extractName]; f == nil || f.UncompressedSize64 > maxExtract {
 		return nil, errors.New("the hunt's state is missing or exceeds 1 GiB")
 	}
@@ -106,6 +117,7 @@ func (s *Service) readExtract(in *io.SectionReader) (*extract, error) {
 	if err := wire.UnmarshalStrict(raw, x); err != nil {
 		return nil, err
 	}
+
 	return x, x.Game.Transfer(s.meta.Now(), func(plain joincode.Sealed) joincode.Sealed {
 		if plain == "" {
 			return ""
@@ -130,6 +142,7 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
+
 	x, err := s.readExtract(in)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid,
@@ -139,8 +152,9 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		return nil, fsm.Errorf(fsm.Conflict,
 			"the backup has feature level %d: upgrade the cluster and finalize that first", x.Level)
 	}
+
 	var h *catalog.Hunt
-	if err := step(ctx, func(ctx context.Context) (err error) {
+	if err := retry(ctx, func(ctx context.Context) (err error) {
 		h, err = s.catalog.BeginRestore(ctx, session.Act(), x.Entry, x.Document)
 		return err
 	}); err != nil {
@@ -152,12 +166,20 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 			return nil, err
 		}
 	}
+
 	return &RestoredHunt{
-		Hunt: h.ID, Backup: h.Backup, Restored: h.Restoring, State: h.State, Teams: x.Game.Teams,
-		Files: len(x.files) - 1, HasPrizes: h.HasPrizes,
+		Hunt:      h.ID,
+		Backup:    h.Backup,
+		Restored:  h.Restoring,
+		State:     h.State,
+		Teams:     x.Game.Teams,
+		Files:     len(x.files) - 1, // without extractName
+		HasPrizes: h.HasPrizes,
 	}, nil
 }
 
+// completeRestore stores the journals, visits, files and notices of a hunt, and then makes it usable. Each step is
+// idempotent.
 func (s *Service) completeRestore(ctx context.Context, session *access.Session, x *extract) error {
 	h := session.Hunt()
 	if err := forEach(ctx, teamWorkers, x.Game.Journals, func(ctx context.Context, j game.BackupJournal) error {
@@ -165,25 +187,31 @@ func (s *Service) completeRestore(ctx context.Context, session *access.Session, 
 	}); err != nil {
 		return err
 	}
+
 	if x.Game.PastVisits.Visitors > 0 {
 		if err := s.importVisits(ctx, session, &x.Game.PastVisits); err != nil {
 			return err
 		}
 	}
+
 	if err := forEach(ctx, media.MaxTeamUploads, x.Blobs, func(ctx context.Context, b partition.Blob) error {
-		return step(ctx, func(ctx context.Context) error { return s.restoreFile(ctx, h.Ref(), x, b) })
+		return retry(ctx, func(ctx context.Context) error { return s.restoreFile(ctx, h.Ref(), x, b) })
 	}); err != nil {
 		return err
 	}
+
 	for _, n := range x.Notices {
-		if err := step(ctx, func(ctx context.Context) error {
+		if err := retry(ctx, func(ctx context.Context) error {
 			_, err := s.meta.Propose(ctx, &controller.AddNotice{Hunt: h.Ref(), Notice: n})
 			return err
 		}); err != nil {
 			return err
 		}
 	}
-	return step(ctx, func(ctx context.Context) error {
+
+	// AdvanceHunt has no effect if the hunt got another version in the meantime, and the hunt is then still marked
+	// as being restored.
+	return retry(ctx, func(ctx context.Context) error {
 		finish := &controller.AdvanceHunt{Hunt: h.Ref(), Past: h.Version, Restored: true}
 		after, err := s.catalog.Change(ctx, session.Act(), h.ID, finish)
 		if err == nil && after.Restoring {
@@ -201,10 +229,12 @@ func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.Ba
 			_, err := s.engine.Propose(ctx, command.Encode(admission.Bulk, cmd))
 			return err
 		}
-		err := step(ctx, send)
+
+		// History is large, and only a partition without teams needs it. It is sent once a partition asks for it.
+		err := retry(ctx, send)
 		if fsm.KindOf(err) == fsm.PreconditionFailed {
 			cmd.History = history
-			err = step(ctx, send)
+			err = retry(ctx, send)
 		}
 		if err != nil {
 			return err
@@ -219,13 +249,17 @@ func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract,
 	if found, err := query.Blob(ctx, s.engine, hunt, b.Owner, b.Hash); err != nil || len(found) > 0 || f == nil {
 		return err
 	}
+
 	content, err := f.Open()
 	if err != nil {
 		return err
 	}
 	defer content.Close()
+
 	_, err = s.engine.Blobs().Put(ctx, engine.Upload{
-		Hunt: hunt, Owner: b.Owner, Type: b.Type,
+		Hunt:  hunt,
+		Owner: b.Owner,
+		Type:  b.Type,
 		Quota: partition.BlobUsage{Files: math.MaxInt64, Bytes: math.MaxInt64},
 		Write: func(w io.Writer) error {
 			_, err := io.Copy(w, content)

@@ -14,7 +14,7 @@ import (
 )
 
 // CreateRun creates the next run of the hunt, copies its files, and binds the session to it. Repeating it
-// with the same key copies what is missing, and returns created false.
+// with the same idempotency key copies what is missing, and returns created false.
 //
 // It needs permission.Organize for all hunts. An organizer of only this one could not open the run, and must not
 // be able to redirect the sheets of the other runs.
@@ -26,12 +26,15 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 		return false, fsm.Errorf(fsm.Forbidden,
 			"a run is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}
+
+	// The files are listed first, while the session is still bound to the source.
 	source := session.Hunt()
 	files, err := s.huntFiles(ctx, session)
 	if err != nil {
 		return false, err
 	}
-	if err := step(ctx, func(ctx context.Context) error {
+
+	if err := retry(ctx, func(ctx context.Context) error {
 		h, isNew, err := s.catalog.CreateRun(ctx, session.Act(), source, run)
 		if err != nil {
 			return err
@@ -41,8 +44,9 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 	}); err != nil {
 		return false, err
 	}
+
 	for _, b := range files {
-		err := step(ctx, func(ctx context.Context) error { return s.copyFile(ctx, session, source.Ref(), b) })
+		err := retry(ctx, func(ctx context.Context) error { return s.copyFile(ctx, session, source.Ref(), b) })
 		if err != nil {
 			return false, fmt.Errorf("copy the files to %s: %w", session.Ref().ID, err)
 		}

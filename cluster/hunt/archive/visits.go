@@ -73,7 +73,7 @@ func (v *visits) decode() *view.Visits {
 
 // pastVisits returns the counts of the hunt's deleted visitors.
 func (s *Service) pastVisits(ctx context.Context, ref fsm.HuntRef) (past *view.Visits, _ error) {
-	err := step(ctx, func(ctx context.Context) (err error) {
+	err := retry(ctx, func(ctx context.Context) (err error) {
 		past, _, err = standings.ReadVisits(ctx, s.engine, ref, engine.Default, view.GetVisits{OnlyDeleted: true})
 		return err
 	})
@@ -89,7 +89,7 @@ func (s *Service) importVisits(ctx context.Context, session *access.Session, pas
 	cmd := &game.ImportVisits{Visits: *past}
 	cmd.Hunt = session.Ref().ID
 	cmd.Incarnation = session.Ref().Incarnation
-	return step(ctx, func(ctx context.Context) error {
+	return retry(ctx, func(ctx context.Context) error {
 		existing, err := s.pastVisits(ctx, session.Ref())
 		if err != nil || existing.Visitors > 0 {
 			return err

@@ -26,6 +26,8 @@ type Writer struct {
 // NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
 func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *Schedule) (*Writer, error) {
 	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, Origin: origin}}
+
+	// A larger YAML file would be rejected on import, so a large hunt is written as JSON.
 	name := yamlName
 	text := doc.YAML()
 	if len(text) > document.MaxRemoteYAML {
@@ -39,9 +41,13 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 	if err != nil || schedule == nil {
 		return w, err
 	}
+
 	r := &results{
-		State: schedule.State, Pauses: []pause{}, OpenedAt: schedule.Opened, RemovedClues: map[fsm.ClueID]int64{},
-		PastVisits: encodeVisits(schedule.PastVisits),
+		State:        schedule.State,
+		Pauses:       []pause{},
+		OpenedAt:     schedule.Opened,
+		RemovedClues: map[fsm.ClueID]int64{},
+		PastVisits:   encodeVisits(schedule.PastVisits),
 	}
 	for _, p := range schedule.Pauses {
 		if p.Until == fsm.Never {
@@ -54,6 +60,7 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 		r.Revealed = *at == 0
 	}
 	w.manifest.Results = r
+
 	w.events, err = w.create(eventsName, zip.Deflate)
 	return w, err
 }
@@ -69,6 +76,7 @@ func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
 			w.manifest.Results.RemovedClues[clue.ID] = clue.Points
 		}
 	}
+
 	for i := range x.Records {
 		if w.line, err = appendLine(w.line[:0], team, x, &x.Records[i]); err != nil {
 			return fmt.Errorf("encode event %d of team %s: %w", int(x.Offset)+i+1, team, err)
@@ -82,9 +90,18 @@ func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
 
 // extensions make the files of an unpacked archive open with a double click. Readers ignore them.
 var extensions = map[string]string{
-	"image/jpeg": ".jpg", "image/png": ".png", "image/webp": ".webp", "image/gif": ".gif", "image/svg+xml": ".svg",
-	"audio/mpeg": ".mp3", "video/mp4": ".mp4", "video/webm": ".webm", "text/plain": ".txt",
-	"application/pdf": ".pdf", "application/zip": ".zip", "application/vnd.pmtiles": ".pmtiles",
+	"image/jpeg":              ".jpg",
+	"image/png":               ".png",
+	"image/webp":              ".webp",
+	"image/gif":               ".gif",
+	"image/svg+xml":           ".svg",
+	"audio/mpeg":              ".mp3",
+	"video/mp4":               ".mp4",
+	"video/webm":              ".webm",
+	"text/plain":              ".txt",
+	"application/pdf":         ".pdf",
+	"application/zip":         ".zip",
+	"application/vnd.pmtiles": ".pmtiles",
 }
 
 // File adds a file of the hunt, or a photo if b has an owner. Most are compressed already.
@@ -101,7 +118,7 @@ func (w *Writer) File(b partition.Blob, content io.Reader) error {
 	return err
 }
 
-// Close completes the archive.
+// Close completes the archive. The manifest is written last, because it lists the removed clues that Events found.
 func (w *Writer) Close() error {
 	file, err := w.create(manifestName, zip.Deflate)
 	if err != nil {

@@ -31,8 +31,8 @@ const (
 	reconcileTimeout = 30 * time.Second
 )
 
-// Maintain finishes the work of the partitions that this node leads. It reads only local replicas unless there is
-// some. The next call retries what fails.
+// Maintain finishes the prize work that requests have left in the partitions that this node leads. It finds that
+// work in its local replicas, so it sends nothing unless there is some. The next call retries what fails.
 func (s *Service) Maintain(ctx context.Context) {
 	var jobs errgroup.Group
 	jobs.SetLimit(maxJobs)
@@ -40,16 +40,20 @@ func (s *Service) Maintain(ctx context.Context) {
 		if !entry.HasPrizes {
 			continue
 		}
+
 		ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
 		for _, r := range s.engine.Replicas() {
 			var list []game.PrizeWork
 			if r.Leads() {
 				r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork() })
 			}
+
 			for _, work := range list {
 				jobs.Go(func() error {
 					err := s.finish(ctx, r, ref, work)
-					if query.IgnoreNotFound(err) != nil && !command.Unconfirmed(err) && ctx.Err() == nil {
+					// A deleted hunt, a partition without a quorum and a shutdown are expected, and not logged.
+					unexpected := query.IgnoreNotFound(err) != nil && !command.Unconfirmed(err) && ctx.Err() == nil
+					if unexpected {
 						s.log.Warn("failed to settle a prize; will retry",
 							"hunt", ref.ID, "prize", work.Prize, "err", err)
 					}
@@ -58,43 +62,58 @@ func (s *Service) Maintain(ctx context.Context) {
 			}
 		}
 	}
+
 	_ = jobs.Wait() // the errors are logged
 }
 
+// finish does the work that the replica r has left for one prize.
 func (s *Service) finish(ctx context.Context, r engine.Replica, ref fsm.HuntRef, work game.PrizeWork) error {
 	var h *catalog.Hunt
-	err := within(ctx, stepTimeout, func(ctx context.Context) (err error) {
+	err := withTimeout(ctx, stepTimeout, func(ctx context.Context) (err error) {
 		h, err = s.catalog.LoadVersion(ctx, ref, work.Version)
 		return err
 	})
 	if err != nil {
 		return err
 	}
+
+	// After a recovery the ledger may lack wins, and nothing can be decided until it has them.
 	o := s.owner(ref, work.Prize)
 	if work.Unreconciled {
-		return within(ctx, reconcileTimeout, func(ctx context.Context) error { return s.reconcile(ctx, h, o) })
+		return withTimeout(ctx, reconcileTimeout, func(ctx context.Context) error { return s.reconcile(ctx, h, o) })
 	}
+
+	// The remaining steps are independent, so each is tried even if another fails.
 	var errs []error
-	step := func(f func(context.Context) error) { errs = append(errs, within(ctx, catalog.MaintainTimeout, f)) }
-	if work.FencedAt != 0 && s.engine.Metadata().Now().Std().Sub(work.FencedAt.Std()).Abs() > fenceTimeout {
+	step := func(f func(context.Context) error) { errs = append(errs, withTimeout(ctx, catalog.MaintainTimeout, f)) }
+
+	// A fence should be followed by a new version of the hunt. If the node that set it has crashed, or its edit was
+	// rejected, none comes, and the owner would never decide a claim again.
+	fenceExpired := work.FencedAt != 0 &&
+		s.engine.Metadata().Now().Std().Sub(work.FencedAt.Std()).Abs() > fenceTimeout
+	if fenceExpired {
 		step(func(ctx context.Context) error { return s.liftFence(ctx, ref, work.Version) })
 	}
+
 	if work.Undelivered {
 		step(func(ctx context.Context) error { return s.deliverAll(ctx, o) })
 	}
+
 	if work.Pending {
-		err := within(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
+		err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
 			_, err := s.callSweep(ctx, h, work.Prize)
 			return err
 		})
-		if err != nil { // this partition's teams must not depend on the quorum of a third
+		// The aggregator's sweep needs every partition of the hunt. This partition's teams must depend only on
+		// its own quorum and the owner's, so after a failure their claims are sent from here.
+		if err != nil {
 			step(func(ctx context.Context) error { return o.sweepReplica(ctx, h, r) })
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func within(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
+func withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return f(ctx)
@@ -113,19 +132,22 @@ func (s *Service) liftFence(ctx context.Context, ref fsm.HuntRef, fenced uint64)
 }
 
 // serveSweep settles the pending claims of all partitions in the order of their solves. It runs on the hunt's
-// aggregator, so that their leaders share one sweep.
+// aggregator, so that the partitions' leaders share one sweep.
 func (s *Service) serveSweep(ctx context.Context, h *catalog.Hunt, prize string) (struct{}, error) {
+	listAll := func(q view.ListPendingClaims) ([]view.PendingClaim, error) {
+		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+		defer cancel()
+		lists, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
+		return slices.Concat(lists...), err
+	}
+
 	_, err, _ := s.sweeps.Do(fmt.Sprint(h.Incarnation, " ", prize), func() (any, error) {
-		return nil, s.owner(h.Ref(), prize).sweep(ctx, h, func(q view.ListPendingClaims) ([]view.PendingClaim, error) {
-			ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-			defer cancel()
-			lists, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
-			return slices.Concat(lists...), err
-		})
+		return nil, s.owner(h.Ref(), prize).sweep(ctx, h, listAll)
 	})
 	return struct{}{}, err
 }
 
+// sweepReplica settles the pending claims of one local replica.
 func (o owner) sweepReplica(ctx context.Context, h *catalog.Hunt, r engine.Replica) error {
 	return o.sweep(ctx, h, func(q view.ListPendingClaims) (list []view.PendingClaim, err error) {
 		r.View(func(m *partition.Machine) { list, err = game.NewReader(m, o.hunt).ListPendingClaims(q) })
@@ -137,10 +159,16 @@ func (o owner) sweepReplica(ctx context.Context, h *catalog.Hunt, r engine.Repli
 func (o owner) sweep(
 	ctx context.Context, h *catalog.Hunt, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
 ) error {
-	l, err := o.read(ctx, view.GetLedger{})
-	if err != nil || l.Resumed < h.Recovered || l.Fenced >= h.Version {
+	status, err := o.read(ctx, view.GetLedger{})
+	if err != nil {
 		return err
 	}
+	suspended := status.Resumed < h.Recovered
+	fenced := status.Fenced >= h.Version
+	if suspended || fenced {
+		return nil // the owner would decide no claim
+	}
+
 	for began := time.Now(); time.Since(began) < stepTimeout; {
 		pending, err := list(view.ListPendingClaims{Prize: o.prize, Version: h.Version})
 		if err != nil || len(pending) == 0 {
@@ -151,18 +179,23 @@ func (o owner) sweep(
 		for i := range teams {
 			teams[i] = pending[i].Claimant
 		}
-		l, err := o.propose(ctx, &game.ClaimPrize{Teams: teams, PendingUnder: h.Version})
+
+		ledger, err := o.propose(ctx, &game.ClaimPrize{Teams: teams, PendingUnder: h.Version})
 		if err != nil {
 			return err
 		}
-		if settled := o.recordClaim(ctx, teams, l); len(settled) == 0 || len(teams) < rules.MaxPrizeBatch {
+
+		// Only a full batch can have left claims over. If none was settled, the next batch would be the same.
+		settled := o.recordClaim(ctx, teams, ledger)
+		if len(settled) == 0 || len(teams) < rules.MaxPrizeBatch {
 			break
 		}
 	}
 	return nil
 }
 
-// deliverAll delivers the entries that the owner has not seen acknowledged.
+// deliverAll delivers the ledger's undelivered entries. It continues after a failure, so that a partition without
+// a quorum does not hold up the winners in the others.
 func (s *Service) deliverAll(ctx context.Context, o owner) (failed error) {
 	q := view.GetLedger{Undelivered: true, Limit: rules.MaxPrizeBatch}
 	for {
@@ -193,6 +226,9 @@ func (s *Service) deliver(ctx context.Context, o owner, l *view.Ledger) (failed 
 	if len(ack.Winners) == 0 {
 		return failed
 	}
+
+	// Acknowledging a revocation frees its place. If the prize was gone, the owner then fences its version, because
+	// partitions rely on a prize staying gone within a version. No team can win the place until the next one.
 	after, err := o.propose(ctx, ack)
 	revoked := slices.ContainsFunc(ack.Winners, func(w view.Winner) bool { return w.Revoked })
 	if err == nil && revoked && after.Fenced != 0 {
@@ -203,14 +239,16 @@ func (s *Service) deliver(ctx context.Context, o owner, l *view.Ledger) (failed 
 
 // reconcile adds the wins in the teams' journals to the ledger.
 func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, o owner) error {
-	// Afterwards no partition records a decision from before the recovery.
-	err := within(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
+	// A decision from before the recovery may still be in flight. Once every partition has the new version, none
+	// records it, so the scan below sees every win that a journal will ever have from that time.
+	err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
 		_, err := s.catalog.Publish(ctx, h)
 		return err
 	})
 	if err != nil {
 		return err
 	}
+
 	lists, _, err := engine.Gather(ctx, s.engine, o.hunt, engine.Default, o.recordedWinners)
 	if err != nil {
 		return err
@@ -220,12 +258,14 @@ func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, o owner) error
 			return err
 		}
 	}
+
 	if _, err := o.propose(ctx, &game.ReconcilePrize{Recovered: h.Recovered, Done: true}); err != nil {
 		return err
 	}
 	return s.deliverAll(ctx, o)
 }
 
+// recordedWinners returns the wins in the journals of one partition's teams.
 func (o owner) recordedWinners(read engine.ReadFunc) (all []view.Winner, _ error) {
 	q := view.ListRecordedWinners{Prize: o.prize}
 	for {

@@ -12,15 +12,17 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Present returns a copy of a team's prizes with their titles, codes and tickets. If h is older than a win, as in a
-// stale read, that prize is shown as pending, because an older document may have another code in its position.
+// Present returns a copy of a team's prizes with their titles, codes and tickets.
 func Present(e engine.Engine, h *catalog.Hunt, team fsm.TeamID, prizes []view.TeamPrize) []view.TeamPrize {
 	prizes = slices.Clone(prizes)
 	for i := range prizes {
 		p := &prizes[i]
+		// In a stale read, h can be older than a win. That document may have another code at the win's number,
+		// so the prize is shown as pending.
 		if p.State == view.PrizeWon && h.Version < p.Version {
 			*p = view.TeamPrize{ID: p.ID}
 		}
+
 		declared := h.Document.Prize(p.ID)
 		if declared == nil {
 			continue

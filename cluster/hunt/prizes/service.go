@@ -46,7 +46,7 @@ func New(e engine.Engine, hunts *catalog.Catalog, aggregates *aggregate.Server, 
 	return s
 }
 
-// owner is a client of one prize's owner.
+// owner is a client of one prize's owner: the partition that holds its ledger, and decides which teams win.
 type owner struct {
 	engine engine.Engine
 	hunt   fsm.HuntRef
@@ -55,9 +55,10 @@ type owner struct {
 
 func (s *Service) owner(hunt fsm.HuntRef, prize string) owner { return owner{s.engine, hunt, prize} }
 
-// class lets the protocol finish the solves that were admitted before it admits more. A node sends one claim at a
-// time for each prize.
-const class = admission.Operator
+// admissionClass is the class of the protocol's commands. It ranks above players' requests, so that under overload
+// the solves that were admitted finish before more are admitted. The commands cannot flood it, because a node sends
+// only one claim at a time for each prize.
+const admissionClass = admission.Operator
 
 // propose addresses cmd to the owner, and commits it.
 func (o owner) propose(ctx context.Context, cmd game.Command) (*view.Ledger, error) {
@@ -65,7 +66,7 @@ func (o owner) propose(ctx context.Context, cmd game.Command) (*view.Ledger, err
 	e.Hunt = o.hunt.ID
 	e.Incarnation = o.hunt.Incarnation
 	e.Team = rules.PrizeOwner(o.prize)
-	l, _, err := command.Propose[view.Ledger](ctx, o.engine, class, cmd)
+	l, _, err := command.Propose[view.Ledger](ctx, o.engine, admissionClass, cmd)
 	return l, err
 }
 
@@ -82,9 +83,11 @@ func (o owner) record(ctx context.Context, version uint64, decisions []view.Winn
 	defer cancel()
 	cmds := make([]*partition.Command, len(decisions))
 	for i, w := range decisions {
-		cmds[i] = command.Encode(class, &game.RecordPrize{
-			Envelope: partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
-			Prize:    o.prize, DecidedUnder: version, Winner: w,
+		cmds[i] = command.Encode(admissionClass, &game.RecordPrize{
+			Envelope:     partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
+			Prize:        o.prize,
+			DecidedUnder: version,
+			Winner:       w,
 		})
 	}
 	return o.engine.ProposeAll(ctx, cmds)

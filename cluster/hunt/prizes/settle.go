@@ -33,14 +33,19 @@ func (s *Service) Settle(
 	return s.Complete(ctx, language, hunt, team, result)
 }
 
+// claimAll replaces each pending prize with its outcome, if that is recorded in time.
 func (s *Service) claimAll(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, prizes []view.TeamPrize) {
+	// The solve is committed, so its response must not time out. Half of the remaining time is left for it.
 	timeout := settleTimeout
-	if deadline, ok := ctx.Deadline(); ok { // the solve is committed, so its response must not time out
+	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
-	// Other requests may depend on this one to send their batch.
+
+	// This request may be the one that sends a batch with other teams' claims, so it continues if its own client
+	// disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
+
 	for i, p := range prizes {
 		if p.State != view.PrizePending || ctx.Err() != nil {
 			continue
@@ -59,6 +64,8 @@ func (s *Service) Complete(
 	if len(result.Prizes) == 0 {
 		return nil
 	}
+
+	// The code of a win must be looked up in a document that is at least as new as the win.
 	var version uint64
 	for _, p := range result.Prizes {
 		if p.State == view.PrizeWon {
@@ -88,7 +95,8 @@ type batch struct {
 	outcomes map[view.Claimant]view.TeamPrize
 }
 
-// claim returns a team's recorded outcome, if it gets one in time. The first caller of a batch sends it.
+// claim returns a team's recorded outcome, if it gets one in time. The caller that starts a batch sends it, and
+// the others wait.
 func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (view.TeamPrize, bool) {
 	s.mu.Lock()
 	previous := s.batches[key]
@@ -114,8 +122,11 @@ func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (
 	}
 }
 
+// send waits for the previous batch, claims the prize for b's teams, and records the outcomes. While it waits,
+// further teams join b.
 func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	defer close(b.done)
+
 	if previous != nil {
 		select {
 		case <-previous.claimed:
@@ -129,12 +140,14 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	o := s.owner(key.hunt, key.prize)
 	l, err := o.propose(ctx, &game.ClaimPrize{Teams: b.teams, PendingUnder: key.version})
 
+	// The next batch may go to the owner while this one is recorded in the teams' partitions.
 	s.mu.Lock()
 	if s.batches[key] == b {
 		delete(s.batches, key)
 	}
 	s.mu.Unlock()
 	close(b.claimed)
+
 	if err == nil {
 		b.outcomes = o.recordClaim(ctx, b.teams, l)
 	}
@@ -144,6 +157,8 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 func (o owner) recordClaim(
 	ctx context.Context, teams []view.Claimant, l *view.Ledger,
 ) map[view.Claimant]view.TeamPrize {
+	// The response lists only the winners. The other teams have missed the prize if it is gone, and otherwise stay
+	// pending. A miss is a decision without a number.
 	decisions := l.Winners
 	won := map[view.Claimant]bool{}
 	for _, w := range l.Winners {
@@ -154,6 +169,8 @@ func (o owner) recordClaim(
 			decisions = append(decisions, view.Winner{Claimant: team})
 		}
 	}
+
+	// An outcome is reported only as the team's journal has it. A team whose command failed stays pending.
 	outcomes := map[view.Claimant]view.TeamPrize{}
 	for i, res := range o.record(ctx, l.Version, decisions) {
 		list, err := command.Result[[]view.TeamPrize](ctx, &res)

@@ -52,9 +52,12 @@ func (s *Service) List(ctx context.Context, session *access.Session) (list []Pri
 		return nil, err
 	}
 	for _, p := range session.Hunt().Document.Prizes {
+		// A prize without a count is not in play, as when a run has not been given its codes yet.
 		if p.Rule().Count == 0 && !session.Organizes() {
 			continue
 		}
+
+		// The prize is NotFound if an edit has just removed it.
 		shown, err := s.get(ctx, session, p.ID)
 		if query.IgnoreNotFound(err) != nil {
 			return nil, err
@@ -66,36 +69,42 @@ func (s *Service) List(ctx context.Context, session *access.Session) (list []Pri
 	return list, nil
 }
 
+// get returns one prize as the caller may see it.
 func (s *Service) get(ctx context.Context, session *access.Session, prize string) (*Prize, error) {
-	var l *view.Ledger
+	var ledger *view.Ledger
 	var err error
 	if session.Organizes() {
-		l, err = s.owner(session.Ref(), prize).read(ctx, view.GetLedger{Limit: ListedWinners + 1})
+		ledger, err = s.owner(session.Ref(), prize).read(ctx, view.GetLedger{Limit: ListedWinners + 1})
 	} else {
-		l, err = s.statuses.Get(ctx, session.Hunt(), prize)
+		ledger, err = s.statuses.Get(ctx, session.Hunt(), prize)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.lookup(ctx, session, prize, l.Version)
+	p, err := s.lookup(ctx, session, prize, ledger.Version)
 	if err != nil {
 		return nil, err
 	}
+
 	rule := p.Rule()
 	out := &Prize{
-		ID: p.ID, Title: p.DisplayTitle(), Count: int(rule.Count), HasCodes: rule.Codes,
-		Suspended: rule.Count > 0 && l.Resumed < session.Hunt().Recovered,
+		ID:        p.ID,
+		Title:     p.DisplayTitle(),
+		Count:     int(rule.Count),
+		HasCodes:  rule.Codes,
+		Suspended: rule.Count > 0 && ledger.Resumed < session.Hunt().Recovered,
 		Hidden:    session.Frozen() && !session.Organizes(),
 	}
 	if !out.Hidden {
-		out.Left = int(l.Left(rule))
+		out.Left = int(ledger.Left(rule))
 	}
+
 	if session.Organizes() {
 		out.Clue = p.Clue
-		out.Won = int(l.Won)
-		out.Collected = int(l.Collected)
-		out.Winners = s.describe(ctx, session, p, l.Winners[:min(len(l.Winners), ListedWinners)])
-		out.More = len(l.Winners) > ListedWinners
+		out.Won = int(ledger.Won)
+		out.Collected = int(ledger.Collected)
+		out.Winners = s.describe(ctx, session, p, ledger.Winners[:min(len(ledger.Winners), ListedWinners)])
+		out.More = len(ledger.Winners) > ListedWinners
 	}
 	return out, nil
 }
@@ -129,7 +138,7 @@ func (s *Service) authorize(
 	return s.owner(session.Ref(), prize), err
 }
 
-// describe adds the names and codes.
+// describe adds the teams' names to ledger entries, and for an organizer the codes.
 func (s *Service) describe(
 	ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner,
 ) []Winner {
@@ -142,15 +151,19 @@ func (s *Service) describe(
 			out[i].Code = p.Code(w.Number)
 		}
 	}
+
+	// The names are a convenience, so errors are ignored. A single winner needs only its own partition.
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	var parts [][]string // after an error the ids have to do
+	var parts [][]string
 	if len(list) == 1 {
 		names, _, _ := query.Team(ctx, s.engine, session.Scope(), list[0].Team, engine.Default, q)
 		parts = append(parts, names)
 	} else if len(list) > 1 {
 		parts, _, _ = query.All(ctx, s.engine, session.Scope(), engine.Default, q)
 	}
+
+	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
 	for _, names := range parts {
 		for i, name := range names {
 			out[i].Name = cmp.Or(out[i].Name, name)
@@ -182,7 +195,7 @@ func (s *Service) Winners(
 type Collection struct {
 	Prize, Title string
 	Winner       Winner
-	Repeated     bool // a request with another key was first
+	Repeated     bool // a request with another idempotency key was first
 }
 
 // Redeem marks the prize of a team's ticket as collected. It needs permission.Judge.
@@ -213,16 +226,21 @@ func (s *Service) Collect(
 func (s *Service) collect(
 	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
 ) (*Collection, error) {
+	// The owner keeps the first collector. A retry has the same one and succeeds, while a second desk has another,
+	// and learns that the prize was already handed out.
 	cmd.Collector = xxhash.Sum64String(session.Who().Token + "\x00" + key)
 	l, p, err := s.mark(ctx, session, o, "prize.collect", cmd)
 	if err != nil {
 		return nil, err
 	}
-	_ = s.deliver(ctx, o, l) // the ledger decides; Maintain updates the team's phone otherwise
+
+	// The ledger alone decides whether a prize is collected. If the team's copy fails here, Maintain delivers it.
+	_ = s.deliver(ctx, o, l)
 	w := s.describe(ctx, session, p, l.Winners)[0]
 	return &Collection{Prize: p.ID, Title: p.DisplayTitle(), Winner: w, Repeated: w.Collector != cmd.Collector}, nil
 }
 
+// mark commits cmd at the owner, with an entry in the audit log.
 func (s *Service) mark(
 	ctx context.Context, session *access.Session, o owner, action string, cmd *game.MarkWinner,
 ) (*view.Ledger, *document.Prize, error) {
@@ -238,7 +256,8 @@ func (s *Service) mark(
 	return l, p, incomplete(err)
 }
 
-// incomplete is applied to an error after the owner has committed a change.
+// incomplete converts an error that occurs after the owner has committed a change, so that the caller does not
+// take the change for failed.
 func incomplete(err error) error {
 	if command.Unconfirmed(err) {
 		return fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
@@ -254,11 +273,14 @@ func (s *Service) Revoke(ctx context.Context, session *access.Session, prize str
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := &game.MarkWinner{Winner: session.Team(), Number: number, Revoke: true}
 	l, p, err := s.mark(ctx, session, o, "prize.revoke", cmd)
 	if err != nil {
 		return nil, err
 	}
+
+	// The place is free only once the team's journal has the revocation, so that two teams never show it as won.
 	if err := s.deliver(ctx, o, l); err != nil {
 		return nil, incomplete(err)
 	}
@@ -274,6 +296,9 @@ func (s *Service) Resume(ctx context.Context, session *access.Session, prize str
 	if skip < 0 || skip > rules.MaxPrizeCount {
 		return nil, input.Invalid("skip", fmt.Sprintf("must be from 0 to %d", rules.MaxPrizeCount))
 	}
+
+	// Maintain may not have finished the recovery yet. The ledger must have the teams' wins, and the teams the
+	// ledger's, before new claims are decided.
 	h := session.Hunt()
 	l, err := o.read(ctx, view.GetLedger{})
 	if err == nil && l.Reconciled < h.Recovered {
@@ -284,12 +309,16 @@ func (s *Service) Resume(ctx context.Context, session *access.Session, prize str
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := &game.ResumePrize{Recovered: h.Recovered, Skip: uint32(skip)}
 	cmd.Act = new(session.Act().Describe("prize.resume", "", fmt.Sprintf("prize %s, skip %d", prize, skip)))
 	if _, err := o.propose(ctx, cmd); err != nil {
 		return nil, err
 	}
-	_, _ = s.callSweep(ctx, h, prize) // so that the teams that have waited precede new solves; Maintain repeats it
+
+	// The teams that solved the clue during the suspension should precede new solves. Maintain repeats a sweep that
+	// fails.
+	_, _ = s.callSweep(ctx, h, prize)
 	shown, err := s.get(ctx, session, prize)
 	return shown, incomplete(err)
 }
