@@ -3,7 +3,7 @@ package httpapi
 import (
 	"time"
 
-	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -36,10 +36,10 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 	return &out, nil
 }
 
-func erasureOf(in *rest.NewErasure) privacy.Erasure {
+func erasureOf(in *rest.NewErasure) organize.Erasure {
 	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
 	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
-	return privacy.Erasure{
+	return organize.Erasure{
 		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
 		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
 	}

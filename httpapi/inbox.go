@@ -3,7 +3,7 @@ package httpapi
 import (
 	"fmt"
 
-	"cairn/cluster/hunt/inbox"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -87,7 +87,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 	return q, nil
 }
 
-func restItem(v *inbox.Item) rest.InboxItem {
+func restItem(v *organize.InboxItem) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
 		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: show.Form(v.Form),
@@ -116,7 +116,7 @@ func getInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxDetail, err
 	if err != nil {
 		return nil, err
 	}
-	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: show.List(v.Guesses, show.EventOf)}
+	out := rest.InboxDetail{InboxItem: restItem(v.InboxItem), Guesses: show.List(v.Guesses, show.EventOf)}
 	if clue := v.Definition; clue != nil {
 		out.Reference = &rest.InboxReference{
 			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),

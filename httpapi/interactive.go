@@ -9,8 +9,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/zipfs"
-	cluepages "cairn/cluster/hunt/pages"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
@@ -62,7 +62,7 @@ func previewPage(c *call, p rest.MediaPath, _ rest.None) (*rest.PageLink, error)
 	return new(c.api.restPageLink(link)), nil
 }
 
-func (a *api) restPageLink(link *cluepages.Link) rest.PageLink {
+func (a *api) restPageLink(link *media.PageLink) rest.PageLink {
 	return rest.PageLink{URL: a.site.Prefix + rest.PageFilesPrefix + link.Token + "/", ExpiresAt: link.Expires}
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/httpapi/rest"
 )
@@ -19,7 +19,8 @@ func listSharedAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.S
 		return nil, err
 	}
 	c.consistency = Default // as in listWrongAnswers
-	list := show.List(report.List[:min(len(report.List), p.PageSize)], func(s *guesses.SharedAnswer) rest.SharedAnswer {
+	rows := report.List[:min(len(report.List), p.PageSize)]
+	list := show.List(rows, func(s *organize.SharedAnswer) rest.SharedAnswer {
 		return rest.SharedAnswer(*s)
 	})
 	return &rest.SharedAnswers{SharedAnswers: list, Total: report.Total}, nil

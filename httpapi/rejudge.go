@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -29,10 +29,10 @@ func rejectDryRunInURL(c *call) error {
 }
 
 func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
-	r := guesses.Rejudge{
-		Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept,
+	r := organize.Rejudge{
+		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept,
 	}
-	l := c.listing(fmt.Sprint(r.Options, r.Accept))
+	l := c.listing(fmt.Sprint(r.RejudgeOptions, r.Accept))
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 	return &out, nil
 }
 
-func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
+func rejudgeToken(l listing, version uint64, next organize.RejudgeCursor) string {
 	var w wire.Writer
 	w.Uvarint(version)
 	w.String(string(next.After))
@@ -60,13 +60,13 @@ func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
 	return l.token(w.B)
 }
 
-func readRejudgeToken(l listing, token string, into *guesses.Rejudge) error {
+func readRejudgeToken(l listing, token string, into *organize.Rejudge) error {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return err
 	}
 	into.Version = r.Uvarint()
-	into.From = guesses.Cursor{After: fsm.TeamID(r.String(fsm.MaxID)), Teams: r.Int(math.MaxInt32)}
+	into.From = organize.RejudgeCursor{After: fsm.TeamID(r.String(fsm.MaxID)), Teams: r.Int(math.MaxInt32)}
 	if r.Done() != nil || into.Version == 0 {
 		return errCursor
 	}
@@ -104,7 +104,7 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 	return &out, nil
 }
 
-func feedFilterOf(p rest.HuntSubmissionsParams) (f guesses.Filter, err error) {
+func feedFilterOf(p rest.HuntSubmissionsParams) (f organize.FeedFilter, err error) {
 	f.Clue = p.Clue
 	f.Team = p.Team
 	f.Answer = p.Answer
@@ -130,7 +130,8 @@ func listWrongAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.Wr
 		return nil, err
 	}
 	c.consistency = Default // the age of the counts is unknown, so the response has no Cairn-Staleness
-	list := show.List(counted.List[:min(len(counted.List), p.PageSize)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
+	rows := counted.List[:min(len(counted.List), p.PageSize)]
+	list := show.List(rows, func(w *organize.WrongAnswer) rest.WrongAnswer {
 		return rest.WrongAnswer(*w)
 	})
 	return &rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate}, nil

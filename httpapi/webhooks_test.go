@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/hunttest"
 	"cairn/cluster/hunt/webhook"
-	"cairn/cluster/hunt/webhook/webhooktest"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -41,7 +41,7 @@ func (s *server) awaitWebhook(t *testing.T, hunt string, ready func(rest.Webhook
 
 func TestWebhookRetriesInOrder(t *testing.T) {
 	t.Parallel()
-	s, receiver := newWebhookServer(), webhooktest.Start(t)
+	s, receiver := newWebhookServer(), hunttest.StartWebhookReceiver(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","finish_clue":"c","clues":[
 		{"id":"a","answers":["x"]},{"id":"b","answers":["x"]},{"id":"c","answers":["x"]}]}`)
 	red := s.team(t, "h", "red")
@@ -90,7 +90,7 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 // TestWebhookBacklog reads several pages, in which all solves have the same time.
 func TestWebhookBacklog(t *testing.T) {
 	t.Parallel()
-	s, receiver := newWebhookServer(), webhooktest.Start(t)
+	s, receiver := newWebhookServer(), hunttest.StartWebhookReceiver(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)
 	var hook rest.Webhook
 	s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer, `{"url":"`+receiver.URL+`","events":["clue.solved"]}`)

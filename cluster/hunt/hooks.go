@@ -5,8 +5,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -149,7 +149,7 @@ func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (
 	if err != nil {
 		return nil, err
 	}
-	defer func() { admission.Spend(ctx, command.Work(q.Steps(), resp)) }()
+	defer func() { admission.Spend(ctx, call.Work(q.Steps(), resp)) }()
 
 	if q.Number == uint16(standings.RowsQuery{}.Number()) {
 		return k.snapshots.Evaluate(ctx, view, q)

@@ -1,32 +1,3 @@
-// Package hunt assembles the game's services: the one place through which REST handlers,
-// imports and tests play and organize hunts. They run on every node, on top of an
-// [engine.Engine], and keep no durable state of their own.
-//
-// The work is divided as follows. Rules that depend on a team's state are
-// evaluated by the replicated state machine. Work that need not be deterministic,
-// but concerns a partition, such as installing a hunt, runs on its leader, in the
-// [engine.Hooks] of this package. Everything else runs on the node that received the request:
-// authorization, validation, matching and visibility. What players need of all partitions
-// is merged once, on the hunt's aggregator. The leader matches an answer only if that node has not used the
-// leader's version of the hunt.
-//
-// An adapter calls [access.Authorizer.Authorize], and passes the session to the operations of the
-// [Service]. An operation checks the session first, and returns only what its caller may see, so an
-// adapter decodes and encodes, but holds no rules. Functions that take the engine instead of a
-// session check nothing; they are for the services themselves and for tests.
-//
-// Invariants:
-//  1. A partition's leader installs the catalog's version of a hunt before it
-//     proposes a command for that hunt, and an answer is recorded only under the
-//     version that it was matched with.
-//  2. A change of a hunt returns successfully only after each of its partitions has
-//     applied it. An interrupted change is finished by Hooks.Maintain.
-//  3. A caller that may not see a hunt cannot tell whether it exists.
-//  4. Only organizers can cause a read of all partitions at will. Everyone else
-//     shares a bounded number of such reads per hunt and second, on all nodes together.
-//  5. Every cache is bounded.
-//
-// An error that does not wrap an *fsm.Error is Internal.
 package hunt
 
 import (
@@ -37,18 +8,14 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/guesses"
-	"cairn/cluster/hunt/highlights"
 	"cairn/cluster/hunt/hunts"
-	"cairn/cluster/hunt/inbox"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/offline"
-	"cairn/cluster/hunt/pages"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/play"
-	"cairn/cluster/hunt/privacy"
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
@@ -82,15 +49,15 @@ type Service struct {
 	Notices   *notices.Service
 	Live      *live.Hub
 	Media     *media.Service
-	Pages     *pages.Service
+	Pages     *media.Pages
 	Offline   *offline.Service
-	Inbox     *inbox.Service
-	Privacy   *privacy.Service
-	Guesses   *guesses.Service
+	Inbox     *organize.Inbox
+	Privacy   *organize.Privacy
+	Guesses   *organize.Guesses
 	Archives  *archive.Service
 	Webhooks  *webhook.Service
 
-	Highlights *highlights.Service
+	Highlights *media.Highlights
 
 	meta       engine.Metadata
 	aggregates *aggregate.Server
@@ -120,12 +87,12 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Notices = notices.New(e, s.Teams)
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
-	s.Pages = pages.New(e, s.Teams, s.Media)
+	s.Pages = media.NewPages(e, s.Teams, s.Media)
 	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
-	s.Inbox = inbox.New(e, s.Teams)
-	s.Highlights = highlights.New(e, s.Teams, s.aggregates)
-	s.Privacy = privacy.New(e, s.Catalog, s.Access, s.Teams, conf.Logger)
-	s.Guesses = guesses.New(e, s.Catalog, conf.Rejected)
+	s.Inbox = organize.NewInbox(e, s.Teams)
+	s.Highlights = media.NewHighlights(e, s.Teams, s.aggregates)
+	s.Privacy = organize.NewPrivacy(e, s.Catalog, s.Access, s.Teams, conf.Logger)
+	s.Guesses = organize.NewGuesses(e, s.Catalog, conf.Rejected)
 	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media)
 	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s

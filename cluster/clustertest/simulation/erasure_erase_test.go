@@ -19,7 +19,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/organize"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -52,7 +52,7 @@ func (s *sim) snapshotAll() {
 func (s *sim) eraseAll() {
 	s.do("erase", func(ctx context.Context) error {
 		m, err := s.live(1).media(ctx, "h")
-		e := privacy.Erasure{Photos: true, Positions: true}
+		e := organize.Erasure{Photos: true, Positions: true}
 		if err == nil {
 			err = m.game.Privacy.Erase(ctx, m.Session, &e)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -22,7 +22,7 @@ func (w *faultWorld) Change(
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		switch r.Type {
 		case clustertest.TakeHint:
-			hint, _, err := command.Propose[view.HintResult](ctx, n.engine(), admission.Player, &game.TakeHint{
+			hint, _, err := call.Propose[view.HintResult](ctx, n.engine(), admission.Player, &game.TakeHint{
 				Envelope: e, Clue: r.Clue, Hint: r.Detail,
 			})
 			if err == nil {
@@ -30,26 +30,26 @@ func (w *faultWorld) Change(
 			}
 			return err
 		case clustertest.Skip:
-			skip, _, err := command.Propose[view.SkipResult](ctx, n.engine(), admission.Player,
+			skip, _, err := call.Propose[view.SkipResult](ctx, n.engine(), admission.Player,
 				&game.SkipClue{Envelope: e, Clue: r.Clue})
 			if err == nil {
 				out = clustertest.Effect{Cost: skip.Cost, Score: skip.Score}
 			}
 			return err
 		case clustertest.Buy:
-			p, _, err := command.Propose[view.Purchase](ctx, n.engine(), admission.Player,
+			p, _, err := call.Propose[view.Purchase](ctx, n.engine(), admission.Player,
 				&game.BuyClue{Envelope: e, Clue: r.Clue})
 			if err == nil {
 				out = clustertest.Effect{Cost: int64(p.KeyCost), Keys: p.Keys}
 			}
 			return err
 		case clustertest.Undo:
-			_, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator,
+			_, _, err := call.Propose[view.Adjustment](ctx, n.engine(), admission.Operator,
 				&game.Undo{Envelope: e, ID: uint32(r.ID)})
 			return err
 		}
 		kind, _ := view.ParseAdjustmentKind(r.Detail)
-		a, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator, &game.Adjust{
+		a, _, err := call.Propose[view.Adjustment](ctx, n.engine(), admission.Operator, &game.Adjust{
 			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key, At: r.At,
 		})
 		if err == nil {

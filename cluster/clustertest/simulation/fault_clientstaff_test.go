@@ -13,10 +13,10 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/hunt/webhook"
 	"cairn/cluster/internal/transport"
@@ -246,7 +246,7 @@ func (o *staff) dropFiles() {
 	}
 	for i, b := range files {
 		o.expect(fmt.Sprint("file ", i), as, i == 2, func(ctx context.Context, s *gameSession) (any, error) {
-			found, err := query.Blob(ctx, s.node.engine(), s.Ref(), as.Team, b.Hash)
+			found, err := call.ReadBlob(ctx, s.node.engine(), s.Ref(), as.Team, b.Hash)
 			if i == 1 && len(found) > 0 {
 				return nil, errNotYet
 			}

@@ -14,11 +14,11 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
@@ -74,7 +74,7 @@ func (w *faultWorld) ResetTeam(ctx context.Context, i int, team fsm.TeamID, key 
 
 func (w *faultWorld) Rejudge(ctx context.Context, i int) error {
 	return w.organize(ctx, i, clustertest.TrailID, "", func(ctx context.Context, s *gameSession) error {
-		for q := (guesses.Rejudge{}); ; {
+		for q := (organize.Rejudge{}); ; {
 			step, err := s.game.Guesses.Rejudge(ctx, s.Session, q)
 			if err != nil || step.Done {
 				return err

@@ -17,9 +17,8 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/organize"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -111,7 +110,7 @@ func playRepairs(c *serialClient) {
 	for r.step = 1; r.step <= repairSteps; r.step++ {
 		r.randomStep()
 	}
-	r.erase(privacy.Erasure{Photos: true, Positions: true})
+	r.erase(organize.Erasure{Photos: true, Positions: true})
 	r.resend(3)
 	if a := r.copyHunt("h", "copy"); len(a.Photos) > 0 {
 		r.fatalf("the archive has erased photos: %v", a.Photos)
@@ -142,7 +141,7 @@ func (r *repairRun) randomStep() {
 			return s.game.Teams.Delete(ctx, s.Session, key)
 		})
 	case n < 6:
-		r.erase(privacy.Erasure{Positions: true, Nicknames: true})
+		r.erase(organize.Erasure{Positions: true, Nicknames: true})
 	case n < 7:
 		m.points += 10
 		r.put("h", m.document())
@@ -198,7 +197,7 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 		r.model.answers[clue] = append(r.model.answers[clue], word)
 	}
 	r.edit("h", func(ctx context.Context, s *gameSession) error {
-		for q := (guesses.Rejudge{Options: guesses.Options{Clue: clue}, Accept: word}); ; {
+		for q := (organize.Rejudge{RejudgeOptions: organize.RejudgeOptions{Clue: clue}, Accept: word}); ; {
 			step, err := s.game.Guesses.Rejudge(ctx, s.Session, q)
 			if err != nil || step.Done {
 				return err
@@ -208,7 +207,7 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 	})
 }
 
-func (r *repairRun) erase(e privacy.Erasure) {
+func (r *repairRun) erase(e organize.Erasure) {
 	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
 		return s.game.Privacy.Erase(ctx, s.Session, &e)
 	})
@@ -254,7 +253,7 @@ func readRepairState(ctx context.Context, s *gameSession) (state repairState, er
 		return state, err
 	}
 	for i := range teams {
-		f := guesses.Filter{FeedFilter: view.FeedFilter{Team: teams[i].ID}}
+		f := organize.FeedFilter{FeedFilter: view.FeedFilter{Team: teams[i].ID}}
 		page, err := s.game.Guesses.Feed(ctx, s.Session, f, repairSteps, Default)
 		state.guesses[teams[i].ID] = len(page.Rows)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/organize"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -58,7 +58,7 @@ func organizerOf(ctx context.Context, n *Node) (*gameSession, error) {
 func acceptMaybe(ctx context.Context, n *Node) (changes []view.ClueChange, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	for r := (guesses.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
+	for r := (organize.Rejudge{RejudgeOptions: organize.RejudgeOptions{Clue: "free"}, Accept: "maybe"}); ; {
 		organizer, err := organizerOf(ctx, n)
 		if err != nil {
 			return changes, err
@@ -196,7 +196,7 @@ func TestFeedAcrossPartitions(t *testing.T) {
 		s.importGuesses(h)
 		for answer, want := range map[string]int{"": 3 * rejudgedTeams, "NEVER": rejudgedTeams / 3} {
 			var got []view.FeedPosition
-			f := guesses.Filter{FeedFilter: view.FeedFilter{Clue: "free"}, Answer: answer}
+			f := organize.FeedFilter{FeedFilter: view.FeedFilter{Clue: "free"}, Answer: answer}
 			for i := 0; i == 0 || f.Before != nil; i++ {
 				s.do("read a page", func(ctx context.Context) error {
 					organizer, err := organizerOf(ctx, s.live(i))

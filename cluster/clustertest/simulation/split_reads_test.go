@@ -18,7 +18,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -115,14 +115,14 @@ var readsOfAllPartitions = map[string]func(context.Context, *gameSession) (any, 
 		return out, nil
 	},
 	"feed": func(ctx context.Context, s *gameSession) (any, error) {
-		return s.game.Guesses.Feed(ctx, s.Session, guesses.Filter{Answer: "maybe"}, 1000, Strong)
+		return s.game.Guesses.Feed(ctx, s.Session, organize.FeedFilter{Answer: "maybe"}, 1000, Strong)
 	},
 	"wrong answers": func(ctx context.Context, s *gameSession) (any, error) {
 		return s.game.Guesses.WrongAnswers(ctx, s.Session, "", true)
 	},
 	"rejudge": func(ctx context.Context, s *gameSession) (any, error) {
 		var changes []view.ClueChange
-		for r := (guesses.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
+		for r := (organize.Rejudge{RejudgeOptions: organize.RejudgeOptions{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
 			step, err := s.game.Guesses.Rejudge(ctx, s.Session, r)
 			if err != nil {
 				return nil, err

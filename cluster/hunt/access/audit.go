@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -119,7 +119,7 @@ func (a *Authorizer) AuditLog(
 	}
 	// Without an incarnation all partitions are read: a split leaves the records in the parent.
 	scope := view.Scope{Hunt: fsm.HuntRef{ID: who.Hunt.ID}}
-	pages, age, err := query.All(ctx, a.engine, scope, c, view.ListAudit{Query: q})
+	pages, age, err := call.ReadAll(ctx, a.engine, scope, c, view.ListAudit{Query: q})
 	if err != nil {
 		return page, err
 	}

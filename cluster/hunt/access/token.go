@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -133,11 +133,11 @@ func CheckGeneration(
 ) error {
 	check := view.CheckToken{Team: team, Generation: generation}
 	if c == engine.Stale {
-		_, age, err := query.Read(query.Owner(ctx, e, engine.Key{Hunt: h, Team: team}, c), view.Scope{Hunt: h}, check)
+		_, age, err := call.Read(call.Owner(ctx, e, engine.Key{Hunt: h, Team: team}, c), view.Scope{Hunt: h}, check)
 		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
 			return err
 		}
 	}
-	_, _, err := query.Team(ctx, e, view.Scope{Hunt: h}, team, engine.Default, check)
+	_, _, err := call.ReadTeam(ctx, e, view.Scope{Hunt: h}, team, engine.Default, check)
 	return err
 }

@@ -13,10 +13,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -33,7 +32,7 @@ func retry(ctx context.Context, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
-		if err := request(ctx); !command.Unconfirmed(err) || !delay.Backoff(ctx, attempt) {
+		if err := request(ctx); !call.Unconfirmed(err) || !delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}
@@ -111,7 +110,7 @@ func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files
 	for _, id := range slices.Sorted(maps.Keys(session.Hunt().Media())) {
 		hash, _ := catalog.ParseMediaID(id)
 		if err := retry(ctx, func(ctx context.Context) error {
-			found, err := query.Blob(ctx, s.engine, session.Ref(), "", hash)
+			found, err := call.ReadBlob(ctx, s.engine, session.Ref(), "", hash)
 			files = append(files, found...)
 			return err
 		}); err != nil {
@@ -156,7 +155,7 @@ func (s *Service) exportTeams(
 		for i := range list {
 			reads.Go(func() (err error) {
 				pages[i], err = s.readExport(ctx, session, list[i].ID, 0)
-				return query.IgnoreNotFound(err)
+				return call.IgnoreNotFound(err)
 			})
 		}
 		if err := reads.Wait(); err != nil {
@@ -201,7 +200,7 @@ func (s *Service) readExport(
 	ctx context.Context, session *access.Session, team fsm.TeamID, offset uint32,
 ) (page *game.Export, _ error) {
 	err := retry(ctx, func(ctx context.Context) error {
-		read, _, err := query.Team(ctx, s.engine, session.Scope(), team, engine.Default,
+		read, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), team, engine.Default,
 			game.ExportTeam{Team: team, Offset: offset})
 		if err == nil {
 			page = read

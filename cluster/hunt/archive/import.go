@@ -15,10 +15,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -191,7 +190,7 @@ func (s *Service) importBatch(
 
 	err := retry(ctx, func(ctx context.Context) (err error) {
 		cmd.JoinCode = teams.NewJoinCode(s.engine, "import "+nonce, cmd.Envelope)
-		result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
+		result, _, err := call.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 		if err == nil {
 			added = result.Records
 		}
@@ -228,7 +227,7 @@ func forEach[T any](ctx context.Context, limit int, items []T, do func(context.C
 // upload stores one file of an archive, unless the hunt has it already.
 func (s *Service) upload(ctx context.Context, session *access.Session, a *Archive, f File) error {
 	hash, _ := catalog.ParseMediaID(f.ID)
-	if found, err := query.Blob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
+	if found, err := call.ReadBlob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
 		return err
 	}
 

@@ -13,9 +13,9 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/inbox"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/organize"
 	"cairn/fsm/game/view"
 )
 
@@ -38,7 +38,7 @@ func (s *Service) ExportPhotos(
 	for {
 		var items []view.Item
 		if err := retry(ctx, func(ctx context.Context) (err error) {
-			items, err = inbox.ReadGallery(ctx, s.engine, session.Scope(), q)
+			items, err = organize.ReadGallery(ctx, s.engine, session.Scope(), q)
 			return err
 		}); err != nil {
 			return err
@@ -99,7 +99,7 @@ func (s *Service) openItem(
 		return nil, "", nil
 	}
 	err := retry(ctx, func(ctx context.Context) error {
-		found, err := query.Blob(ctx, s.engine, session.Ref(), item.Key.Team, hash)
+		found, err := call.ReadBlob(ctx, s.engine, session.Ref(), item.Key.Team, hash)
 		if err != nil || len(found) == 0 {
 			return err
 		}

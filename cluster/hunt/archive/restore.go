@@ -14,10 +14,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -226,7 +225,7 @@ func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.Ba
 	for _, part := range j.Parts {
 		cmd := &game.RestoreTeam{Envelope: envelope, Part: part, IfVersion: h.Version}
 		send := func(ctx context.Context) error {
-			_, err := s.engine.Propose(ctx, command.Encode(admission.Bulk, cmd))
+			_, err := s.engine.Propose(ctx, call.Encode(admission.Bulk, cmd))
 			return err
 		}
 
@@ -246,7 +245,7 @@ func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.Ba
 // restoreFile skips a file that the backup lacks. It applies no quota, because the file was within one.
 func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract, b partition.Blob) error {
 	f := x.files[hex.EncodeToString(b.Hash[:])]
-	if found, err := query.Blob(ctx, s.engine, hunt, b.Owner, b.Hash); err != nil || len(found) > 0 || f == nil {
+	if found, err := call.ReadBlob(ctx, s.engine, hunt, b.Owner, b.Hash); err != nil || len(found) > 0 || f == nil {
 		return err
 	}
 

@@ -6,9 +6,9 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
@@ -56,7 +56,7 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 
 // copyFile stores a file of another hunt as an upload, so it outlives that hunt.
 func (s *Service) copyFile(ctx context.Context, session *access.Session, from fsm.HuntRef, b partition.Blob) error {
-	if found, err := query.Blob(ctx, s.engine, session.Ref(), "", b.Hash); err != nil || len(found) > 0 {
+	if found, err := call.ReadBlob(ctx, s.engine, session.Ref(), "", b.Hash); err != nil || len(found) > 0 {
 		return err
 	}
 	content, err := s.engine.Blobs().Open(ctx, from, b)

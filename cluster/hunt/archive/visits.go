@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -94,7 +94,7 @@ func (s *Service) importVisits(ctx context.Context, session *access.Session, pas
 		if err != nil || existing.Visitors > 0 {
 			return err
 		}
-		_, _, err = command.Propose[struct{}](ctx, s.engine, admission.Bulk, cmd)
+		_, _, err = call.Propose[struct{}](ctx, s.engine, admission.Bulk, cmd)
 		return err
 	})
 }

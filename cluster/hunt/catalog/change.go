@@ -10,9 +10,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -152,8 +151,8 @@ func (c *Catalog) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	ref := fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}
-	home := query.Owner(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
-	history, _, _ := query.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
+	home := call.Owner(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
+	history, _, _ := call.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
 	return history
 }
 
@@ -203,7 +202,7 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
 	c.chargeVersion(ctx, h)
 	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
-	if command.Unconfirmed(err) {
+	if call.Unconfirmed(err) {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
 			"it completes in the background, and repeating the request waits for it")
 	}
@@ -222,7 +221,7 @@ func (c *Catalog) chargeVersion(ctx context.Context, h *Hunt) {
 	const storedByteWork admission.Work = 2 * time.Nanosecond
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
-	usages, _, _ := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetUsage{})
+	usages, _, _ := call.ReadAll(ctx, c.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetUsage{})
 	for _, usage := range usages { // there are none if a partition does not respond, and nothing is charged then
 		admission.Spend(ctx, storedByteWork*admission.Work(usage.Used))
 	}
@@ -240,7 +239,7 @@ func (c *Catalog) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) erro
 		return err
 	}
 	err = c.engine.Broadcast(ctx, deleteCommand(*res.Hunt))
-	if command.Unconfirmed(err) {
+	if call.Unconfirmed(err) {
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
 				"it completes in the background")

@@ -8,9 +8,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -59,7 +58,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	}
 	// The first check spares players the fence of an edit that is rejected.
 	owner := rules.PrizeOwner(old.ID)
-	l, _, err := query.Team(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
+	l, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
 		view.GetLedger{Prize: old.ID})
 	if err != nil {
 		return err
@@ -67,7 +66,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	if err := checkPrizeEdit(old, next, l.Used(old.Rule())); err != nil {
 		return err
 	}
-	l, _, err = command.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
+	l, _, err = call.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Through: h.Version,
 	})
 	if err != nil {

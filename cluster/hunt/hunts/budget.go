@@ -8,9 +8,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -36,7 +36,7 @@ func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	parts, age, err := query.All(ctx, s.engine, session.Scope(), c, view.GetUsage{})
+	parts, age, err := call.ReadAll(ctx, s.engine, session.Scope(), c, view.GetUsage{})
 	if err != nil {
 		return nil, err
 	}

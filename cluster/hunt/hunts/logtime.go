@@ -11,8 +11,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -71,7 +71,7 @@ type timeRepair struct {
 }
 
 func (r timeRepair) read(ctx context.Context) (Time, error) {
-	times, _, err := query.All(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default, view.GetLogTime{})
+	times, _, err := call.ReadAll(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default, view.GetLogTime{})
 	t := Time{Now: r.service.meta.Now()}
 	for _, at := range times {
 		t.Log = max(t.Log, at)
@@ -125,7 +125,7 @@ func (r timeRepair) publish(ctx context.Context) (*catalog.Hunt, error) {
 // plan returns the moves for the times in the catalog and in all partitions, or none.
 func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]fsm.Move, error) {
 	horizon := now + surveyMargin
-	parts, _, err := query.All(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default,
+	parts, _, err := call.ReadAll(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default,
 		view.SurveyTimes{Horizon: horizon})
 	if err != nil {
 		return nil, err

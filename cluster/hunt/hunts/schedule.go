@@ -8,9 +8,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -36,7 +36,7 @@ func (s *Service) Starts(ctx context.Context, session *access.Session) (all view
 	if err := session.Require(permission.Organize); err != nil {
 		return all, err
 	}
-	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStarts{})
+	parts, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, view.GetStarts{})
 	for _, part := range parts {
 		all.Add(part)
 	}

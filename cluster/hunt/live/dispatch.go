@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/internal/cache"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -180,7 +180,7 @@ func (h *Hub) readTails(
 			scope = v.Scope(w.ref)
 		}
 		scope.Now = now
-		tails, _, err := query.Read(read, scope, view.ListTails{Ranges: requests})
+		tails, _, err := call.Read(read, scope, view.ListTails{Ranges: requests})
 		if err == nil && len(tails) != len(requests) {
 			err = wire.ErrMalformed
 		}

@@ -10,8 +10,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm"
@@ -83,7 +83,7 @@ func (s *Stream) unlockedClues(ctx context.Context) ([]fsm.ClueID, error) {
 	clues, next, err := s.team.clues.get(ctx, s.hub, s.session)
 	wait := time.Duration(next-s.hub.meta.Now()) * time.Microsecond
 	switch {
-	case command.Unconfirmed(err):
+	case call.Unconfirmed(err):
 		wait = time.Second + rand.N(time.Second)
 	case err != nil:
 		return nil, err

@@ -10,8 +10,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/show"
@@ -196,7 +196,7 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 		return nil
 	}
 	r, err := s.read(ctx)
-	if command.Unconfirmed(err) && ctx.Err() == nil { // ending the stream would add a reconnection to the load
+	if call.Unconfirmed(err) && ctx.Err() == nil { // ending the stream would add a reconnection to the load
 		s.retryAt = time.Now().Add(delay.Exponential(minRetry, maxRetry, s.failures))
 		s.failures++
 		return nil

@@ -12,9 +12,9 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -173,7 +173,7 @@ func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	tails, _, err := query.Team(ctx, s.hub.engine, scope, team, engine.Default,
+	tails, _, err := call.ReadTeam(ctx, s.hub.engine, scope, team, engine.Default,
 		view.ListTails{Ranges: []view.TailRange{{Team: team, After: s.seq, Limit: count}}})
 	switch {
 	case err != nil:

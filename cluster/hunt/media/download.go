@@ -10,10 +10,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
@@ -55,7 +54,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 	var found []partition.Blob
 	switch who := session.Who(); {
 	case session.Organizes():
-		if found, err = query.Blob(ctx, s.engine, session.Ref(), "", hash); err == nil && len(found) == 0 {
+		if found, err = call.ReadBlob(ctx, s.engine, session.Ref(), "", hash); err == nil && len(found) == 0 {
 			found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
 		}
 	case visible:
@@ -70,7 +69,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 		if err := session.CheckToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}
-		if found, err = query.Blob(ctx, s.engine, session.Ref(), who.Team, hash); err != nil {
+		if found, err = call.ReadBlob(ctx, s.engine, session.Ref(), who.Team, hash); err != nil {
 			return nil, err
 		}
 		if len(found) > 0 {
@@ -155,7 +154,7 @@ func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash catalog.Me
 	key := huntFile{ref.Incarnation, hash}
 	holder := s.catalog.Holder(ref.ID)
 	f, _, err := s.files.Get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
-		found, err := query.Blob(ctx, s.engine, ref, "", hash)
+		found, err := call.ReadBlob(ctx, s.engine, ref, "", hash)
 		if err == nil && len(found) == 0 {
 			err = ErrNoFile // errors are not cached, and the upload may be about to complete
 		}
@@ -194,7 +193,7 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 			_, err = s.engine.Propose(ctx, cmd)
 		}
 		switch {
-		case command.Unconfirmed(err) && (removed || len(found) > 0):
+		case call.Unconfirmed(err) && (removed || len(found) > 0):
 			return fsm.Errorf(fsm.OutcomeUnknown,
 				"the file may not have been deleted for all of its owners; repeat the request")
 		case err == nil && len(found) == 0 && !removed:
@@ -210,7 +209,7 @@ const maxOwners = 100
 
 // findBlobs returns references to a file from all partitions.
 func findBlobs(ctx context.Context, e engine.Engine, h fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
-	parts, _, err := query.All(ctx, e, view.Scope{Hunt: h}, engine.Default,
+	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, engine.Default,
 		view.FindBlobs{Hash: hash, Limit: maxOwners})
 	return slices.Concat(parts...), err
 }

@@ -10,9 +10,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/media/picture"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -111,7 +111,7 @@ func (s *Service) beginUpload(key engine.Key) (end func(), err error) {
 func (s *Service) admitPhoto(
 	ctx context.Context, session *access.Session,
 ) (quota partition.BlobUsage, used *photoUsage, err error) {
-	restricted, _, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
+	restricted, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
 		view.CheckUploader{Team: session.Team(), Generation: session.Generation()})
 	if err != nil {
 		return quota, nil, err
@@ -160,7 +160,7 @@ const usageWait = time.Second
 // readPhotoUsage reads any replica, so that a partition without a leader does not block the uploads of
 // the others.
 func (s *Service) readPhotoUsage(ctx context.Context, h *catalog.Hunt, _ struct{}) (*photoUsage, error) {
-	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetPhotoUsage{})
+	parts, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetPhotoUsage{})
 	total := new(photoUsage)
 	for _, p := range parts {
 		total.Kept += p.Kept
@@ -207,7 +207,7 @@ func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session) 
 			check.Clues = append(check.Clues, c.ID)
 		}
 	}
-	_, _, err := query.Team(ctx, s.engine, session.ScopeNow(), session.Team(),
+	_, _, err := call.ReadTeam(ctx, s.engine, session.ScopeNow(), session.Team(),
 		engine.Default, check)
 	return err
 }

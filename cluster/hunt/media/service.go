@@ -1,4 +1,8 @@
-// Package media stores a hunt's files and its teams' photos, and decides who may download each.
+// Package media stores a hunt's files and its teams' photos, and decides which callers may download each.
+//
+//   - [Service] accepts uploads and authorizes downloads.
+//   - [Pages] serves interactive clues, whose files are read under a signed link.
+//   - [Highlights] shows teams' photos and solves to others.
 package media
 
 import (

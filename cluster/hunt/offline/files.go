@@ -11,10 +11,10 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/offline/seal"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -83,7 +83,7 @@ func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex)
 	x.byName = maps.Clone(x.byName)
 	scope := view.Scope{Hunt: h.Ref()}
 	for hashes := range slices.Chunk(missing, view.MaxHuntBlobs) {
-		blobs, _, err := query.Team(ctx, s.engine, scope, "", engine.Default, view.GetHuntBlobs{Hashes: hashes})
+		blobs, _, err := call.ReadTeam(ctx, s.engine, scope, "", engine.Default, view.GetHuntBlobs{Hashes: hashes})
 		if err != nil {
 			return err
 		}

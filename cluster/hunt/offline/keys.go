@@ -7,7 +7,6 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/offline/pack"
 	"cairn/cluster/hunt/offline/seal"
 	"cairn/fsm"
 )
@@ -40,7 +39,7 @@ func (k *codeKeys) advance(h *catalog.Hunt) error {
 	case k.Version > documentVersion(h):
 		return errEdited
 	}
-	codes := pack.Codes(h.Document)
+	codes := packCodes(h.Document)
 	if len(codes) > maxCodes {
 		return fsm.Errorf(fsm.TooLarge, "offline play supports at most %d codes, and the hunt has more", maxCodes)
 	}

@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/offline/pack"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -106,7 +105,7 @@ func (s *Service) Checkpoint(ctx context.Context, session *access.Session) (*Che
 		return nil, err
 	}
 	closed := teams.Closed(h, state.Team)
-	data := c.prepared.Checkpoint(state.Team, pack.State{Game: state, Shown: shown, Closed: closed})
+	data := c.prepared.Checkpoint(state.Team, checkpointState{Game: state, Shown: shown, Closed: closed})
 	return &Checkpoint{Pack: c.id(state.Team), Data: data}, nil
 }
 
@@ -133,7 +132,7 @@ type contentsKey struct {
 // edited.
 type contents struct {
 	index    fileIndex
-	prepared *pack.Contents
+	prepared *preparedPack
 	size     int
 }
 
@@ -167,7 +166,7 @@ func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, 
 	})
 }
 
-func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex) (*pack.Contents, error) {
+func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex) (*preparedPack, error) {
 	secret := s.secret(h)
 	keys, err := s.loadKeys(ctx, h)
 	if err != nil {
@@ -177,10 +176,10 @@ func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex)
 	for id, f := range index.byID {
 		types[id] = f.blob.Type
 	}
-	var prepared *pack.Contents
+	var prepared *preparedPack
 	var prepareErr error
 	err = s.preparing.run(ctx, s.catalog.Holder(h.ID), func() time.Duration {
-		prepared, prepareErr = pack.Prepare(h.Document, pack.Config{Secret: secret, CodeKeys: keys, MediaTypes: types})
+		prepared, prepareErr = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
 		return 0
 	})
 	return prepared, cmp.Or(err, prepareErr)

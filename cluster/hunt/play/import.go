@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -87,7 +87,7 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 	results := im.service.engine.ProposeAll(ctx, cmds)
 	for _, l := range lines {
 		if l.Err == nil {
-			l.Result, l.Err = command.Result[view.Submission](ctx, &results[0])
+			l.Result, l.Err = call.Result[view.Submission](ctx, &results[0])
 			results = results[1:]
 		}
 		if l.Err == nil { // pending prizes are settled in the background, in the order of time
@@ -122,7 +122,7 @@ func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*par
 			admission.Spend(ctx, h.Matcher.Cost(cmd.Answer))
 			h.Match(cmd)
 		}
-		cmds = append(cmds, command.Encode(admission.Bulk, cmd))
+		cmds = append(cmds, call.Encode(admission.Bulk, cmd))
 		if time.Since(began) >= limit {
 			break
 		}
@@ -176,7 +176,7 @@ func (im *Import) Fail(lines []*ImportedSubmission, err error) {
 // record updates im.pending with the result of a line.
 func (im *Import) record(l *ImportedSubmission) {
 	switch {
-	case command.Unconfirmed(l.Err):
+	case call.Unconfirmed(l.Err):
 		if im.pending[l.Team] == "" {
 			im.pending[l.Team] = l.Key
 		}

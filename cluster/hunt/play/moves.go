@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
@@ -56,7 +56,7 @@ func (s *Service) propose(ctx context.Context, session *access.Session, key stri
 	}
 	*move.Header() = session.Envelope(key, game.AuditAction(move), auditDetail(move.Inputs()))
 
-	_, err := command.ProposeInto(ctx, s.engine, admission.Player, move, result)
+	_, err := call.ProposeInto(ctx, s.engine, admission.Player, move, result)
 	return err
 }
 

@@ -7,11 +7,10 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/picture"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -75,7 +74,7 @@ func Propose(
 		h.Match(cmd)
 	}
 
-	result, _, err := command.Propose[view.Submission](ctx, e, class, cmd)
+	result, _, err := call.Propose[view.Submission](ctx, e, class, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +94,7 @@ func FormOf(upload partition.Blob) view.Form {
 func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
 	if hash, ok := catalog.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
-		found, err := query.Blob(ctx, e, ref, cmd.Team, hash)
+		found, err := call.ReadBlob(ctx, e, ref, cmd.Team, hash)
 		if err != nil {
 			return err
 		}
@@ -103,7 +102,7 @@ func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error 
 			cmd.Form = FormOf(found[0])
 			return nil
 		}
-		retry, _, err := query.Team(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
+		retry, _, err := call.ReadTeam(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
 			view.WasSubmitted{Team: cmd.Team, Generation: cmd.Generation, Key: cmd.Key})
 		if retry || err != nil {
 			return err
@@ -132,11 +131,11 @@ func (s *Service) Submissions(
 func ReadSubmissions(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
 ) ([]view.Submission, engine.Staleness, error) {
-	return query.Paginate(limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
+	return call.Paginate(limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
 		if last != nil {
 			below = last.Number
 		}
-		return query.Team(ctx, e, view.Scope{Hunt: h}, team, c,
+		return call.ReadTeam(ctx, e, view.Scope{Hunt: h}, team, c,
 			view.ListSubmissions{Team: team, Below: below, Limit: limit})
 	})
 }

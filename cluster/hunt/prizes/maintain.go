@@ -11,9 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -52,7 +51,7 @@ func (s *Service) Maintain(ctx context.Context) {
 				jobs.Go(func() error {
 					err := s.finish(ctx, r, ref, work)
 					// A deleted hunt, a partition without a quorum and a shutdown are expected, and not logged.
-					unexpected := query.IgnoreNotFound(err) != nil && !command.Unconfirmed(err) && ctx.Err() == nil
+					unexpected := call.IgnoreNotFound(err) != nil && !call.Unconfirmed(err) && ctx.Err() == nil
 					if unexpected {
 						s.log.Warn("failed to settle a prize; will retry",
 							"hunt", ref.ID, "prize", work.Prize, "err", err)
@@ -137,7 +136,7 @@ func (s *Service) serveSweep(ctx context.Context, h *catalog.Hunt, prize string)
 	listAll := func(q view.ListPendingClaims) ([]view.PendingClaim, error) {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
-		lists, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
+		lists, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
 		return slices.Concat(lists...), err
 	}
 
@@ -269,7 +268,7 @@ func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, o owner) error
 func (o owner) recordedWinners(read engine.ReadFunc) (all []view.Winner, _ error) {
 	q := view.ListRecordedWinners{Prize: o.prize}
 	for {
-		page, _, err := query.Read(read, view.Scope{Hunt: o.hunt}, q)
+		page, _, err := call.Read(read, view.Scope{Hunt: o.hunt}, q)
 		all = append(all, page...)
 		if err != nil || len(page) < rules.MaxPrizeBatch {
 			return all, err

@@ -10,10 +10,9 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/aggregate"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -66,14 +65,14 @@ func (o owner) propose(ctx context.Context, cmd game.Command) (*view.Ledger, err
 	e.Hunt = o.hunt.ID
 	e.Incarnation = o.hunt.Incarnation
 	e.Team = rules.PrizeOwner(o.prize)
-	l, _, err := command.Propose[view.Ledger](ctx, o.engine, admissionClass, cmd)
+	l, _, err := call.Propose[view.Ledger](ctx, o.engine, admissionClass, cmd)
 	return l, err
 }
 
 func (o owner) read(ctx context.Context, q view.GetLedger) (*view.Ledger, error) {
 	q.Prize = o.prize
 	key := engine.Key{Hunt: o.hunt, Team: rules.PrizeOwner(o.prize)}
-	l, _, err := query.Read(query.Owner(ctx, o.engine, key, engine.Default), view.Scope{Hunt: o.hunt}, q)
+	l, _, err := call.Read(call.Owner(ctx, o.engine, key, engine.Default), view.Scope{Hunt: o.hunt}, q)
 	return l, err
 }
 
@@ -83,7 +82,7 @@ func (o owner) record(ctx context.Context, version uint64, decisions []view.Winn
 	defer cancel()
 	cmds := make([]*partition.Command, len(decisions))
 	for i, w := range decisions {
-		cmds[i] = command.Encode(admissionClass, &game.RecordPrize{
+		cmds[i] = call.Encode(admissionClass, &game.RecordPrize{
 			Envelope:     partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
 			Prize:        o.prize,
 			DecidedUnder: version,

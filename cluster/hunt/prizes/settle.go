@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -173,7 +173,7 @@ func (o owner) recordClaim(
 	// An outcome is reported only as the team's journal has it. A team whose command failed stays pending.
 	outcomes := map[view.Claimant]view.TeamPrize{}
 	for i, res := range o.record(ctx, l.Version, decisions) {
-		list, err := command.Result[[]view.TeamPrize](ctx, &res)
+		list, err := call.Result[[]view.TeamPrize](ctx, &res)
 		if err != nil {
 			continue
 		}

@@ -10,10 +10,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -59,7 +58,7 @@ func (s *Service) List(ctx context.Context, session *access.Session) (list []Pri
 
 		// The prize is NotFound if an edit has just removed it.
 		shown, err := s.get(ctx, session, p.ID)
-		if query.IgnoreNotFound(err) != nil {
+		if call.IgnoreNotFound(err) != nil {
 			return nil, err
 		}
 		if err == nil {
@@ -157,10 +156,10 @@ func (s *Service) describe(
 	defer cancel()
 	var parts [][]string
 	if len(list) == 1 {
-		names, _, _ := query.Team(ctx, s.engine, session.Scope(), list[0].Team, engine.Default, q)
+		names, _, _ := call.ReadTeam(ctx, s.engine, session.Scope(), list[0].Team, engine.Default, q)
 		parts = append(parts, names)
 	} else if len(list) > 1 {
-		parts, _, _ = query.All(ctx, s.engine, session.Scope(), engine.Default, q)
+		parts, _, _ = call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, q)
 	}
 
 	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
@@ -259,7 +258,7 @@ func (s *Service) mark(
 // incomplete converts an error that occurs after the owner has committed a change, so that the caller does not
 // take the change for failed.
 func incomplete(err error) error {
-	if command.Unconfirmed(err) {
+	if call.Unconfirmed(err) {
 		return fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
 			"it completes in the background, and repeating the request waits for it")
 	}

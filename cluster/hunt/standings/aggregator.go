@@ -10,8 +10,8 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -127,7 +127,7 @@ func (a *aggregation) read(
 
 		var staleness engine.Staleness
 		err := part.sync(func(from position) (delta, error) {
-			d, age, err := query.Read(read, scope, RowsQuery{From: from})
+			d, age, err := call.Read(read, scope, RowsQuery{From: from})
 			staleness = max(staleness, age)
 			return d, err
 		})

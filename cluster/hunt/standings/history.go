@@ -8,8 +8,8 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -92,7 +92,7 @@ func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args history
 
 // readScores returns the changes of a team's score.
 func readScores(ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID) ([]view.ScorePoint, error) {
-	points, _, err := query.Team(ctx, e, scope, team, engine.Default,
+	points, _, err := call.ReadTeam(ctx, e, scope, team, engine.Default,
 		view.ListScores{Team: team, Limit: MaxHistoryPoints})
 	if err != nil && fsm.KindOf(err) != fsm.NotFound { // the team may have been deleted since the leaderboard was read
 		return nil, fmt.Errorf("read the scores of team %s: %w", team, err)

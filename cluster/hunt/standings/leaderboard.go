@@ -11,8 +11,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -347,7 +347,7 @@ func (s *Service) Rank(
 		defer cancel()
 	}
 	overall, division, err := s.readRanks(ctx, session, t, values, c)
-	if c != engine.Strong && command.Unconfirmed(err) {
+	if c != engine.Strong && call.Unconfirmed(err) {
 		return Ranks{Unavailable: true}, nil
 	}
 	return Ranks{Overall: overall, Division: division}, err

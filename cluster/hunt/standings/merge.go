@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -40,7 +40,7 @@ func ReadRank(
 	ctx context.Context, e engine.Engine, scope view.Scope, place view.Place, c engine.Consistency,
 ) (int, engine.Staleness, error) {
 	scope.Now = e.Metadata().Now()
-	counts, age, err := query.All(ctx, e, scope, c, view.CountBetter{Place: place})
+	counts, age, err := call.ReadAll(ctx, e, scope, c, view.CountBetter{Place: place})
 	better := 0
 	for _, n := range counts {
 		better += n
@@ -98,7 +98,7 @@ func oneVersion(pages []view.Page, oldest uint64) bool {
 func readPages(
 	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
 ) ([]view.Page, engine.Staleness, error) {
-	pages, age, err := query.All(ctx, e, scope, q.Consistency,
+	pages, age, err := call.ReadAll(ctx, e, scope, q.Consistency,
 		view.GetBoard{Division: q.Division, After: q.After, Limit: q.Limit + 1, Unlisted: q.Unlisted})
 	return slices.Concat(pages...), age, err
 }
@@ -110,7 +110,7 @@ func scanPages(
 ) ([]view.Page, engine.Staleness, error) {
 	scanPartition := func(read engine.ReadFunc) (pages []view.Page, _ error) {
 		for after := fsm.TeamID(""); ; {
-			scan, _, err := query.Read(read, scope,
+			scan, _, err := call.Read(read, scope,
 				view.ScanBoard{Unlisted: q.Unlisted, After: after, Limit: view.MaxPage})
 			if q.Division != "" {
 				scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {

@@ -7,10 +7,10 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -100,7 +100,7 @@ func scanProgress(
 ) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
 	scanPartition := func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
 		for {
-			step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},
+			step, _, err := call.Read(read, view.Scope{Hunt: h, Now: p.At},
 				view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
 			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
 			part.Next = step.Next
@@ -127,7 +127,7 @@ func progressRows(
 	for _, key := range keys {
 		q.Teams = append(q.Teams, key.Team)
 	}
-	lists, oldest, err := query.All(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
+	lists, oldest, err := call.ReadAll(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
 
 	rows = map[fsm.TeamID]*view.TeamProgress{}
 	for _, list := range lists {

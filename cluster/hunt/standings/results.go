@@ -11,8 +11,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -51,7 +51,7 @@ func (s *Service) Results(ctx context.Context, session *access.Session) ([]Resul
 	defer cancel()
 
 	// The result is held in memory, so the teams are counted before any row is read.
-	stats, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
+	stats, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (s *Service) unranked(ctx context.Context, session *access.Session) ([]Resu
 func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ error) {
 	const step = 250 // with the longest names and metadata, a page fits in a message between nodes
 	for after := fsm.TeamID(""); ; {
-		teams, _, err := query.Read(read, scope, view.ListTeams{After: after, Limit: step})
+		teams, _, err := call.Read(read, scope, view.ListTeams{After: after, Limit: step})
 		for _, t := range teams {
 			after = t.ID
 			status := t.Status.Name()
@@ -216,7 +216,7 @@ func (s *Service) readPlays(
 		p := newPlay(&teams[i], row)
 		plays = append(plays, p)
 		if scans && !p.Clock.Finished && p.Submitted > 0 {
-			reads.Go(func() error { return query.IgnoreNotFound(s.readScans(ctx, session, p)) })
+			reads.Go(func() error { return call.IgnoreNotFound(s.readScans(ctx, session, p)) })
 		}
 	}
 	return plays, reads.Wait()
@@ -242,7 +242,7 @@ func newPlay(r *Result, row *view.TeamProgress) *Play {
 
 // readScans sets p.Scans.
 func (s *Service) readScans(ctx context.Context, session *access.Session, p *Play) error {
-	list, _, err := query.Team(ctx, s.engine, session.Scope(), p.Team, engine.Default,
+	list, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), p.Team, engine.Default,
 		view.ListSubmissions{Team: p.Team, Limit: maxScans})
 
 	// The list has the newest submission first, so it is read back to the last solve and then reversed.

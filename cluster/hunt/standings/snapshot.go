@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -139,7 +139,7 @@ func (s *Snapshots) get(
 		short, cancel := context.WithTimeout(ctx, staleWait)
 		defer cancel()
 		f, _, err := s.get(short, h, cutoff, engine.Default)
-		if command.Unconfirmed(err) {
+		if call.Unconfirmed(err) {
 			return s.fetch(ctx, h, key.stateKey, s.server(engine.Stale))
 		} else if err != nil {
 			return nil, 0, err

@@ -8,8 +8,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -64,7 +64,7 @@ func (s *Service) readSharedStats(ctx context.Context, h *catalog.Hunt, _ struct
 func ReadStats(
 	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, ref fsm.HuntRef, c engine.Consistency,
 ) (*view.Stats, engine.Staleness, error) {
-	parts, age, err := query.All(ctx, e, view.Scope{Hunt: ref}, c, view.GetStats{})
+	parts, age, err := call.ReadAll(ctx, e, view.Scope{Hunt: ref}, c, view.GetStats{})
 	if err != nil {
 		return nil, 0, err
 	}

@@ -8,10 +8,10 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -132,7 +132,7 @@ func (c *ValueCache) read(
 	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*Values, error) {
 	began := time.Now()
-	parts, _, err := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons, view.ListSolves{Cutoff: cutoff})
+	parts, _, err := call.ReadAll(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons, view.ListSolves{Cutoff: cutoff})
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -37,7 +37,7 @@ func ReadVisits(
 		return nil, 0, err
 	}
 
-	parts, age, err := query.All(ctx, e, view.Scope{Hunt: ref}, c, q)
+	parts, age, err := call.ReadAll(ctx, e, view.Scope{Hunt: ref}, c, q)
 	if err != nil {
 		return nil, 0, err
 	}

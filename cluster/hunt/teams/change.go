@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -121,7 +121,7 @@ func (s *Service) updateScore(ctx context.Context, session *access.Session, t *v
 func Propose(
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (team *view.Team, replayed bool, err error) {
-	team, replayed, err = command.Propose[view.Team](ctx, e, class, cmd)
+	team, replayed, err = call.Propose[view.Team](ctx, e, class, cmd)
 	decryptJoinCode(e, team)
 	return team, replayed, err
 }
@@ -146,7 +146,7 @@ func (s *Service) Adjust(
 		}
 	}
 	cmd.Envelope = session.Envelope(key, "team.adjust", describeAdjustment(&cmd))
-	result, _, err := command.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &cmd)
+	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &cmd)
 	return result, err
 }
 
@@ -172,7 +172,7 @@ func (s *Service) Undo(
 	if err := input.CheckReason(reason); err != nil {
 		return nil, err
 	}
-	result, _, err := command.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &game.Undo{
+	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &game.Undo{
 		Envelope: session.Envelope(key, "team.undo", fmt.Sprint("adjustment ", id)), ID: id, Reason: reason,
 	})
 	return result, err
@@ -197,7 +197,7 @@ func (s *Service) discard(ctx context.Context, session *access.Session, cmd game
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return err
 	}
-	result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Operator, cmd)
+	result, _, err := call.Propose[view.Rewritten](ctx, s.engine, admission.Operator, cmd)
 	if fsm.KindOf(err) == fsm.Conflict { // ErrRetired: this very request was applied earlier
 		return nil
 	} else if err != nil {

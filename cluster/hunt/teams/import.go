@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -69,13 +69,13 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	cmds := make([]*partition.Command, len(teams))
 	for i, t := range teams {
 		t.cmd.Act = act
-		cmds[i] = command.Encode(admission.Bulk, t.cmd)
+		cmds[i] = call.Encode(admission.Bulk, t.cmd)
 	}
 	var reads errgroup.Group
 	reads.SetLimit(maxImportReads)
 	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
 		t := teams[i]
-		created, err := command.Result[view.Team](ctx, &res)
+		created, err := call.Result[view.Team](ctx, &res)
 		switch {
 		case err != nil:
 			t.Err = err

@@ -8,10 +8,10 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/joincode"
@@ -121,7 +121,7 @@ func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, 
 
 // ByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func ByJoinCode(ctx context.Context, e engine.Engine, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
-	id, _, err := query.Read(query.Owner(ctx, e, engine.Key{Hunt: h, Hash: new(code.Slot())}, engine.Default),
+	id, _, err := call.Read(call.Owner(ctx, e, engine.Key{Hunt: h, Hash: new(code.Slot())}, engine.Default),
 		view.Scope{Hunt: h}, view.FindJoinCode{Slot: code.Slot(), Code: encryptJoinCode(e, code)})
 	return id, err
 }

@@ -11,9 +11,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/prizes"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -44,7 +43,7 @@ func (s *Service) GetCheckpoint(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
 		scope.Now = s.meta.Now()
-		result, age, err := query.Team(ctx, e, scope, team, c, game.GetCheckpoint{Team: team})
+		result, age, err := call.ReadTeam(ctx, e, scope, team, c, game.GetCheckpoint{Team: team})
 		if err != nil {
 			return nil, 0, err
 		}
@@ -65,7 +64,7 @@ func (s *Service) GetTail(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
 		scope.Now = s.meta.Now()
-		tails, _, err := query.Team(ctx, e, scope, team, c, view.ListTails{Ranges: []view.TailRange{want}})
+		tails, _, err := call.ReadTeam(ctx, e, scope, team, c, view.ListTails{Ranges: []view.TailRange{want}})
 		switch generation := session.Generation(); {
 		case err != nil:
 			return nil, 0, err
@@ -174,7 +173,7 @@ func (s *Service) applyDueChanges(
 	}
 	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
 	defer cancel()
-	if _, _, err := command.Propose[game.Tick](ctx, s.engine, admission.Player,
+	if _, _, err := call.Propose[game.Tick](ctx, s.engine, admission.Player,
 		&game.Tick{Envelope: session.Envelope("", "", "")}); err != nil {
 		return t
 	}
@@ -202,7 +201,7 @@ func Read(
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 ) (*view.Team, engine.Staleness, error) {
 	scope.Now = e.Metadata().Now()
-	t, age, err := query.Team(ctx, e, scope, team, c, view.GetTeam{Team: team})
+	t, age, err := call.ReadTeam(ctx, e, scope, team, c, view.GetTeam{Team: team})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -242,11 +241,11 @@ func ReadAll(
 	c engine.Consistency,
 ) ([]view.Team, engine.Staleness, error) {
 	scope.Now = e.Metadata().Now()
-	return query.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
+	return call.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := query.All(ctx, e, scope, c,
+		lists, age, err := call.ReadAll(ctx, e, scope, c,
 			view.ListTeams{Search: search, After: after, Limit: limit})
 		teams := slices.Concat(lists...)
 		admission.Spend(ctx, listedTeamWork*admission.Work(len(teams)))
@@ -281,10 +280,10 @@ func ReadTimeline(
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, after uint32, limit int,
 	c engine.Consistency,
 ) ([]view.Entry, engine.Staleness, error) {
-	return query.Paginate(limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
+	return call.Paginate(limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
 		if last != nil {
 			after = last.Seq
 		}
-		return query.Team(ctx, e, scope, team, c, view.ListTimeline{Team: team, After: after, Limit: limit})
+		return call.ReadTeam(ctx, e, scope, team, c, view.ListTimeline{Team: team, After: after, Limit: limit})
 	})
 }

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -94,7 +94,7 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		reads.Go(func() error {
 			_, err := ByJoinCode(ctx, s.engine, fsm.HuntRef{ID: runs[i].ID, Incarnation: runs[i].Incarnation}, code)
 			found[i] = err == nil
-			return query.IgnoreNotFound(err)
+			return call.IgnoreNotFound(err)
 		})
 	}
 	err = reads.Wait()

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -61,7 +61,7 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 }
 
 func (s *Service) shiftTeam(ctx context.Context, cmd *game.ShiftStart, moved *atomic.Int64) error {
-	changed, _, err := command.Propose[bool](ctx, s.engine, admission.Operator, cmd)
+	changed, _, err := call.Propose[bool](ctx, s.engine, admission.Operator, cmd)
 	if fsm.KindOf(err) == fsm.NotFound { // it has been deleted since
 		return nil
 	}

@@ -16,9 +16,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -147,7 +146,7 @@ func (s *Service) CountByCreator() map[string]int {
 // nothing to the logs.
 func milestones(ctx context.Context, e engine.Engine, h fsm.HuntRef, after Cursors) ([]view.Milestones, error) {
 	read := func(c engine.Consistency) ([]view.Milestones, error) {
-		pages, _, err := query.All(ctx, e, view.Scope{Hunt: h}, c,
+		pages, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, c,
 			view.ListMilestones{Cursors: after, Limit: PageSize})
 		return slices.Concat(pages...), err
 	}
@@ -159,7 +158,7 @@ func milestones(ctx context.Context, e engine.Engine, h fsm.HuntRef, after Curso
 	for _, p := range pages {
 		if p.Waiting != "" {
 			tick := &game.Tick{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: p.Waiting}}
-			_, _, err := command.Propose[game.Tick](ctx, e, admission.Bulk, tick)
+			_, _, err := call.Propose[game.Tick](ctx, e, admission.Bulk, tick)
 			ticked = ticked || err == nil // otherwise the next poll tries again
 		}
 	}

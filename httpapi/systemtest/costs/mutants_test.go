@@ -29,7 +29,7 @@ var faultsOfFirstRelease = []struct {
 		"play", "getCheckpoint|awaitChanges",
 		[]string{"/checkpoint.* as team.*admission.Spend", `/changes\?version=.* as team.*admission.Spend`},
 		[]clustertest.Change{
-			{File: "cluster/hunt/hooks.go", Old: "command.Work(q.Steps(), resp)", New: "command.Work(0, nil)"},
+			{File: "cluster/hunt/hooks.go", Old: "call.Work(q.Steps(), resp)", New: "call.Work(0, nil)"},
 		},
 	},
 	{

@@ -24,7 +24,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
-	"cairn/cluster/hunt/webhook/webhooktest"
+	"cairn/cluster/hunt/hunttest"
 	"cairn/cluster/restore"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
@@ -337,7 +337,7 @@ func TestRestoreCommands(t *testing.T) {
 func TestRestoredWebhooks(t *testing.T) {
 	parallel(t)
 	flags := []string{"--partitions", "1", "--webhook-allow", "127.0.0.0/8"}
-	c, receiver := start(t, 1, flags...), webhooktest.Start(t)
+	c, receiver := start(t, 1, flags...), hunttest.StartWebhookReceiver(t)
 	c.open(quiz("hooks", 1), 2)
 	receiver.Accept(t,
 		noError(client.Call(t.Context(), c.admin(), rest.CreateWebhook, rest.HuntPath{Hunt: "hooks"},

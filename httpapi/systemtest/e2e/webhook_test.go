@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/webhook/webhooktest"
+	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -20,7 +20,7 @@ import (
 func TestWebhooksSurviveFailover(t *testing.T) {
 	parallel(t)
 	const clues = 6
-	c, receiver := start(t, 3, "--webhook-allow", "127.0.0.0/8"), webhooktest.Start(t)
+	c, receiver := start(t, 3, "--webhook-allow", "127.0.0.0/8"), hunttest.StartWebhookReceiver(t)
 	teams, _ := c.open(quiz("hooks", clues), 20)
 	var hook rest.Webhook
 	if err := json.Unmarshal([]byte(c.mustCLI("webhook", "add", "hooks", receiver.URL, "-o", "json")),

@@ -6,8 +6,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/wire"
@@ -98,7 +98,7 @@ func (s *Shared[A, V]) fetcher(h *catalog.Hunt, key sharedKey[A]) cache.AgedFetc
 		short, cancel := context.WithTimeout(ctx, s.Fallback)
 		defer cancel()
 		value, age, err := s.fetch(short, h, key)
-		if !command.Unconfirmed(err) {
+		if !call.Unconfirmed(err) {
 			return value, age, err
 		}
 		value, err = s.read(ctx, h, key.args)

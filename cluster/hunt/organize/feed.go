@@ -1,19 +1,19 @@
-package guesses
+package organize
 
 import (
 	"context"
 	"slices"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm/game/view"
 )
 
 // maxFeedRounds bounds the queries to each partition for one page of the feed.
 const maxFeedRounds = 32
 
-// Filter selects submissions.
-type Filter struct {
+// FeedFilter selects submissions.
+type FeedFilter struct {
 	view.FeedFilter
 	Answer string // a part of the answer, in any case; empty selects all
 }
@@ -21,7 +21,7 @@ type Filter struct {
 // Feed returns at most limit submissions, newest first, and the staleness of the oldest read. A
 // page whose Next is set may have fewer, or none, if the filter selects few.
 func (s source) Feed(
-	ctx context.Context, f Filter, limit int, c engine.Consistency,
+	ctx context.Context, f FeedFilter, limit int, c engine.Consistency,
 ) (page view.FeedPage, oldest engine.Staleness, err error) {
 	for range maxFeedRounds {
 		pages, age, err := s.readFeed(ctx, &f, limit-len(page.Rows), c)
@@ -53,13 +53,13 @@ func textSize(rows []view.FeedRow) (n int) {
 
 // readFeed returns a page of each partition that may have selected submissions.
 func (s source) readFeed(
-	ctx context.Context, f *Filter, limit int, c engine.Consistency,
+	ctx context.Context, f *FeedFilter, limit int, c engine.Consistency,
 ) ([]view.FeedPage, engine.Staleness, error) {
 	q := view.ListFeed{Filter: f.FeedFilter, Answer: f.Answer, Limit: limit}
 	if f.Team == "" {
-		return query.All(ctx, s.Engine, s.scope(), c, q)
+		return call.ReadAll(ctx, s.Engine, s.scope(), c, q)
 	}
-	page, age, err := query.Read(query.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt, Team: f.Team}, c), s.scope(), q)
+	page, age, err := call.Read(call.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt, Team: f.Team}, c), s.scope(), q)
 	return []view.FeedPage{page}, age, err
 }
 

@@ -1,10 +1,4 @@
-// Package highlights shows teams' play to others: the latest solves and the slideshow of the big screen, and
-// the feed of photos for teams.
-//
-// The hunt's aggregator reads one list of solves and one of photos at most once in cache.MaxAge, whatever the
-// number of nodes and phones. The list of photos also authorizes their downloads, so a freeze, a rejection, an
-// erasure or the hiding of a team affects both, within that time.
-package highlights
+package media
 
 import (
 	"context"
@@ -13,11 +7,10 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/aggregate"
-	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -32,17 +25,22 @@ const (
 	maxHuntPhotos = 1000 // divided among the clues, each of which has at least one
 )
 
-// Service reads highlights. It is safe for concurrent use.
-type Service struct {
+// Highlights shows teams' play to others: the latest solves and the slideshow of the big screen, and
+// the feed of photos for teams. It is safe for concurrent use.
+//
+// The hunt's aggregator reads one list of solves and one of photos at most once in cache.MaxAge, whatever the
+// number of nodes and phones. The list of photos also authorizes their downloads, so a freeze, a rejection, an
+// erasure or the hiding of a team affects both, within that time.
+type Highlights struct {
 	engine engine.Engine
 	teams  *teams.Service
 	solves *aggregate.Shared[fsm.Time, view.LatestSolves] // by cutoff
 	photos *aggregate.Shared[fsm.Time, []view.Highlight]  // likewise
 }
 
-// New returns the service of a node.
-func New(e engine.Engine, teams *teams.Service, aggregates *aggregate.Server) *Service {
-	s := &Service{engine: e, teams: teams}
+// NewHighlights returns the service of a node.
+func NewHighlights(e engine.Engine, teams *teams.Service, aggregates *aggregate.Server) *Highlights {
+	s := &Highlights{engine: e, teams: teams}
 	s.solves = aggregate.NewShared(aggregates, aggregate.IDLatestSolves, s.readSolves)
 	s.photos = aggregate.NewShared(aggregates, aggregate.IDAcceptedPhotos, s.readPhotos)
 	return s
@@ -58,7 +56,7 @@ type Screen struct {
 
 // Screen returns the content of the big screen. A room reads it, so the freeze applies to organizers too. Only
 // displays and staff get photos and the names of clues. It needs permission.Read.
-func (s *Service) Screen(ctx context.Context, session *access.Session) (*Screen, error) {
+func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Screen, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
@@ -103,7 +101,7 @@ func seesSlideshow(session *access.Session) bool {
 	return session.Hunt().Document.Photos.Slideshow && atVenue(session)
 }
 
-func (s *Service) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []notices.Notice, _ error) {
+func (s *Highlights) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []notices.Notice, _ error) {
 	stored := s.engine.Metadata().State().Notices(ref.Incarnation)
 	for i := len(stored) - 1; i >= 0 && len(list) < maxNotices; i-- {
 		n, err := notices.Decode(ctx, stored, i)
@@ -119,7 +117,7 @@ func (s *Service) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []n
 
 // Feed returns the photos of the clues that the request's team has solved, or of one of them, newest first. It
 // is empty unless the hunt has a feed. It needs permission.Team.
-func (s *Service) Feed(ctx context.Context, session *access.Session, only fsm.ClueID) ([]view.Highlight, error) {
+func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm.ClueID) ([]view.Highlight, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
@@ -138,7 +136,7 @@ func (s *Service) Feed(ctx context.Context, session *access.Session, only fsm.Cl
 }
 
 // File returns a photo of the caller's slideshow or feed. Any other id is NotFound. It needs permission.Read.
-func (s *Service) File(ctx context.Context, session *access.Session, id string) (_ *media.File, err error) {
+func (s *Highlights) File(ctx context.Context, session *access.Session, id string) (_ *File, err error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
@@ -157,18 +155,18 @@ func (s *Service) File(ctx context.Context, session *access.Session, id string) 
 	}
 	for _, p := range visible {
 		if p.File.Hash == hash {
-			return &media.File{Blob: p.File}, nil
+			return &File{Blob: p.File}, nil
 		}
 	}
-	return nil, media.ErrNoFile
+	return nil, ErrNoFile
 }
 
-func (s *Service) cutoff(session *access.Session) fsm.Time {
+func (s *Highlights) cutoff(session *access.Session) fsm.Time {
 	return session.Hunt().FreezeInterval().At(s.engine.Metadata().Now()).Cutoff
 }
 
 // selectPhotos returns a copy of a part of the shared list.
-func (s *Service) selectPhotos(
+func (s *Highlights) selectPhotos(
 	ctx context.Context, session *access.Session, keep func(*view.Highlight) bool,
 ) (list []view.Highlight, _ error) {
 	all, err := s.photos.Get(ctx, session.Hunt(), s.cutoff(session))
@@ -183,7 +181,7 @@ func (s *Service) selectPhotos(
 	return list, nil
 }
 
-func (s *Service) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
+func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
 	q := view.ListAcceptedPhotos{Cutoff: cutoff}
 	for i := range h.Document.Clues {
 		if clue := &h.Document.Clues[i]; clue.TakesUpload() {
@@ -191,7 +189,7 @@ func (s *Service) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Ti
 			q.PerClue = min(max(maxHuntPhotos/len(q.Clues), 1), maxCluePhotos)
 		}
 	}
-	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
+	parts, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
 	var photos []view.Highlight
 	count := map[fsm.ClueID]int{}
 	for _, p := range slices.SortedFunc(slices.Values(slices.Concat(parts...)), newestFirst) {
@@ -203,10 +201,10 @@ func (s *Service) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Ti
 	return &photos, err
 }
 
-func (s *Service) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
+func (s *Highlights) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
 	scope := view.Scope{Hunt: h.Ref(), Now: s.engine.Metadata().Now()}
 	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
-	parts, _, err := query.All(ctx, s.engine, scope, engine.Default, q)
+	parts, _, err := call.ReadAll(ctx, s.engine, scope, engine.Default, q)
 	all := new(view.LatestSolves)
 	for _, part := range parts {
 		all.Solves = append(all.Solves, part.Solves...)

@@ -1,4 +1,4 @@
-package pack
+package offline
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ const (
 // builder encodes the plaintext of a hunt's sections.
 type builder struct {
 	doc    *document.Document
-	config Config
+	config packConfig
 	graph  *keygraph.Graph
 	all    bool // the mode
 	texts  *content.Hunt
@@ -40,7 +40,7 @@ type builder struct {
 	err      error
 }
 
-func newBuilder(d *document.Document, config Config) *builder {
+func newBuilder(d *document.Document, config packConfig) *builder {
 	return &builder{
 		doc: d, config: config, graph: keygraph.New(d), all: d.Offline == document.OfflineAll, texts: d.Content(),
 		uses: map[string][]payload.Use{}, sections: map[seal.Node][]byte{}, media: map[seal.Node][]string{},

@@ -1,6 +1,7 @@
-// Package pack builds the packs and checkpoints of a hunt. It decides what each section contains; package keygraph
-// decides which keys open it. It does no I/O and no slow key derivation.
-package pack
+package offline
+
+// This file and buildsections.go build the packs and checkpoints of a hunt. They decide what each section contains;
+// package keygraph decides which keys open it. They do no I/O and no slow key derivation.
 
 import (
 	"crypto/sha256"
@@ -20,11 +21,11 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Codes returns the answer.CodeKey of each code that seals something.
-func Codes(d *document.Document) []string { return keygraph.New(d).Codes() }
+// packCodes returns the answer.CodeKey of each code that seals something.
+func packCodes(d *document.Document) []string { return keygraph.New(d).Codes() }
 
-// Config holds the inputs of Prepare that are not in the document.
-type Config struct {
+// packConfig holds the inputs of Prepare that are not in the document.
+type packConfig struct {
 	// Secret is the same for all versions of the hunt.
 	Secret seal.Key
 	// CodeKeys has the result of seal.DeriveCode for each of Codes. Only Contents.Pack reads it.
@@ -33,10 +34,10 @@ type Config struct {
 	MediaTypes map[string]string
 }
 
-// Contents is what the packs of all teams share. It is immutable and safe for concurrent use.
+// preparedPack is what the packs of all teams share. It is immutable and safe for concurrent use.
 //
 // Its methods take a team as its partition has returned it, with its route.
-type Contents struct {
+type preparedPack struct {
 	sealer   *keygraph.Sealer
 	codeKeys map[string]seal.Key
 	level    feature.Level
@@ -45,14 +46,14 @@ type Contents struct {
 	size     int
 }
 
-// Prepare encodes the sections of a valid document in its language. It returns TooLarge if they exceed 16 MiB.
-func Prepare(d *document.Document, config Config) (*Contents, error) {
+// preparePack encodes the sections of a valid document in its language. It returns TooLarge if they exceed 16 MiB.
+func preparePack(d *document.Document, config packConfig) (*preparedPack, error) {
 	b := newBuilder(d, config)
 	public, err := b.build()
 	if err != nil {
 		return nil, fmt.Errorf("encode the sections of a pack: %w", err)
 	}
-	c := &Contents{
+	c := &preparedPack{
 		sealer: b.graph.Sealer(config.Secret, b.sections), codeKeys: config.CodeKeys, level: 1,
 		public: public, media: b.media,
 	}
@@ -67,20 +68,20 @@ func Prepare(d *document.Document, config Config) (*Contents, error) {
 }
 
 // Size estimates the memory of c in bytes.
-func (c *Contents) Size() int { return c.size }
+func (c *preparedPack) Size() int { return c.size }
 
 // ID identifies the result of Pack, and is much cheaper.
-func (c *Contents) ID(t *view.Team) string {
+func (c *preparedPack) ID(t *view.Team) string {
 	sum := sha256.Sum256(fmt.Appendln(nil, payload.Format, c.level, c.sealer.ID(t), string(c.public)))
 	return hex.EncodeToString(sum[:16])
 }
 
-func (c *Contents) header(t *view.Team) payload.Header {
+func (c *preparedPack) header(t *view.Team) payload.Header {
 	return payload.Header{Format: payload.Format, Level: c.level, Pack: c.ID(t)}
 }
 
 // Pack returns a team's encoded payload.Pack, and the media ids of its files, which must not reach the team.
-func (c *Contents) Pack(t *view.Team) (data []byte, media []string, err error) {
+func (c *preparedPack) Pack(t *view.Team) (data []byte, media []string, err error) {
 	sealed, err := c.sealer.Pack(t, c.codeKeys)
 	if err != nil {
 		return nil, nil, err
@@ -93,15 +94,15 @@ func (c *Contents) Pack(t *view.Team) (data []byte, media []string, err error) {
 	return data, slices.Compact(media), nil
 }
 
-// State is a team's state under the version of the hunt that was prepared.
-type State struct {
+// checkpointState is a team's state under the version of the hunt that was prepared.
+type checkpointState struct {
 	Game   *game.Checkpoint
 	Shown  *show.State // what the team sees online
 	Closed bool        // see show.Hunt
 }
 
 // Checkpoint returns a team's encoded payload.Checkpoint.
-func (c *Contents) Checkpoint(t *view.Team, s State) []byte {
+func (c *preparedPack) Checkpoint(t *view.Team, s checkpointState) []byte {
 	visible := *t
 	if len(s.Shown.Clues) == 0 { // a partition also lists clues that the service hides before the start
 		visible.Clues = nil

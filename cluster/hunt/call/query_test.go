@@ -1,4 +1,4 @@
-package query
+package call
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func (laggingEngine) Read(
 
 func TestNotFoundIsNeverStale(t *testing.T) {
 	for team, missing := range map[fsm.TeamID]bool{"new": false, "unknown": true} {
-		_, _, err := Team(t.Context(), laggingEngine{}, view.Scope{}, team, engine.Stale, view.GetTeam{Team: team})
+		_, _, err := ReadTeam(t.Context(), laggingEngine{}, view.Scope{}, team, engine.Stale, view.GetTeam{Team: team})
 		if (err != nil) != missing || missing && fsm.KindOf(err) != fsm.NotFound {
 			t.Errorf("%s: %v", team, err)
 		}

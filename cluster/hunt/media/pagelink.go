@@ -1,4 +1,4 @@
-package pages
+package media
 
 import (
 	"context"
@@ -35,11 +35,11 @@ const (
 
 var errLink = fsm.Errorf(fsm.NotFound, "this link has expired or is not valid; open the clue again")
 
-func (s *Service) mac(payload []byte) []byte {
+func (s *Pages) mac(payload []byte) []byte {
 	return s.engine.Keyring().KeyedHash(append([]byte(macLabel), payload...))
 }
 
-func (s *Service) sign(session *access.Session, id string) *Link {
+func (s *Pages) sign(session *access.Session, id string) *PageLink {
 	hash, _ := catalog.ParseMediaID(id) // the callers have found the file
 	expires := s.meta.Now().Std().Truncate(linkPeriod).Add(2 * linkPeriod)
 	var w wire.Writer
@@ -48,11 +48,11 @@ func (s *Service) sign(session *access.Session, id string) *Link {
 	w.Bytes(hash[:])
 	w.String(string(session.Team()))
 	mac := s.mac(w.B)
-	return &Link{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}
+	return &PageLink{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}
 }
 
-// Grant is a verified Link.
-type Grant struct {
+// PageGrant is a verified Link.
+type PageGrant struct {
 	Holder    admission.Holder // without an address
 	Remaining time.Duration    // until it expires
 
@@ -61,7 +61,7 @@ type Grant struct {
 }
 
 // Verify returns NotFound if a token is forged or expired, or its hunt or its bundle has been deleted.
-func (s *Service) Verify(ctx context.Context, token string) (*Grant, error) {
+func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 	signed, err := base64.RawURLEncoding.Strict().DecodeString(token)
 	if err != nil || len(signed) < macSize {
 		return nil, errLink
@@ -93,7 +93,7 @@ func (s *Service) Verify(ctx context.Context, token string) (*Grant, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Grant{admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team}, remaining, ref, found[0]}, nil
+	return &PageGrant{admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team}, remaining, ref, found[0]}, nil
 }
 
 // Bundle is the content of a bundle. It is not safe for concurrent use.
@@ -111,7 +111,7 @@ func (b Bundle) ReadAt(p []byte, offset int64) (int, error) {
 }
 
 // Open returns the bundle of a grant. ctx bounds only the call.
-func (s *Service) Open(ctx context.Context, g *Grant) (Bundle, error) {
+func (s *Pages) Open(ctx context.Context, g *PageGrant) (Bundle, error) {
 	content, err := s.engine.Blobs().Open(ctx, g.hunt, g.blob)
 	return Bundle{content, g.blob.Size}, err
 }

@@ -1,19 +1,12 @@
-// Package guesses works on the recorded guesses of all teams of a hunt: it judges them
-// again, lists them by time, counts the common wrong ones, and finds those that are another team's answer.
-//
-// Partitions only return bounded pages of guesses. Matching runs on the node that received
-// the request, so it never holds the lock of a state machine. Every cursor consists of team
-// ids and times, and is therefore valid on any node, after a failover, and for any
-// partition table.
-package guesses
+package organize
 
 import (
 	"context"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -52,7 +45,7 @@ type batch struct {
 // its share of the limits, and always includes a team if one follows.
 func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
-	spans, _, err := query.All(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
+	spans, _, err := call.ReadAll(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
 		After: after, Teams: batchTeams / partitions, Records: min(batchRecords/partitions, partitionRecords),
 	})
 	b := batch{after: after}
@@ -92,7 +85,7 @@ func scanBatch[T any](
 // readTeams returns all pages of a scan of one partition, with one element per team.
 func (s source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []view.TeamGuesses, err error) {
 	for {
-		page, _, err := query.Read(read, s.scope(), scan)
+		page, _, err := call.Read(read, s.scope(), scan)
 		if err != nil {
 			return nil, err
 		}

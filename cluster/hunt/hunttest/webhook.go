@@ -1,5 +1,4 @@
-// Package webhooktest provides a receiver of webhooks for tests.
-package webhooktest
+package hunttest
 
 import (
 	"io"
@@ -13,9 +12,9 @@ import (
 	standard "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// Receiver verifies each request with the reference library of Standard Webhooks, and keeps the
+// WebhookReceiver verifies each request with the reference library of Standard Webhooks, and keeps the
 // events that it confirms.
-type Receiver struct {
+type WebhookReceiver struct {
 	URL string
 
 	mu       sync.Mutex
@@ -26,10 +25,10 @@ type Receiver struct {
 	repeats  int
 }
 
-// Start returns a receiver on loopback, which stops with the test. It responds with 503 until it
+// StartWebhookReceiver returns a receiver on loopback, which stops with the test. It responds with 503 until it
 // has a secret.
-func Start(t *testing.T) *Receiver {
-	r := &Receiver{status: http.StatusServiceUnavailable, bodies: map[string]string{}}
+func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
+	r := &WebhookReceiver{status: http.StatusServiceUnavailable, bodies: map[string]string{}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, err := io.ReadAll(req.Body)
 		if err != nil {
@@ -62,7 +61,7 @@ func Start(t *testing.T) *Receiver {
 }
 
 // Accept makes the receiver confirm requests, which must be signed with the secret.
-func (r *Receiver) Accept(t *testing.T, secret string) {
+func (r *WebhookReceiver) Accept(t *testing.T, secret string) {
 	verifier, err := standard.NewWebhook(secret)
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +74,7 @@ func (r *Receiver) Accept(t *testing.T, secret string) {
 
 // Await returns the bodies of all distinct events once there are at least n, and the number of
 // requests that repeated one.
-func (r *Receiver) Await(t *testing.T, n int) (bodies []string, repeats int) {
+func (r *WebhookReceiver) Await(t *testing.T, n int) (bodies []string, repeats int) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		r.mu.Lock()

@@ -1,6 +1,4 @@
-// Package pages serves interactive clues: the links under which their files can be read, and the state that a
-// team's phones share. docs/develop/interactive.md describes the sandbox.
-package pages
+package media
 
 import (
 	"context"
@@ -10,9 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -20,21 +16,22 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Service is safe for concurrent use.
-type Service struct {
+// Pages serves interactive clues: the links under which their files can be read, and the state that a
+// team's phones share. docs/develop/interactive.md describes the sandbox. It is safe for concurrent use.
+type Pages struct {
 	engine engine.Engine
 	meta   engine.Metadata
 	teams  *teams.Service
-	media  *media.Service
+	media  *Service
 }
 
-// New returns the service of a node.
-func New(e engine.Engine, teams *teams.Service, media *media.Service) *Service {
-	return &Service{engine: e, meta: e.Metadata(), teams: teams, media: media}
+// NewPages returns the service of a node.
+func NewPages(e engine.Engine, teams *teams.Service, media *Service) *Pages {
+	return &Pages{engine: e, meta: e.Metadata(), teams: teams, media: media}
 }
 
-// Link allows reading the files of one bundle, and nothing else.
-type Link struct {
+// PageLink allows reading the files of one bundle, and nothing else.
+type PageLink struct {
 	Token   string
 	Expires time.Time
 }
@@ -42,7 +39,7 @@ type Link struct {
 var errNoPage = fsm.Errorf(fsm.NotFound, "the team has no such clue, or the clue has no page")
 
 // visibleBundle returns the media id of a clue's page, or errNoPage unless the team may see the clue's task.
-func (s *Service) visibleBundle(ctx context.Context, session *access.Session, clue fsm.ClueID) (string, error) {
+func (s *Pages) visibleBundle(ctx context.Context, session *access.Session, clue fsm.ClueID) (string, error) {
 	shown, err := s.teams.GetShown(ctx, session)
 	if err != nil {
 		return "", err
@@ -63,12 +60,12 @@ func bundleOf(session *access.Session, clue fsm.ClueID) string {
 
 // Get returns the link to a clue's page, and the team's state of it. It is NotFound unless the team has the
 // clue's task. It needs permission.Team.
-func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.ClueID) (*Link, *view.PageState, error) {
+func (s *Pages) Get(ctx context.Context, session *access.Session, clue fsm.ClueID) (*PageLink, *view.PageState, error) {
 	id, err := s.visibleBundle(ctx, session, clue)
 	if err != nil {
 		return nil, nil, err
 	}
-	state, _, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
+	state, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
 		view.GetPageState{Team: session.Team(), Clue: clue})
 	if err != nil {
 		return nil, nil, err
@@ -77,7 +74,7 @@ func (s *Service) Get(ctx context.Context, session *access.Session, clue fsm.Clu
 }
 
 // Preview returns the link to an uploaded bundle, which the hunt need not refer to. It needs permission.Organize.
-func (s *Service) Preview(ctx context.Context, session *access.Session, id string) (*Link, error) {
+func (s *Pages) Preview(ctx context.Context, session *access.Session, id string) (*PageLink, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
@@ -89,7 +86,7 @@ func (s *Service) Preview(ctx context.Context, session *access.Session, id strin
 
 // SetState stores next.Data if the team's state of a clue still has next.Version; see game.SetPageState. It is
 // NotFound unless the team has the clue's task. It needs permission.Team.
-func (s *Service) SetState(
+func (s *Pages) SetState(
 	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, next view.PageState,
 ) (*view.PageState, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
@@ -107,11 +104,11 @@ func (s *Service) SetState(
 			return nil, err
 		}
 	}
-	state, _, err := command.Propose[view.PageState](ctx, s.engine, admission.Player, &game.SetPageState{
+	state, _, err := call.Propose[view.PageState](ctx, s.engine, admission.Player, &game.SetPageState{
 		Envelope: session.Envelope(key, "team.set_page_state", audit.Labeled("clue", clue)),
 		Clue:     clue, IfVersion: next.Version, Data: next.Data,
 	})
-	if err != nil && fsm.KindOf(err) != fsm.Conflict && !command.Unconfirmed(err) {
+	if err != nil && fsm.KindOf(err) != fsm.Conflict && !call.Unconfirmed(err) {
 		// The rejection must not reveal that a hidden clue has a page.
 		if _, hidden := s.visibleBundle(ctx, session, clue); hidden != nil {
 			return nil, hidden

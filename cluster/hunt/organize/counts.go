@@ -1,4 +1,4 @@
-package guesses
+package organize
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package guesses
+package organize
 
 import (
 	"cmp"
@@ -9,9 +9,9 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -43,7 +43,7 @@ type SharedAnswers struct {
 
 // SharedAnswers returns the report for a clue, or for all clues if it is empty. Unless strong is set, it
 // may have been made a while ago; see countCache.
-func (s *Service) SharedAnswers(
+func (s *Guesses) SharedAnswers(
 	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
 ) (*SharedAnswers, error) {
 	if err := session.Require(permission.Organize); err != nil {
@@ -175,7 +175,7 @@ func (s source) eachTeam(ctx context.Context, visit func(*view.Team)) error {
 		defer func() { <-permit }()
 		q := view.ListTeams{Limit: teamsPerQuery}
 		for {
-			teams, _, err := query.Read(read, s.scope(), q)
+			teams, _, err := call.Read(read, s.scope(), q)
 			if fsm.KindOf(err) == fsm.TooLarge && q.Limit > 1 {
 				q.Limit /= 2
 				continue

@@ -1,6 +1,4 @@
-// Package privacy erases teams' personal data: on an organizer's request, and when a hunt's retention
-// period ends.
-package privacy
+package organize
 
 import (
 	"log/slog"
@@ -13,8 +11,8 @@ import (
 	"cairn/cluster/hunt/teams"
 )
 
-// Service erases personal data. It is safe for concurrent use.
-type Service struct {
+// Privacy erases personal data. It is safe for concurrent use.
+type Privacy struct {
 	engine  engine.Engine
 	meta    engine.Metadata
 	catalog *catalog.Catalog
@@ -27,9 +25,9 @@ type Service struct {
 	scanned map[expiryScope]time.Time // when the last scan found no more due teams
 }
 
-// New returns the service of a node.
-func New(
+// NewPrivacy returns the service of a node.
+func NewPrivacy(
 	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, teams *teams.Service, log *slog.Logger,
-) *Service {
-	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, access: access, teams: teams, log: log}
+) *Privacy {
+	return &Privacy{engine: e, meta: e.Metadata(), catalog: catalog, access: access, teams: teams, log: log}
 }

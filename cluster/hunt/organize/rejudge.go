@@ -1,4 +1,4 @@
-package guesses
+package organize
 
 import (
 	"cmp"
@@ -11,8 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/command"
-	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -30,23 +29,23 @@ const (
 	maxAttempts = 3
 )
 
-// Options select what a rejudge does.
-type Options struct {
+// RejudgeOptions select what a rejudge does.
+type RejudgeOptions struct {
 	Clue   fsm.ClueID // empty for all clues
 	DryRun bool
 	Revoke bool // see game.Rejudge
 }
 
-// Cursor is the position of a rejudge. The zero Cursor precedes the first team.
-type Cursor struct {
+// RejudgeCursor is the position of a rejudge. The zero Cursor precedes the first team.
+type RejudgeCursor struct {
 	After fsm.TeamID // the last team that was judged
 	Teams int        // the number of teams that were judged
 }
 
-// Step is the result of one call of Rejudge.
-type Step struct {
+// RejudgeStep is the result of one call of Rejudge.
+type RejudgeStep struct {
 	Changes []view.ClueChange // ordered by team
-	Next    Cursor
+	Next    RejudgeCursor
 	Done    bool
 	Total   int // teams of the hunt
 }
@@ -57,12 +56,12 @@ type Step struct {
 //
 // If it fails after it has made changes, it returns them and the old cursor instead of the
 // error, because a retry could not report them. An error that persists is returned by that retry.
-func (s source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, error) {
+func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCursor) (*RejudgeStep, error) {
 	b, err := s.nextBatch(ctx, from.After)
 	if err != nil {
 		return nil, err
 	}
-	step := &Step{Next: from, Total: b.total}
+	step := &RejudgeStep{Next: from, Total: b.total}
 	for range maxAttempts {
 		if err = s.judgeBatch(ctx, o, b, step); !errors.Is(err, errTeamChanged) {
 			break
@@ -76,7 +75,7 @@ func (s source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, err
 }
 
 // judgeBatch adds the changes of a batch to step, and advances its cursor unless it fails.
-func (s source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) error {
+func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step *RejudgeStep) error {
 	plans, err := s.plan(ctx, o, b)
 	if err != nil {
 		return err
@@ -98,7 +97,7 @@ func (s source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) 
 		step.Changes = append(step.Changes, p.changes...)
 	}
 	if err == nil {
-		step.Next = Cursor{After: next, Teams: step.Next.Teams + len(plans)}
+		step.Next = RejudgeCursor{After: next, Teams: step.Next.Teams + len(plans)}
 		step.Done = next == ""
 	}
 	return err
@@ -111,7 +110,7 @@ type teamPlan struct {
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
-func (s source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
+func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPlan, error) {
 	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue}
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
@@ -144,7 +143,7 @@ func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
 }
 
 // judge matches a team's guesses. It returns a command for each clue that may change.
-func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
+func (s source) judge(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudges {
 	out := game.TeamRejudges{Team: t.Team}
 	command := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
@@ -236,7 +235,7 @@ func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 		if len(teams) == 0 {
 			break
 		}
-		changes, _, err := query.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
+		changes, _, err := call.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
 		if err != nil {
 			return asTeamChanged(err)
 		}
@@ -282,7 +281,7 @@ func (s source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) 
 		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
 		Act: s.Act,
 	}
-	change, _, err := command.Propose[view.ClueChange](ctx, s.Engine, admission.Bulk, &cmd)
+	change, _, err := call.Propose[view.ClueChange](ctx, s.Engine, admission.Bulk, &cmd)
 	return change, err
 }
 

@@ -1,4 +1,4 @@
-package guesses
+package organize
 
 import (
 	"context"
@@ -18,9 +18,14 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Service rejudges, lists and counts the guesses of all teams. Its operations need permission.Organize. It is
+// Guesses rejudges, lists and counts the guesses of all teams. Its operations need permission.Organize. It is
 // safe for concurrent use.
-type Service struct {
+//
+// Partitions only return bounded pages of guesses. Matching runs on the node that received
+// the request, so it never holds the lock of a state machine. Every cursor consists of team
+// ids and times, and is therefore valid on any node, after a failover, and for any
+// partition table.
+type Guesses struct {
 	engine  engine.Engine
 	catalog *catalog.Catalog
 
@@ -28,12 +33,12 @@ type Service struct {
 	sharedAnswers *countCache[SharedAnswers]
 }
 
-// New returns the service of a node. For rejected, see admission.PoolConfig.
-func New(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Service {
+// NewGuesses returns the service of a node. For rejected, see admission.PoolConfig.
+func NewGuesses(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Guesses {
 	running := admission.NewPool(admission.PoolConfig{
 		Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected,
 	})
-	return &Service{
+	return &Guesses{
 		engine: e, catalog: catalog,
 		wrongAnswers:  newCountCache(e.Go, running, source.CountWrongAnswers),
 		sharedAnswers: newCountCache(e.Go, running, source.FindSharedAnswers),
@@ -42,18 +47,18 @@ func New(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)
 
 // Rejudge is a request for one step of a rejudge.
 type Rejudge struct {
-	Options
+	RejudgeOptions
 	Accept string // a further text answer of the clue; see document.Accept
 
 	// For all steps but the first: the Next of the previous one, and the Version of its session.
-	From    Cursor
+	From    RejudgeCursor
 	Version uint64
 }
 
 // Rejudge runs a step; see source.Rejudge. The first step of a real run adds the accepted
 // answer to the hunt. Afterwards, the session has the version that the step judged by. The session
 // must be Fresh.
-func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudge) (*Step, error) {
+func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudge) (*RejudgeStep, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
@@ -70,11 +75,11 @@ func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 	src := s.source(session, matcher)
 	src.Act = session.BulkAct("hunt.rejudge",
 		audit.Details(audit.Labeled("clue", r.Clue), audit.Flag(r.Revoke, "revoke")))
-	return src.Rejudge(ctx, r.Options, r.From)
+	return src.Rejudge(ctx, r.RejudgeOptions, r.From)
 }
 
 // accept returns the matcher of the hunt with the request's answer.
-func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge) (*match.Matcher, error) {
+func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge) (*match.Matcher, error) {
 	if r.Accept == "" {
 		return session.Hunt().Matcher, nil
 	}
@@ -107,8 +112,8 @@ func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge
 
 // Feed returns a page of the submissions of all teams; see source.Feed. The filter's clue
 // may have been removed from the hunt.
-func (s *Service) Feed(
-	ctx context.Context, session *access.Session, f Filter, limit int, c engine.Consistency,
+func (s *Guesses) Feed(
+	ctx context.Context, session *access.Session, f FeedFilter, limit int, c engine.Consistency,
 ) (page view.FeedPage, err error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return page, err
@@ -131,7 +136,7 @@ func (s *Service) Feed(
 
 // WrongAnswers returns the most common wrong answers of a clue, or of all clues if it is empty.
 // Unless strong is set, they may have been counted a while ago; see countCache.
-func (s *Service) WrongAnswers(
+func (s *Guesses) WrongAnswers(
 	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
 ) (*WrongAnswers, error) {
 	if err := session.Require(permission.Organize); err != nil {
@@ -151,6 +156,6 @@ func checkClue(h *catalog.Hunt, clue fsm.ClueID) error {
 	return nil
 }
 
-func (s *Service) source(session *access.Session, matcher *match.Matcher) source {
+func (s *Guesses) source(session *access.Session, matcher *match.Matcher) source {
 	return source{Engine: s.engine, Hunt: session.Ref(), Version: session.Version(), Matcher: matcher}
 }

@@ -1,4 +1,4 @@
-package privacy
+package organize
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -19,11 +19,11 @@ import (
 )
 
 // Expiries returns when the personal data of the hunt's teams expires. It needs permission.Organize.
-func (s *Service) Expiries(ctx context.Context, session *access.Session) (total view.Expiries, _ error) {
+func (s *Privacy) Expiries(ctx context.Context, session *access.Session) (total view.Expiries, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return total, err
 	}
-	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default,
+	parts, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default,
 		view.GetExpiries{Restored: s.meta.State().Backups().Origin.Restored})
 	for _, part := range parts {
 		total.Add(part)
@@ -45,7 +45,7 @@ type expiryScope struct {
 // the leader of a new partition continues where another has stopped.
 //
 // It expires at most eraseStep teams of each hunt and partition. The next call retries what fails.
-func (s *Service) Maintain(ctx context.Context) {
+func (s *Privacy) Maintain(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
@@ -81,7 +81,7 @@ func (s *Service) Maintain(ctx context.Context) {
 }
 
 // expire expires the first teams of a replica that are due at now, and reports whether more may be.
-func (s *Service) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time) (more bool, _ error) {
+func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time) (more bool, _ error) {
 	restored := s.meta.State().Backups().Origin.Restored
 	var due []fsm.TeamID
 	r.View(func(m *partition.Machine) { due = game.NewReader(m, ref).DueTeams(now, restored, eraseStep) })
@@ -91,7 +91,7 @@ func (s *Service) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 	// An edit that the partition lacks may have extended the period. Prepare then installs it first.
 	h, err := s.catalog.Fresh(ctx, ref.ID)
 	if err != nil {
-		return false, query.IgnoreNotFound(err)
+		return false, call.IgnoreNotFound(err)
 	}
 	act := &audit.Act{
 		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode},

@@ -1,4 +1,4 @@
-package privacy
+package organize
 
 import (
 	"context"
@@ -12,11 +12,10 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -55,7 +54,7 @@ func (e *Erasure) Kinds() string {
 
 // Erase advances e by a bounded number of teams. After an error, the step can be repeated. It is
 // NotFound, and erases nothing, if a named team does not exist. It needs permission.Organize.
-func (s *Service) Erase(ctx context.Context, session *access.Session, e *Erasure) error {
+func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure) error {
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
@@ -98,7 +97,7 @@ func (s *Service) Erase(ctx context.Context, session *access.Session, e *Erasure
 }
 
 // nextToErase returns the teams of e's next step.
-func (s *Service) nextToErase(ctx context.Context, session *access.Session, e *Erasure) (ids []fsm.TeamID, _ error) {
+func (s *Privacy) nextToErase(ctx context.Context, session *access.Session, e *Erasure) (ids []fsm.TeamID, _ error) {
 	if e.Only == nil {
 		page, _, err := teams.ReadAll(ctx, s.engine, session.Scope(), "", e.After, eraseStep, engine.Default)
 		for i := range page {
@@ -129,9 +128,9 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 	workers.SetLimit(eraseWorkers)
 	for _, cmd := range cmds {
 		workers.Go(func() error {
-			result, _, err := command.Propose[view.Rewritten](ctx, e, admission.Bulk, cmd)
+			result, _, err := call.Propose[view.Rewritten](ctx, e, admission.Bulk, cmd)
 			if err != nil {
-				return query.IgnoreNotFound(err)
+				return call.IgnoreNotFound(err)
 			}
 			mu.Lock()
 			defer mu.Unlock()

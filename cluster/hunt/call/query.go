@@ -1,5 +1,4 @@
-// Package query sends the queries of package view to partitions, and decodes their results.
-package query
+package call
 
 import (
 	"context"
@@ -18,14 +17,14 @@ func Read[R any](partition engine.ReadFunc, scope view.Scope, q view.Query[R]) (
 	return send[R](partition, game.EncodeQuery(scope, q))
 }
 
-// Team runs a query on the partition of a team. NotFound is never stale, because an error reports no age.
-func Team[R any](
+// ReadTeam runs a query on the partition of a team. NotFound is never stale, because an error reports no age.
+func ReadTeam[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency, q view.Query[R],
 ) (R, engine.Staleness, error) {
 	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
 	if fsm.KindOf(err) == fsm.NotFound {
 		if c == engine.Stale {
-			return Team(ctx, e, scope, team, engine.Default, q)
+			return ReadTeam(ctx, e, scope, team, engine.Default, q)
 		}
 		// Hunts are installed lazily, so the partition may report the hunt as
 		// missing although the caller has found it in the catalog.
@@ -34,9 +33,9 @@ func Team[R any](
 	return result, age, err
 }
 
-// All runs a query on each of the hunt's partitions; see engine.Gather. A feature.Leveled query is Conflict
+// ReadAll runs a query on each of the hunt's partitions; see engine.Gather. A feature.Leveled query is Conflict
 // until the cluster has reached its level, because an older node would fail it.
-func All[R any](
+func ReadAll[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, c engine.Consistency, q view.Query[R],
 ) ([]R, engine.Staleness, error) {
 	if _, ok := q.(feature.Leveled); ok {
@@ -93,11 +92,11 @@ func Paginate[T any](
 	return all, oldest, nil
 }
 
-// Blob returns an owner's reference to a file, or an empty list.
-func Blob(
+// ReadBlob returns an owner's reference to a file, or an empty list.
+func ReadBlob(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, owner fsm.TeamID, hash [32]byte,
 ) ([]partition.Blob, error) {
-	list, _, err := Team(ctx, e, view.Scope{Hunt: h}, owner, engine.Default,
+	list, _, err := ReadTeam(ctx, e, view.Scope{Hunt: h}, owner, engine.Default,
 		view.GetBlob{Owner: owner, Hash: hash})
 	return list, err
 }

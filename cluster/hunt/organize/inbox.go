@@ -1,5 +1,4 @@
-// Package inbox passes teams' questions and photos to judges, and records their decisions.
-package inbox
+package organize
 
 import (
 	"cmp"
@@ -14,13 +13,12 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/play"
-	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -29,22 +27,22 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Service sends, lists and decides questions and photos. It is safe for concurrent use.
-type Service struct {
+// Inbox sends, lists and decides questions and photos. It is safe for concurrent use.
+type Inbox struct {
 	engine engine.Engine
 	teams  *teams.Service
 }
 
-// New returns the service of a node.
-func New(e engine.Engine, teams *teams.Service) *Service {
-	return &Service{engine: e, teams: teams}
+// NewInbox returns the service of a node.
+func NewInbox(e engine.Engine, teams *teams.Service) *Inbox {
+	return &Inbox{engine: e, teams: teams}
 }
 
 // MaxMessage is the number of characters in a question, or in the text of a decision.
 const MaxMessage = rules.MaxMessage / utf8.UTFMax
 
-// parseID returns the team and the reference of an item, or NotFound.
-func parseID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
+// parseItemID returns the team and the reference of an item, or NotFound.
+func parseItemID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
 	team = fsm.TeamID(id[:max(strings.LastIndexByte(id, '.'), 0)])
 	// The epoch is optional, and the id is compared below.
 	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
@@ -72,7 +70,7 @@ func cleanMessage(path string, text *string, required bool) error {
 
 // Ask sends a question of the request's team, once per idempotency key. The clue and the player's
 // name are optional. It needs permission.Team.
-func (s *Service) Ask(
+func (s *Inbox) Ask(
 	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, text, player string,
 ) (item *view.Item, replayed bool, err error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
@@ -93,7 +91,7 @@ func (s *Service) Ask(
 			return nil, false, err
 		}
 	}
-	return command.Propose[view.Item](ctx, s.engine, admission.Player, &game.Ask{
+	return call.Propose[view.Item](ctx, s.engine, admission.Player, &game.Ask{
 		Envelope: session.Envelope(key, "team.ask", audit.Labeled("clue", clue)), Clue: clue, Text: text,
 		Player: player,
 	})
@@ -101,43 +99,43 @@ func (s *Service) Ask(
 
 // Questions returns the questions of the request's team, oldest first. It needs permission.Team. The
 // caller must not show their Judge to the team.
-func (s *Service) Questions(ctx context.Context, session *access.Session, c engine.Consistency) ([]view.Item, error) {
+func (s *Inbox) Questions(ctx context.Context, session *access.Session, c engine.Consistency) ([]view.Item, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
-	items, age, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), c,
+	items, age, err := call.ReadTeam(ctx, s.engine, session.Scope(), session.Team(), c,
 		view.ListQuestions{Team: session.Team()})
 	session.Observe(age)
 	return items, err
 }
 
-// Item is an inbox item as a judge sees it.
-type Item struct {
+// InboxItem is an inbox item as a judge sees it.
+type InboxItem struct {
 	view.Item
 	Mine       bool           // the caller holds the claim, or made the decision
 	Definition *document.Clue // nil if the item has no clue, or the clue has been removed
 }
 
-func viewOf(session *access.Session, item *view.Item) *Item {
-	return &Item{
+func viewOf(session *access.Session, item *view.Item) *InboxItem {
+	return &InboxItem{
 		Item: *item, Mine: item.Judge.Token == session.Who().Token, Definition: session.Hunt().Document.Clue(item.Clue),
 	}
 }
 
 // List returns a page of all teams' items, and the number of open ones. It needs permission.Judge.
-func (s *Service) List(
+func (s *Inbox) List(
 	ctx context.Context, session *access.Session, q view.ListInbox, c engine.Consistency,
-) (items []Item, open int, err error) {
+) (items []InboxItem, open int, err error) {
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, 0, err
 	}
-	merged, age, err := query.Paginate(q.Limit,
+	merged, age, err := call.Paginate(q.Limit,
 		func(last *view.Item, limit int) ([]view.Item, engine.Staleness, error) {
 			q.Limit = limit
 			if last != nil {
 				q.After = &last.Key
 			}
-			pages, age, err := query.All(ctx, s.engine, session.ScopeNow(), c, q)
+			pages, age, err := call.ReadAll(ctx, s.engine, session.ScopeNow(), c, q)
 			var all []view.Item
 			open = 0
 			for _, p := range pages {
@@ -154,30 +152,30 @@ func (s *Service) List(
 	return items, open, err
 }
 
-// ItemDetail is an item with the part of its team's history that helps to decide it.
-type ItemDetail struct {
-	*Item
+// InboxItemDetail is an item with the part of its team's history that helps to decide it.
+type InboxItemDetail struct {
+	*InboxItem
 	Guesses []view.Entry // see game.ItemDetail
 	Hints   []string     // the texts of the clue's hints that the team has taken
 }
 
 // Get returns one item. It needs permission.Judge.
-func (s *Service) Get(ctx context.Context, session *access.Session, id string) (*ItemDetail, error) {
+func (s *Inbox) Get(ctx context.Context, session *access.Session, id string) (*InboxItemDetail, error) {
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseID(id)
+	team, ref, err := parseItemID(id)
 	if err != nil {
 		return nil, err
 	}
-	v, _, err := query.Team(ctx, s.engine, session.ScopeNow(), team, engine.Default,
+	v, _, err := call.ReadTeam(ctx, s.engine, session.ScopeNow(), team, engine.Default,
 		view.GetItem{Team: team, Item: ref})
 	if fsm.KindOf(err) == fsm.NotFound {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
 	} else if err != nil {
 		return nil, err
 	}
-	detail := &ItemDetail{Item: viewOf(session, &v.Item), Guesses: v.Guesses}
+	detail := &InboxItemDetail{InboxItem: viewOf(session, &v.Item), Guesses: v.Guesses}
 	for _, hint := range v.Hints {
 		detail.Hints = append(detail.Hints, play.HintText(detail.Definition, hint, team))
 	}
@@ -186,7 +184,7 @@ func (s *Service) Get(ctx context.Context, session *access.Session, id string) (
 
 // File returns an item's photo, or a file that its prompt, solution or taken hints link to. Any
 // other media id is NotFound. It needs permission.Judge.
-func (s *Service) File(ctx context.Context, session *access.Session, id, mediaID string) (*media.File, error) {
+func (s *Inbox) File(ctx context.Context, session *access.Session, id, mediaID string) (*media.File, error) {
 	item, err := s.Get(ctx, session, id)
 	if err != nil {
 		return nil, err
@@ -203,7 +201,7 @@ func (s *Service) File(ctx context.Context, session *access.Session, id, mediaID
 	case !ok || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "media:"+mediaID) }):
 		return nil, media.ErrNoFile
 	}
-	found, err := query.Blob(ctx, s.engine, session.Ref(), owner, hash)
+	found, err := call.ReadBlob(ctx, s.engine, session.Ref(), owner, hash)
 	if err != nil {
 		return nil, err
 	}
@@ -222,11 +220,11 @@ func judge(session *access.Session) view.Judge {
 
 // Claim claims or releases an item; see game.Claim. The session supplies the envelope, the item
 // and the judge. It needs permission.Judge.
-func (s *Service) Claim(ctx context.Context, session *access.Session, id string, cmd game.Claim) (*Item, error) {
+func (s *Inbox) Claim(ctx context.Context, session *access.Session, id string, cmd game.Claim) (*InboxItem, error) {
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseID(id)
+	team, ref, err := parseItemID(id)
 	if err != nil {
 		return nil, err
 	}
@@ -240,11 +238,13 @@ func (s *Service) Claim(ctx context.Context, session *access.Session, id string,
 
 // Decide decides or reopens an item, once per idempotency key; see game.Decide. The session
 // supplies the envelope, the item and the judge. It needs permission.Judge.
-func (s *Service) Decide(ctx context.Context, session *access.Session, key, id string, cmd game.Decide) (*Item, error) {
+func (s *Inbox) Decide(
+	ctx context.Context, session *access.Session, key, id string, cmd game.Decide,
+) (*InboxItem, error) {
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseID(id)
+	team, ref, err := parseItemID(id)
 	if err != nil {
 		return nil, err
 	}
@@ -271,8 +271,8 @@ var decisions = map[game.Action]string{
 	game.ActionReopen: "inbox.reopen",
 }
 
-func (s *Service) propose(ctx context.Context, session *access.Session, cmd game.Command) (*Item, error) {
-	item, _, err := command.Propose[view.Item](ctx, s.engine, admission.Operator, cmd)
+func (s *Inbox) propose(ctx context.Context, session *access.Session, cmd game.Command) (*InboxItem, error) {
+	item, _, err := call.Propose[view.Item](ctx, s.engine, admission.Operator, cmd)
 	if err != nil {
 		return nil, err
 	}

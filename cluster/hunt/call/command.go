@@ -1,5 +1,9 @@
-// Package command sends the game's commands to partitions, and decodes their results.
-package command
+// Package call sends the game's commands and queries to partitions.
+//
+// The engine carries both as bytes, because it knows nothing of the game. The functions here encode a command of
+// package game or a query of package view, pass it to the engine, and decode the result into its type.
+// They authorize nothing.
+package call
 
 import (
 	"context"
