@@ -23,10 +23,12 @@ func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error)
 		return partition.Blob{}, err
 	}
 	b := partition.Blob{Hash: sha256.Sum256(content.Bytes()), Owner: u.Owner, Size: int64(content.Len()), Type: u.Type}
+
 	if err := s.e.Begin(ctx, "PutBlob"); err != nil {
 		return b, err
 	}
 	s.e.blobs.Store(b.Hash, content.Bytes())
+
 	if u.Expires != nil {
 		b.Expires = u.Expires()
 	}
@@ -59,6 +61,7 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	b := &engine.HuntBackup{Controller: e.Metadata().State(), Cipher: e.Keyring().Cipher()}
 	b.Entry, _ = b.Controller.Hunt(id)
 	b.Entry.Backup = "01JEXAMPLE0000000000000000"
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, h := range e.partition.Contents() {
@@ -67,6 +70,7 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 			b.Blobs = h.Blobs
 		}
 	}
+
 	b.ReadFiles = func(write func([sha256.Size]byte, io.Reader) error) error {
 		for _, ref := range b.Blobs {
 			content, _ := e.blobs.Load(ref.Hash)

@@ -72,12 +72,16 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}}
 	e.Clock = func() fsm.Time { return e.now + 1000 }
 	_, err := e.applyController(&controller.Bootstrap{
-		Cluster: "test", Now: Start, Member: controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
-		Partitions: 1, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		Cluster:    "test",
+		Now:        Start,
+		Member:     controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
+		Partitions: 1,
+		Settings:   controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
 	})
 	if err != nil {
 		panic(err)
 	}
+
 	e.hooks = attach(e)
 	e.partition = partition.New(e.hooks.NewHunt)
 	e.apply(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
@@ -168,9 +172,10 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 			return *res, errorOf(res)
 		}
 	}
-	if cmd.Kind == partition.KindRemoveBlob {
+	if cmd.Kind == partition.KindRemoveBlob { // not a command of the game, so it cannot be decoded as one
 		return e.lead(ctx, cmd)
 	}
+
 	decoded, err := game.Decode(cmd)
 	if err == nil {
 		err = e.Begin(ctx, typeName(decoded))
@@ -217,6 +222,7 @@ func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Re
 		if err != nil {
 			return partition.Result{}, err
 		}
+
 		res := e.apply(ready)
 		if res.Err == partition.ErrMoved && !moved { // the hunt has just spread, and a router would retry
 			moved = true
@@ -225,6 +231,8 @@ func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Re
 		if res.Err == nil || res.Err.Kind != fsm.Stale {
 			return res, errorOf(&res)
 		}
+
+		// The command was prepared under an outdated version of the hunt, so it is prepared again.
 		if err := e.Metadata().ReadIndex(ctx); err != nil {
 			return partition.Result{}, err
 		}
@@ -242,6 +250,7 @@ func errorOf(res *partition.Result) error {
 func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	e.now = max(e.now, e.Clock())
 	cmd.Level = feature.Latest
 	var b partition.Batch
@@ -252,9 +261,12 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	if err != nil {
 		panic(err)
 	}
+
 	for _, s := range e.subscribers {
 		s.add(e.partition.Changes())
 	}
+
+	// In a cluster, a small hunt that outgrows its partition is spread in the background. Here it happens at once.
 	for ref, layout := range e.partition.Layouts() {
 		if layout = layout.Final(); !layout.Small && e.controller.State().Layout(ref).Small {
 			_, _ = e.controller.Apply(controller.Encode(&controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
@@ -298,6 +310,8 @@ func (e *Engine) Scatter(
 	if err := e.Begin(ctx, "Scatter"); err != nil {
 		return err
 	}
+
+	// The first attempt fails at its first query, the second at its second, and the third does not fail.
 	for splitAt := 0; ; splitAt++ {
 		queries := 0
 		err := each(fsm.Range{Last: fsm.Slots - 1}, func(query []byte) ([]byte, engine.Staleness, error) {

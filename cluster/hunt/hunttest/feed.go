@@ -56,6 +56,7 @@ func (s *subscriber) add(changes []partition.Change) {
 	}
 }
 
+// interrupt replaces the pending changes with a gap in every topic.
 func (s *subscriber) interrupt(err error) {
 	for t := range s.topics {
 		s.topics[t] = true
@@ -65,6 +66,7 @@ func (s *subscriber) interrupt(err error) {
 	s.start()
 }
 
+// start runs the goroutine that reports, unless it is running.
 func (s *subscriber) start() {
 	if s.reporting {
 		return
@@ -88,6 +90,7 @@ func (s *subscriber) next() (c engine.Changes, ok bool) {
 				s.topics[t] = false
 			}
 		}
+
 		if len(c.Gaps) > 0 {
 			c.Err = s.err
 		} else {
@@ -98,6 +101,7 @@ func (s *subscriber) next() (c engine.Changes, ok bool) {
 		ok = len(c.Gaps)+len(c.List) > 0
 		s.reporting = ok
 	})
+
 	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
 		if err := s.e.Begin(context.Background(), "Feed"); err != nil {
 			return nil, 0, err
@@ -121,6 +125,7 @@ func (m metadata) AwaitChange(ctx context.Context, old *controller.State) {
 	m.e.await(ctx, func() bool { return m.e.state() != old })
 }
 
+// update calls f with e.mu held, and wakes the callers of await.
 func (e *Engine) update(f func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -10,9 +10,10 @@ import (
 	"cairn/cluster/hunt/media/picture"
 )
 
-// FindBrand returns the brand's picture with a key; see catalog.Brand. It needs no token. A wrong key has the
-// error and the latency of a missing hunt.
+// FindBrand returns the hunt's logo or cover by the secret key in its URL; see catalog.Brand. It needs no token. A
+// wrong key has the error and the latency of a missing hunt.
 func (s *Service) FindBrand(ctx context.Context, session *access.Session, key string) (*File, error) {
+	// The key may belong to a version of the hunt that this node lacks, so a miss is tried again after a refresh.
 	for _, load := range []func(context.Context) error{session.Load, session.Refresh} {
 		if err := load(ctx); err != nil {
 			return nil, err
@@ -26,6 +27,7 @@ func (s *Service) FindBrand(ctx context.Context, session *access.Session, key st
 			return &File{Blob: found[0]}, nil
 		}
 	}
+
 	session.SkipRecheck()
 	return nil, access.HiddenHunt(session.Ref().ID)
 }
@@ -53,21 +55,24 @@ func newIconCache() iconCache {
 	}
 }
 
-// Icon returns picture.Icon of a result of FindBrand, which may be nil. The caller must allow only a few sizes.
+// Icon returns picture.Icon of a result of FindBrand. The icon is nil if the picture cannot be made into one. Each
+// size is drawn and cached separately, so the caller must allow only a few.
 func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, size int) ([]byte, error) {
 	key := iconKey{f.Hash, size}
 	if icon, ok := s.icons.lru.Get(key); ok || f.Size > picture.MaxIconSource {
 		return icon, nil
 	}
+
 	select {
 	case s.icons.drawing <- struct{}{}:
 		defer func() { <-s.icons.drawing }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if icon, ok := s.icons.lru.Get(key); ok {
+	if icon, ok := s.icons.lru.Get(key); ok { // another request has drawn it during the wait
 		return icon, nil
 	}
+
 	file, err := s.Open(ctx, session, f)
 	if err != nil {
 		return nil, err
@@ -77,6 +82,7 @@ func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, si
 	if err != nil {
 		return nil, err
 	}
+
 	icon := picture.Icon(source, size)
 	s.icons.lru.Put(key, icon, func([]byte) bool { return true })
 	return icon, nil

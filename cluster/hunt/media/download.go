@@ -19,7 +19,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// huntFile is the key of a file that a hunt's document refers to.
+// huntFile is the cache key of a file that a hunt's document refers to.
 type huntFile struct {
 	incarnation fsm.Incarnation
 	hash        catalog.MediaHash
@@ -51,15 +51,18 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 	if err != nil {
 		return nil, err
 	}
+
 	var found []partition.Blob
 	switch who := session.Who(); {
 	case session.Organizes():
+		// A file of the hunt takes one partition's read. A photo may belong to any team, so it takes all.
 		if found, err = call.ReadBlob(ctx, s.engine, session.Ref(), "", hash); err == nil && len(found) == 0 {
 			found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
 		}
 	case visible:
 		found, err = s.HuntFile(ctx, session.Ref(), hash)
 	case session.Judges():
+		// A judge gets only a reference that a team owns. The hunt's own files may give away clues.
 		found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
 		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Owner != "" }); err == nil && i >= 0 {
 			return &File{Blob: found[i]}, nil
@@ -69,14 +72,17 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 		if err := session.CheckToken(ctx, engine.Default); err != nil {
 			return nil, err
 		}
+
+		// The team's own upload. A locked clue may refer to the same content, so its name is withheld.
 		if found, err = call.ReadBlob(ctx, s.engine, session.Ref(), who.Team, hash); err != nil {
 			return nil, err
 		}
 		if len(found) > 0 {
-			return &File{Blob: found[0]}, nil // the name may be a locked clue's
+			return &File{Blob: found[0]}, nil
 		}
 		found, err = s.newlyReferenced(ctx, session, id, hash)
 	}
+
 	switch {
 	case err != nil:
 		return nil, err
@@ -90,11 +96,14 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 func (s *Service) noticeFile(
 	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
 ) (*File, error) {
+	// Most ids are in no notice. A search of the stored bytes shows that without decoding them or reading the team.
 	link := []byte("media:" + id)
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
 	if !slices.ContainsFunc(stored, func(n controller.Notice) bool { return bytes.Contains(n.Body, link) }) {
-		return nil, ErrNoFile // without decoding the notices or reading the team
+		return nil, ErrNoFile
 	}
+
+	// A notice may be addressed to other teams, so only those that the caller can see count.
 	list, err := s.notices.List(ctx, session)
 	if err != nil {
 		return nil, err
@@ -102,15 +111,16 @@ func (s *Service) noticeFile(
 	if !slices.ContainsFunc(list, func(n notices.Notice) bool { return strings.Contains(n.Text, string(link)) }) {
 		return nil, ErrNoFile
 	}
+
 	found, err := s.HuntFile(ctx, session.Ref(), hash)
 	if err != nil {
 		return nil, err
 	}
-	return &File{Blob: found[0]}, nil // the name may be a locked clue's
+	return &File{Blob: found[0]}, nil // without a name, which may be that of a locked clue's file
 }
 
-// newlyReferenced returns a file that a version of the hunt refers to which this node lacks. The
-// team may have read that version through another node.
+// newlyReferenced looks for a file in the latest version of the hunt, if this node lacked that. The team may have
+// read that version through another node.
 func (s *Service) newlyReferenced(
 	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
 ) ([]partition.Blob, error) {
@@ -127,22 +137,25 @@ func (s *Service) newlyReferenced(
 // referenced reports whether a part of the document that the caller can see refers to a file.
 func (s *Service) referenced(ctx context.Context, session *access.Session, id string) (bool, error) {
 	who := session.Who()
-	switch a := session.Hunt().Media()[id].Audience; {
-	case a == catalog.AudienceReaders:
+	switch audience := session.Hunt().Media()[id].Audience; {
+	case audience == catalog.AudienceReaders:
 		return true, nil
-	case a == catalog.AudienceNone || !who.IsTeam() || !who.Can(permission.Read, session.Ref().ID, ""):
+	case audience == catalog.AudienceNone || !who.IsTeam() || !who.Can(permission.Read, session.Ref().ID, ""):
 		return false, nil
-	case a == catalog.AudienceTeams:
+	case audience == catalog.AudienceTeams:
 		return true, session.CheckToken(ctx, engine.Default)
 	}
+
 	if err := session.CheckToken(ctx, engine.Default); err != nil {
 		return false, err
 	}
-	// The team's own view decides, so that the two cannot disagree.
+
+	// Whether the team may see the file depends on its progress. The code that builds the team's view decides, so
+	// that a file is available exactly when a link to it is shown.
 	own := session.ForTeam(who.Team)
 	shown, err := s.play.ShowsFile(ctx, own, id)
 	session.SetHunt(own.Hunt())           // the read may have found a newer version
-	if fsm.KindOf(err) == fsm.Forbidden { // disqualified
+	if fsm.KindOf(err) == fsm.Forbidden { // the team is disqualified
 		return false, nil
 	}
 	return shown, err
@@ -184,6 +197,9 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 	if session.Hunt().Media()[id].Audience != catalog.AudienceNone {
 		return fsm.Errorf(fsm.Conflict, "the hunt refers to this file; remove it from the hunt first")
 	}
+
+	// Any number of teams may have uploaded the same content, and a read returns only maxOwners references of each
+	// partition. So this repeats until a read finds none.
 	act := session.Act().Describe("media.delete", "media/"+id, "")
 	for removed := false; ; removed = true {
 		found, err := findBlobs(ctx, s.engine, session.Ref(), hash)
@@ -192,8 +208,10 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 			cmd.Act = &act
 			_, err = s.engine.Propose(ctx, cmd)
 		}
+
 		switch {
 		case call.Unconfirmed(err) && (removed || len(found) > 0):
+			// Some references may be gone already, so the request must not be reported as failed.
 			return fsm.Errorf(fsm.OutcomeUnknown,
 				"the file may not have been deleted for all of its owners; repeat the request")
 		case err == nil && len(found) == 0 && !removed:

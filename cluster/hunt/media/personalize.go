@@ -82,6 +82,8 @@ func (p *Personalized) Seek(offset int64, whence int) (int64, error) {
 
 // Read implements io.Reader.
 func (p *Personalized) Read(out []byte) (n int, err error) {
+	// A value need not have the length of its placeholder, so an offset in the output says nothing about the
+	// source. The only way back is to start again.
 	if p.offset < p.position {
 		if _, err := p.source.Seek(0, io.SeekStart); err != nil {
 			return 0, err
@@ -90,6 +92,7 @@ func (p *Personalized) Read(out []byte) (n int, err error) {
 		p.chunk = nil
 		p.position = 0
 	}
+
 	for n < len(out) && err == nil {
 		skip := p.offset - p.position
 		if skip >= int64(len(p.chunk)) {
@@ -116,6 +119,8 @@ func (p *Personalized) next() ([]byte, error) {
 			return []byte(r.Value), err
 		}
 	}
+
+	// No placeholder begins here. The search skips the first byte, which may look like the start of one.
 	text, err := p.input.Peek(max(p.input.Buffered(), 1))
 	if err != nil {
 		return nil, err

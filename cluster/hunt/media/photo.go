@@ -21,6 +21,7 @@ import (
 // MaxTeamUploads bounds one team's uploads in progress on a node. More are RateLimited.
 const MaxTeamUploads = 4
 
+// uploadPhoto stores a team's photo or video without its metadata.
 func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Upload) (b partition.Blob, err error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return b, err
@@ -30,17 +31,24 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		return b, err
 	}
 	defer end()
+
 	quota, used, err := s.admitPhoto(ctx, session)
 	if err != nil {
 		return b, err
 	}
-	closed := s.requirePhotoClue(ctx, session)
-	if fsm.KindOf(closed) == fsm.ClueClosed {
-		quota = partition.BlobUsage{} // admits only a repeated upload, such as that of the photo that solved the clue
-	} else if closed != nil {
-		return b, closed
+
+	// A phone that has missed a response uploads its photo again, even if that photo has solved the last photo
+	// clue. A file that the team already has needs no quota, so an empty one admits exactly such repetitions.
+	closedErr := s.requirePhotoClue(ctx, session)
+	if fsm.KindOf(closedErr) == fsm.ClueClosed {
+		quota = partition.BlobUsage{}
+	} else if closedErr != nil {
+		return b, closedErr
 	}
-	session.Unload() // Upload has made a copy
+
+	// From here on the request waits for its client, and must not keep the hunt in memory. The session is a copy
+	// that Upload has made, so its caller's is not affected.
+	session.Unload()
 	body, mediaType, err := sniff(u, MaxPhoto,
 		fsm.Errorf(fsm.TooLarge, "a photo or video may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
 	switch {
@@ -57,8 +65,13 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 			return b, err
 		}
 	}
+
 	b, err = s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
-		Hunt: session.Ref(), Owner: session.Team(), Type: mediaType, Quota: quota, Act: uploadAct(session, u),
+		Hunt:    session.Ref(),
+		Owner:   session.Team(),
+		Type:    mediaType,
+		Quota:   quota,
+		Act:     uploadAct(session, u),
 		Expires: func() fsm.Time { return s.photoExpiry(session) },
 		Write: func(w io.Writer) error {
 			err := picture.Strip(w, body, mediaType)
@@ -68,9 +81,10 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 			return err
 		},
 	})
+
 	switch {
-	case closed != nil && fsm.KindOf(err) == fsm.TooLarge:
-		err = closed
+	case closedErr != nil && fsm.KindOf(err) == fsm.TooLarge:
+		err = closedErr // the file is new, so the empty quota has rejected it
 	case errors.Is(err, picture.ErrMalformed) && picture.IsVideo(mediaType):
 		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it in the app")
 	case errors.Is(err, picture.ErrMalformed):
@@ -85,6 +99,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	return b, err
 }
 
+// beginUpload counts an upload against its team's MaxTeamUploads, until end is called.
 func (s *Service) beginUpload(key engine.Key) (end func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,6 +109,7 @@ func (s *Service) beginUpload(key engine.Key) (end func(), err error) {
 			Msg: "the team is uploading several photos already; try again when they are done",
 		}
 	}
+
 	s.active[key]++
 	return func() {
 		s.mu.Lock()
@@ -116,6 +132,7 @@ func (s *Service) admitPhoto(
 	if err != nil {
 		return quota, nil, err
 	}
+
 	h, err := s.catalog.Load(ctx, session.Ref())
 	if err != nil {
 		return quota, nil, err
@@ -124,13 +141,20 @@ func (s *Service) admitPhoto(
 	if err != nil {
 		return quota, nil, err
 	}
+
+	// Anyone may have registered a restricted team. Such teams stop at half of the hunt's quota, so that they cannot
+	// use up the space of the others.
 	quota = teamQuota
 	limit := s.photoQuota
-	if restricted { // anyone may have created such teams, so they cannot use up the others' space
+	if restricted {
 		quota = openTeamQuota
 		limit /= 2
 	}
-	if atomic.LoadInt64(&used.Kept) >= limit || session.Who().IsTeam() && atomic.LoadInt64(&used.Temporary) >= limit {
+
+	// An organizer's upload is never temporary.
+	keptFull := atomic.LoadInt64(&used.Kept) >= limit
+	temporaryFull := session.Who().IsTeam() && atomic.LoadInt64(&used.Temporary) >= limit
+	if keptFull || temporaryFull {
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
 	}
 	return quota, used, nil
@@ -186,12 +210,15 @@ func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session)
 	if err := session.Load(ctx); err != nil {
 		return err
 	}
+
 	version := session.Hunt().Version
 	rejection := s.checkPhotoClues(ctx, session)
 	if rejection == nil {
 		return nil
 	}
-	if err := session.Refresh(ctx); err != nil { // this node may lack the version that added the clue
+
+	// This node may lack the version of the hunt that added the clue.
+	if err := session.Refresh(ctx); err != nil {
 		return err
 	}
 	if session.Hunt().Version == version {
@@ -207,8 +234,7 @@ func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session) 
 			check.Clues = append(check.Clues, c.ID)
 		}
 	}
-	_, _, err := call.ReadTeam(ctx, s.engine, session.ScopeNow(), session.Team(),
-		engine.Default, check)
+	_, _, err := call.ReadTeam(ctx, s.engine, session.ScopeNow(), session.Team(), engine.Default, check)
 	return err
 }
 
@@ -226,6 +252,7 @@ func (s *Service) Maintain(ctx context.Context) {
 func (s *Service) expireUploads(ctx context.Context, r engine.Replica) {
 	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
 	defer cancel()
+
 	now := s.meta.Now()
 	for _, h := range s.meta.State().Hunts() {
 		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}

@@ -44,7 +44,12 @@ func New(
 	aggregates *aggregate.Server, log *slog.Logger, photoQuota int64, rejected func(reason string),
 ) *Service {
 	s := &Service{
-		engine: e, meta: e.Metadata(), catalog: catalog, play: play, notices: notices, log: log,
+		engine:     e,
+		meta:       e.Metadata(),
+		catalog:    catalog,
+		play:       play,
+		notices:    notices,
+		log:        log,
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
 		files:      cache.NewRecent[huntFile, []partition.Blob](e.Go, rejected),
 		icons:      newIconCache(),

@@ -70,12 +70,16 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	if team := cmp.Or(u.Team, session.Who().Team); team != "" {
 		return s.uploadPhoto(ctx, session.ForTeam(team), u)
 	}
+
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
 	if err != nil {
 		return partition.Blob{}, err
 	}
 	return s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
-		Hunt: session.Ref(), Type: mediaType, Quota: fileQuota, Act: uploadAct(session, u),
+		Hunt:  session.Ref(),
+		Type:  mediaType,
+		Quota: fileQuota,
+		Act:   uploadAct(session, u),
 		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
 	})
 }
@@ -96,6 +100,7 @@ func sniff(u Upload, limit int64, tooLarge error) (body io.Reader, mediaType str
 	return buffered, picture.Type(head), nil
 }
 
+// limitedReader fails beyond its limit, where an io.LimitedReader would silently truncate the file.
 type limitedReader struct {
 	r        io.Reader
 	left     int64
@@ -121,6 +126,7 @@ func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err err
 	} else {
 		err = secrets.Copy(w, body)
 	}
+
 	if _, found := errors.AsType[secrets.Error](err); found {
 		err = fsm.Errorf(fsm.Invalid, "the file %v", err)
 	} else if picture.IsRejection(err) {
@@ -128,7 +134,9 @@ func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err err
 	} else if err != nil {
 		return err
 	}
-	// A client may not read the response before it has sent everything.
+
+	// A client may not read the response before it has sent everything, so the rest of the body is consumed even
+	// if the file is rejected.
 	if _, err := io.Copy(io.Discard, body); err != nil {
 		return err
 	}
@@ -143,6 +151,7 @@ func CleanedID(id string, content io.Reader) (string, error) {
 	if err != nil || !picture.IsPicture(mediaType) {
 		return id, err
 	}
+
 	cleaned := sha256.New()
 	if err := u.copyFile(cleaned, body, mediaType); err != nil {
 		return "", err

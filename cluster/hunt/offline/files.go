@@ -43,7 +43,7 @@ type fileIndex struct {
 	version uint64           // see documentVersion
 	byID    map[string]*File // by media id
 	byName  map[string]*File
-	read    time.Time
+	read    time.Time // when missing files were last looked up
 }
 
 func (x fileIndex) Size() int {
@@ -64,6 +64,7 @@ func (s *Service) loadIndex(ctx context.Context, h *catalog.Hunt) (fileIndex, er
 		case x.version < documentVersion(h):
 			*x = fileIndex{version: documentVersion(h), byID: map[string]*File{}, byName: map[string]*File{}}
 		}
+
 		if len(x.byID) == len(h.Media()) || time.Since(x.read) < cache.MaxAge {
 			return nil
 		}
@@ -71,6 +72,7 @@ func (s *Service) loadIndex(ctx context.Context, h *catalog.Hunt) (fileIndex, er
 	})
 }
 
+// addMissing adds the files of h that have been uploaded since x was last read.
 func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex) error {
 	secret := s.secret(h)
 	var missing []catalog.MediaHash
@@ -79,6 +81,8 @@ func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex)
 			missing = append(missing, hash)
 		}
 	}
+
+	// Other requests are reading the old maps without a lock.
 	x.byID = maps.Clone(x.byID)
 	x.byName = maps.Clone(x.byName)
 	scope := view.Scope{Hunt: h.Ref()}
@@ -95,6 +99,7 @@ func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex)
 			x.byName[f.Name] = f
 		}
 	}
+
 	x.read = time.Now()
 	return nil
 }
@@ -105,6 +110,7 @@ func (s *Service) FindFile(ctx context.Context, session *access.Session, name st
 	if err := authorize(ctx, session); err != nil {
 		return nil, err
 	}
+
 	for refreshed := false; ; refreshed = true {
 		index, err := s.loadIndex(ctx, session.Hunt())
 		if err != nil {
@@ -116,7 +122,8 @@ func (s *Service) FindFile(ctx context.Context, session *access.Session, name st
 		if refreshed {
 			return nil, fsm.Errorf(fsm.NotFound, "the current pack has no such file; download the pack again")
 		}
-		// The pack may be from a node with a later version.
+
+		// The phone may have got its pack from a node with a later version of the hunt.
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
 		}
@@ -136,8 +143,8 @@ func (s *Service) Encrypt(
 	return &throttledFile{ReadSeeker: encrypted, Closer: plain, ctx: ctx, throttle: s.sending, holder: session.Holder()}
 }
 
-// ThrottleMedia makes a plain file take turns with the files of packs if phones download it with them, as they do
-// the map. It returns any other file as it is.
+// ThrottleMedia subjects a plain file to the throttle of the packs' files, if phones download it together with
+// those, as they do the map. It returns any other file as it is.
 func (s *Service) ThrottleMedia(
 	ctx context.Context, session *access.Session, id string, file io.ReadSeekCloser,
 ) io.ReadSeekCloser {
@@ -148,6 +155,7 @@ func (s *Service) ThrottleMedia(
 	return &throttledFile{ReadSeeker: file, Closer: file, ctx: ctx, throttle: s.sending, holder: session.Holder()}
 }
 
+// throttledFile charges each Read to a throttle.
 type throttledFile struct {
 	io.ReadSeeker
 	io.Closer

@@ -30,8 +30,8 @@ type Pack struct {
 	Files []*File // in order of name
 }
 
-// Pack returns the team's pack in the session's language. If has returns true for its id, only ID is set. It is
-// Forbidden to a disqualified team.
+// Pack returns the team's pack in the session's language. has reports whether the phone already has the pack with
+// an id, in which case only ID is set. It is Forbidden to a disqualified team.
 func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id string) bool) (*Pack, error) {
 	if err := authorize(ctx, session); err != nil {
 		return nil, err
@@ -43,6 +43,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	if err := checkTeam(session, t); err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
 	defer cancel()
 	c, err := s.loadContents(ctx, session.Hunt())
@@ -53,6 +54,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	if has(p.ID) {
 		return p, nil
 	}
+
 	var media []string
 	var packErr error
 	err = s.packing.run(ctx, session.Holder(), func() time.Duration {
@@ -63,6 +65,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	if err := cmp.Or(err, packErr); err != nil {
 		return nil, err
 	}
+
 	for _, id := range media {
 		p.Files = append(p.Files, c.index.byID[id])
 	}
@@ -88,18 +91,22 @@ func (s *Service) Checkpoint(ctx context.Context, session *access.Session) (*Che
 	if err := checkTeam(session, state.Team); err != nil {
 		return nil, err
 	}
+
+	// A checkpoint has the number of solves of each clue. GetCheckpoint reads those only if scores depend on them.
 	h := session.Hunt()
-	if !h.Summary.Dynamic { // otherwise the counts have been read
+	if !h.Summary.Dynamic {
 		if values, err = s.values.WithCounts(ctx, session, engine.Default); err != nil {
 			return nil, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
 	defer cancel()
 	c, err := s.loadContents(ctx, h)
 	if err != nil {
 		return nil, err
 	}
+
 	shown, err := s.teams.ShowClues(ctx, session, h, state.Team, values)
 	if err != nil {
 		return nil, err
@@ -117,7 +124,10 @@ func checkTeam(session *access.Session, t *view.Team) error {
 	if teams.Barred(session, t) {
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
-	if t.Version != session.Version() { // unlocks under one version must not earn the keys of another
+
+	// The keys come from the session's version of the hunt. What the team has unlocked under another version could
+	// earn it the keys of other clues.
+	if t.Version != session.Version() {
 		return errEdited
 	}
 	return nil
@@ -143,11 +153,13 @@ func (c contents) id(t *view.Team) string {
 	return fmt.Sprintf("%d.%d.%s", c.index.version, len(c.index.byID), c.prepared.ID(t))
 }
 
+// loadContents returns the contents of h in its language. It prepares them again after an edit or an upload.
 func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, error) {
 	index, err := s.loadIndex(ctx, h)
 	if err != nil {
 		return contents{}, err
 	}
+
 	key := contentsKey{h.Incarnation, h.Summary.Language}
 	return s.contents.Update(ctx, h.Tenant(), key, func(c *contents) error {
 		switch {
@@ -156,6 +168,7 @@ func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, 
 		case c.index.version == index.version && len(c.index.byID) >= len(index.byID):
 			return nil
 		}
+
 		prepared, err := s.prepare(ctx, h, index)
 		if err != nil {
 			return err
@@ -172,10 +185,12 @@ func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex)
 	if err != nil {
 		return nil, err
 	}
+
 	types := map[string]string{}
 	for id, f := range index.byID {
 		types[id] = f.blob.Type
 	}
+
 	var prepared *preparedPack
 	var prepareErr error
 	err = s.preparing.run(ctx, s.catalog.Holder(h.ID), func() time.Duration {

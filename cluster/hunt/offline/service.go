@@ -19,7 +19,8 @@ import (
 	"cairn/fsm"
 )
 
-// Sizes of a node's caches. They are separate, so that contents do not evict keys, which cost far more per byte.
+// Sizes of a node's caches. They are separate, so that contents do not evict the keys of codes, which cost far more
+// CPU time per byte.
 const (
 	maxKeyBytes      = 16 << 20
 	maxIndexBytes    = 16 << 20
@@ -53,7 +54,10 @@ func New(
 ) *Service {
 	cpus := runtime.GOMAXPROCS(0)
 	s := &Service{
-		engine: e, catalog: catalog, values: values, teams: teams,
+		engine:    e,
+		catalog:   catalog,
+		values:    values,
+		teams:     teams,
 		derive:    seal.DeriveCode,
 		keys:      cache.NewFair[fsm.Incarnation, codeKeys](maxKeyBytes),
 		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](maxIndexBytes),
@@ -88,6 +92,7 @@ func authorize(ctx context.Context, session *access.Session) error {
 	if checkHunt(session.Hunt()) == nil {
 		return nil
 	}
+
 	// A phone does not retry these errors, so they must not come from a catalog that lags.
 	if err := session.Refresh(ctx); err != nil {
 		return err

@@ -52,7 +52,8 @@ func (s *Service) Maintain(ctx context.Context) {
 	}
 }
 
-// hunt returns the hunt of a webhook, if this node is still to deliver it.
+// hunt returns the hunt of a webhook. It returns false once this node must stop delivering: the webhook is gone,
+// its creator's token has expired, or the node no longer leads the controller.
 func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
 	state := s.meta.State()
 	if creator, ok := state.Token(w.Creator); ok && creator.Expired(s.meta.Now()) {
@@ -66,6 +67,7 @@ func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
 	return controller.Hunt{}, false
 }
 
+// run delivers a webhook's events in rounds, for as long as this node is responsible for it.
 func (s *Service) run(ctx context.Context, w *Webhook) {
 	var backoff time.Duration
 	var savedAt time.Time
@@ -75,17 +77,22 @@ func (s *Service) run(ctx context.Context, w *Webhook) {
 			return
 		}
 		more, failed := s.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})
-		// Cursors also advance over events of other types, which need not be saved.
-		if (w.Delivered != saved.Delivered || w.Failure != saved.Failure) && time.Since(savedAt) >= saveInterval &&
-			s.save(ctx, w) {
+
+		// Each save is a command of the controller, so saves are spaced out. Cursors also advance over events of
+		// other types, which is not worth one: the next leader would just skip those events again.
+		changed := w.Delivered != saved.Delivered || w.Failure != saved.Failure
+		if changed && time.Since(savedAt) >= saveInterval && s.save(ctx, w) {
 			saved = w.Progress
 			savedAt = time.Now()
 		}
-		wait := pollInterval
-		backoff = min(max(2*backoff, time.Second), maxBackoff)
-		if !failed {
+
+		if failed {
+			backoff = min(max(2*backoff, time.Second), maxBackoff)
+		} else {
 			backoff = 0
 		}
+
+		wait := pollInterval
 		switch {
 		case failed:
 			wait = backoff
@@ -98,6 +105,7 @@ func (s *Service) run(ctx context.Context, w *Webhook) {
 	}
 }
 
+// save stores w.Progress in the controller, and reports whether that is confirmed.
 func (s *Service) save(ctx context.Context, w *Webhook) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -111,12 +119,14 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	w.startBy(s.meta.Now())
-	pages, err := milestones(readCtx, s.engine, hunt, w.Cursors)
+	pages, err := readMilestones(readCtx, s.engine, hunt, w.Cursors)
 	if err != nil {
 		s.log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
 		return false, false
 	}
-	results := make([]result, len(pages))
+
+	// The ranges are independent, so a failure in one does not cancel the others.
+	results := make([]pageResult, len(pages))
 	var g errgroup.Group
 	g.SetLimit(maxParallel)
 	for i := range pages {
@@ -126,6 +136,8 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 		})
 	}
 	err = g.Wait()
+
+	// The pages' ranges replace those that they cover. They differ if a cursor spanned several partitions.
 	w.Cursors = w.Cursors.outside(pages)
 	for i, r := range results {
 		w.Cursors = append(w.Cursors, view.RangeCursor{Slots: pages[i].Slots, After: r.after})
@@ -136,29 +148,31 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 		}
 	}
 	slices.SortFunc(w.Cursors, func(a, b view.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
-	switch {
-	case err == nil:
+
+	if err == nil {
 		w.Failure = ""
 		w.FailingSince = 0
-	case w.Failure == "":
+		return more, false
+	}
+	if w.Failure == "" { // only the first of a series of failures is logged
 		s.log.Warn("failed to deliver a webhook; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
 		w.FailingSince = s.meta.Now()
-		fallthrough
-	default:
-		w.Failure = fmt.Sprintf("%.200s", err)
 	}
-	return more, err != nil
+	w.Failure = fmt.Sprintf("%.200s", err)
+	return more, true
 }
 
-// result is the outcome of delivering a page.
-type result struct {
+// pageResult is the outcome of delivering a page.
+type pageResult struct {
 	after     view.Cursor
 	delivered uint64
 	err       error
 }
 
-func (s *Service) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) result {
-	r := result{after: w.Cursors.at(page.Slots.First)}
+// deliver sends the events of a page in order, until one fails. The cursor advances only over whole milestones, so
+// if one has several events, a retry may repeat the earlier ones.
+func (s *Service) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) pageResult {
+	r := pageResult{after: w.Cursors.at(page.Slots.First)}
 	deadline := time.Now().Add(pageTime)
 	for i := range page.List {
 		if _, ok := s.hunt(w); !ok || time.Now().After(deadline) {

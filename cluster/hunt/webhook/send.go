@@ -35,8 +35,10 @@ type Sender struct {
 // NewSender returns a sender that connects only to public addresses and to those in allowed.
 func NewSender(allowed []netip.Prefix) *Sender {
 	s := &Sender{allowed: allowed}
-	// The address is checked as it is dialed, because a name may resolve differently each time.
-	// For the same reason the client uses no proxy.
+
+	// An organizer chooses the URL, and must not reach the cluster's private network with it. The address is checked
+	// as it is dialed, because a name may resolve differently each time. A proxy would resolve the name itself, so
+	// the client uses none.
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
@@ -44,11 +46,15 @@ func NewSender(allowed []netip.Prefix) *Sender {
 		}
 		return s.checkAddress(to.Addr())
 	}}
+
 	s.client = &http.Client{
 		Timeout: sendTimeout,
 		Transport: &http.Transport{
-			DialContext: dialer.DialContext, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute,
-			MaxResponseHeaderBytes: maxResponse, DisableCompression: true,
+			DialContext:            dialer.DialContext,
+			MaxIdleConnsPerHost:    maxParallel,
+			IdleConnTimeout:        time.Minute,
+			MaxResponseHeaderBytes: maxResponse,
+			DisableCompression:     true,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -99,6 +105,7 @@ func (s *Sender) CheckURL(raw string) error {
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
 		return errors.New("must begin with https:// or http:// and a host")
 	}
+
 	host := u.Hostname()
 	if strings.EqualFold(host, "localhost") {
 		host = "127.0.0.1"
@@ -117,6 +124,7 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	if err != nil {
 		return errors.New("the URL is not valid")
 	}
+
 	mac := hmac.New(sha256.New, w.Key)
 	fmt.Fprintf(mac, "%s.%s.%s", e.id, timestamp, body)
 	req.Header.Set("Content-Type", "application/json")
@@ -124,6 +132,7 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	req.Header.Set("Webhook-Id", e.id)
 	req.Header.Set("Webhook-Timestamp", timestamp)
 	req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+
 	resp, err := s.client.Do(req)
 	if err != nil {
 		return describeFailure(err)

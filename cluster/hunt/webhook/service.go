@@ -43,8 +43,11 @@ type Service struct {
 // public.
 func New(e engine.Engine, log *slog.Logger, allowed []netip.Prefix) *Service {
 	return &Service{
-		engine: e, meta: e.Metadata(), log: log,
-		cipher: e.Keyring().Cipher(), sender: NewSender(allowed),
+		engine: e,
+		meta:   e.Metadata(),
+		log:    log,
+		cipher: e.Keyring().Cipher(),
+		sender: NewSender(allowed),
 	}
 }
 
@@ -55,6 +58,7 @@ func (s *Service) Add(
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, false, err
 	}
+
 	if err := s.sender.CheckURL(url); err != nil {
 		return nil, false, input.Invalid("url", err.Error())
 	}
@@ -62,24 +66,31 @@ func (s *Service) Add(
 		types = Types
 	}
 	types = slices.Compact(slices.Sorted(slices.Values(types)))
-	if len(types) == 0 || slices.ContainsFunc(types, func(t string) bool {
-		return !slices.Contains(Types, t)
-	}) {
+	unknown := func(t string) bool { return !slices.Contains(Types, t) }
+	if len(types) == 0 || slices.ContainsFunc(types, unknown) {
 		return nil, false, input.Invalid("events",
 			"must be one or more of "+strings.Join(Types, ", ")+"; omit it for all")
 	}
+
+	// The id derives from the idempotency key, so a retry names the same webhook and adds none.
 	id := sha256.Sum256(fmt.Append(nil, session.Ref().Incarnation, " ", key))
 	w = &Webhook{
-		ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.meta.Now(),
+		ID:      hex.EncodeToString(id[:8]),
+		URL:     url,
+		Types:   types,
+		Key:     make([]byte, 32),
+		Created: s.meta.Now(),
+		Creator: session.Who().Token,
 	}
 	rand.Read(w.Key)
-	w.Creator = session.Who().Token
 	res, err := session.Commit(ctx, "webhook.create", "webhook/"+w.ID, audit.Details(types...), &controller.AddWebhook{
 		Webhook: w.Stored(s.cipher, session.Hunt().Hunt),
 	})
 	if err != nil {
 		return nil, false, err
 	}
+
+	// After a retry, the stored webhook is that of the first attempt, with another signing key than w.
 	if w, err = s.get(session, w.ID); err != nil {
 		return nil, false, err
 	}
@@ -95,6 +106,7 @@ func (s *Service) List(session *access.Session) (list []Webhook, err error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	for _, stored := range s.meta.State().Webhooks() {
 		if stored.Hunt == session.Ref().Incarnation {
 			w, err := Decode(s.cipher, stored)
@@ -108,6 +120,7 @@ func (s *Service) List(session *access.Session) (list []Webhook, err error) {
 			list = append(list, *w)
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b Webhook) int { return int(a.Created - b.Created) })
 	return list, nil
 }
@@ -141,19 +154,24 @@ func (s *Service) CountByCreator() map[string]int {
 	return counts
 }
 
-// milestones reads what follows the cursors: one page for each intersection of a cursor's range
+// readMilestones reads what follows the cursors: one page for each intersection of a cursor's range
 // with a partition's. It reads any replica, so that polling an idle hunt adds
 // nothing to the logs.
-func milestones(ctx context.Context, e engine.Engine, h fsm.HuntRef, after Cursors) ([]view.Milestones, error) {
+func readMilestones(ctx context.Context, e engine.Engine, h fsm.HuntRef, after Cursors) ([]view.Milestones, error) {
 	read := func(c engine.Consistency) ([]view.Milestones, error) {
 		pages, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, c,
 			view.ListMilestones{Cursors: after, Limit: PageSize})
 		return slices.Concat(pages...), err
 	}
+
 	pages, err := read(engine.Stale)
 	if err != nil {
 		return nil, err
 	}
+
+	// A partition withholds the milestones at its log time, because a later command could still add one before
+	// them. In a quiet hunt no command comes, so a Tick advances the time. Any replica may not have applied that
+	// yet, so the second read is not a stale one.
 	ticked := false
 	for _, p := range pages {
 		if p.Waiting != "" {

@@ -47,7 +47,7 @@ type Webhook struct {
 	Types   []string
 	Key     []byte // of the signatures
 	Created fsm.Time
-	Creator string // id of the token with which the webhook ends
+	Creator string // id of the token that created it; the webhook ends with that token
 	Progress
 }
 
@@ -79,13 +79,14 @@ func (c Cursors) at(slot fsm.Slot) view.Cursor {
 	return view.Cursor{}
 }
 
-// outside returns the cursors of the slots that pages, which are contiguous, do not cover. Only one
-// partition of a small hunt is read, and the others may get teams later.
+// outside returns the cursors of the slots that pages, which are contiguous, do not cover. A small hunt lives in
+// one partition, and only that is read. The other slots keep their cursors, because they get teams if it spreads.
 func (c Cursors) outside(pages []view.Milestones) (rest Cursors) {
 	read := fsm.Range{First: fsm.Slots - 1}
 	for _, p := range pages {
 		read = fsm.Range{First: min(read.First, p.Slots.First), Last: max(read.Last, p.Slots.Last)}
 	}
+
 	for _, r := range c {
 		if r.Slots.First < read.First {
 			below := r
@@ -121,9 +122,13 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webh
 	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
 		progress.Cursors = append(progress.Cursors, view.RangeCursor{Slots: slots, After: start})
 	}
+
 	return controller.Webhook{
-		ID: w.ID, Hunt: hunt.Incarnation, Creator: w.Creator,
-		Config: c.Seal(configPurpose, config), Progress: wire.Marshal(progress),
+		ID:       w.ID,
+		Hunt:     hunt.Incarnation,
+		Creator:  w.Creator,
+		Config:   c.Seal(configPurpose, config),
+		Progress: wire.Marshal(progress),
 	}
 }
 
@@ -146,9 +151,14 @@ func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
 	if err := wire.UnmarshalStrict(plaintext, &config); err != nil {
 		return nil, fmt.Errorf("decode webhook %s: %w", stored.ID, err)
 	}
+
 	w := &Webhook{
-		ID: stored.ID, Creator: stored.Creator,
-		URL: config.URL, Key: config.Key, Created: config.Created, Types: config.Types,
+		ID:      stored.ID,
+		URL:     config.URL,
+		Types:   config.Types,
+		Key:     config.Key,
+		Created: config.Created,
+		Creator: stored.Creator,
 	}
 	if err := wire.UnmarshalStrict(stored.Progress, &w.Progress); err != nil {
 		return nil, fmt.Errorf("decode the progress of webhook %s: %w", stored.ID, err)
@@ -169,6 +179,7 @@ func (w *Webhook) events(hunt fsm.HuntRef, m *view.Milestone) (events []event) {
 		if !happened[t] || !slices.Contains(w.Types, t) {
 			continue
 		}
+
 		data := map[string]any{"hunt": hunt.ID, "team": m.Team, "team_name": m.Name, "test": m.Test, "seq": m.Seq}
 		if m.Clue != "" {
 			data["clue"] = m.Clue
@@ -183,6 +194,7 @@ func (w *Webhook) events(hunt fsm.HuntRef, m *view.Milestone) (events []event) {
 		if err != nil {
 			panic(err) // it has only strings, numbers and times
 		}
+
 		// The time distinguishes the events of a team that was deleted and created again.
 		id := sha256.Sum256(fmt.Appendf(nil, "%s %d %s %d %d %s", hunt.ID, hunt.Incarnation, m.Team, m.Seq, m.At, t))
 		events = append(events, event{"msg_" + hex.EncodeToString(id[:16]), body})

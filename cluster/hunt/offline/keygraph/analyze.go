@@ -48,6 +48,7 @@ func (g *Graph) answerObstacle(i, j int) Obstacle {
 	return obstacle
 }
 
+// judgeObstacle returns why a phone cannot judge enough parts of clue i to solve it, or None.
 func (g *Graph) judgeObstacle(i int) (obstacle Obstacle) {
 	parts, needed := g.parts(i)
 	for _, p := range parts {
@@ -72,6 +73,8 @@ func (g *Graph) Analyze() []Status {
 			_, status[i].Arrive = g.arrivalCode(i)
 		}
 	}
+
+	// Find what a team reaches without the server.
 	route := g.worstRoute(status)
 	a := analysis{builder: g.buildUndivided(route), stops: g.stops(route)}
 	a.evaluate()
@@ -82,9 +85,11 @@ func (g *Graph) Analyze() []Status {
 			status[i].Judge = cmp.Or(status[i].Judge, TooComplex)
 		}
 	}
+
+	// Follow each chain of blockers to its first clue. Blockers can form a cycle, so the steps are bounded.
 	for i := range status {
 		s := &status[i]
-		for range status { // blockers can form a cycle
+		for range len(status) {
 			if s.Reach != Clue || status[g.index[s.Blocker]].Reach != Clue {
 				break
 			}
@@ -108,6 +113,7 @@ func (g *Graph) worstRoute(status []Status) []fsm.ClueID {
 	return append(front, rest...)
 }
 
+// analysis is a circuit with the value of each node.
 type analysis struct {
 	*builder
 	stops map[int]stop
@@ -116,12 +122,15 @@ type analysis struct {
 	unsolved fsm.ClueID // the first clue that this team unlocks but cannot solve, if any
 }
 
+// evaluate sets holds and unsolved.
 func (a *analysis) evaluate() {
 	byInput := map[seal.Node][]edge{}
 	for _, e := range a.edges {
 		byInput[e.first] = append(byInput[e.first], e)
 		byInput[e.second] = append(byInput[e.second], e)
 	}
+
+	// Search forward from the start. An edge without a second input needs a code, and this team has every code.
 	a.holds = map[seal.Node]bool{}
 	queue := append([]seal.Node{always, seal.Start}, a.initial...)
 	for i := 0; i < len(queue); i++ {
@@ -135,6 +144,7 @@ func (a *analysis) evaluate() {
 			}
 		}
 	}
+
 	for i := range a.rules.Clues {
 		if a.holds[seal.Unlocked(i)] && !a.holds[seal.Done(i)] {
 			a.unsolved = cmp.Or(a.unsolved, a.rules.Clues[i].ID)
@@ -158,6 +168,7 @@ func (a *analysis) unlockObstacle(i int) (Obstacle, fsm.ClueID) {
 	return TooComplex, ""
 }
 
+// conditionObstacle returns why a condition stays false without the server, or None.
 func (a *analysis) conditionObstacle(c *rules.Cond) (obstacle Obstacle, blocker fsm.ClueID) {
 	switch {
 	case len(c.Of) > 0:
@@ -174,6 +185,7 @@ func (a *analysis) conditionObstacle(c *rules.Cond) (obstacle Obstacle, blocker 
 			return obstacle, blocker
 		}
 	case a.holds[a.condition(c)]:
+		// The condition is met.
 	case c.Op == rules.Solved, c.Op.NamesClue() && a.rules.OfflineAll:
 		return Clue, a.rules.Clues[c.Clue].ID
 	case c.Op == rules.MinScore:

@@ -136,10 +136,15 @@ func (c *circuit) threshold(k int, l *list) (seal.Node, bool) {
 	if n, ok := c.thresholds[threshold{k, l}]; ok {
 		return n, true
 	}
-	// Gates are shared, so the results are limited too. The first test keeps one condition from using up the limit.
-	if k*(l.length-k+1) > MaxGates/2 || len(c.gates) >= MaxGates || len(c.thresholds) >= MaxGates {
+
+	// One condition that needs too many gates is rejected before it uses up those of the others. Results can share
+	// their gates, so their number needs a limit of its own.
+	tooLarge := k*(l.length-k+1) > MaxGates/2
+	exhausted := len(c.gates) >= MaxGates || len(c.thresholds) >= MaxGates
+	if tooLarge || exhausted {
 		return never, false
 	}
+
 	without, ok := c.threshold(k, l.prefix)
 	if !ok {
 		return never, false

@@ -92,32 +92,35 @@ func (g *Graph) Codes() []string {
 	return slices.Compact(codes)
 }
 
-// offered returns which clues the teams of a division have. A team without a declared one has those that all have.
-func (g *Graph) offered(division string) []bool {
+// includedClues reports for each clue whether a division has it. A team without a declared division has the clues that
+// all divisions have.
+func (g *Graph) includedClues(division string) []bool {
 	divisions := g.rules.Divisions
 	if i := slices.IndexFunc(divisions, func(d rules.Division) bool { return d.ID == division }); i >= 0 {
 		divisions = divisions[i : i+1]
 	}
-	offered := make([]bool, len(g.rules.Clues))
-	for i := range offered {
+
+	included := make([]bool, len(g.rules.Clues))
+	for i := range included {
 		round := g.rules.Clues[i].Round
-		offered[i] = !slices.ContainsFunc(divisions, func(d rules.Division) bool { return !d.HasRound(round) })
+		included[i] = !slices.ContainsFunc(divisions, func(d rules.Division) bool { return !d.HasRound(round) })
 	}
-	return offered
+	return included
 }
 
-// stop is a clue's place on a team's route.
+// stop is a clue's position on a team's route.
 type stop struct {
 	earlier []int // the clues before it
 	needed  int   // how many of them the team must have passed
 }
 
-// stops returns the place of each clue of a view.Team.Route, by index.
+// stops returns the position of each clue of a view.Team.Route, by the clue's index.
 func (g *Graph) stops(route []fsm.ClueID) map[int]stop {
 	open := map[string]int{}
 	for _, r := range g.rules.Routes {
 		open[r.Round] = r.Open
 	}
+
 	stops := map[int]stop{}
 	earlier := map[string][]int{}
 	for _, id := range route {
@@ -125,6 +128,9 @@ func (g *Graph) stops(route []fsm.ClueID) map[int]stop {
 		if !ok {
 			continue
 		}
+
+		// A route has open[round] stops open at a time, so a team may leave that many minus one of the earlier stops
+		// for later. The finish needs all of them.
 		round := g.rules.Clues[i].Round
 		s := stop{earlier: earlier[round], needed: len(earlier[round])}
 		if id != g.rules.Finish {
@@ -174,27 +180,32 @@ func (g *Graph) buildUndivided(route []fsm.ClueID) *builder {
 	return g.build(slices.Repeat([]bool{true}, len(g.rules.Clues)), route)
 }
 
-func (g *Graph) build(offered []bool, route []fsm.ClueID) *builder {
+// build returns the circuit of a team that has the included clues, and follows route.
+func (g *Graph) build(included []bool, route []fsm.ClueID) *builder {
 	b := &builder{Graph: g, circuit: newCircuit(), tooComplex: map[int]bool{}}
-	for i := range offered {
+	for i := range included {
 		b.allDone = b.append(b.allDone, seal.Done(i))
 	}
+
 	stops := g.stops(route)
 	ending := always
-	for i := range offered {
+	for i := range included {
 		b.clue = i
 		b.addTask(i)
 		b.addSolve(i)
-		if !offered[i] {
+		if !included[i] {
 			continue
 		}
 		b.addUnlock(i, stops)
+
+		// Without a finish clue, the ending needs every clue to be done, or to have ended by time.
 		if g.rules.Finish == "" {
 			c := &g.rules.Clues[i]
 			mayEndUnsolved := c.Limit != 0 || c.Closes != 0
 			ending = b.and(ending, b.or(seal.Done(i), b.unprotectedIf(mayEndUnsolved, seal.Unlocked(i))))
 		}
 	}
+
 	if finish, ok := g.index[g.rules.Finish]; ok {
 		ending = seal.Solved(finish)
 	}
@@ -213,7 +224,8 @@ func (b *builder) unprotectedIf(possible bool, n seal.Node) seal.Node {
 	return never
 }
 
-// limited takes the results of a threshold.
+// limited takes the results of atLeast or threshold. A condition that exceeds MaxGates marks the current clue, and
+// becomes an unprotected step.
 func (b *builder) limited(n seal.Node, fits bool) seal.Node {
 	if fits {
 		return n
@@ -222,20 +234,26 @@ func (b *builder) limited(n seal.Node, fits bool) seal.Node {
 	return b.unprotected(always)
 }
 
+// addUnlock adds the edges that lead to seal.Unlocked(i): the clue's condition, and its position on the route.
 func (b *builder) addUnlock(i int, stops map[int]stop) {
 	c := &b.rules.Clues[i]
 	n := b.condition(&c.Unlock)
+
 	if s, ok := stops[i]; ok {
 		passed := make([]seal.Node, len(s.earlier))
 		for j, earlier := range s.earlier {
 			passed[j] = seal.Passed(earlier)
 		}
 		n = b.and(n, b.limited(b.atLeast(s.needed, passed...)))
+
+		// A stop is passed once it is done, or has closed.
 		b.connect(seal.Done(i), seal.Passed(i))
 		b.connect(b.unprotectedIf(c.Closes != 0, seal.Start), seal.Passed(i))
 	} else if b.route(c.Round) != nil {
 		n = never // the team's route is of another version
 	}
+
+	// A clue without a condition is unlocked by the start. In a sealed hunt, its key comes with the checkpoint.
 	if n == always {
 		b.initial = append(b.initial, seal.Unlocked(i))
 		n = b.unprotected(seal.Start)
@@ -243,6 +261,7 @@ func (b *builder) addUnlock(i int, stops map[int]stop) {
 	b.connect(n, seal.Unlocked(i))
 }
 
+// condition returns the node that is true if c is.
 func (b *builder) condition(c *rules.Cond) seal.Node {
 	switch c.Op {
 	case rules.Always, rules.All, rules.Any, rules.AtLeast:
@@ -263,6 +282,7 @@ func (b *builder) condition(c *rules.Cond) seal.Node {
 	return b.unprotected(always)
 }
 
+// addTask adds the edges from seal.Unlocked(i) to seal.Task(i), through the arrival if the clue has one.
 func (b *builder) addTask(i int) {
 	switch code, obstacle := b.arrivalCode(i); {
 	case b.doc.Clues[i].Arrive == nil:
@@ -288,6 +308,7 @@ func (g *Graph) parts(i int) (parts []answer.Part, needed int) {
 	return []answer.Part{whole}, 1
 }
 
+// addSolve adds the edges from seal.Task(i) over the clue's answers and parts to seal.Solved(i) and seal.Done(i).
 func (b *builder) addSolve(i int) {
 	parts, needed := b.parts(i)
 	found := make([]seal.Node, len(parts))
@@ -307,11 +328,14 @@ func (b *builder) addSolve(i int) {
 		}
 		b.connect(b.unprotectedIf(guessable, seal.Task(i)), found[p])
 	}
+
 	solved := b.limited(b.atLeast(needed, found...))
 	if solved == always {
 		solved = seal.Task(i)
 	}
 	b.connect(solved, seal.Solved(i))
+
+	// A clue is done once it is solved or skipped.
 	b.connect(seal.Solved(i), seal.Done(i))
 	b.connect(b.unprotectedIf(b.rules.Clues[i].Skip != nil, seal.Unlocked(i)), seal.Done(i))
 }

@@ -38,11 +38,14 @@ func (g *Graph) Sealer(huntSecret seal.Key, sections map[seal.Node][]byte) *Seal
 		fmt.Fprintln(digest, e.output, e.first, e.second, e.code)
 	}
 	for _, d := range g.rules.Divisions {
-		fmt.Fprintln(digest, d.ID, g.offered(d.ID))
+		fmt.Fprintln(digest, d.ID, g.includedClues(d.ID))
 	}
+
 	return &Sealer{
-		graph: g, salt: seal.Salt(huntSecret), sections: sections,
-		secret: huntSecret.Derive("version", digest.Sum(nil)),
+		graph:    g,
+		salt:     seal.Salt(huntSecret),
+		secret:   huntSecret.Derive("version", digest.Sum(nil)),
+		sections: sections,
 	}
 }
 
@@ -60,7 +63,7 @@ func (s *Sealer) ID(t *view.Team) string {
 func (s *Sealer) Pack(t *view.Team, codeKeys map[string]seal.Key) (*seal.Pack, error) {
 	secret := s.packSecret(t)
 	p := &seal.Pack{Salt: s.salt, Sections: make(map[seal.Node][]byte, len(s.sections))}
-	for _, e := range s.graph.build(s.graph.offered(t.Division), t.Route).edges {
+	for _, e := range s.graph.build(s.graph.includedClues(t.Division), t.Route).edges {
 		code, ok := codeKeys[e.code]
 		if e.second == 0 && !ok {
 			return nil, errors.New("the key of a code is missing")
@@ -69,6 +72,7 @@ func (s *Sealer) Pack(t *view.Team, codeKeys map[string]seal.Key) (*seal.Pack, e
 		l.Wrap(secret, code)
 		p.Locks = append(p.Locks, l)
 	}
+
 	for n, text := range s.sections {
 		p.Sections[n] = seal.EncryptSection(n.Key(secret), text)
 	}
@@ -84,10 +88,12 @@ func (s *Sealer) Earned(t *view.Team, found map[fsm.ClueID][]uint32) map[seal.No
 			keys[n] = n.Key(secret)
 		}
 	}
+
 	clock := cmp.Or(t.Clock, &view.Clock{})
 	release(seal.Start, len(t.Clues) > 0 || clock.State == view.ClockRunning)
 	release(seal.Intro, len(t.Clues) > 0 || clock.State == view.ClockReady)
 	release(seal.Ending, t.Complete)
+
 	for _, c := range t.Clues {
 		i, ok := s.graph.index[c.ID]
 		if !ok {

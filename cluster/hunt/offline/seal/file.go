@@ -49,6 +49,7 @@ func (f File) Encrypt(contents io.ReaderAt, size int64) *io.SectionReader {
 	return io.NewSectionReader(&encrypter{key: f.Key, contents: contents, size: size, index: -1}, 0, FileSize(size))
 }
 
+// encrypter reads the encrypted form of a file. It keeps the last chunk that it has encrypted.
 type encrypter struct {
 	key      Key
 	contents io.ReaderAt
@@ -70,10 +71,12 @@ func (e *encrypter) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
+// load sets e.chunk to the encrypted chunk with the given index.
 func (e *encrypter) load(index int64) error {
 	if index == e.index {
 		return nil
 	}
+
 	start := index * chunkSize
 	remaining := paddedSize(e.size, minFile) - start
 	text := make([]byte, min(remaining, chunkSize))
@@ -83,9 +86,12 @@ func (e *encrypter) load(index int64) error {
 			return fmt.Errorf("reading at byte %d of %d: %w", start, e.size, err)
 		}
 	}
+
+	// The padding can span several chunks. Its mark is in the one where the contents end, and the rest is zeros.
 	if end >= 0 && end < chunkSize {
 		text[end] = paddingMark
 	}
+
 	e.chunk = encrypt(chunkKey(e.key, index, remaining <= chunkSize), text)
 	e.index = index
 	return nil
@@ -105,6 +111,7 @@ func DecryptFile(k Key, data []byte) ([]byte, error) {
 		padded = append(padded, text...)
 		data = data[n:]
 	}
+
 	contents, ok := unpad(padded)
 	if !ok {
 		return nil, errDamagedFile

@@ -8,7 +8,7 @@ type Opener struct {
 	pack    *Pack
 	keys    map[Node]Key
 	codes   []Key
-	byInput map[Node][]*Lock
+	byInput map[Node][]*Lock // the locks that need a code are under 0
 }
 
 // NewOpener returns an opener without keys. It retains p, which need not be valid.
@@ -51,6 +51,7 @@ func (o *Opener) AddCode(code Key) {
 func (o *Opener) open(queue []*Lock) {
 	for i := 0; i < len(queue); i++ {
 		l := queue[i]
+		// The pack does not say which code fits a lock, so every known one is tried.
 		var candidates []Key
 		if l.Second == 0 {
 			candidates = o.codes

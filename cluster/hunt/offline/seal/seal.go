@@ -96,6 +96,7 @@ func Passed(clue int) Node { return passed.of(clue, 0) }
 // Gate is the nth intermediate result of the conditions.
 func Gate(n int) Node { return gate | Node(n) }
 
+// of returns the node of kind n for a clue, in the next 12 bits, and for its answer or part j, in the lowest 16.
 func (n Node) of(clue, j int) Node { return n | Node(clue)<<16 | Node(j) }
 
 func (n Node) bytes() []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }

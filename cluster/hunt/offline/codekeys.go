@@ -19,7 +19,8 @@ const (
 	deriveTimeout = 4 * time.Second
 )
 
-// codeKeys holds the results of the slow derivation for one document of a hunt.
+// codeKeys holds the encryption keys of the generated codes in one document of a hunt. Deriving one is slow by
+// design; see seal.DeriveCode.
 type codeKeys struct {
 	Version uint64              `cbor:"1,keyasint,omitempty"` // see documentVersion
 	Keys    map[string]seal.Key `cbor:"2,keyasint,omitempty"` // by code; immutable once none is missing
@@ -39,10 +40,12 @@ func (k *codeKeys) advance(h *catalog.Hunt) error {
 	case k.Version > documentVersion(h):
 		return errEdited
 	}
+
 	codes := packCodes(h.Document)
 	if len(codes) > maxCodes {
 		return fsm.Errorf(fsm.TooLarge, "offline play supports at most %d codes, and the hunt has more", maxCodes)
 	}
+
 	next := codeKeys{Version: documentVersion(h), Keys: map[string]seal.Key{}}
 	for _, code := range codes {
 		if key, ok := k.Keys[code]; ok {
@@ -65,6 +68,7 @@ func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]sea
 	if len(known.Missing) == 0 {
 		return known.Keys, nil
 	}
+
 	fetched, err := s.fetchKeys(ctx, h, struct{}{})
 	if err != nil {
 		return nil, err
@@ -72,6 +76,8 @@ func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]sea
 	if fetched.Version != documentVersion(h) {
 		return nil, errEdited
 	}
+
+	// During the call, another request may have moved the cache on to a later document.
 	_, err = s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error {
 		if k.Version <= fetched.Version {
 			*k = fetched
@@ -81,16 +87,19 @@ func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]sea
 	return fetched.Keys, err
 }
 
-// deriveKeys runs on the aggregator. It takes one turn for each code, so that hunts progress side by side.
+// deriveKeys runs on the aggregator. It takes one turn of the throttle for each code, so that a large hunt does not
+// hold up the others. After deriveTimeout it returns Overloaded, and the next request continues where it stopped.
 func (s *Service) deriveKeys(ctx context.Context, h *catalog.Hunt, _ struct{}) (codeKeys, error) {
 	secret := s.secret(h)
 	salt := seal.Salt(secret)
 	ctx, cancel := context.WithTimeout(ctx, deriveTimeout)
 	defer cancel()
+
 	return s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error {
 		if err := k.advance(h); err != nil {
 			return err
 		}
+
 		deriveNext := func() time.Duration {
 			code := k.Missing[0]
 			k.Keys[code] = s.derive(code, salt)

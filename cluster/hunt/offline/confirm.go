@@ -21,11 +21,14 @@ func (s *Service) Confirm(ctx context.Context, session *access.Session, id strin
 	if err := authorize(ctx, session); err != nil {
 		return err
 	}
+
+	// An id begins with the version of its document; see contents.id.
 	digits, _, _ := strings.Cut(id, ".")
 	version, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
 		return input.Invalid("pack", "must be the id of a pack")
 	}
+
 	t, _, err := s.teams.Get(ctx, session, engine.Default)
 	if err != nil {
 		return err
@@ -36,6 +39,7 @@ func (s *Service) Confirm(ctx context.Context, session *access.Session, id strin
 	if version != documentVersion(session.Hunt()) {
 		return fsm.Errorf(fsm.Conflict, "an edit of the hunt has replaced this pack; download it again")
 	}
+
 	if t.PackVersion >= version {
 		return nil
 	}
