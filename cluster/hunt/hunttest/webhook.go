@@ -34,6 +34,7 @@ func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 		if err != nil {
 			return // the sender was stopped
 		}
+
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		w.WriteHeader(r.status)
@@ -43,6 +44,7 @@ func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 		if err := r.verifier.Verify(body, req.Header); err != nil {
 			t.Errorf("%v: %s", err, body)
 		}
+
 		id := req.Header.Get("Webhook-Id")
 		first, repeated := r.bodies[id]
 		if !repeated {
@@ -55,6 +57,7 @@ func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 			t.Errorf("%s was %s, and is now %s", id, first, body)
 		}
 	}))
+
 	t.Cleanup(server.Close)
 	r.URL = server.URL + "/hook?key=private"
 	return r

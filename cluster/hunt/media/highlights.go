@@ -60,15 +60,19 @@ func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Scre
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
+
 	general, err := s.generalNotices(ctx, session.Ref())
 	if err != nil {
 		return nil, err
 	}
 	out := &Screen{Notices: general}
-	// Until an upgrade is finalized, the screen has only notices: the aggregator may be an older node.
+
+	// Until an upgrade is finalized, the aggregator may be an older node that lacks these reads. The screen then has
+	// only notices.
 	if fsm.KindOf(s.engine.Metadata().CheckLevel(ctx, view.ListLatestSolves{})) == fsm.Conflict {
 		return out, nil
 	}
+
 	latest, err := s.solves.Get(ctx, session.Hunt(), s.cutoff(session))
 	if err != nil {
 		return nil, err
@@ -77,16 +81,21 @@ func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Scre
 	if !doc.NoLeaderboard { // ranks could be derived from the solves
 		out.Solves = slices.Clone(latest.Solves)
 	}
+
 	if seesSlideshow(session) {
 		if out.Photos, err = s.selectPhotos(ctx, session, func(*view.Highlight) bool { return true }); err != nil {
 			return nil, err
 		}
 		out.Photos = out.Photos[:min(len(out.Photos), maxSlides)]
 	}
+
+	// Every team can look at the screen, so it must not name a clue that one of them has yet to unlock. A team that
+	// has not started has none.
+	mayNameClues := atVenue(session) && !latest.Waiting
 	for _, list := range [][]view.Highlight{out.Solves, out.Photos} {
 		for i := range list {
 			clue := doc.Clue(list[i].Clue)
-			if clue == nil || latest.Waiting || !atVenue(session) || !doc.OpenToAll(clue) {
+			if clue == nil || !mayNameClues || !doc.OpenToAll(clue) {
 				list[i].Clue = ""
 			}
 		}
@@ -101,6 +110,7 @@ func seesSlideshow(session *access.Session) bool {
 	return session.Hunt().Document.Photos.Slideshow && atVenue(session)
 }
 
+// generalNotices returns the latest notices that are addressed to all teams, newest first.
 func (s *Highlights) generalNotices(ctx context.Context, ref fsm.HuntRef) (list []notices.Notice, _ error) {
 	stored := s.engine.Metadata().State().Notices(ref.Incarnation)
 	for i := len(stored) - 1; i >= 0 && len(list) < maxNotices; i-- {
@@ -124,6 +134,7 @@ func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm
 	if err := session.Load(ctx); err != nil || !session.Hunt().Document.Photos.Feed {
 		return nil, err
 	}
+
 	shown, err := s.teams.GetShown(ctx, session)
 	if err != nil {
 		return nil, err
@@ -140,6 +151,7 @@ func (s *Highlights) File(ctx context.Context, session *access.Session, id strin
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
+
 	hash, _ := catalog.ParseMediaID(id)
 	var visible []view.Highlight
 	if seesSlideshow(session) {
@@ -153,6 +165,7 @@ func (s *Highlights) File(ctx context.Context, session *access.Session, id strin
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range visible {
 		if p.File.Hash == hash {
 			return &File{Blob: p.File}, nil
@@ -161,6 +174,7 @@ func (s *Highlights) File(ctx context.Context, session *access.Session, id strin
 	return nil, ErrNoFile
 }
 
+// cutoff returns the time at which the hunt is frozen, or 0. Unlike Session.Visibility, it applies to organizers too.
 func (s *Highlights) cutoff(session *access.Session) fsm.Time {
 	return session.Hunt().FreezeInterval().At(s.engine.Metadata().Now()).Cutoff
 }
@@ -181,6 +195,7 @@ func (s *Highlights) selectPhotos(
 	return list, nil
 }
 
+// readPhotos merges the newest accepted photos of each clue. It runs on the aggregator.
 func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
 	q := view.ListAcceptedPhotos{Cutoff: cutoff}
 	for i := range h.Document.Clues {
@@ -190,6 +205,8 @@ func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm
 		}
 	}
 	parts, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, q)
+
+	// Each partition has applied the limit to its own teams, so it is applied again to all of them.
 	var photos []view.Highlight
 	count := map[fsm.ClueID]int{}
 	for _, p := range slices.SortedFunc(slices.Values(slices.Concat(parts...)), newestFirst) {
@@ -201,10 +218,12 @@ func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm
 	return &photos, err
 }
 
+// readSolves merges the latest solves of all partitions. It runs on the aggregator.
 func (s *Highlights) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
 	scope := view.Scope{Hunt: h.Ref(), Now: s.engine.Metadata().Now()}
 	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
 	parts, _, err := call.ReadAll(ctx, s.engine, scope, engine.Default, q)
+
 	all := new(view.LatestSolves)
 	for _, part := range parts {
 		all.Solves = append(all.Solves, part.Solves...)

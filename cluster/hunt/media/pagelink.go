@@ -39,19 +39,22 @@ func (s *Pages) mac(payload []byte) []byte {
 	return s.engine.Keyring().KeyedHash(append([]byte(macLabel), payload...))
 }
 
+// sign returns a link to the bundle with the given media id.
 func (s *Pages) sign(session *access.Session, id string) *PageLink {
 	hash, _ := catalog.ParseMediaID(id) // the callers have found the file
 	expires := s.meta.Now().Std().Truncate(linkPeriod).Add(2 * linkPeriod)
+
 	var w wire.Writer
 	w.Uvarint(uint64(session.Ref().Incarnation))
 	w.Uvarint(uint64(expires.Unix()))
 	w.Bytes(hash[:])
 	w.String(string(session.Team()))
+
 	mac := s.mac(w.B)
 	return &PageLink{base64.RawURLEncoding.EncodeToString(append(mac, w.B...)), expires}
 }
 
-// PageGrant is a verified Link.
+// PageGrant is a verified PageLink.
 type PageGrant struct {
 	Holder    admission.Holder // without an address
 	Remaining time.Duration    // until it expires
@@ -70,6 +73,7 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 	if !hmac.Equal(mac, signed[:macSize]) {
 		return nil, errLink
 	}
+
 	r := wire.NewReader(signed[macSize:])
 	incarnation := fsm.Incarnation(r.Uvarint())
 	remaining := time.Unix(int64(r.Uvarint()), 0).Sub(s.meta.Now().Std())
@@ -79,7 +83,9 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 	if r.Done() != nil || remaining <= 0 {
 		return nil, errLink
 	}
-	if _, known := s.meta.State().HuntByIncarnation(incarnation); !known { // this node may lag
+
+	// Another node may have signed the link for a hunt that this one has not heard of yet.
+	if _, known := s.meta.State().HuntByIncarnation(incarnation); !known {
 		if err := s.meta.ReadIndex(ctx); err != nil {
 			return nil, err
 		}
@@ -88,12 +94,18 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 	if !known {
 		return nil, errLink
 	}
+
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: incarnation}
 	found, err := s.media.HuntFile(ctx, ref, hash)
 	if err != nil {
 		return nil, err
 	}
-	return &PageGrant{admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team}, remaining, ref, found[0]}, nil
+	return &PageGrant{
+		Holder:    admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team},
+		Remaining: remaining,
+		hunt:      ref,
+		blob:      found[0],
+	}, nil
 }
 
 // Bundle is the content of a bundle. It is not safe for concurrent use.

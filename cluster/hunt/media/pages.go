@@ -96,20 +96,27 @@ func (s *Pages) SetState(
 		return nil, fsm.Errorf(fsm.TooLarge, "the state has %d bytes; at most %d are allowed",
 			len(next.Data), game.MaxPageState)
 	}
+
 	if err := session.Load(ctx); err != nil {
 		return nil, err
 	}
-	if bundleOf(session, clue) == "" { // this node's catalog may lag
+	// This node may lack the version of the hunt that added the page. A read of the team brings that version.
+	if bundleOf(session, clue) == "" {
 		if _, err := s.visibleBundle(ctx, session, clue); err != nil {
 			return nil, err
 		}
 	}
+
 	state, _, err := call.Propose[view.PageState](ctx, s.engine, admission.Player, &game.SetPageState{
-		Envelope: session.Envelope(key, "team.set_page_state", audit.Labeled("clue", clue)),
-		Clue:     clue, IfVersion: next.Version, Data: next.Data,
+		Envelope:  session.Envelope(key, "team.set_page_state", audit.Labeled("clue", clue)),
+		Clue:      clue,
+		IfVersion: next.Version,
+		Data:      next.Data,
 	})
-	if err != nil && fsm.KindOf(err) != fsm.Conflict && !call.Unconfirmed(err) {
-		// The rejection must not reveal that a hidden clue has a page.
+
+	// Only a clue with a page gets as far as the partition, so its rejection would reveal that a hidden clue has one.
+	rejected := err != nil && fsm.KindOf(err) != fsm.Conflict && !call.Unconfirmed(err)
+	if rejected {
 		if _, hidden := s.visibleBundle(ctx, session, clue); hidden != nil {
 			return nil, hidden
 		}

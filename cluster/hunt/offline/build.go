@@ -24,11 +24,11 @@ import (
 // packCodes returns the answer.CodeKey of each code that seals something.
 func packCodes(d *document.Document) []string { return keygraph.New(d).Codes() }
 
-// packConfig holds the inputs of Prepare that are not in the document.
+// packConfig holds the inputs of preparePack that are not in the document.
 type packConfig struct {
 	// Secret is the same for all versions of the hunt.
 	Secret seal.Key
-	// CodeKeys has the result of seal.DeriveCode for each of Codes. Only Contents.Pack reads it.
+	// CodeKeys has the result of seal.DeriveCode for each of packCodes. Only preparedPack.Pack reads it.
 	CodeKeys map[string]seal.Key
 	// MediaTypes has the content type of each upload by its id. Other uploads are left out of packs.
 	MediaTypes map[string]string
@@ -48,18 +48,25 @@ type preparedPack struct {
 
 // preparePack encodes the sections of a valid document in its language. It returns TooLarge if they exceed 16 MiB.
 func preparePack(d *document.Document, config packConfig) (*preparedPack, error) {
-	b := newBuilder(d, config)
+	b := newSectionBuilder(d, config)
 	public, err := b.build()
 	if err != nil {
 		return nil, fmt.Errorf("encode the sections of a pack: %w", err)
 	}
+
 	c := &preparedPack{
-		sealer: b.graph.Sealer(config.Secret, b.sections), codeKeys: config.CodeKeys, level: 1,
-		public: public, media: b.media,
+		sealer:   b.graph.Sealer(config.Secret, b.sections),
+		codeKeys: config.CodeKeys,
+		level:    1,
+		public:   public,
+		media:    b.media,
 	}
+
+	// A phone with an older release can play a hunt that uses no later feature, so the pack states the lowest level.
 	for feature.Check(d, c.level) != nil {
 		c.level++
 	}
+
 	for _, section := range b.sections {
 		const overhead = 256                // the entries of maps, and a share of the rules
 		c.size += 2*len(section) + overhead // the sealer retains the document too
@@ -103,28 +110,38 @@ type checkpointState struct {
 
 // Checkpoint returns a team's encoded payload.Checkpoint.
 func (c *preparedPack) Checkpoint(t *view.Team, s checkpointState) []byte {
+	// Before the start, a partition also lists clues that the service hides. They must not earn keys.
 	visible := *t
-	if len(s.Shown.Clues) == 0 { // a partition also lists clues that the service hides before the start
+	if len(s.Shown.Clues) == 0 {
 		visible.Clues = nil
 		visible.Complete = false
 	}
+
 	out := payload.Checkpoint{
-		Header: c.header(t), State: s.Game.State, Keys: c.sealer.Earned(&visible, s.Game.Parts), Closed: s.Closed,
-		Clues: map[fsm.ClueID]payload.Shown{},
+		Header: c.header(t),
+		State:  s.Game.State,
+		Keys:   c.sealer.Earned(&visible, s.Game.Parts),
+		Closed: s.Closed,
+		Clues:  map[fsm.ClueID]payload.Shown{},
 	}
 	if s.Closed {
 		out.Ending = s.Shown.Ending
 	}
+
 	for i := range s.Shown.Clues {
-		v := &s.Shown.Clues[i]
+		clue := &s.Shown.Clues[i]
 		hints := map[string]string{}
-		for _, h := range v.Hints {
-			if h.Taken {
-				hints[h.ID] = h.Text
+		for _, hint := range clue.Hints {
+			if hint.Taken {
+				hints[hint.ID] = hint.Text
 			}
 		}
-		out.Clues[v.ID] = payload.Shown{
-			Value: v.Value, Solved: v.Solved, Bonus: v.Bonus, Solution: v.Solution, Hints: hints,
+		out.Clues[clue.ID] = payload.Shown{
+			Value:    clue.Value,
+			Solved:   clue.Solved,
+			Bonus:    clue.Bonus,
+			Solution: clue.Solution,
+			Hints:    hints,
 		}
 	}
 	return wire.Marshal(&out)

@@ -30,11 +30,14 @@ func (c *confirmedClock) observe(now fsm.Time) {
 	}
 	elapsed := time.Since(c.start)
 	offset := now - fsm.Time(elapsed.Microseconds())
+
+	// An older reading that is at least as far ahead as this one can never be the minimum again.
 	n := len(c.readings)
 	for n > 0 && c.readings[n-1].offset >= offset {
 		n--
 	}
 	c.readings = append(c.readings[:n], clockReading{elapsed, offset})
+
 	for c.readings[0].elapsed < elapsed-maxConfirmation {
 		c.readings = c.readings[1:]
 	}
@@ -47,6 +50,8 @@ func (c *confirmedClock) now(period time.Duration) fsm.Time {
 	if elapsed < period {
 		return 0
 	}
+
+	// The offsets ascend, so the first reading within the period is its minimum.
 	i := 0
 	for c.readings[i].elapsed < elapsed-period {
 		i++

@@ -43,7 +43,7 @@ type Erasure struct {
 	Done  bool
 
 	Teams, Submissions, Files int
-	Delayed                   bool // some copies of the files are left to the collection
+	Delayed                   bool // some copies of the files remain until the garbage collection removes them
 }
 
 // Kinds lists the kinds of data that e erases.
@@ -61,10 +61,13 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 	if e.Kinds() == "" {
 		return input.Invalid("photos", "or positions, nicknames or questions must be true")
 	}
+
 	teams, err := s.nextToErase(ctx, session, e)
 	if err != nil {
 		return err
 	}
+
+	// An erasure of all teams is one entry in the audit log. One of named teams has an entry for each.
 	typed := cluesWithPositions(session.Hunt().Document)
 	act := session.BulkAct("hunt.erase", e.Kinds())
 	var cmds []game.Command
@@ -74,11 +77,21 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		}
 		cmds = append(cmds, &game.Erase{
 			Envelope: partition.Envelope{
-				Hunt: session.Ref().ID, Incarnation: session.Ref().Incarnation, Team: team, Act: act,
+				Hunt:        session.Ref().ID,
+				Incarnation: session.Ref().Incarnation,
+				Team:        team,
+				Act:         act,
 			},
-			Photos: e.Photos, Positions: e.Positions, Nicknames: e.Nicknames, Questions: e.Questions, Typed: typed,
+			Photos:    e.Photos,
+			Positions: e.Positions,
+			Nicknames: e.Nicknames,
+			Questions: e.Questions,
+			Typed:     typed,
 		})
 	}
+
+	// Some commands may have been committed despite an error. A repetition would no longer find their files, so
+	// those are purged first.
 	total, err := rewriteAll(ctx, s.engine, cmds)
 	e.Submissions += total.Records
 	e.Files += len(total.Files)
@@ -88,6 +101,7 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 	if err != nil {
 		return err
 	}
+
 	e.Teams += len(teams)
 	e.Done = e.Only != nil || len(teams) < eraseStep
 	if !e.Done {
@@ -105,6 +119,7 @@ func (s *Privacy) nextToErase(ctx context.Context, session *access.Session, e *E
 		}
 		return ids, err
 	}
+
 	if len(e.Only) == 0 || len(e.Only) > MaxErasureTeams {
 		return nil, input.Invalid("teams", fmt.Sprintf("must have 1 to %d ids; leave it out for all teams",
 			MaxErasureTeams))
@@ -132,6 +147,7 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 			if err != nil {
 				return call.IgnoreNotFound(err)
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			total.Records += result.Records
@@ -139,6 +155,7 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 			return nil
 		})
 	}
+
 	err := workers.Wait()
 	return total, err
 }

@@ -28,7 +28,8 @@ func (s source) Feed(
 		if err != nil {
 			return view.FeedPage{}, 0, err
 		}
-		merged := merge(pages, limit-len(page.Rows))
+
+		merged := mergeFeed(pages, limit-len(page.Rows))
 		page.Rows = append(page.Rows, merged.Rows...)
 		page.Next = merged.Next
 		oldest = max(oldest, age)
@@ -63,9 +64,9 @@ func (s source) readFeed(
 	return []view.FeedPage{page}, age, err
 }
 
-// merge returns at most limit rows of the partitions' pages. It stops at the newest of their Next
+// mergeFeed returns at most limit rows of the partitions' pages. It stops at the newest of their Next
 // positions, because that partition may have unexamined rows that precede the others' older ones.
-func merge(pages []view.FeedPage, limit int) (merged view.FeedPage) {
+func mergeFeed(pages []view.FeedPage, limit int) (merged view.FeedPage) {
 	var rows []*view.FeedRow
 	for _, p := range pages {
 		for i := range p.Rows {
@@ -75,6 +76,7 @@ func merge(pages []view.FeedPage, limit int) (merged view.FeedPage) {
 			merged.Next = p.Next
 		}
 	}
+
 	slices.SortFunc(rows, func(a, b *view.FeedRow) int { return b.Position.Compare(a.Position) })
 	for i, row := range rows {
 		if merged.Next != nil && row.Position.Compare(*merged.Next) < 0 {

@@ -19,7 +19,7 @@ func (s *Inbox) Gallery(ctx context.Context, session *access.Session, q view.Lis
 	}
 	merged, err := ReadGallery(ctx, s.engine, session.ScopeNow(), q)
 	for i := range merged {
-		items = append(items, *viewOf(session, &merged[i]))
+		items = append(items, *inboxItemOf(session, &merged[i]))
 	}
 	return items, err
 }

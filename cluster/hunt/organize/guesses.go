@@ -36,7 +36,7 @@ type Guesses struct {
 // NewGuesses returns the service of a node. For rejected, see admission.PoolConfig.
 func NewGuesses(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Guesses {
 	running := admission.NewPool(admission.PoolConfig{
-		Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected,
+		Name: "counts of wrong answers", Size: maxRunningCounts, Rejected: rejected,
 	})
 	return &Guesses{
 		engine: e, catalog: catalog,
@@ -62,12 +62,14 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	if err := checkClue(session.Hunt(), r.Clue); err != nil {
 		return nil, err
 	}
 	if r.Version != 0 && r.Version != session.Hunt().Version {
 		return nil, game.ErrEdited
 	}
+
 	matcher, err := s.accept(ctx, session, r)
 	if err != nil {
 		return nil, err
@@ -78,7 +80,8 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 	return src.Rejudge(ctx, r.RejudgeOptions, r.From)
 }
 
-// accept returns the matcher of the hunt with the request's answer.
+// accept returns the matcher of the hunt with the request's answer. Unless the request is a dry run, it stores that
+// version of the hunt.
 func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge) (*match.Matcher, error) {
 	if r.Accept == "" {
 		return session.Hunt().Matcher, nil
@@ -89,15 +92,18 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 	if err := input.CheckAnswer(r.Accept); err != nil {
 		return nil, input.Invalid("accept", err.Error())
 	}
+
 	doc, err := document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept)
 	switch {
 	case err != nil:
 		return nil, input.Invalid("accept", err.Error())
-	case doc == nil:
+	case doc == nil: // the clue has the answer already
 		return session.Hunt().Matcher, nil
-	case r.DryRun: // the answer changes no rule of the partitions
+	case r.DryRun:
+		// A further answer changes no rule of the partitions, so they can preview under their installed version.
 		return document.NewMatcher(doc), nil
 	}
+
 	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return nil, fsm.Errorf(fsm.Conflict,
@@ -126,6 +132,7 @@ func (s *Guesses) Feed(
 	case len(f.Answer) > rules.MaxAnswer/2:
 		return page, input.Invalid("answer", "is too long; search for a part of it")
 	}
+
 	page, age, err := s.source(session, nil).Feed(ctx, f, limit, c)
 	if f.Team != "" && fsm.KindOf(err) == fsm.NotFound {
 		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", session.Ref().ID, f.Team)

@@ -7,7 +7,7 @@ import (
 
 func TestCounterIsBounded(t *testing.T) {
 	const teams, limit = 10_000, 200 * groupOverhead
-	c := counter{groups: map[groupKey]*group{}, limit: limit}
+	c := wrongCounter{groups: map[groupKey]*wrongGroup{}, limit: limit}
 	for c.team = 1; c.team <= teams; c.team++ {
 		c.add(groupKey{"a", uint64(c.team)}, fmt.Sprint("unique ", c.team))
 		if c.team > teams/2 && c.team%10 == 0 { // it becomes common only after the counter is full

@@ -41,10 +41,10 @@ func NewInbox(e engine.Engine, teams *teams.Service) *Inbox {
 // MaxMessage is the number of characters in a question, or in the text of a decision.
 const MaxMessage = rules.MaxMessage / utf8.UTFMax
 
-// parseItemID returns the team and the reference of an item, or NotFound.
+// parseItemID returns the team and the reference of an item, or NotFound. An id is TEAM.SEQ or TEAM.SEQ-EPOCH.
 func parseItemID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
 	team = fsm.TeamID(id[:max(strings.LastIndexByte(id, '.'), 0)])
-	// The epoch is optional, and the id is compared below.
+	// The epoch is optional, so the scan may stop early. Formatting the id again detects anything malformed.
 	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
 	if !fsm.ValidID(string(team)) || ref.ID(team) != id {
 		return "", ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
@@ -55,14 +55,13 @@ func parseItemID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
 // cleanMessage validates a plain text of several lines, and replaces it with its stored form.
 func cleanMessage(path string, text *string, required bool) error {
 	*text = strings.TrimSpace(strings.ReplaceAll(*text, "\r\n", "\n"))
+	isControl := func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }
 	switch {
 	case *text == "" && required:
 		return input.Invalid(path, "must not be empty")
 	case utf8.RuneCountInString(*text) > MaxMessage:
 		return input.Invalid(path, fmt.Sprintf("has more than %d characters", MaxMessage))
-	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, func(r rune) bool {
-		return unicode.IsControl(r) && r != '\n' && r != '\t'
-	}):
+	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, isControl):
 		return input.Invalid(path, "must be UTF-8 without control characters")
 	}
 	return nil
@@ -76,6 +75,7 @@ func (s *Inbox) Ask(
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, false, err
 	}
+
 	if err := cleanMessage("text", &text, true); err != nil {
 		return nil, false, err
 	}
@@ -91,9 +91,12 @@ func (s *Inbox) Ask(
 			return nil, false, err
 		}
 	}
+
 	return call.Propose[view.Item](ctx, s.engine, admission.Player, &game.Ask{
-		Envelope: session.Envelope(key, "team.ask", audit.Labeled("clue", clue)), Clue: clue, Text: text,
-		Player: player,
+		Envelope: session.Envelope(key, "team.ask", audit.Labeled("clue", clue)),
+		Clue:     clue,
+		Text:     text,
+		Player:   player,
 	})
 }
 
@@ -116,9 +119,11 @@ type InboxItem struct {
 	Definition *document.Clue // nil if the item has no clue, or the clue has been removed
 }
 
-func viewOf(session *access.Session, item *view.Item) *InboxItem {
+func inboxItemOf(session *access.Session, item *view.Item) *InboxItem {
 	return &InboxItem{
-		Item: *item, Mine: item.Judge.Token == session.Who().Token, Definition: session.Hunt().Document.Clue(item.Clue),
+		Item:       *item,
+		Mine:       item.Judge.Token == session.Who().Token,
+		Definition: session.Hunt().Document.Clue(item.Clue),
 	}
 }
 
@@ -129,25 +134,28 @@ func (s *Inbox) List(
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, 0, err
 	}
-	merged, age, err := call.Paginate(q.Limit,
-		func(last *view.Item, limit int) ([]view.Item, engine.Staleness, error) {
-			q.Limit = limit
-			if last != nil {
-				q.After = &last.Key
-			}
-			pages, age, err := call.ReadAll(ctx, s.engine, session.ScopeNow(), c, q)
-			var all []view.Item
-			open = 0
-			for _, p := range pages {
-				all = append(all, p.Items...)
-				open += p.Open
-			}
-			slices.SortFunc(all, func(a, b view.Item) int { return a.Key.Compare(b.Key) })
-			return all[:min(len(all), limit)], age, err
-		})
+
+	readPage := func(last *view.Item, limit int) ([]view.Item, engine.Staleness, error) {
+		q.Limit = limit
+		if last != nil {
+			q.After = &last.Key
+		}
+		pages, age, err := call.ReadAll(ctx, s.engine, session.ScopeNow(), c, q)
+
+		var all []view.Item
+		open = 0 // every read counts all open items
+		for _, p := range pages {
+			all = append(all, p.Items...)
+			open += p.Open
+		}
+		slices.SortFunc(all, func(a, b view.Item) int { return a.Key.Compare(b.Key) })
+		return all[:min(len(all), limit)], age, err
+	}
+
+	merged, age, err := call.Paginate(q.Limit, readPage)
 	session.Observe(age)
 	for i := range merged {
-		items = append(items, *viewOf(session, &merged[i]))
+		items = append(items, *inboxItemOf(session, &merged[i]))
 	}
 	return items, open, err
 }
@@ -168,6 +176,7 @@ func (s *Inbox) Get(ctx context.Context, session *access.Session, id string) (*I
 	if err != nil {
 		return nil, err
 	}
+
 	v, _, err := call.ReadTeam(ctx, s.engine, session.ScopeNow(), team, engine.Default,
 		view.GetItem{Team: team, Item: ref})
 	if fsm.KindOf(err) == fsm.NotFound {
@@ -175,7 +184,8 @@ func (s *Inbox) Get(ctx context.Context, session *access.Session, id string) (*I
 	} else if err != nil {
 		return nil, err
 	}
-	detail := &InboxItemDetail{InboxItem: viewOf(session, &v.Item), Guesses: v.Guesses}
+
+	detail := &InboxItemDetail{InboxItem: inboxItemOf(session, &v.Item), Guesses: v.Guesses}
 	for _, hint := range v.Hints {
 		detail.Hints = append(detail.Hints, play.HintText(detail.Definition, hint, team))
 	}
@@ -189,18 +199,22 @@ func (s *Inbox) File(ctx context.Context, session *access.Session, id, mediaID s
 	if err != nil {
 		return nil, err
 	}
+
 	texts := item.Hints
 	if clue := item.Definition; clue != nil {
 		texts = append(texts, clue.Prompt, clue.Solution)
 	}
+	linksToFile := func(text string) bool { return strings.Contains(text, "media:"+mediaID) }
+
 	hash, ok := catalog.ParseMediaID(mediaID)
-	var owner fsm.TeamID
+	var owner fsm.TeamID // empty for a file of the hunt
 	switch {
 	case ok && mediaID == item.Media:
 		owner = item.Key.Team
-	case !ok || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "media:"+mediaID) }):
+	case !ok || !slices.ContainsFunc(texts, linksToFile):
 		return nil, media.ErrNoFile
 	}
+
 	found, err := call.ReadBlob(ctx, s.engine, session.Ref(), owner, hash)
 	if err != nil {
 		return nil, err
@@ -211,8 +225,8 @@ func (s *Inbox) File(ctx context.Context, session *access.Session, id, mediaID s
 	return &media.File{Blob: found[0]}, nil
 }
 
-// judge identifies the caller in claims and decisions.
-func judge(session *access.Session) view.Judge {
+// judgeOf identifies the caller in claims and decisions.
+func judgeOf(session *access.Session) view.Judge {
 	who := session.Who()
 	role := strings.ToUpper(who.Role[:1]) + who.Role[1:]
 	return view.Judge{Token: who.Token, Name: cmp.Or(who.Name, role), Organizer: session.Organizes()}
@@ -228,11 +242,12 @@ func (s *Inbox) Claim(ctx context.Context, session *access.Session, id string, c
 	if err != nil {
 		return nil, err
 	}
-	// A claim is not recorded, so its key is never replayed. It only lets the router retry.
-	// Nor is it audited: it is a lease that consoles renew.
+
+	// A claim is not recorded in the journal, so its idempotency key is never replayed, and only lets the router
+	// retry. Nor is it audited: it is a lease that consoles keep renewing.
 	cmd.Envelope = session.ForTeam(team).Envelope("claim", "", "")
 	cmd.Item = ref
-	cmd.Judge = judge(session)
+	cmd.Judge = judgeOf(session)
 	return s.propose(ctx, session, &cmd)
 }
 
@@ -248,6 +263,7 @@ func (s *Inbox) Decide(
 	if err != nil {
 		return nil, err
 	}
+
 	path := "text"
 	if cmd.Action == game.ActionReject {
 		path = "reason"
@@ -258,16 +274,19 @@ func (s *Inbox) Decide(
 	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
 		return nil, input.Invalid("bonus", fmt.Sprintf("must be from 0 to %d", rules.MaxPoints))
 	}
+
 	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus))
-	cmd.Envelope = session.ForTeam(team).Envelope(key, decisions[cmd.Action], detail)
+	cmd.Envelope = session.ForTeam(team).Envelope(key, auditActions[cmd.Action], detail)
 	cmd.Item = ref
-	cmd.Judge = judge(session)
+	cmd.Judge = judgeOf(session)
 	return s.propose(ctx, session, &cmd)
 }
 
-// decisions names the actions in the audit log.
-var decisions = map[game.Action]string{
-	game.ActionAnswer: "inbox.answer", game.ActionAccept: "inbox.accept", game.ActionReject: "inbox.reject",
+// auditActions names the actions in the audit log.
+var auditActions = map[game.Action]string{
+	game.ActionAnswer: "inbox.answer",
+	game.ActionAccept: "inbox.accept",
+	game.ActionReject: "inbox.reject",
 	game.ActionReopen: "inbox.reopen",
 }
 
@@ -276,5 +295,5 @@ func (s *Inbox) propose(ctx context.Context, session *access.Session, cmd game.C
 	if err != nil {
 		return nil, err
 	}
-	return viewOf(session, item), nil
+	return inboxItemOf(session, item), nil
 }

@@ -25,8 +25,8 @@ const (
 	maxPreview = 256
 	// maxCommits bounds the teams whose changes are being committed at a time.
 	maxCommits = 64
-	// maxAttempts bounds how often a step is repeated because a team changed after it was read.
-	maxAttempts = 3
+	// maxStepAttempts bounds how often a step is repeated because a team changed after it was read.
+	maxStepAttempts = 3
 )
 
 // RejudgeOptions select what a rejudge does.
@@ -36,7 +36,7 @@ type RejudgeOptions struct {
 	Revoke bool // see game.Rejudge
 }
 
-// RejudgeCursor is the position of a rejudge. The zero Cursor precedes the first team.
+// RejudgeCursor is the position of a rejudge. The zero value precedes the first team.
 type RejudgeCursor struct {
 	After fsm.TeamID // the last team that was judged
 	Teams int        // the number of teams that were judged
@@ -61,12 +61,14 @@ func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCurso
 	if err != nil {
 		return nil, err
 	}
+
 	step := &RejudgeStep{Next: from, Total: b.total}
-	for range maxAttempts {
+	for range maxStepAttempts {
 		if err = s.judgeBatch(ctx, o, b, step); !errors.Is(err, errTeamChanged) {
 			break
 		}
 	}
+
 	if err != nil && len(step.Changes) == 0 {
 		return nil, err
 	}
@@ -80,6 +82,9 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	if err != nil {
 		return err
 	}
+
+	// The response lists every change, so the step ends early once it has maxChanges. The cursor is a team's id, so
+	// it ends only between teams.
 	next := b.until
 	changes := 0
 	for i, p := range plans {
@@ -90,6 +95,8 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 			break
 		}
 	}
+
+	// After an error, the plans still hold the changes that were made, and the step reports them.
 	if !o.DryRun {
 		err = s.commit(ctx, plans)
 	}
@@ -115,26 +122,28 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
 	}
-	parts, err := scanBatch(ctx, s, b,
-		scan, func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
-			plans := make([]*teamPlan, len(teams))
-			for i := range teams {
-				if err := ctx.Err(); err != nil {
-					return nil, err
-				}
-				if err := admission.Pay(ctx, s.cost(&teams[i])); err != nil {
-					return nil, err
-				}
-				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
+
+	planPartition := func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
+		plans := make([]*teamPlan, len(teams))
+		for i := range teams {
+			if err := ctx.Err(); err != nil {
+				return nil, err
 			}
-			return plans, s.preview(read, plans)
-		})
+			if err := admission.Pay(ctx, s.cost(&teams[i])); err != nil {
+				return nil, err
+			}
+			plans[i] = &teamPlan{TeamRejudges: s.matchTeam(&teams[i], o)}
+		}
+		return plans, s.preview(read, plans)
+	}
+
+	parts, err := scanBatch(ctx, s, b, scan, planPartition)
 	all := slices.Concat(parts...)
 	slices.SortFunc(all, func(a, b *teamPlan) int { return cmp.Compare(a.Team, b.Team) })
 	return all, err
 }
 
-// cost returns the work of judge.
+// cost returns the work of matchTeam.
 func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
 	for i := range t.Guesses {
 		work += s.Matcher.Cost(t.Guesses[i].Answer)
@@ -142,46 +151,56 @@ func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
 	return work
 }
 
-// judge matches a team's guesses. It returns a command for each clue that may change.
-func (s source) judge(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudges {
+// matchTeam matches a team's guesses. It returns a command for each clue that may change.
+func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudges {
 	out := game.TeamRejudges{Team: t.Team}
-	command := func(clue fsm.ClueID) *game.Rejudge {
+	commandFor := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
 			out.Clues = append(out.Clues, game.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
 		}
 		return out.Of(clue)
 	}
+
 	firstFree := map[fsm.ClueID]string{}
 	rivalsKnown := map[string]bool{} // by answer
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
+
+		// A guess from the wrong location used no attempt and cost nothing. A team could thus try every answer from
+		// afar, and hope that the location is corrected later. So only its first such answer to a clue can gain.
 		if g.Free {
-			// Otherwise a team could try every answer from afar, and hope for a corrected location.
 			firstFree[g.Clue] = cmp.Or(firstFree[g.Clue], g.Answer)
 			if g.Answer != firstFree[g.Clue] && g.AcceptedFor == nil {
 				continue
 			}
 		}
+
 		outcome := s.match(t.Team, g)
 		rightFor := rightTargets(g, &outcome)
 		for _, target := range rightFor {
-			cmd := command(target.Clue)
+			cmd := commandFor(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
 			if !rivalsKnown[g.Answer] {
 				cmd.Rivals = withRivals(cmd, rightFor)
 			}
 		}
-		if g.Clue == "" && g.AcceptedFor == nil && !g.Position.Valid { // then the targets depend only on the code
+
+		// The targets of a bare code depend only on the code, so its repetitions add no rivals.
+		if g.Clue == "" && g.AcceptedFor == nil && !g.Position.Valid {
 			rivalsKnown[g.Answer] = true
 		}
+
+		// Revoke a guess that was accepted for a clue, and no longer matches it.
 		for _, clue := range g.AcceptedFor {
 			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })
 			if o.Revoke && !right && decidable(g, outcome.Match) {
-				cmd := command(clue)
+				cmd := commandFor(clue)
 				cmd.Wrong = append(cmd.Wrong, g.Seq)
 			}
 		}
 	}
+
+	// A code without a clue can be right for other clues than the one that is being rejudged.
 	out.Clues = slices.DeleteFunc(out.Clues, func(cmd game.Rejudge) bool {
 		return o.Clue != "" && cmd.Clue != o.Clue
 	})
@@ -210,16 +229,24 @@ func rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
 	return right
 }
 
-// decidable reports whether a guess that does not match is known to be wrong. It is not if the
-// current version would have asked the team for a position, or for a more accurate one, or if its
-// position has been erased.
+// decidable reports whether a guess that does not match is known to be wrong.
 func decidable(g *view.RecordedGuess, m game.Match) bool {
-	return m != game.PoorFix && m != game.NearMiss && (g.Position.Valid || m != game.NotThere && g.Answer != "")
+	if m == game.PoorFix || m == game.NearMiss {
+		return false // the current version would have asked the team for a more accurate position
+	}
+	if g.Position.Valid {
+		return true
+	}
+
+	// The guess has no position. The current version may have asked the team for one, or the guess was only a
+	// position, which has been erased since.
+	return m != game.NotThere && g.Answer != ""
 }
 
 // preview sets the changes of the plans of one partition.
 func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 	for len(plans) > 0 {
+		// A query runs under the state machine's lock, so each takes only about maxPreview guesses.
 		var teams []game.TeamRejudges
 		byTeam := map[fsm.TeamID]*teamPlan{}
 		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
@@ -235,6 +262,7 @@ func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 		if len(teams) == 0 {
 			break
 		}
+
 		changes, _, err := call.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
 		if err != nil {
 			return asTeamChanged(err)
@@ -274,12 +302,16 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 	return group.Wait()
 }
 
-// propose commits a command. The command is idempotent; its key only lets the engine retry
+// propose commits a command. The command is idempotent by itself; its idempotency key only lets the engine retry
 // it through a failover and still return its change.
 func (s source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*view.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
-		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
-		Act: s.Act,
+		Hunt:        s.Hunt.ID,
+		Incarnation: s.Hunt.Incarnation,
+		Version:     s.Version,
+		Team:        team,
+		Key:         rand.Text(),
+		Act:         s.Act,
 	}
 	change, _, err := call.Propose[view.ClueChange](ctx, s.Engine, admission.Bulk, &cmd)
 	return change, err

@@ -50,9 +50,12 @@ func (s *Privacy) Maintain(ctx context.Context) {
 	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
 	defer cancel()
+
+	// An erasure cannot be undone, so it must not follow from a clock that is briefly ahead; see confirmedClock.
 	s.clock.observe(s.meta.Now())
+
 	hunts := s.meta.State().Hunts()
-	scanned := map[expiryScope]time.Time{}
+	scanned := map[expiryScope]time.Time{} // a new map, which drops the scopes that this node no longer leads
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
@@ -64,10 +67,12 @@ func (s *Privacy) Maintain(ctx context.Context) {
 			if period == 0 {
 				continue
 			}
+
 			scanned[scope] = s.scanned[scope]
 			if ctx.Err() != nil || time.Since(scanned[scope]) < period/scansPerPeriod {
 				continue
 			}
+
 			more, err := s.expire(ctx, r, scope.hunt, s.clock.now(period))
 			if err != nil {
 				s.log.Warn("failed to erase expired personal data; will retry", "hunt", entry.ID, "err", err)
@@ -77,6 +82,7 @@ func (s *Privacy) Maintain(ctx context.Context) {
 			}
 		}
 	}
+
 	s.scanned = scanned
 }
 
@@ -88,23 +94,33 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 	if len(due) == 0 {
 		return false, nil
 	}
-	// An edit that the partition lacks may have extended the period. Prepare then installs it first.
+
+	// An edit that the partition lacks may have extended the period. Once this node's catalog has that edit, the
+	// Prepare hook installs it before the commands below, which then apply the new period.
 	h, err := s.catalog.Fresh(ctx, ref.ID)
 	if err != nil {
 		return false, call.IgnoreNotFound(err)
 	}
+
 	act := &audit.Act{
-		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode},
-		Hunt: ref, Action: "hunt.expire", Detail: "retain " + h.Document.Privacy.Retain.String(),
+		Key:    audit.Key{At: now, ID: ulid.Make().String()},
+		Actor:  audit.Actor{Role: audit.RoleNode},
+		Hunt:   ref,
+		Action: "hunt.expire",
+		Detail: "retain " + h.Document.Privacy.Retain.String(),
 	}
 	typed := cluesWithPositions(h.Document)
 	var cmds []game.Command
 	for _, team := range due {
 		cmds = append(cmds, &game.Expire{
-			Envelope: partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team, Act: act},
-			Now:      now, Restored: restored, Typed: typed, MinGeneration: s.access.MinGeneration(),
+			Envelope:      partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team, Act: act},
+			Now:           now,
+			Restored:      restored,
+			Typed:         typed,
+			MinGeneration: s.access.MinGeneration(),
 		})
 	}
+
 	total, err := rewriteAll(ctx, s.engine, cmds)
 	s.teams.Purge(ctx, ref, total.Files)
 	return len(due) == eraseStep, err

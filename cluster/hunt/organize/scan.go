@@ -46,8 +46,11 @@ type batch struct {
 func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
 	spans, _, err := call.ReadAll(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
-		After: after, Teams: batchTeams / partitions, Records: min(batchRecords/partitions, partitionRecords),
+		After:   after,
+		Teams:   batchTeams / partitions,
+		Records: min(batchRecords/partitions, partitionRecords),
 	})
+
 	b := batch{after: after}
 	for _, span := range spans {
 		b.total += span.Total
@@ -58,8 +61,8 @@ func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 	return b, err
 }
 
-// scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
-// of each finds that the partition has split, the teams are read again; see engine.Gather.
+// scanBatch reads a batch, passes the teams of every partition to each, and returns its results. If a query that
+// each makes finds that the partition has split, the teams are read and passed again; see engine.Gather.
 func scanBatch[T any](
 	ctx context.Context, s source, b batch, scan view.ScanGuesses,
 	each func(engine.ReadFunc, []view.TeamGuesses) (T, error),
@@ -68,17 +71,19 @@ func scanBatch[T any](
 	scan.After = view.WholeTeam
 	scan.Until = b.until
 	scan.Version = s.Version
+
 	permits := make(chan struct{}, maxScans)
-	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt,
-		engine.Default, func(read engine.ReadFunc) (result T, _ error) {
-			permits <- struct{}{}
-			defer func() { <-permits }()
-			teams, err := s.readTeams(read, scan)
-			if err != nil {
-				return result, err
-			}
-			return each(read, teams)
-		})
+	scanPartition := func(read engine.ReadFunc) (result T, _ error) {
+		permits <- struct{}{}
+		defer func() { <-permits }()
+		teams, err := s.readTeams(read, scan)
+		if err != nil {
+			return result, err
+		}
+		return each(read, teams)
+	}
+
+	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt, engine.Default, scanPartition)
 	return results, err
 }
 
@@ -89,6 +94,8 @@ func (s source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []
 		if err != nil {
 			return nil, err
 		}
+
+		// A page can end within a team's journal, and the next one then continues that team.
 		for _, t := range page.Teams {
 			if n := len(teams) - 1; n >= 0 && teams[n].Team == t.Team {
 				teams[n].Guesses = append(teams[n].Guesses, t.Guesses...)

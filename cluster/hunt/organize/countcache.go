@@ -17,8 +17,8 @@ const (
 	reuseFactor = 19
 	// countTimeout bounds a count, which continues if its request ends.
 	countTimeout = 2 * time.Minute
-	// maxRunning bounds the counts in progress on a node; more are Overloaded.
-	maxRunning = 8
+	// maxRunningCounts bounds the counts in progress on a node; more are Overloaded.
+	maxRunningCounts = 8
 	// maxCounts bounds the cached counts; further ones are not reused.
 	maxCounts = 64
 )
@@ -45,6 +45,7 @@ type countKey struct {
 	clue    fsm.ClueID
 }
 
+// count is one scan, which is running or has finished.
 type count[T any] struct {
 	done    chan struct{} // closed when answers and err are set
 	answers *T
@@ -57,14 +58,17 @@ func (c *countCache[T]) Get(
 	ctx context.Context, holder admission.Holder, s source, clue fsm.ClueID, fresh bool,
 ) (*T, error) {
 	key := countKey{s.Hunt, s.Version, clue}
+
 	c.mu.Lock()
 	result := c.cached[key]
 	if result == nil || fresh {
+		// A count can take longer than a request. It outlives this one, so that a retry finds it running or done.
 		countCtx, release, err := c.running.Start(context.WithoutCancel(ctx), holder)
 		if err != nil {
 			c.mu.Unlock()
 			return nil, err
 		}
+
 		result = &count[T]{done: make(chan struct{})}
 		if c.cached[key] != nil || len(c.cached) < maxCounts {
 			c.cached[key] = result
@@ -76,25 +80,30 @@ func (c *countCache[T]) Get(
 		})
 	}
 	c.mu.Unlock()
+
 	select {
 	case <-result.done:
 		return result.answers, result.err
 	case <-ctx.Done():
 		return nil, &fsm.Error{
-			Kind: fsm.Unavailable, After: time.Second, Msg: "the wrong answers are still being counted; try again",
+			Kind:  fsm.Unavailable,
+			After: time.Second,
+			Msg:   "the wrong answers are still being counted; try again",
 		}
 	}
 }
 
+// run computes result, and schedules its removal from the cache.
 func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result *count[T]) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	began := time.Now()
 	result.answers, result.err = c.compute(s, ctx, key.clue)
+
 	expire := func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.cached[key] == result {
+		if c.cached[key] == result { // a fresh count may have replaced it
 			delete(c.cached, key)
 		}
 	}

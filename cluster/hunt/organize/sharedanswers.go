@@ -53,6 +53,7 @@ func (s *Guesses) SharedAnswers(
 	if err := checkClue(h, clue); err != nil {
 		return nil, err
 	}
+
 	if !slices.ContainsFunc(h.Document.Clues, func(c document.Clue) bool { return c.PerTeam() != nil }) {
 		return &SharedAnswers{}, nil
 	}
@@ -86,6 +87,8 @@ func (s source) FindSharedAnswers(ctx context.Context, clue fsm.ClueID) (*Shared
 		if err != nil {
 			return nil, err
 		}
+
+		// Finding the owners takes a scan of all teams, so the candidates of many batches share one.
 		candidates = append(candidates, slices.Concat(parts...)...)
 		after = b.until
 		if len(candidates) >= maxCandidates || after == "" {
@@ -131,6 +134,9 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 	if len(candidates) == 0 {
 		return nil, nil
 	}
+
+	// An answer cannot be traced back to its team, because it is an HMAC of the team's id. So the tags that were
+	// sent are collected, and every team's tags are computed and looked up among them.
 	taggers := map[fsm.ClueID]*answer.Tagger{}
 	owners := map[clueTag]fsm.TeamID{}
 	names := map[fsm.TeamID]string{}
@@ -141,6 +147,7 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 			taggers[c.clue] = answer.NewTagger(s.Document.Clue(c.clue).Secret)
 		}
 	}
+
 	err := s.eachTeam(ctx, func(t *view.Team) {
 		_, involved := names[t.ID]
 		for clue, tagger := range taggers {
@@ -157,10 +164,16 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 	if err != nil {
 		return nil, err
 	}
+
 	for _, c := range candidates {
 		if owner := owners[c.clueTag]; owner != "" && owner != c.team {
 			shared = append(shared, SharedAnswer{
-				Clue: c.clue, At: c.at, Team: c.team, TeamName: names[c.team], Owner: owner, OwnerName: names[owner],
+				Clue:      c.clue,
+				At:        c.at,
+				Team:      c.team,
+				TeamName:  names[c.team],
+				Owner:     owner,
+				OwnerName: names[owner],
 			})
 		}
 	}
@@ -173,26 +186,30 @@ func (s source) eachTeam(ctx context.Context, visit func(*view.Team)) error {
 	scan := func(read engine.ReadFunc) (none struct{}, _ error) {
 		permit <- struct{}{}
 		defer func() { <-permit }()
+
 		q := view.ListTeams{Limit: teamsPerQuery}
 		for {
 			teams, _, err := call.Read(read, s.scope(), q)
-			if fsm.KindOf(err) == fsm.TooLarge && q.Limit > 1 {
+			if fsm.KindOf(err) == fsm.TooLarge && q.Limit > 1 { // the page does not fit in a message between nodes
 				q.Limit /= 2
 				continue
 			}
 			if err != nil || len(teams) == 0 {
 				return none, err
 			}
+
 			for i := range teams {
 				visit(&teams[i])
 			}
 			q.After = teams[len(teams)-1].ID
 		}
 	}
+
 	_, _, err := engine.Gather(ctx, s.Engine, s.Hunt, engine.Default, scan)
 	return err
 }
 
+// add counts further cases, and keeps the newest MaxSharedAnswers of all.
 func (r *SharedAnswers) add(shared []SharedAnswer) {
 	r.Total += len(shared)
 	all := slices.Concat(r.List, shared)

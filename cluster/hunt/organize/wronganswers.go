@@ -38,9 +38,11 @@ type WrongAnswers struct {
 // CountWrongAnswers counts the typed guesses that were not accepted and that the source's version
 // neither accepts nor nudges. It reads all guesses of the hunt; see countCache. clue may be empty.
 func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
-	c := counter{groups: map[groupKey]*group{}, limit: maxGroupBytes}
+	c := wrongCounter{groups: map[groupKey]*wrongGroup{}, limit: maxGroupBytes}
 	var mu sync.Mutex
-	// count makes no query, so a split cannot repeat it for a team.
+
+	// After a split, scanBatch calls a function again only if a query of that function has failed. This one makes no
+	// query, so it counts no team twice.
 	count := func(_ engine.ReadFunc, teams []view.TeamGuesses) (none struct{}, _ error) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -57,6 +59,7 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 		}
 		return none, nil
 	}
+
 	for after := fsm.TeamID(""); ; {
 		b, err := s.nextBatch(ctx, after)
 		if err == nil {
@@ -77,45 +80,48 @@ type groupKey struct {
 	digest uint64
 }
 
-type group struct {
+type wrongGroup struct {
 	WrongAnswer
-	lastTeam int
+	lastTeam int // the last wrongCounter.team that was counted in Teams
 }
 
-// counter finds frequent items in bounded memory. Like Lossy Counting (Manku and Motwani, 2002),
+// wrongCounter finds frequent items in bounded memory. Like Lossy Counting (Manku and Motwani, 2002),
 // it drops the rarest groups when it is full, so a group is lost only while it is rare.
-type counter struct {
-	groups      map[groupKey]*group
+type wrongCounter struct {
+	groups      map[groupKey]*wrongGroup
 	size, limit int // bytes
 	team        int // numbers the current team, from 1; each team's guesses are added together
 	dropped     bool
 }
 
 // add copies what it retains, because the strings are parts of a large response.
-func (c *counter) add(key groupKey, answer string) {
+func (c *wrongCounter) add(key groupKey, answer string) {
 	g := c.groups[key]
 	if g == nil {
 		if c.size >= c.limit {
 			c.prune()
 		}
 		key.clue = fsm.ClueID(strings.Clone(string(key.clue)))
-		g = &group{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}}
+		g = &wrongGroup{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}}
 		c.groups[key] = g
-		c.size = c.size + groupOverhead + len(answer)
+		c.size += groupOverhead + len(answer)
 	}
+
+	// The group's spelling must not depend on the order in which the partitions are read.
 	if len(answer) < len(g.Answer) || len(answer) == len(g.Answer) && answer > g.Answer {
-		c.size = c.size - len(g.Answer) + len(answer)
+		c.size += len(answer) - len(g.Answer)
 		g.Answer = strings.Clone(answer)
 	}
+
 	g.Count++
 	if g.lastTeam != c.team {
-		g.Teams = g.Teams + 1
+		g.Teams++
 		g.lastTeam = c.team
 	}
 }
 
 // prune drops the groups of the fewest teams until at most half of the limit is used.
-func (c *counter) prune() {
+func (c *wrongCounter) prune() {
 	c.dropped = true
 	for rare := 1; c.size > c.limit/2; rare *= 2 {
 		for key, g := range c.groups {
@@ -127,13 +133,15 @@ func (c *counter) prune() {
 	}
 }
 
-func (c *counter) top(n int) *WrongAnswers {
-	groups := slices.SortedFunc(maps.Values(c.groups), func(a, b *group) int {
+// top returns the n groups with the most teams.
+func (c *wrongCounter) top(n int) *WrongAnswers {
+	groups := slices.SortedFunc(maps.Values(c.groups), func(a, b *wrongGroup) int {
 		if order := cmp.Or(b.Teams-a.Teams, b.Count-a.Count); order != 0 {
 			return order
 		}
 		return cmp.Or(cmp.Compare(a.Clue, b.Clue), cmp.Compare(a.Answer, b.Answer))
 	})
+
 	out := &WrongAnswers{Approximate: c.dropped}
 	for _, g := range groups[:min(n, len(groups))] {
 		out.List = append(out.List, g.WrongAnswer)
