@@ -281,11 +281,13 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 	var group errgroup.Group
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
+		// The team may have played since the preview, and a command may fail, so only results are reported.
 		predicted := p.changes
 		p.changes = nil
 		if len(predicted) == 0 {
 			continue
 		}
+
 		group.Go(func() error {
 			for _, c := range predicted { // in order: a solve may unlock the clue of a later change
 				made, err := s.propose(ctx, p.Team, *p.Of(c.Clue))
