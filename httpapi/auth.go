@@ -176,7 +176,7 @@ func (c *call) Reauthenticate() error {
 	if c.Principal == nil {
 		return nil
 	}
-	if c.Principal.Role == access.RoleTeam && !c.Route.TakesFile() {
+	if c.Principal.Role == access.RoleTeam && !c.Route.TakesFile {
 		// The partition checks the token's generation when it applies the command. A key
 		// rotation takes about a second, so a faster request is spared a second check of the signature.
 		if time.Since(c.Began) < time.Second {

@@ -49,27 +49,36 @@ func routes(a *api) []route {
 
 // bind returns the route of an endpoint. The handler gets the parsed parameters and body, and finds the
 // idempotency key and the consistency in the call. It returns the response's body, or nil for rest.None.
+//
+// The compiler copies this function for each endpoint, so it holds only what depends on the types.
 func bind[Params, In, Out any](e rest.Endpoint[Params, In, Out], handle func(*call, Params, In) (*Out, error)) route {
-	return bindWriter(e, func(c *call, params Params, in In) error {
-		out, err := handle(c, params, in)
+	return route{Operation: e.Operation, handle: func(c *call) error {
+		var req request[Params, In]
+		if err := c.parse(&req.params, &req.in); err != nil {
+			return err
+		}
+		out, err := handle(c, req.params, req.in)
 		if err != nil {
 			return err
 		}
 		return c.respond(out)
-	})
+	}}
+}
+
+// request holds both parts of a request, so that they take one allocation.
+type request[Params, In any] struct {
+	params Params
+	in     In
 }
 
 // bindWriter is bind for a handler that writes its response itself: a file, a stream, or cached bytes.
 func bindWriter[Params, In, Out any](e rest.Endpoint[Params, In, Out], handle func(*call, Params, In) error) route {
 	return route{Operation: e.Operation, handle: func(c *call) error {
-		var request struct {
-			params Params
-			in     In
-		}
-		if err := c.parse(&request.params, &request.in); err != nil {
+		var req request[Params, In]
+		if err := c.parse(&req.params, &req.in); err != nil {
 			return err
 		}
-		return handle(c, request.params, request.in)
+		return handle(c, req.params, req.in)
 	}}
 }
 

@@ -3,6 +3,7 @@ package controller
 import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -40,13 +41,13 @@ func (c *SignIn) apply(t *tx) Result {
 		return Result{}
 	}
 
-	switch old := t.tokens.get(token.ID); {
+	switch old := sorted.Get(t.tokens, token.ID); {
 	case old != nil && old.Account != c.Account:
 		return reject(fsm.Conflict, "token id %s is in use", token.ID)
 	case old != nil:
 		// A session has the role of its token, so the earlier sessions would otherwise gain the new role.
 		if old.Role != token.Role {
-			t.sessions = t.sessions.without(token.ID)
+			t.sessions = sorted.Without(t.sessions, token.ID)
 		}
 		token.Hash = old.Hash
 		token.Created = old.Created
@@ -65,7 +66,7 @@ func (c *SignIn) apply(t *tx) Result {
 }
 
 func countAccounts(s *State) (n int) {
-	for _, k := range s.tokens.all() {
+	for _, k := range sorted.All(s.tokens) {
 		if k.Account != "" && !k.Invited() {
 			n++
 		}

@@ -1,6 +1,9 @@
 package controller
 
-import "cairn/fsm/audit"
+import (
+	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/sorted"
+)
 
 // Audited applies a command, and records Act in the audit log if the command changed the state.
 // Without a command it only records the act, which is how an act that changes nothing here, such
@@ -35,7 +38,7 @@ func (a *Audited) apply(t *tx) (res Result) {
 		return res
 	}
 
-	if h := t.hunts.get(act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
+	if h := sorted.Get(t.hunts, act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
 		act.Hunt.Incarnation = h.Incarnation
 	}
 

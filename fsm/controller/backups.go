@@ -61,7 +61,7 @@ func (s *State) Backups() Backups { return s.backups }
 func ForBackup(s *State) *State {
 	stripped := *s
 	stripped.meta.Keys = Keys{}
-	stripped.sessions = sorted[string, sessionList]{} // a restore must not undo a sign-out
+	stripped.sessions = nil // a restore must not undo a sign-out
 	return &stripped
 }
 

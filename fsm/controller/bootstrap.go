@@ -1,6 +1,9 @@
 package controller
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
 
 // Bootstrap is the first command of a cluster; a second one returns Conflict. The initial node
 // becomes the first member and the only voter of the controller group and of every partition. Its
@@ -46,7 +49,7 @@ func (c *Bootstrap) apply(t *tx) Result {
 	t.meta.SlotVersion = fsm.SlotVersion
 	t.meta.Level = m.Level
 	t.meta.Keys = InitialKeys(c.Now, c.CA, c.Secrets)
-	t.members = t.members.with(m.ID, &m)
+	t.members = sorted.With(t.members, m.ID, &m)
 
 	for i, slots := range fsm.SplitSlots(c.Partitions) {
 		replica := fsm.Replica{Node: m.ID, Incarnation: t.allocateIncarnation()}

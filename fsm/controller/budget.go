@@ -1,6 +1,9 @@
 package controller
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
 
 // Limits of a hunt's storage budget, in bytes.
 const (
@@ -24,7 +27,7 @@ type SetBudget struct {
 }
 
 func (s *SetBudget) apply(t *tx) Result {
-	old := t.hunts.get(s.Hunt.ID)
+	old := sorted.Get(t.hunts, s.Hunt.ID)
 	switch {
 	case s.Bytes < MinBudget || s.Bytes > MaxBudget:
 		return reject(fsm.Invalid, "the budget must be from %d MiB to %d GiB", MinBudget>>20, MaxBudget>>30)
@@ -48,7 +51,7 @@ func checkCreator(s *State, creator string) *fsm.Error {
 		return nil
 	}
 	created := 0
-	for _, h := range s.hunts.all() {
+	for _, h := range sorted.All(s.hunts) {
 		if h.Creator == creator && !h.BudgetSet {
 			created++
 		}

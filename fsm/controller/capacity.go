@@ -1,6 +1,9 @@
 package controller
 
-import "cairn/fsm/feature"
+import (
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
 
 // Organizers fill the same tables as admins do. If they could fill one completely, an admin could no longer
 // create the token that a new node or an emergency needs. Admins therefore have a reserve beyond each limit
@@ -26,7 +29,7 @@ func (k *Token) createdByAdmin() bool { return k.Role == "admin" || !k.Dependent
 
 // isAdmin reports whether the Creator of a webhook is an admin. A token from the cluster's key has no id.
 func (s *State) isAdmin(token string) bool {
-	k := s.tokens.get(token)
+	k := sorted.Get(s.tokens, token)
 	return token == "" || k != nil && k.Role == "admin"
 }
 
@@ -41,12 +44,12 @@ type Use struct {
 func (s *State) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
 	return []Use{
-		{"hunts", s.hunts.len(), MaxHunts, deleteHunts},
+		{"hunts", len(s.hunts), MaxHunts, deleteHunts},
 		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
 		{"MiB of notices", s.noticeBytes() >> 20, MaxNoticeBytes >> 20, deleteHunts},
-		{"tokens", s.tokens.len(), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
+		{"tokens", len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},
-		{"webhooks", s.webhooks.len(), MaxWebhooks, "Delete those of finished hunts."},
-		{"unfinished deletions", s.deleted.len(), MaxDeleted, "They finish once all partitions are available."},
+		{"webhooks", len(s.webhooks), MaxWebhooks, "Delete those of finished hunts."},
+		{"unfinished deletions", len(s.deleted), MaxDeleted, "They finish once all partitions are available."},
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // CreateHunt adds an uploaded document to the catalog as version 1 of a new incarnation. If the ID
@@ -49,7 +50,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	if earlier != nil {
 		return huntResult(earlier, false)
 	}
-	if old := t.hunts.get(c.Hunt); old != nil {
+	if old := sorted.Get(t.hunts, c.Hunt); old != nil {
 		sameSeries := c.RunOf == 0 || old.Run.Series == run.Series
 		if old.Hash == c.Hash && sameSeries {
 			return huntResult(old, false)
@@ -66,7 +67,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	}
 
 	byAdmin := c.Creator == ""
-	if t.hunts.len() >= t.capacity(MaxHunts, byAdmin) {
+	if len(t.hunts) >= t.capacity(MaxHunts, byAdmin) {
 		return rejected(errTooManyHunts)
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
@@ -117,7 +118,7 @@ func (c *PutHunt) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
-	old := t.hunts.get(c.Hunt)
+	old := sorted.Get(t.hunts, c.Hunt)
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
@@ -170,7 +171,7 @@ func (c *SetHuntState) apply(t *tx) Result {
 	case !c.Pauses.Valid():
 		return reject(fsm.Invalid, "the pauses must be in order, and at most %d", fsm.MaxPauses)
 	}
-	old := t.hunts.get(c.Hunt)
+	old := sorted.Get(t.hunts, c.Hunt)
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
@@ -209,7 +210,7 @@ type EditPauses struct {
 }
 
 func (c *EditPauses) apply(t *tx) Result {
-	old := t.hunts.get(c.Hunt.ID)
+	old := sorted.Get(t.hunts, c.Hunt.ID)
 	switch {
 	case c.Pause.From <= 0 || c.Pause.Until <= c.Pause.From:
 		return reject(fsm.Invalid, "until: must be later than from, which must be after 1970")
@@ -273,16 +274,16 @@ func (c *DeleteHunt) apply(t *tx) Result {
 
 	// An incarnation that was allocated and is no longer in the catalog has been deleted. The command is then a
 	// retry, and must leave a later hunt with the same ID alone.
-	old := t.hunts.get(c.Hunt)
+	old := sorted.Get(t.hunts, c.Hunt)
 	allocated := c.Incarnation != 0 && c.Incarnation < t.meta.NextHunt
 	if allocated && (old == nil || c.Incarnation != old.Incarnation) {
-		return Result{Hunt: copyOf(t.deleted.get(c.Incarnation))}
+		return Result{Hunt: copyOf(sorted.Get(t.deleted, c.Incarnation))}
 	}
 
 	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
 		return rejected(errNoHunt(c.Hunt))
 	}
-	if t.deleted.len() >= MaxDeleted {
+	if len(t.deleted) >= MaxDeleted {
 		return rejected(&fsm.Error{
 			Kind:  fsm.Overloaded,
 			After: time.Minute,
@@ -291,19 +292,19 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	}
 
 	t.releaseDocument(old.Hash)
-	t.hunts = t.hunts.without(old.ID)
-	t.byIncarnation = t.byIncarnation.without(old.Incarnation)
-	t.notices = t.notices.without(old.Incarnation)
-	for id, w := range t.webhooks.all() {
+	t.hunts = sorted.Without(t.hunts, old.ID)
+	t.byIncarnation = sorted.Without(t.byIncarnation, old.Incarnation)
+	t.notices = sorted.Without(t.notices, old.Incarnation)
+	for id, w := range sorted.All(t.webhooks) {
 		if w.Hunt == old.Incarnation {
-			t.webhooks = t.webhooks.without(id)
+			t.webhooks = sorted.Without(t.webhooks, id)
 		}
 	}
 
 	// The partitions still hold the hunt's teams. The entry stays in the deleted list until they have removed them.
 	deleted := *old
 	deleted.Transitioned = c.Now
-	t.deleted = t.deleted.with(deleted.Incarnation, &deleted)
+	t.deleted = sorted.With(t.deleted, deleted.Incarnation, &deleted)
 
 	t.dropHuntTokens(old.ID) // they must not grant access to a later hunt with this ID
 	t.meta.CatalogVersion = t.meta.Version
@@ -316,17 +317,17 @@ type ForgetDeleted struct {
 }
 
 func (c *ForgetDeleted) apply(t *tx) Result {
-	if t.deleted.get(c.Incarnation) == nil {
+	if sorted.Get(t.deleted, c.Incarnation) == nil {
 		return Result{}
 	}
-	t.deleted = t.deleted.without(c.Incarnation)
+	t.deleted = sorted.Without(t.deleted, c.Incarnation)
 	t.meta.CatalogVersion = t.meta.Version
 	return Result{Changed: true}
 }
 
 func (t *tx) storeHunt(h *Hunt) {
-	t.hunts = t.hunts.with(h.ID, h)
-	t.byIncarnation = t.byIncarnation.with(h.Incarnation, h)
+	t.hunts = sorted.With(t.hunts, h.ID, h)
+	t.byIncarnation = sorted.With(t.byIncarnation, h.Incarnation, h)
 	t.meta.CatalogVersion = t.meta.Version
 }
 
@@ -376,7 +377,7 @@ type SetFreeze struct {
 }
 
 func (c *SetFreeze) apply(t *tx) Result {
-	old := t.hunts.get(c.Hunt.ID)
+	old := sorted.Get(t.hunts, c.Hunt.ID)
 	switch {
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))

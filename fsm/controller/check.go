@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // derive computes the derived fields, as specified by invariants 3 and 7 to 10.
@@ -14,17 +15,17 @@ func (s *State) derive() {
 	if len(s.partitions) > 0 {
 		s.slots = slotTable(s.partitions)
 	}
-	s.byIncarnation = sortedBy(s.hunts, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
-	s.byHash = sortedBy(s.tokens, func(k *Token) string { return string(k.Hash[:]) })
+	s.byIncarnation = sorted.By(s.hunts, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
+	s.byHash = sorted.By(s.tokens, func(k *Token) string { return string(k.Hash[:]) })
 
-	for _, l := range s.notices.all() {
+	for _, l := range sorted.All(s.notices) {
 		for i := range l.Notices {
 			l.size += l.Notices[i].size()
 		}
 	}
 
-	for _, h := range s.hunts.all() {
-		d := s.documents.get(string(h.Hash[:]))
+	for _, h := range sorted.All(s.hunts) {
+		d := sorted.Get(s.documents, string(h.Hash[:]))
 		if d == nil {
 			continue // reported by check
 		}
@@ -68,9 +69,9 @@ func violation(invariant int, format string, args ...any) error {
 }
 
 func (s *State) checkEmpty() error {
-	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() +
-		s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
-	rows += s.sessions.len()
+	rows := len(s.members) + len(s.partitions) + len(s.hunts) + len(s.deleted) + len(s.documents) + len(s.tokens) +
+		len(s.snapshots) + len(s.notices) + len(s.webhooks) + s.audit.Len()
+	rows += len(s.sessions)
 	if rows > 0 || !s.backups.empty() || !reflect.DeepEqual(s.meta, initialMetadata) {
 		return violation(1, "the state is not empty before bootstrap")
 	}
@@ -124,7 +125,7 @@ func (s *State) checkTable() error {
 func (s *State) checkTarget(p *Partition) error {
 	preferredIsVoter := false
 	for i, r := range p.Target {
-		if m := s.members.get(r.Replica.Node); m == nil || m.State == Left {
+		if m := sorted.Get(s.members, r.Replica.Node); m == nil || m.State == Left {
 			return violation(4, "the target of partition %d includes non-member %s", p.ID, r.Replica.Node)
 		}
 		if i > 0 && p.Target[i-1].Replica.Node >= r.Replica.Node {
@@ -153,7 +154,7 @@ func (s *State) checkTarget(p *Partition) error {
 
 func (s *State) checkReplicas() error {
 	var used []uint64
-	for _, m := range s.members.all() {
+	for _, m := range sorted.All(s.members) {
 		used = append(used, m.Incarnation)
 	}
 	for i := range s.partitions {
@@ -180,7 +181,7 @@ func distinctBelow(ns []uint64, limit uint64) bool {
 
 func (s *State) checkMembers() error {
 	names := map[string]bool{}
-	for id, m := range s.members.all() {
+	for id, m := range sorted.All(s.members) {
 		if m.State > Left || m.AdminState > Leaving || m.validate() != nil {
 			return violation(6, "member %s is not valid", id)
 		}
@@ -194,8 +195,8 @@ func (s *State) checkMembers() error {
 		names[m.Name] = true
 	}
 
-	if s.members.len() > MaxMembers {
-		return violation(6, "%d members", s.members.len())
+	if len(s.members) > MaxMembers {
+		return violation(6, "%d members", len(s.members))
 	}
 	return nil
 }
@@ -207,7 +208,7 @@ func (h *Hunt) valid() bool {
 
 func (s *State) checkHunts() error {
 	var used []uint64
-	for _, table := range [][]Hunt{s.hunts.values(), s.deleted.values()} {
+	for _, table := range [][]Hunt{sorted.Values(s.hunts), sorted.Values(s.deleted)} {
 		for _, h := range table {
 			if !h.valid() {
 				return violation(7, "hunt %q is not valid", h.ID)
@@ -219,22 +220,22 @@ func (s *State) checkHunts() error {
 		return violation(7, "a hunt incarnation is duplicated or not below %d", s.meta.NextHunt)
 	}
 
-	for _, h := range s.hunts.all() {
-		if s.byIncarnation.get(h.Incarnation) != h {
+	for _, h := range sorted.All(s.hunts) {
+		if sorted.Get(s.byIncarnation, h.Incarnation) != h {
 			return violation(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if s.byIncarnation.len() != s.hunts.len() || s.hunts.len() > s.capacity(MaxHunts, true) ||
-		s.deleted.len() > MaxDeleted {
+	if len(s.byIncarnation) != len(s.hunts) || len(s.hunts) > s.capacity(MaxHunts, true) ||
+		len(s.deleted) > MaxDeleted {
 		return violation(7, "%d hunts, %d deleted, %d by incarnation",
-			s.hunts.len(), s.deleted.len(), s.byIncarnation.len())
+			len(s.hunts), len(s.deleted), len(s.byIncarnation))
 	}
 	return nil
 }
 
 func (s *State) checkDocuments() error {
 	refs := map[[32]byte]int{}
-	for _, h := range s.hunts.all() {
+	for _, h := range sorted.All(s.hunts) {
 		refs[h.Hash]++
 		if _, ok := s.Document(h.Hash); !ok {
 			return violation(8, "the document of hunt %s is incomplete", h.ID)
@@ -243,7 +244,7 @@ func (s *State) checkDocuments() error {
 
 	held := 0
 	var idle []uint64
-	for hash, d := range s.documents.all() {
+	for hash, d := range sorted.All(s.documents) {
 		validSize := d.Total >= 1 && d.Total <= MaxDocument && len(d.Data) > 0 && len(d.Data) <= d.Total
 		validRefs := d.refs == refs[[32]byte([]byte(hash))] && (d.refs == 0) == (d.Idle > 0)
 		if !validSize || !validRefs {
@@ -267,24 +268,24 @@ func (s *State) checkDocuments() error {
 }
 
 func (s *State) checkTokens() error {
-	for id, k := range s.tokens.all() {
+	for id, k := range sorted.All(s.tokens) {
 		stored := *k
 		stored.Limited = stored.Limited && stored.Uses > 0 // a stored token may have no uses left
-		if stored.validate() != nil || s.byHash.get(string(k.Hash[:])) != k {
+		if stored.validate() != nil || sorted.Get(s.byHash, string(k.Hash[:])) != k {
 			return violation(10, "token %s is not valid, or not found by its hash", id)
 		}
 		if !s.validCreator(k.Creator) {
 			return violation(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
-	if s.byHash.len() != s.tokens.len() || s.tokens.len() > s.capacity(MaxTokens, true) {
-		return violation(10, "%d tokens, %d by hash", s.tokens.len(), s.byHash.len())
+	if len(s.byHash) != len(s.tokens) || len(s.tokens) > s.capacity(MaxTokens, true) {
+		return violation(10, "%d tokens, %d by hash", len(s.tokens), len(s.byHash))
 	}
 	return nil
 }
 
 func (s *State) checkSnapshots() error {
-	for id, e := range s.snapshots.all() {
+	for id, e := range sorted.All(s.snapshots) {
 		if int(id) >= len(s.partitions) || e.Index == 0 {
 			return violation(11, "invalid snapshot of partition %d at index %d", id, e.Index)
 		}

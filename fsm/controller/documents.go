@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // document is a complete or partially uploaded hunt document. It is immutable except for the spare
@@ -52,7 +53,7 @@ func (c *PutChunk) apply(t *tx) Result {
 	}
 
 	key := string(c.Hash[:])
-	old := t.documents.get(key)
+	old := sorted.Get(t.documents, key)
 	var d document
 	switch {
 	case old == nil && c.Off > 0:
@@ -73,13 +74,13 @@ func (c *PutChunk) apply(t *tx) Result {
 	if d.complete() && sha256.Sum256(d.Data) != c.Hash {
 		// A wrong upload that stayed under this hash would block the correct one, whose chunks would count as
 		// retries. This rejection therefore changes the state.
-		t.documents = t.documents.without(key)
+		t.documents = sorted.Without(t.documents, key)
 		res := reject(fsm.Invalid, "the document does not match its hash: upload it again")
 		res.Changed = old != nil
 		return res
 	}
 
-	t.documents = t.documents.with(key, &d)
+	t.documents = sorted.With(t.documents, key, &d)
 	t.evictUpload()
 	return Result{Changed: true}
 }
@@ -90,7 +91,7 @@ func (t *tx) evictUpload() {
 	idle := 0
 	oldest := ""
 	var since uint64
-	for key, d := range t.documents.all() {
+	for key, d := range sorted.All(t.documents) {
 		if d.refs > 0 {
 			continue
 		}
@@ -102,13 +103,13 @@ func (t *tx) evictUpload() {
 	}
 
 	if idle > MaxUploads {
-		t.documents = t.documents.without(oldest)
+		t.documents = sorted.Without(t.documents, oldest)
 	}
 }
 
 // retainDocument adds a reference to a document, which must be complete. An admin's hunt may use the reserve.
 func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
-	old := t.documents.get(string(hash[:]))
+	old := sorted.Get(t.documents, string(hash[:]))
 	if old == nil || !old.complete() {
 		return errUploadAgain("the hunt's document is missing or incomplete: upload it again")
 	}
@@ -125,18 +126,18 @@ func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
 
 	d.refs++
 	d.Idle = 0
-	t.documents = t.documents.with(string(hash[:]), &d)
+	t.documents = sorted.With(t.documents, string(hash[:]), &d)
 	return nil
 }
 
 // releaseDocument undoes one retainDocument.
 func (t *tx) releaseDocument(hash [32]byte) {
-	d := *t.documents.get(string(hash[:]))
+	d := *sorted.Get(t.documents, string(hash[:]))
 	d.refs--
 	if d.refs == 0 {
 		t.documentBytes -= d.Total
 		d.Idle = t.meta.Version
 	}
-	t.documents = t.documents.with(string(hash[:]), &d)
+	t.documents = sorted.With(t.documents, string(hash[:]), &d)
 	t.evictUpload()
 }

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -21,11 +22,11 @@ func (k Token) Pending() bool { return k.Invited() && k.Accepted == 0 }
 
 // checkInvitedOrganizer returns why an invited organizer's token cannot be added, or nil.
 func (t *tx) checkInvitedOrganizer(k *Token) *fsm.Error {
-	if creator := t.tokens.get(k.Creator); creator != nil && creator.Invited() {
+	if creator := sorted.Get(t.tokens, k.Creator); creator != nil && creator.Invited() {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer can invite only judges")
 	}
 	n := 0
-	for _, other := range t.tokens.all() {
+	for _, other := range sorted.All(t.tokens) {
 		if other.Invited() && other.Role == k.Role && other.Hunt == k.Hunt {
 			n++
 		}
@@ -89,7 +90,7 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 		return rejected(err)
 	}
 
-	t.byHash = t.byHash.without(string(c.Invitation[:]))
+	t.byHash = sorted.Without(t.byHash, string(c.Invitation[:]))
 	t.putToken(&k)
 	return Result{Changed: true}
 }

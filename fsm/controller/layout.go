@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // SpreadHunt records the layout of a hunt whose home slot is full; see fsm.Layout. It is a no-op unless the
@@ -15,7 +16,7 @@ type SpreadHunt struct {
 }
 
 func (c *SpreadHunt) apply(t *tx) Result {
-	old := t.byIncarnation.get(c.Hunt)
+	old := sorted.Get(t.byIncarnation, c.Hunt)
 	if old == nil || !old.Layout.Small {
 		return Result{}
 	}
@@ -31,7 +32,7 @@ func (c *SpreadHunt) apply(t *tx) Result {
 // Layout returns the layout of a hunt in the catalog, or of a deleted one that is not forgotten. For any
 // other it is zero.
 func (s *State) Layout(ref fsm.HuntRef) fsm.Layout {
-	if h := cmp.Or(s.byIncarnation.get(ref.Incarnation), s.deleted.get(ref.Incarnation)); h != nil {
+	if h := cmp.Or(sorted.Get(s.byIncarnation, ref.Incarnation), sorted.Get(s.deleted, ref.Incarnation)); h != nil {
 		return h.Layout
 	}
 	return fsm.Layout{}
@@ -56,7 +57,7 @@ const goldenRatio = 0x9e3779b9
 func (s *State) chooseHome(h *Hunt) fsm.Slot {
 	own := make([]int, len(s.partitions))
 	all := make([]int, len(s.partitions))
-	for _, other := range s.hunts.all() {
+	for _, other := range sorted.All(s.hunts) {
 		p := s.PartitionOf(other.Layout.Home)
 		all[p]++
 		if h.Creator != "" && other.Creator == h.Creator {

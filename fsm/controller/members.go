@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // AddMember admits a node, or updates the addresses, name, zone, version and level of the member
@@ -44,7 +45,7 @@ func (t *tx) addMember(c *AddMember, secretProved bool) Result {
 			m.Name, m.Level, t.meta.Level)
 	}
 
-	old := t.members.get(m.ID)
+	old := sorted.Get(t.members, m.ID)
 	if old != nil && old.State == Left {
 		return reject(fsm.Conflict, "node %s has left the cluster: join again with a new data directory", m.ID)
 	}
@@ -69,7 +70,7 @@ func (t *tx) addMember(c *AddMember, secretProved bool) Result {
 	}
 
 	// The node is new. If it is rejected below, the token keeps its use, because the whole tx is discarded.
-	if k := t.tokens.get(c.Token); k != nil && k.Limited {
+	if k := sorted.Get(t.tokens, c.Token); k != nil && k.Limited {
 		used := *k
 		used.Uses--
 		t.putToken(&used)
@@ -112,8 +113,8 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 		return fsm.Errorf(fsm.NotFound, "node %s is not a member: join with a token", node)
 	}
 
-	k := s.tokens.get(id)
-	m := s.members.get(node)
+	k := sorted.Get(s.tokens, id)
+	m := sorted.Get(s.members, node)
 	switch {
 	case k == nil:
 		return fsm.Errorf(fsm.Unauthenticated, "unknown join token: it was revoked or belongs to another cluster")
@@ -131,12 +132,12 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 // revive its certificate or incarnations: to rejoin under the same ID it needs a join token, and
 // it gets new incarnations.
 func (t *tx) makeRoomForMember() *fsm.Error {
-	if t.members.len() < MaxMembers {
+	if len(t.members) < MaxMembers {
 		return nil
 	}
 
 	var earliest *Member
-	for _, m := range t.members.all() {
+	for _, m := range sorted.All(t.members) {
 		if m.State == Left && (earliest == nil || m.Since < earliest.Since) {
 			earliest = m
 		}
@@ -144,7 +145,7 @@ func (t *tx) makeRoomForMember() *fsm.Error {
 	if earliest == nil {
 		return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d members: remove one first", MaxMembers)
 	}
-	t.members = t.members.without(earliest.ID)
+	t.members = sorted.Without(t.members, earliest.ID)
 	return nil
 }
 
@@ -159,7 +160,7 @@ func (c *RemoveMember) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
-	old := t.members.get(c.Node)
+	old := sorted.Get(t.members, c.Node)
 	if old == nil {
 		return rejected(errNoMember(c.Node))
 	}
@@ -232,7 +233,7 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 
 	changed := false
 	for _, id := range nodes {
-		old := t.members.get(id)
+		old := sorted.Get(t.members, id)
 		if old == nil {
 			return rejected(errNoMember(id))
 		}
@@ -282,13 +283,13 @@ func (c *SetAdminState) apply(t *tx) Result {
 }
 
 func (t *tx) putMember(m *Member) {
-	t.members = t.members.with(m.ID, m)
+	t.members = sorted.With(t.members, m.ID, m)
 	t.meta.MembersVersion = t.meta.Version
 }
 
 // currentMember returns a member that has not left.
 func (t *tx) currentMember(id fsm.NodeID) (*Member, *fsm.Error) {
-	m := t.members.get(id)
+	m := sorted.Get(t.members, id)
 	if m == nil {
 		return nil, errNoMember(id)
 	}
@@ -316,7 +317,7 @@ type AdmitMember struct {
 }
 
 func (a *AdmitMember) apply(t *tx) Result {
-	old := t.members.get(a.Replaces)
+	old := sorted.Get(t.members, a.Replaces)
 	takesName := old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name
 	if takesName {
 		if old.State != Down {
@@ -349,7 +350,7 @@ func (m *Member) Replaced() bool { return bytes.HasSuffix([]byte(m.Name), []byte
 
 // checkNameFree returns Conflict if another current member has m's name.
 func checkNameFree(s *State, m *Member) *fsm.Error {
-	for id, other := range s.members.all() {
+	for id, other := range sorted.All(s.members) {
 		if id != m.ID && other.State != Left && other.Name == m.Name {
 			return fsm.Errorf(fsm.Conflict, "the name %q is taken by node %s: choose another name", m.Name, id)
 		}

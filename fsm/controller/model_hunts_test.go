@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 func (w *model) doHunt(c Command) fsm.Kind {
@@ -322,7 +323,7 @@ func (w *model) addNotice(c *AddNotice) fsm.Kind {
 
 func noticesOf(s *State) map[fsm.Incarnation][]Notice {
 	all := map[fsm.Incarnation][]Notice{}
-	for hunt := range s.notices.all() {
+	for hunt := range sorted.All(s.notices) {
 		all[hunt] = s.Notices(hunt)
 	}
 	return all

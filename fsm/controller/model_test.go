@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -433,7 +434,7 @@ func sameState(t rapid.TB, c Command, s *State, w *model) {
 	documents := map[string]int{}
 	for i := range MaxUploads + 6 {
 		hash := sha256.Sum256(randomDocument(i))
-		if d := s.documents.get(string(hash[:])); d != nil && len(d.Data) > 0 {
+		if d := sorted.Get(s.documents, string(hash[:])); d != nil && len(d.Data) > 0 {
 			documents[string(randomDocument(i))] = len(d.Data)
 		}
 	}

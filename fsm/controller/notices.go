@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Limits of notices. Exceeding one is TooLarge.
@@ -32,14 +33,14 @@ type noticeList struct {
 
 // Notices returns a hunt's notices, oldest first. The slice must not be modified.
 func (s *State) Notices(hunt fsm.Incarnation) []Notice {
-	if l := s.notices.get(hunt); l != nil {
+	if l := sorted.Get(s.notices, hunt); l != nil {
 		return l.Notices
 	}
 	return nil
 }
 
 func (s *State) noticeBytes() (size int) {
-	for _, l := range s.notices.all() {
+	for _, l := range sorted.All(s.notices) {
 		size += l.size
 	}
 	return size
@@ -55,7 +56,7 @@ type AddNotice struct {
 
 func (c *AddNotice) apply(t *tx) Result {
 	n := c.Notice
-	h := t.hunts.get(c.Hunt.ID)
+	h := sorted.Get(t.hunts, c.Hunt.ID)
 	switch {
 	case n.At <= 0:
 		return rejected(errNoTime)
@@ -68,7 +69,7 @@ func (c *AddNotice) apply(t *tx) Result {
 	}
 
 	list := noticeList{Hunt: c.Hunt.Incarnation}
-	if old := t.notices.get(list.Hunt); old != nil {
+	if old := sorted.Get(t.notices, list.Hunt); old != nil {
 		list = *old
 	}
 	switch i := slices.IndexFunc(list.Notices, func(old Notice) bool { return old.Key == n.Key }); {
@@ -94,13 +95,13 @@ func (c *AddNotice) apply(t *tx) Result {
 	// Clip makes append copy, because older States share the array.
 	list.Notices = append(slices.Clip(list.Notices), n)
 	list.size += n.size()
-	t.notices = t.notices.with(list.Hunt, &list)
+	t.notices = sorted.With(t.notices, list.Hunt, &list)
 	return Result{Created: true, Changed: true}
 }
 
 func (s *State) checkNotices() error {
-	for hunt, l := range s.notices.all() {
-		if s.byIncarnation.get(hunt) == nil || len(l.Notices) == 0 || len(l.Notices) > MaxNotices {
+	for hunt, l := range sorted.All(s.notices) {
+		if sorted.Get(s.byIncarnation, hunt) == nil || len(l.Notices) == 0 || len(l.Notices) > MaxNotices {
 			return violation(14, "incarnation %d has %d notices", hunt, len(l.Notices))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Origin says from which backup a cluster was restored. It is zero if the cluster was bootstrapped.
@@ -52,14 +53,14 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	t.meta.Keys = c.Keys
 	t.meta.UpgradeWaited = 0
 	t.backups = Backups{Origin: c.Origin}
-	t.snapshots = sorted[fsm.PartitionID, Snapshot]{}
+	t.snapshots = nil
 
 	m := c.Member
 	m.State = Alive
 	m.Since = now
 	m.Joined = now
 	m.AdminState = Serving
-	t.members = sorted[fsm.NodeID, Member]{}.with(m.ID, &m)
+	t.members = sorted.With(nil, m.ID, &m)
 
 	t.partitions = make([]Partition, len(c.Ranges))
 	for i, slots := range c.Ranges {
@@ -75,20 +76,20 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	}
 	t.slots = slotTable(t.partitions)
 
-	for _, k := range t.tokens.all() {
+	for _, k := range sorted.All(t.tokens) {
 		// A join token names the old CA, and an invitation may have been used since the backup.
 		if k.Role == "join" || k.Pending() {
 			t.dropToken(k)
 		}
 	}
-	t.deleted = sorted[fsm.Incarnation, Hunt]{}
-	for hash, d := range t.documents.all() {
+	t.deleted = nil
+	for hash, d := range sorted.All(t.documents) {
 		if d.refs == 0 {
-			t.documents = t.documents.without(hash)
+			t.documents = sorted.Without(t.documents, hash)
 		}
 	}
 	if !c.KeepWebhooks {
-		t.webhooks = sorted[string, Webhook]{}
+		t.webhooks = nil
 	}
 
 	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.

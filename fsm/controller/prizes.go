@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -18,7 +19,7 @@ type AdvanceHunt struct {
 func (*AdvanceHunt) FeatureLevel() feature.Level { return 2 }
 
 func (c *AdvanceHunt) apply(t *tx) Result {
-	old := t.hunts.get(c.Hunt.ID)
+	old := sorted.Get(t.hunts, c.Hunt.ID)
 	switch {
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
@@ -38,7 +39,7 @@ func (c *AdvanceHunt) apply(t *tx) Result {
 // suspendPrizes is part of every command that can lose acknowledged writes. Such a write may have awarded a
 // prize, which would then be awarded a second time.
 func (t *tx) suspendPrizes() {
-	for _, h := range t.hunts.all() {
+	for _, h := range sorted.All(t.hunts) {
 		if h.HasPrizes {
 			suspend := AdvanceHunt{Hunt: fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Suspend: true}
 			suspend.apply(t)

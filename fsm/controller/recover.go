@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Recover performs unsafe recovery of partitions that lost their quorum, atomically. Acknowledged
@@ -62,7 +63,7 @@ func (c *Recover) apply(t *tx) Result {
 		row.Target = []TargetReplica{{Replica: row.Adopter(), Voter: true}}
 		row.Preferred = r.Survivor.Node
 		row.Epoch++
-		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
+		t.snapshots = sorted.Without(t.snapshots, row.ID) // it belongs to the old history
 	}
 
 	t.suspendPrizes()
@@ -122,7 +123,7 @@ func (c *Recreate) apply(t *tx) Result {
 		row.Target = []TargetReplica{{Replica: row.Bootstrapper(), Voter: true}}
 		row.Preferred = r.Node
 		row.Epoch++
-		t.snapshots = t.snapshots.without(row.ID) // it belongs to the old history
+		t.snapshots = sorted.Without(t.snapshots, row.ID) // it belongs to the old history
 	}
 
 	t.suspendPrizes()
@@ -134,7 +135,7 @@ func (c *Recreate) apply(t *tx) Result {
 // node is not alive.
 func (t *tx) checkRecreate(row *Partition, node fsm.NodeID) *fsm.Error {
 	for _, r := range row.Target {
-		if m := t.members.get(r.Replica.Node); m != nil && m.State == Alive {
+		if m := sorted.Get(t.members, r.Replica.Node); m != nil && m.State == Alive {
 			return fsm.Errorf(fsm.Conflict, "cannot recreate partition %d: node %s is alive and may hold a replica",
 				row.ID, m.Name)
 		}
@@ -209,7 +210,7 @@ func (c *Resume) apply(t *tx) Result {
 
 	// The other members' copies of the log belong to the old history, so each member needs a new replica.
 	survivor := t.allocateIncarnation()
-	for _, old := range t.members.all() {
+	for _, old := range sorted.All(t.members) {
 		if old.State == Left {
 			continue
 		}
@@ -223,7 +224,7 @@ func (c *Resume) apply(t *tx) Result {
 	}
 
 	// Partitions and clients may hold a later version of a hunt than this copy has. Its number must not be reused.
-	for _, old := range t.hunts.all() {
+	for _, old := range sorted.All(t.hunts) {
 		h := *old
 		h.Version += c.Skip
 		t.storeHunt(&h)

@@ -33,5 +33,5 @@ func (c PutChunk) Format(s fmt.State, _ rune) {
 // Format prints only the sizes of the tables.
 func (s State) Format(f fmt.State, _ rune) {
 	fmt.Fprintf(f, "controller state %d of cluster %q: %d members, %d partitions, %d hunts, %d tokens",
-		s.meta.Version, s.meta.Cluster, s.members.len(), len(s.partitions), s.hunts.len(), s.tokens.len())
+		s.meta.Version, s.meta.Cluster, len(s.members), len(s.partitions), len(s.hunts), len(s.tokens))
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -26,7 +27,7 @@ func (c *RestoreHunt) apply(t *tx) Result {
 		h.Recovered = h.Version
 	}
 
-	old := t.hunts.get(h.ID)
+	old := sorted.Get(t.hunts, h.ID)
 	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))
 	unrelated := slices.IndexFunc(linked, func(run Hunt) bool { return run.seriesSalt() != h.seriesSalt() })
 	switch {
@@ -39,7 +40,7 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case t.hunts.len() >= t.capacity(MaxHunts, true): // only admins restore
+	case len(t.hunts) >= t.capacity(MaxHunts, true): // only admins restore
 		return rejected(errTooManyHunts)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // RewindHunt moves back the times that a wrong clock has left in a hunt's entry and notices. It
@@ -16,7 +17,7 @@ type RewindHunt struct {
 }
 
 func (r *RewindHunt) apply(t *tx) Result {
-	old := t.hunts.get(r.Hunt.ID)
+	old := sorted.Get(t.hunts, r.Hunt.ID)
 	if old == nil || old.Incarnation != r.Hunt.Incarnation {
 		return rejected(errNoHunt(r.Hunt.ID))
 	}
@@ -37,13 +38,13 @@ func (r *RewindHunt) apply(t *tx) Result {
 	h.Version++
 	t.storeHunt(h)
 
-	if sent := t.notices.get(h.Incarnation); sent != nil {
+	if sent := sorted.Get(t.notices, h.Incarnation); sent != nil {
 		moved := *sent
 		moved.Notices = slices.Clone(sent.Notices)
 		for i := range moved.Notices {
 			moved.Notices[i].At = rewind.Apply(moved.Notices[i].At)
 		}
-		t.notices = t.notices.with(h.Incarnation, &moved)
+		t.notices = sorted.With(t.notices, h.Incarnation, &moved)
 	}
 	return huntResult(h, true)
 }
@@ -65,7 +66,7 @@ func Timestamps(s *State, h Hunt) (all []fsm.Time) {
 	for _, at := range h.timestamps() {
 		all = append(all, *at)
 	}
-	if sent := s.notices.get(h.Incarnation); sent != nil {
+	if sent := sorted.Get(s.notices, h.Incarnation); sent != nil {
 		for _, n := range sent.Notices {
 			all = append(all, n.At)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // MaxEnvelope is the size limit of Envelope.Sealed in bytes. Two generations with envelopes for
@@ -135,7 +136,7 @@ func (c *BeginRotation) apply(t *tx) Result {
 	// wrong nodes would receive it. Members and envelopes are both sorted by node, so they are compared in step.
 	n := 0
 	matches := c.Next.Number == old.Number+1
-	for id, m := range t.members.all() {
+	for id, m := range sorted.All(t.members) {
 		if m.State == Left {
 			continue
 		}
@@ -171,7 +172,7 @@ func (c *SetKeys) apply(t *tx) Result {
 
 	// A join token names the CA that the joining node is to trust, so it is useless under another one.
 	if !bytes.Equal(k.Latest.CA, t.meta.Keys.Latest.CA) {
-		for _, token := range t.tokens.all() {
+		for _, token := range sorted.All(t.tokens) {
 			if token.Role == "join" {
 				t.dropToken(token)
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Run places a hunt in a series, whose runs share their printed sheets. It is set only when the hunt is
@@ -30,10 +31,10 @@ func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
 // Runs returns the runs of the series that has or had a run with this id, newest first. Of deleted runs
 // it knows only the first. It visits every hunt.
 func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
-	if h := s.hunts.get(id); h != nil {
+	if h := sorted.Get(s.hunts, id); h != nil {
 		id = h.Series()
 	}
-	for _, h := range s.hunts.all() {
+	for _, h := range sorted.All(s.hunts) {
 		if h.Series() == id {
 			runs = append(runs, *h)
 		}
@@ -49,7 +50,7 @@ func (c *CreateHunt) nextRun(s *State) (next Run, earlier *Hunt, _ *fsm.Error) {
 	if c.RunOf == 0 {
 		return Run{}, nil, nil
 	}
-	source := s.byIncarnation.get(c.RunOf)
+	source := sorted.Get(s.byIncarnation, c.RunOf)
 	if source == nil {
 		return Run{}, nil, fsm.Errorf(fsm.NotFound, "the hunt to run again has been deleted")
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // MaxSessions limits the sessions of one token. Another one evicts the token's least recently renewed
@@ -29,7 +30,7 @@ type sessionList struct {
 
 // Session returns a session of the token with the given ID.
 func (s *State) Session(token string, hash [32]byte) (Session, bool) {
-	if l := s.sessions.get(token); l != nil {
+	if l := sorted.Get(s.sessions, token); l != nil {
 		for _, session := range l.Sessions {
 			if session.Hash == hash {
 				return session, true
@@ -41,7 +42,7 @@ func (s *State) Session(token string, hash [32]byte) (Session, bool) {
 
 // otherSessions returns a copy of a token's sessions without the one that has the given hash.
 func (s *State) otherSessions(token string, hash [32]byte) []Session {
-	l := s.sessions.get(token)
+	l := sorted.Get(s.sessions, token)
 	if l == nil {
 		return nil
 	}
@@ -54,7 +55,7 @@ func (t *tx) putSession(token string, s Session) {
 	if len(sessions) > MaxSessions {
 		sessions = sessions[1:]
 	}
-	t.sessions = t.sessions.with(token, &sessionList{token, sessions})
+	t.sessions = sorted.With(t.sessions, token, &sessionList{token, sessions})
 }
 
 // CreateSession stores a session. It returns Unauthenticated if the token does not exist, and is a no-op
@@ -65,7 +66,7 @@ type CreateSession struct {
 }
 
 func (s *CreateSession) apply(t *tx) Result {
-	if t.tokens.get(s.Token) == nil {
+	if sorted.Get(t.tokens, s.Token) == nil {
 		return rejected(errRevoked)
 	}
 	if _, ok := t.Session(s.Token, s.Session.Hash); ok {
@@ -103,16 +104,16 @@ func (r *RevokeSession) apply(t *tx) Result {
 		return Result{}
 	}
 	if others := t.otherSessions(r.Token, r.Hash); len(others) > 0 {
-		t.sessions = t.sessions.with(r.Token, &sessionList{r.Token, others})
+		t.sessions = sorted.With(t.sessions, r.Token, &sessionList{r.Token, others})
 	} else {
-		t.sessions = t.sessions.without(r.Token)
+		t.sessions = sorted.Without(t.sessions, r.Token)
 	}
 	return Result{Changed: true}
 }
 
 func (s *State) checkSessions() error {
-	for token, l := range s.sessions.all() {
-		if s.tokens.get(token) == nil || len(l.Sessions) == 0 || len(l.Sessions) > MaxSessions {
+	for token, l := range sorted.All(s.sessions) {
+		if sorted.Get(s.tokens, token) == nil || len(l.Sessions) == 0 || len(l.Sessions) > MaxSessions {
 			return violation(18, "%d sessions of token %.64q", len(l.Sessions), token)
 		}
 	}

@@ -41,7 +41,7 @@ func TestSessionsAreBoundedByToken(t *testing.T) {
 	apply(t, m, &RevokeToken{11, "busy"})
 	apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{0}}})
 	want("busy", 0, false)
-	if ForBackup(m.State()).sessions.len() != 0 {
+	if len(ForBackup(m.State()).sessions) != 0 {
 		t.Error("a backup has sessions")
 	}
 	m, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // show prints a part of a State for a script.
@@ -42,7 +44,7 @@ func show(s *State, what string) string {
 			names[string(hash[:])] = string(c)
 		}
 		var lines []string
-		for hash, d := range s.documents.all() {
+		for hash, d := range sorted.All(s.documents) {
 			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n",
 				names[hash], len(d.Data), d.Total, d.refs, d.Idle))
 		}

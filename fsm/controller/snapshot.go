@@ -11,6 +11,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/wire"
 )
 
@@ -110,10 +111,10 @@ func list[V any](elements *[]V) section {
 }
 
 // table stores each row in a record.
-func table[K cmp.Ordered, V any](rows *sorted[K, V], key func(*V) K) section {
+func table[K cmp.Ordered, V any](rows *sorted.Map[K, V], key func(*V) K) section {
 	return section{
 		write: func(emit func([]byte)) {
-			for _, v := range rows.all() {
+			for _, v := range sorted.All(*rows) {
 				emit(wire.Marshal(v))
 			}
 		},
@@ -122,7 +123,7 @@ func table[K cmp.Ordered, V any](rows *sorted[K, V], key func(*V) K) section {
 			if err := unmarshalCanonical(body, v); err != nil {
 				return err
 			}
-			if !rows.push(key(v), v) {
+			if !sorted.Push(rows, key(v), v) {
 				return fmt.Errorf("%w: key out of order", wire.ErrMalformed)
 			}
 			return nil
@@ -243,7 +244,7 @@ func readState(r *bufio.Reader) (*State, error) {
 		return nil, errors.Join(err, fmt.Errorf("%w: bytes after the last record", wire.ErrMalformed))
 	}
 
-	for _, d := range s.documents.all() {
+	for _, d := range sorted.All(s.documents) {
 		if d.complete() && sha256.Sum256(d.Data) != d.Hash {
 			return nil, fmt.Errorf("%w: document %x does not match its hash", wire.ErrMalformed, d.Hash)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -50,22 +51,22 @@ import (
 type State struct {
 	meta metadata
 
-	members    sorted[fsm.NodeID, Member]
+	members    sorted.Map[fsm.NodeID, Member]
 	partitions []Partition
 	slots      *[fsm.Slots]fsm.PartitionID // derived from partitions
 
-	hunts         sorted[fsm.HuntID, Hunt]
-	byIncarnation sorted[fsm.Incarnation, Hunt] // derived from hunts
-	deleted       sorted[fsm.Incarnation, Hunt]
-	documents     sorted[string, document] // by hash
-	documentBytes int                      // derived: the total size of the referenced documents
-	notices       sorted[fsm.Incarnation, noticeList]
-	webhooks      sorted[string, Webhook]
+	hunts         sorted.Map[fsm.HuntID, Hunt]
+	byIncarnation sorted.Map[fsm.Incarnation, Hunt] // derived from hunts
+	deleted       sorted.Map[fsm.Incarnation, Hunt]
+	documents     sorted.Map[string, document] // by hash
+	documentBytes int                          // derived: the total size of the referenced documents
+	notices       sorted.Map[fsm.Incarnation, noticeList]
+	webhooks      sorted.Map[string, Webhook]
 
-	tokens    sorted[string, Token]
-	byHash    sorted[string, Token]       // derived from tokens
-	sessions  sorted[string, sessionList] // by token ID
-	snapshots sorted[fsm.PartitionID, Snapshot]
+	tokens    sorted.Map[string, Token]
+	byHash    sorted.Map[string, Token]       // derived from tokens
+	sessions  sorted.Map[string, sessionList] // by token ID
+	snapshots sorted.Map[fsm.PartitionID, Snapshot]
 
 	audit   audit.Log
 	backups Backups
@@ -134,10 +135,10 @@ func (s *State) MembersVersion() uint64 { return s.meta.MembersVersion }
 func (s *State) CatalogVersion() uint64 { return s.meta.CatalogVersion }
 
 // Member returns a member, even if it has left.
-func (s *State) Member(id fsm.NodeID) (Member, bool) { return value(s.members.get(id)) }
+func (s *State) Member(id fsm.NodeID) (Member, bool) { return value(sorted.Get(s.members, id)) }
 
 // Members returns all members sorted by ID, including those that have left.
-func (s *State) Members() []Member { return s.members.values() }
+func (s *State) Members() []Member { return sorted.Values(s.members) }
 
 // Partition returns a row of the table.
 func (s *State) Partition(id fsm.PartitionID) (Partition, bool) {
@@ -170,7 +171,7 @@ func (s *State) Covering(slots fsm.Range) (rows []Partition) {
 }
 
 // Hunt returns a hunt of the catalog.
-func (s *State) Hunt(id fsm.HuntID) (Hunt, bool) { return value(s.hunts.get(id)) }
+func (s *State) Hunt(id fsm.HuntID) (Hunt, bool) { return value(sorted.Get(s.hunts, id)) }
 
 // Tenant returns the Hunt.Tenant of a hunt, or "" if there is no such hunt.
 func (s *State) Tenant(id fsm.HuntID) string {
@@ -180,18 +181,18 @@ func (s *State) Tenant(id fsm.HuntID) string {
 
 // HuntByIncarnation returns the hunt with incarnation inc. Deleted hunts are not found.
 func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
-	return value(s.byIncarnation.get(inc))
+	return value(sorted.Get(s.byIncarnation, inc))
 }
 
 // Hunts returns the catalog sorted by ID.
-func (s *State) Hunts() []Hunt { return s.hunts.values() }
+func (s *State) Hunts() []Hunt { return sorted.Values(s.hunts) }
 
 // HuntsAfter yields the hunts with ids greater than after, in order.
 func (s *State) HuntsAfter(after fsm.HuntID) iter.Seq[Hunt] {
 	return func(yield func(Hunt) bool) {
-		first, _ := s.hunts.find(after)
-		for _, r := range s.hunts.rows[first:] {
-			if r.key != after && !yield(*r.val) {
+		first, _ := sorted.Find(s.hunts, after)
+		for _, r := range s.hunts[first:] {
+			if r.Key != after && !yield(*r.Value) {
 				return
 			}
 		}
@@ -199,15 +200,15 @@ func (s *State) HuntsAfter(after fsm.HuntID) iter.Seq[Hunt] {
 }
 
 // HuntCount returns the length of Hunts without copying them.
-func (s *State) HuntCount() int { return len(s.hunts.rows) }
+func (s *State) HuntCount() int { return len(s.hunts) }
 
 // Deleted returns the deleted hunts that are not yet forgotten, sorted by incarnation. Their
 // Transitioned field is the time of deletion.
-func (s *State) Deleted() []Hunt { return s.deleted.values() }
+func (s *State) Deleted() []Hunt { return sorted.Values(s.deleted) }
 
 // Document returns a complete document, deflated and encrypted.
 func (s *State) Document(hash [32]byte) ([]byte, bool) {
-	d := s.documents.get(string(hash[:]))
+	d := sorted.Get(s.documents, string(hash[:]))
 	if d == nil || !d.complete() {
 		return nil, false
 	}
@@ -215,16 +216,18 @@ func (s *State) Document(hash [32]byte) ([]byte, bool) {
 }
 
 // Token returns a token by ID. The caller must check for expiry.
-func (s *State) Token(id string) (Token, bool) { return value(s.tokens.get(id)) }
+func (s *State) Token(id string) (Token, bool) { return value(sorted.Get(s.tokens, id)) }
 
 // TokenByHash returns the token whose secret has this SHA-256.
-func (s *State) TokenByHash(hash [32]byte) (Token, bool) { return value(s.byHash.get(string(hash[:]))) }
+func (s *State) TokenByHash(hash [32]byte) (Token, bool) {
+	return value(sorted.Get(s.byHash, string(hash[:])))
+}
 
 // Tokens returns all tokens sorted by ID.
-func (s *State) Tokens() []Token { return s.tokens.values() }
+func (s *State) Tokens() []Token { return sorted.Values(s.tokens) }
 
 // Snapshots returns the snapshot registry sorted by partition.
-func (s *State) Snapshots() []Snapshot { return s.snapshots.values() }
+func (s *State) Snapshots() []Snapshot { return sorted.Values(s.snapshots) }
 
 func value[V any](v *V) (V, bool) {
 	if v == nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Partition is one row of the partition table. The table holds the desired replicas, called the target; a
@@ -250,7 +251,7 @@ func (t *tx) allocated(incarnation uint64) bool {
 
 // inUse reports whether a member or a target has the incarnation.
 func (t *tx) inUse(incarnation uint64) bool {
-	for _, m := range t.members.all() {
+	for _, m := range sorted.All(t.members) {
 		if m.Incarnation == incarnation {
 			return true
 		}
@@ -352,8 +353,8 @@ func (c *RegisterSnapshots) apply(t *tx) Result {
 				s.Partition)
 		}
 
-		if old := t.snapshots.get(s.Partition); old == nil || s.Index > old.Index {
-			t.snapshots = t.snapshots.with(s.Partition, &s)
+		if old := sorted.Get(t.snapshots, s.Partition); old == nil || s.Index > old.Index {
+			t.snapshots = sorted.With(t.snapshots, s.Partition, &s)
 			changed = true
 		}
 	}

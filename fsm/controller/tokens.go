@@ -1,6 +1,9 @@
 package controller
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
 
 const (
 	// MaxDelegated limits the tokens of each delegated role in one hunt. Organizers create them,
@@ -23,7 +26,7 @@ func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <
 
 // validCreator reports whether id satisfies invariant 19.
 func (s *State) validCreator(id string) bool {
-	k := s.tokens.get(id)
+	k := sorted.Get(s.tokens, id)
 	return id == "" || k != nil && (k.Creator == "" || k.Role == "organizer")
 }
 
@@ -43,13 +46,13 @@ func (c *CreateToken) apply(t *tx) Result {
 		return rejected(err)
 	}
 
-	if old := t.tokens.get(k.ID); old != nil {
+	if old := sorted.Get(t.tokens, k.ID); old != nil {
 		if old.Hash == k.Hash {
 			return Result{} // a retry
 		}
 		return reject(fsm.Conflict, "token id %s is in use: choose another", k.ID)
 	}
-	if t.byHash.get(string(k.Hash[:])) != nil {
+	if sorted.Get(t.byHash, string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
 
@@ -57,11 +60,11 @@ func (c *CreateToken) apply(t *tx) Result {
 		// A join token names the cluster's CA. Now it would name one that is about to be retired, or not yet in use.
 		return reject(fsm.Conflict, "the cluster's keys are being rotated: create the join token when that is complete")
 	}
-	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
+	if k.Hunt != "" && sorted.Get(t.hunts, k.Hunt) == nil {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
 
-	if t.tokens.len() >= t.capacity(MaxTokens, k.createdByAdmin()) {
+	if len(t.tokens) >= t.capacity(MaxTokens, k.createdByAdmin()) {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
@@ -79,7 +82,7 @@ func (c *CreateToken) apply(t *tx) Result {
 	if !t.validCreator(k.Creator) {
 		return rejected(errRevoked)
 	}
-	if creator := t.tokens.get(k.Creator); creator != nil && (k.Expires == 0 || creator.Expired(k.Expires)) {
+	if creator := sorted.Get(t.tokens, k.Creator); creator != nil && (k.Expires == 0 || creator.Expired(k.Expires)) {
 		k.Expires = creator.Expires
 	}
 
@@ -89,7 +92,7 @@ func (c *CreateToken) apply(t *tx) Result {
 }
 
 func (t *tx) countTokens(role string, h fsm.HuntID) (n int) {
-	for _, k := range t.tokens.all() {
+	for _, k := range sorted.All(t.tokens) {
 		if k.Role == role && k.Hunt == h {
 			n++
 		}
@@ -105,7 +108,7 @@ type RevokeToken struct {
 }
 
 func (c *RevokeToken) apply(t *tx) Result {
-	old := t.tokens.get(c.ID)
+	old := sorted.Get(t.tokens, c.ID)
 	if old == nil {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)
 	}
@@ -119,25 +122,25 @@ func (c *RevokeToken) apply(t *tx) Result {
 
 // dropToken removes a token and everything that ends with it.
 func (t *tx) dropToken(k *Token) {
-	t.tokens = t.tokens.without(k.ID)
-	t.byHash = t.byHash.without(string(k.Hash[:]))
-	t.sessions = t.sessions.without(k.ID)
+	t.tokens = sorted.Without(t.tokens, k.ID)
+	t.byHash = sorted.Without(t.byHash, string(k.Hash[:]))
+	t.sessions = sorted.Without(t.sessions, k.ID)
 
-	for _, other := range t.tokens.all() {
+	for _, other := range sorted.All(t.tokens) {
 		if other.Creator == k.ID {
 			t.dropToken(other)
 		}
 	}
-	for id, w := range t.webhooks.all() {
+	for id, w := range sorted.All(t.webhooks) {
 		if w.Creator == k.ID {
-			t.webhooks = t.webhooks.without(id)
+			t.webhooks = sorted.Without(t.webhooks, id)
 		}
 	}
 }
 
 // dropHuntTokens removes the tokens of one hunt.
 func (t *tx) dropHuntTokens(h fsm.HuntID) {
-	for _, k := range t.tokens.all() {
+	for _, k := range sorted.All(t.tokens) {
 		if k.Hunt == h {
 			t.dropToken(k)
 		}
@@ -148,7 +151,7 @@ func (t *tx) dropHuntTokens(h fsm.HuntID) {
 func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
 
 func (t *tx) hasOtherAdmin(id string) bool {
-	for other, k := range t.tokens.all() {
+	for other, k := range sorted.All(t.tokens) {
 		if other != id && k.permanentAdmin() {
 			return true
 		}
@@ -157,6 +160,6 @@ func (t *tx) hasOtherAdmin(id string) bool {
 }
 
 func (t *tx) putToken(k *Token) {
-	t.tokens = t.tokens.with(k.ID, k)
-	t.byHash = t.byHash.with(string(k.Hash[:]), k)
+	t.tokens = sorted.With(t.tokens, k.ID, k)
+	t.byHash = sorted.With(t.byHash, string(k.Hash[:]), k)
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -23,7 +24,7 @@ func (u Upgrade) Ready() bool { return u.Level != 0 && len(u.Behind) == 0 }
 // Upgrade returns the pending upgrade.
 func (s *State) Upgrade() Upgrade {
 	u := Upgrade{Waited: s.meta.UpgradeWaited}
-	for _, m := range s.members.all() {
+	for _, m := range sorted.All(s.members) {
 		switch {
 		case m.State == Left:
 		case m.Level <= s.meta.Level:
@@ -76,7 +77,7 @@ func (c *SetFeatureLevel) apply(t *tx) Result {
 	if c.Level <= t.meta.Level {
 		return Result{}
 	}
-	for id, m := range t.members.all() {
+	for id, m := range sorted.All(t.members) {
 		if m.State != Left && m.Level < c.Level {
 			return reject(fsm.Conflict,
 				"node %s (%s) supports only feature level %d: upgrade it before raising the cluster to %d",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Limits of webhooks. Exceeding one is TooLarge.
@@ -30,7 +31,7 @@ func (w Webhook) Format(s fmt.State, _ rune) {
 }
 
 // Webhooks returns the webhooks of all hunts, ordered by ID. Their bytes must not be modified.
-func (s *State) Webhooks() []Webhook { return s.webhooks.values() }
+func (s *State) Webhooks() []Webhook { return sorted.Values(s.webhooks) }
 
 // AddWebhook stores a webhook. If its ID exists, the command is a no-op.
 type AddWebhook struct {
@@ -40,7 +41,7 @@ type AddWebhook struct {
 func (c *AddWebhook) apply(t *tx) Result {
 	w := c.Webhook
 	siblings := 0
-	for _, other := range t.webhooks.all() {
+	for _, other := range sorted.All(t.webhooks) {
 		if other.Hunt == w.Hunt {
 			siblings++
 		}
@@ -51,19 +52,19 @@ func (c *AddWebhook) apply(t *tx) Result {
 		return reject(fsm.Invalid, "invalid webhook id")
 	case len(w.Config) > MaxWebhookConfig || len(w.Progress) > MaxWebhookProgress:
 		return reject(fsm.TooLarge, "the webhook is too large")
-	case t.byIncarnation.get(w.Hunt) == nil:
+	case sorted.Get(t.byIncarnation, w.Hunt) == nil:
 		return reject(fsm.NotFound, "the hunt has been deleted")
 	case !t.validCreator(w.Creator):
 		return rejected(errRevoked)
-	case t.webhooks.get(w.ID) != nil:
+	case sorted.Get(t.webhooks, w.ID) != nil:
 		return Result{} // a retry
 	case siblings >= MaxHuntWebhooks:
 		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
-	case t.webhooks.len() >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
+	case len(t.webhooks) >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
 
-	t.webhooks = t.webhooks.with(w.ID, &w)
+	t.webhooks = sorted.With(t.webhooks, w.ID, &w)
 	return Result{Created: true, Changed: true}
 }
 
@@ -73,10 +74,10 @@ type RemoveWebhook struct {
 }
 
 func (c *RemoveWebhook) apply(t *tx) Result {
-	if t.webhooks.get(c.ID) == nil {
+	if sorted.Get(t.webhooks, c.ID) == nil {
 		return reject(fsm.NotFound, "there is no webhook %.64q", c.ID)
 	}
-	t.webhooks = t.webhooks.without(c.ID)
+	t.webhooks = sorted.Without(t.webhooks, c.ID)
 	return Result{Changed: true}
 }
 
@@ -87,7 +88,7 @@ type SetWebhookProgress struct {
 }
 
 func (c *SetWebhookProgress) apply(t *tx) Result {
-	old := t.webhooks.get(c.ID)
+	old := sorted.Get(t.webhooks, c.ID)
 	switch {
 	case old == nil:
 		return reject(fsm.NotFound, "there is no webhook %.64q", c.ID)
@@ -98,14 +99,14 @@ func (c *SetWebhookProgress) apply(t *tx) Result {
 	}
 	w := *old
 	w.Progress = c.Progress
-	t.webhooks = t.webhooks.with(w.ID, &w)
+	t.webhooks = sorted.With(t.webhooks, w.ID, &w)
 	return Result{Changed: true}
 }
 
 func (s *State) checkWebhooks() error {
-	for id, w := range s.webhooks.all() {
-		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > s.capacity(MaxWebhooks, true) {
-			return violation(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
+	for id, w := range sorted.All(s.webhooks) {
+		if sorted.Get(s.byIncarnation, w.Hunt) == nil || len(s.webhooks) > s.capacity(MaxWebhooks, true) {
+			return violation(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, len(s.webhooks))
 		}
 		if !s.validCreator(w.Creator) {
 			return violation(19, "webhook %.64q has the creator %.64q", id, w.Creator)

@@ -29,6 +29,8 @@ type Document []byte
 type Raw struct{}
 
 // Operation is one method of one path. It must not be modified.
+//
+// It has no methods, because the compiler would generate a wrapper of each for every Endpoint.
 type Operation struct {
 	ID      string // in the OpenAPI document, such as createHunt
 	Method  string
@@ -65,16 +67,12 @@ type Operation struct {
 	GrantsAccess bool // its result outlasts a session, so a session without a key may not use it
 
 	// These follow from the endpoint's types. In and Out are nil for None and Raw.
-	Params  []Param
-	In, Out reflect.Type
-	Move    bool // a pointer to In is a game.Move
+	Params        []Param
+	In, Out       reflect.Type
+	Move          bool // a pointer to In is a game.Move
+	TakesFile     bool // the request's body is a file
+	TakesDocument bool // it is a hunt's document
 }
-
-// TakesFile reports whether the request's body is a file.
-func (op *Operation) TakesFile() bool { return op.In == reflect.TypeFor[*io.SectionReader]() }
-
-// TakesDocument reports whether the request's body is a hunt's document.
-func (op *Operation) TakesDocument() bool { return op.In == reflect.TypeFor[Document]() }
 
 // Limits of requests, in bytes. The error beyond them is TooLarge.
 const (
@@ -141,6 +139,8 @@ func add(op *Operation, params, in, out reflect.Type) *Operation {
 	op.Params = paramsOf(params)
 	op.In = bodyType(in)
 	op.Out = bodyType(out)
+	op.TakesFile = in == reflect.TypeFor[*io.SectionReader]()
+	op.TakesDocument = in == reflect.TypeFor[Document]()
 	if strings.Contains(URL(op, reflect.Zero(params).Interface()), "{") {
 		panic("rest: a parameter of the path of " + op.ID + " has no field")
 	}

@@ -40,13 +40,13 @@ const (
 // submission needs one, and compiling takes milliseconds.
 type huntCache struct {
 	cipher    *atrest.Cipher
-	lru       *cache.LRU[fsm.Incarnation, *Hunt]
+	lru       cache.LRU[fsm.Incarnation, *Hunt]
 	compiling singleflight.Group // after an edit, all players need the new version at once
 
 	// Listing the catalog needs only summaries. They are cached separately, so that
 	// a list does not evict the hunts that are being played.
-	summaries *cache.LRU[[32]byte, *Summary] // by document hash
-	parsing   chan struct{}                  // semaphore: documents are large, so lists parse one at a time
+	summaries cache.LRU[[32]byte, *Summary] // by document hash
+	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
 	public    *publicIndex
 
 	compiled sync.Map // the last version that was compiled, by fsm.Incarnation

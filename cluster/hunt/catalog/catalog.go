@@ -34,7 +34,10 @@ type Catalog struct {
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
-	lowBudgets *lru.Cache[lowBudget, struct{}] // the warnings that were logged
+	// lowBudgets holds the warnings that were logged. Its type is an interface for the reason given in package ordered.
+	lowBudgets interface {
+		ContainsOrAdd(lowBudget, struct{}) (found, evicted bool)
+	}
 }
 
 // New returns the catalog of a node. If spread is set, the hunts that it creates are never small.

@@ -44,7 +44,7 @@ type iconKey struct {
 }
 
 type iconCache struct {
-	lru     *cache.LRU[iconKey, []byte]
+	lru     cache.LRU[iconKey, []byte]
 	drawing chan struct{} // semaphore: a decoded picture is large, so a node draws one at a time
 }
 

@@ -30,7 +30,7 @@ type Service struct {
 
 	photoQuota int64
 	usage      *aggregate.Shared[struct{}, photoUsage]
-	files      *cache.Recent[huntFile, []partition.Blob]
+	files      cache.Recent[huntFile, []partition.Blob]
 	icons      iconCache
 
 	mu     sync.Mutex
@@ -56,6 +56,6 @@ func New(
 		active:     map[engine.Key]int{},
 	}
 	s.usage = aggregate.NewShared(aggregates, aggregate.IDPhotos, s.readPhotoUsage)
-	s.usage.Fallback = usageWait
+	s.usage.SetFallback(usageWait)
 	return s
 }

@@ -40,9 +40,9 @@ type Service struct {
 	derive    func(code string, salt []byte) seal.Key
 	fetchKeys aggregate.Method[struct{}, codeKeys]
 
-	keys     *cache.Fair[fsm.Incarnation, codeKeys]
-	indexes  *cache.Fair[fsm.Incarnation, fileIndex]
-	contents *cache.Fair[contentsKey, contents]
+	keys     cache.Fair[fsm.Incarnation, codeKeys]
+	indexes  cache.Fair[fsm.Incarnation, fileIndex]
+	contents cache.Fair[contentsKey, contents]
 
 	preparing, packing, sending *throttle
 }

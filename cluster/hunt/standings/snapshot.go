@@ -32,11 +32,11 @@ type Snapshots struct {
 	catalog *catalog.Catalog
 
 	// As a partition's replica.
-	logs *cache.States[fsm.Slot, rowLog] // by the first slot of the partition
+	logs cache.States[fsm.Slot, rowLog] // by the first slot of the partition
 
 	// As a hunt's aggregator.
-	rounds       *cache.Recent[fetchKey, merged]
-	aggregations *cache.States[bool, aggregation] // by whether they are stale
+	rounds       cache.Recent[fetchKey, merged]
+	aggregations cache.States[bool, aggregation] // by whether they are stale
 	watches      *watches
 	computations atomic.Uint64
 
@@ -44,8 +44,8 @@ type Snapshots struct {
 	callStandings aggregate.Method[standingsRequest, standingsResponse]
 	callChange    aggregate.Method[changeMark, changeResponse]
 	waits         chan struct{} // a semaphore; see maxWaits
-	fetches       *cache.Recent[fetchKey, *fetched]
-	copies        *cache.States[bool, localCopy] // by whether they are stale
+	fetches       cache.Recent[fetchKey, *fetched]
+	copies        cache.States[bool, localCopy] // by whether they are stale
 }
 
 // stateKey identifies standings. Only an organizer can choose the cutoff.

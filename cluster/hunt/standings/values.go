@@ -106,7 +106,7 @@ func (v *Values) size() int {
 type ValueCache struct {
 	engine    engine.Engine
 	snapshots *Snapshots
-	known     *cache.LRU[stateKey, knownValues]
+	known     cache.LRU[stateKey, knownValues]
 }
 
 type knownValues struct {

@@ -38,6 +38,6 @@ func New(
 		wrongCodes: admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
 	}
 	s.teamCounts = aggregate.NewShared(aggregates, aggregate.IDTeamCount, s.countTeams)
-	s.teamCounts.Fallback = teamCountTimeout
+	s.teamCounts.SetFallback(teamCountTimeout)
 	return s
 }

@@ -82,7 +82,7 @@ func (c *Call) fail(err error) {
 func (c *Call) drain() {
 	control := http.NewResponseController(c.W)
 	left := int64(maxDrained)
-	if c.Route.TakesFile() && c.authorized {
+	if c.Route.TakesFile && c.authorized {
 		left = maxDrainedUpload
 	} else if c.Route.Batch {
 		left = maxDrainedBatch

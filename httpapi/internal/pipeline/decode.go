@@ -86,7 +86,7 @@ func bodyError(err error, limit int64) error {
 // DecodeBody reads the body into v, which points to the route's type. It does nothing if the route takes
 // no body, a file or a batch.
 func (c *Call) DecodeBody(v any) error {
-	if c.Route.In == nil || c.Route.TakesFile() || c.Route.Batch {
+	if c.Route.In == nil || c.Route.TakesFile || c.Route.Batch {
 		return nil
 	}
 

@@ -173,7 +173,7 @@ func (c *Call) takeWork(p *ratePolicy, principal string) error {
 func (c *Call) awaitEvaluation() error {
 	quota := c.Account().Quota()
 	switch p := c.Principal; {
-	case quota == nil || c.Route.TakesFile(): // an upload is as slow as its client
+	case quota == nil || c.Route.TakesFile: // an upload is as slow as its client
 		return nil
 	case p == nil: // one address may stand for many hunts, and its reads are shared by all callers
 		return nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/cache"
@@ -22,22 +23,26 @@ const (
 // Shared is a read that a hunt's aggregator runs at most once in cache.MaxAge for each value of its
 // arguments, which a client must not be able to choose freely. A and V are in the tagged encoding. It is
 // safe for concurrent use.
-type Shared[A comparable, V any] struct {
-	// Fallback, unless it is 0, is how long a node waits for the aggregator before it runs the read itself.
-	Fallback time.Duration
+type Shared[A comparable, V any] struct{ read *sharedRead }
 
+// sharedRead is the part of a Shared that does not depend on its types, so that it is compiled only once.
+type sharedRead struct {
 	server   *Server
-	read     func(context.Context, *catalog.Hunt, A) (*V, error)
-	call     Method[sharedRequest[A], sharedResponse]
-	computed *cache.Recent[sharedKey[A], encoded] // as the aggregator
-	fetched  *cache.Recent[sharedKey[A], *V]
-	kept     *cache.LRU[sharedKey[A], encoded]
+	fallback time.Duration // see Shared.SetFallback
+
+	run      func(ctx context.Context, h *catalog.Hunt, args any) (any, error) // returns a *V
+	call     func(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error)
+	newValue func() any // returns a *V
+
+	computed cache.Recent[sharedKey, encoded] // as the aggregator
+	fetched  cache.Recent[sharedKey, any]
+	kept     cache.LRU[sharedKey, encoded]
 }
 
-type sharedKey[A comparable] struct {
+type sharedKey struct {
 	incarnation fsm.Incarnation
 	version     uint64
-	args        A
+	args        any
 }
 
 type encoded struct {
@@ -59,56 +64,79 @@ type sharedResponse struct {
 func NewShared[A comparable, V any](
 	s *Server, id ID, read func(context.Context, *catalog.Hunt, A) (*V, error),
 ) *Shared[A, V] {
-	shared := &Shared[A, V]{
-		server: s, read: read,
-		computed: cache.NewRecent[sharedKey[A], encoded](s.engine.Go, s.rejected),
-		fetched:  cache.NewRecent[sharedKey[A], *V](s.engine.Go, s.rejected),
-		kept:     cache.NewLRU[sharedKey[A]](maxKept, maxKeptBytes, func(e encoded) int { return len(e.body) }),
+	r := newSharedRead(s)
+	r.newValue = func() any { return new(V) }
+	r.run = func(ctx context.Context, h *catalog.Hunt, args any) (any, error) { return read(ctx, h, args.(A)) }
+
+	serve := func(ctx context.Context, h *catalog.Hunt, req sharedRequest[A]) (sharedResponse, error) {
+		return r.serve(ctx, h, req.Args, req.Have)
 	}
-	shared.call = NewMethod(s, id, shared.serve)
-	return shared
+	method := NewMethod(s, id, serve)
+	r.call = func(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error) {
+		return method(ctx, h, sharedRequest[A]{Args: args.(A), Have: have})
+	}
+	return &Shared[A, V]{r}
 }
+
+func newSharedRead(s *Server) *sharedRead {
+	return &sharedRead{
+		server:   s,
+		computed: cache.NewRecent[sharedKey, encoded](s.engine.Go, s.rejected),
+		fetched:  cache.NewRecent[sharedKey, any](s.engine.Go, s.rejected),
+		kept:     cache.NewLRU[sharedKey](maxKept, maxKeptBytes, func(e encoded) int { return len(e.body) }),
+	}
+}
+
+// SetFallback makes a node run the read itself once it has waited that long for the aggregator. It must be called
+// before the first read.
+func (s *Shared[A, V]) SetFallback(wait time.Duration) { s.read.fallback = wait }
 
 // Get returns the result of a read that began at most cache.MaxAge before the call. The callers on one node
 // share the value, and no other node does.
 func (s *Shared[A, V]) Get(ctx context.Context, h *catalog.Hunt, args A) (*V, error) {
-	key := sharedKey[A]{h.Incarnation, h.Version, args}
-	f, _, err := s.fetched.GetAged(ctx, s.server.catalog.Holder(h.ID), key, s.fetcher(h, key))
-	if err != nil {
-		return nil, err
-	}
-	return f.Value, nil
+	value, err := s.read.get(ctx, h, args, s.read.fetched.GetAged)
+	v, _ := value.(*V) // nil after an error
+	return v, err
 }
 
 // Next is like Get, but waits for a read that begins after the call.
 func (s *Shared[A, V]) Next(ctx context.Context, h *catalog.Hunt, args A) (*V, error) {
-	key := sharedKey[A]{h.Incarnation, h.Version, args}
-	f, _, err := s.fetched.Next(ctx, s.server.catalog.Holder(h.ID), key, s.fetcher(h, key))
+	value, err := s.read.get(ctx, h, args, s.read.fetched.Next)
+	v, _ := value.(*V) // nil after an error
+	return v, err
+}
+
+// lookup is a method of sharedRead.fetched.
+type lookup func(context.Context, admission.Holder, sharedKey, cache.AgedFetch[any]) (*cache.Fetched[any], bool, error)
+
+func (s *sharedRead) get(ctx context.Context, h *catalog.Hunt, args any, lookup lookup) (any, error) {
+	key := sharedKey{h.Incarnation, h.Version, args}
+	f, _, err := lookup(ctx, s.server.catalog.Holder(h.ID), key, s.fetcher(h, key))
 	if err != nil {
 		return nil, err
 	}
 	return f.Value, nil
 }
 
-func (s *Shared[A, V]) fetcher(h *catalog.Hunt, key sharedKey[A]) cache.AgedFetch[*V] {
-	return func(ctx context.Context) (*V, time.Duration, error) {
-		if s.Fallback == 0 {
+func (s *sharedRead) fetcher(h *catalog.Hunt, key sharedKey) cache.AgedFetch[any] {
+	return func(ctx context.Context) (any, time.Duration, error) {
+		if s.fallback == 0 {
 			return s.fetch(ctx, h, key)
 		}
-		short, cancel := context.WithTimeout(ctx, s.Fallback)
+		short, cancel := context.WithTimeout(ctx, s.fallback)
 		defer cancel()
 		value, age, err := s.fetch(short, h, key)
 		if !call.Unconfirmed(err) {
 			return value, age, err
 		}
-		value, err = s.read(ctx, h, key.args)
+		value, err = s.run(ctx, h, key.args)
 		return value, 0, err
 	}
 }
 
-func (s *Shared[A, V]) fetch(ctx context.Context, h *catalog.Hunt, key sharedKey[A]) (*V, time.Duration, error) {
+func (s *sharedRead) fetch(ctx context.Context, h *catalog.Hunt, key sharedKey) (any, time.Duration, error) {
 	last, _ := s.kept.Get(key)
-	resp, err := s.call(ctx, h, sharedRequest[A]{Args: key.args, Have: last.hash})
+	resp, err := s.call(ctx, h, key.args, last.hash)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -116,14 +144,14 @@ func (s *Shared[A, V]) fetch(ctx context.Context, h *catalog.Hunt, key sharedKey
 		last = encoded{resp.Body, xxhash.Sum64(resp.Body)}
 		s.kept.Put(key, last, func(encoded) bool { return false })
 	}
-	value := new(V)
+	value := s.newValue()
 	return value, resp.Age, decode(last.body, value)
 }
 
-func (s *Shared[A, V]) serve(ctx context.Context, h *catalog.Hunt, req sharedRequest[A]) (sharedResponse, error) {
-	key := sharedKey[A]{h.Incarnation, h.Version, req.Args}
+func (s *sharedRead) serve(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error) {
+	key := sharedKey{h.Incarnation, h.Version, args}
 	compute := func(ctx context.Context) (encoded, error) {
-		value, err := s.read(ctx, h, req.Args)
+		value, err := s.run(ctx, h, args)
 		if err != nil {
 			return encoded{}, err
 		}
@@ -131,7 +159,7 @@ func (s *Shared[A, V]) serve(ctx context.Context, h *catalog.Hunt, req sharedReq
 		return encoded{body, xxhash.Sum64(body)}, nil
 	}
 	result, age, err := s.computed.Serve(ctx, s.server.catalog.Holder(h.ID), key, compute)
-	if err != nil || result.hash == req.Have {
+	if err != nil || result.hash == have {
 		return sharedResponse{Age: age}, err
 	}
 	return sharedResponse{Age: age, Body: result.body}, nil

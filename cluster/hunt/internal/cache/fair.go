@@ -13,7 +13,16 @@ const fairOverhead = 1 << 10
 // Fair holds values that are expensive to compute, with a lock for each. When it is full, it drops the least
 // recently used value of the tenant that holds the most bytes. So with n tenants, one that holds at most 1/n of the
 // cache loses nothing to the others. The only value of a cache is kept even if it exceeds the limit.
-type Fair[K comparable, V Sized] struct {
+type Fair[K comparable, V Sized] interface {
+	// Update calls f with the value of a key, after the other calls for that key, and returns a copy of the result. A
+	// new value is zero. Changes are kept even if f fails. The error is that of f, or Overloaded if ctx ends first.
+	Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error)
+
+	// RemoveFunc removes the values whose keys match.
+	RemoveFunc(match func(K) bool)
+}
+
+type fair[K comparable, V Sized] struct {
 	maxBytes int
 
 	mu      sync.Mutex
@@ -33,8 +42,8 @@ type fairEntry[V any] struct {
 }
 
 // NewFair returns an empty cache.
-func NewFair[K comparable, V Sized](maxBytes int) *Fair[K, V] {
-	return &Fair[K, V]{maxBytes: maxBytes, entries: map[K]*fairEntry[V]{}, tenants: map[string]int{}}
+func NewFair[K comparable, V Sized](maxBytes int) Fair[K, V] {
+	return &fair[K, V]{maxBytes: maxBytes, entries: map[K]*fairEntry[V]{}, tenants: map[string]int{}}
 }
 
 // Sized is a value that estimates its memory.
@@ -42,9 +51,7 @@ type Sized interface {
 	Size() int // bytes
 }
 
-// Update calls f with the value of a key, after the other calls for that key, and returns a copy of the result. A
-// new value is zero. Changes are kept even if f fails. The error is that of f, or Overloaded if ctx ends first.
-func (c *Fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error) {
+func (c *fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error) {
 	e := c.entry(tenant, key)
 	select {
 	case e.lock <- struct{}{}:
@@ -64,8 +71,7 @@ func (c *Fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V
 	return e.value, err
 }
 
-// RemoveFunc removes the values whose keys match.
-func (c *Fair[K, V]) RemoveFunc(match func(K) bool) {
+func (c *fair[K, V]) RemoveFunc(match func(K) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for key := range c.entries {
@@ -75,7 +81,7 @@ func (c *Fair[K, V]) RemoveFunc(match func(K) bool) {
 	}
 }
 
-func (c *Fair[K, V]) entry(tenant string, key K) *fairEntry[V] {
+func (c *fair[K, V]) entry(tenant string, key K) *fairEntry[V] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.entries[key]
@@ -91,7 +97,7 @@ func (c *Fair[K, V]) entry(tenant string, key K) *fairEntry[V] {
 
 // The methods below require c.mu.
 
-func (c *Fair[K, V]) resize(e *fairEntry[V], bytes int) {
+func (c *fair[K, V]) resize(e *fairEntry[V], bytes int) {
 	c.bytes += bytes - e.bytes
 	c.tenants[e.tenant] += bytes - e.bytes
 	e.bytes = bytes
@@ -100,12 +106,12 @@ func (c *Fair[K, V]) resize(e *fairEntry[V], bytes int) {
 	}
 }
 
-func (c *Fair[K, V]) remove(key K) {
+func (c *fair[K, V]) remove(key K) {
 	c.resize(c.entries[key], 0)
 	delete(c.entries, key)
 }
 
-func (c *Fair[K, V]) victim() (victim K) {
+func (c *fair[K, V]) victim() (victim K) {
 	var largest int
 	var oldest uint64
 	for key, e := range c.entries {

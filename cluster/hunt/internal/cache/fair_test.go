@@ -13,7 +13,7 @@ func (s sized) Size() int { return int(s) }
 
 func TestFairEvictsFromTheLargestTenant(t *testing.T) {
 	const size, capacity = 9 * fairOverhead, 100 * fairOverhead
-	c := NewFair[int, sized](capacity)
+	c := NewFair[int, sized](capacity).(*fair[int, sized])
 	load := func(tenant string, key int) (hit bool) {
 		c.Update(t.Context(), tenant, key, func(v *sized) error {
 			hit = *v != 0
@@ -46,7 +46,7 @@ func TestFairEvictsFromTheLargestTenant(t *testing.T) {
 }
 
 func TestFairLocksEachValue(t *testing.T) {
-	c := NewFair[int, sized](1 << 20)
+	c := NewFair[int, sized](1 << 20).(*fair[int, sized])
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	nothing := func(*sized) error { return nil }

@@ -1,4 +1,7 @@
 // Package cache holds the bounded caches that the game's services share.
+//
+// Each is an interface with one implementation, because of the build time; see package ordered. Nearly every package
+// of the game can reach a service that has a cache.
 package cache
 
 import (
@@ -10,7 +13,25 @@ import (
 
 // LRU is an LRU cache that is bounded both in entries and in total size. The
 // most recent entry is kept even if it alone exceeds the size limit.
-type LRU[K comparable, V any] struct {
+type LRU[K comparable, V any] interface {
+	// SharedBy keeps the large values of one owner from evicting those that others use: once no entry is idle, the
+	// largest owner makes room. It must be called before any other method, and returns the cache.
+	SharedBy(ownerOf func(V) string) LRU[K, V]
+
+	// Get returns the value of a key, and marks it as recently used.
+	Get(key K) (value V, found bool)
+
+	// Put stores a value, unless the key has one for which keep returns true.
+	Put(key K, value V, keep func(old V) bool)
+
+	// RemoveFunc removes the entries whose keys match.
+	RemoveFunc(match func(K) bool)
+
+	// Values returns the cached values, the least recently used first.
+	Values() (values []V)
+}
+
+type sizedLRU[K comparable, V any] struct {
 	mu      sync.Mutex
 	lru     *simplelru.LRU[K, *entry[V]]
 	sizeOf  func(V) int
@@ -28,8 +49,8 @@ type entry[V any] struct {
 const idleAfter = time.Minute
 
 // NewLRU returns an empty cache. The unit of maxSize is that of sizeOf.
-func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) *LRU[K, V] {
-	c := &LRU[K, V]{sizeOf: sizeOf, maxSize: maxSize}
+func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) LRU[K, V] {
+	c := &sizedLRU[K, V]{sizeOf: sizeOf, maxSize: maxSize}
 	lru, err := simplelru.NewLRU(maxEntries, func(_ K, e *entry[V]) { c.size -= sizeOf(e.value) })
 	if err != nil {
 		panic(err) // maxEntries is not positive
@@ -38,15 +59,12 @@ func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) *L
 	return c
 }
 
-// SharedBy keeps the large values of one owner from evicting those that others use: once no entry is idle, the
-// largest owner makes room. It must be called before any other method, and returns c.
-func (c *LRU[K, V]) SharedBy(ownerOf func(V) string) *LRU[K, V] {
+func (c *sizedLRU[K, V]) SharedBy(ownerOf func(V) string) LRU[K, V] {
 	c.ownerOf = ownerOf
 	return c
 }
 
-// Get returns the value of a key, and marks it as recently used.
-func (c *LRU[K, V]) Get(key K) (value V, found bool) {
+func (c *sizedLRU[K, V]) Get(key K) (value V, found bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e, found := c.lru.Get(key)
@@ -57,14 +75,13 @@ func (c *LRU[K, V]) Get(key K) (value V, found bool) {
 	return e.value, true
 }
 
-func (c *LRU[K, V]) touch(e *entry[V]) {
+func (c *sizedLRU[K, V]) touch(e *entry[V]) {
 	if c.ownerOf != nil {
 		e.used = time.Now()
 	}
 }
 
-// Put stores a value, unless the key has one for which keep returns true.
-func (c *LRU[K, V]) Put(key K, value V, keep func(old V) bool) {
+func (c *sizedLRU[K, V]) Put(key K, value V, keep func(old V) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if old, ok := c.lru.Peek(key); ok && keep(old.value) {
@@ -82,7 +99,7 @@ func (c *LRU[K, V]) Put(key K, value V, keep func(old V) bool) {
 }
 
 // victim returns the key to evict, which is never the newest.
-func (c *LRU[K, V]) victim() K {
+func (c *sizedLRU[K, V]) victim() K {
 	key, oldest, _ := c.lru.GetOldest()
 	if c.ownerOf == nil || time.Since(oldest.used) >= idleAfter {
 		return key
@@ -104,8 +121,7 @@ func (c *LRU[K, V]) victim() K {
 	return key
 }
 
-// RemoveFunc removes the entries whose keys match.
-func (c *LRU[K, V]) RemoveFunc(match func(K) bool) {
+func (c *sizedLRU[K, V]) RemoveFunc(match func(K) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, key := range c.lru.Keys() {
@@ -115,8 +131,7 @@ func (c *LRU[K, V]) RemoveFunc(match func(K) bool) {
 	}
 }
 
-// Values returns the cached values, the least recently used first.
-func (c *LRU[K, V]) Values() (values []V) {
+func (c *sizedLRU[K, V]) Values() (values []V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.lru.Values() {

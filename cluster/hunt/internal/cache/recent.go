@@ -27,7 +27,32 @@ const (
 // Recent caches the results of reads that fan out to all partitions. It begins
 // at most one successful fetch per key every MaxAge, however many requests
 // arrive, so keys must not contain anything that a client can choose freely.
-type Recent[K comparable, V any] struct {
+type Recent[K comparable, V any] interface {
+	// Get returns a result whose fetch began at most MaxAge before the call, and
+	// whether another request had begun it. A fetch continues when its request is
+	// canceled, because others may be waiting for it, but ends with its node. Errors are not cached.
+	Get(
+		ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+	) (f *Fetched[V], hit bool, err error)
+
+	// GetAged is like Get, but counts the age across both caches.
+	GetAged(
+		ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
+	) (f *Fetched[V], hit bool, err error)
+
+	// Next is like GetAged, but waits for a result whose read began after the call.
+	Next(
+		ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
+	) (f *Fetched[V], hit bool, err error)
+
+	// Serve is Get for the AgedFetch of another node. It does not return a value that is about to expire, for
+	// which that node would ask again at once.
+	Serve(
+		ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+	) (value V, age time.Duration, _ error)
+}
+
+type recent[K comparable, V any] struct {
 	start            StartFunc
 	fetches, waiters *admission.Pool
 
@@ -49,8 +74,8 @@ type Fetched[V any] struct {
 type StartFunc func(ctx context.Context, task func(context.Context))
 
 // NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
-func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) *Recent[K, V] {
-	return &Recent[K, V]{
+func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) Recent[K, V] {
+	return &recent[K, V]{
 		start: start,
 		fetches: admission.NewPool(admission.PoolConfig{
 			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
@@ -64,10 +89,7 @@ func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string
 // read of that value began, at most. It is less than MaxAge, and may be negative.
 type AgedFetch[V any] func(context.Context) (value V, age time.Duration, err error)
 
-// Get returns a result whose fetch began at most MaxAge before the call, and
-// whether another request had begun it. A fetch continues when its request is
-// canceled, because others may be waiting for it, but ends with its node. Errors are not cached.
-func (r *Recent[K, V]) Get(
+func (r *recent[K, V]) Get(
 	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
 ) (f *Fetched[V], hit bool, err error) {
 	return r.GetAged(ctx, holder, key, func(ctx context.Context) (V, time.Duration, error) {
@@ -76,8 +98,7 @@ func (r *Recent[K, V]) Get(
 	})
 }
 
-// GetAged is like Get, but counts the age across both caches.
-func (r *Recent[K, V]) GetAged(
+func (r *recent[K, V]) GetAged(
 	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 ) (f *Fetched[V], hit bool, err error) {
 	for called := time.Now(); ; {
@@ -88,8 +109,7 @@ func (r *Recent[K, V]) GetAged(
 	}
 }
 
-// Next is like GetAged, but waits for a result whose read began after the call.
-func (r *Recent[K, V]) Next(
+func (r *recent[K, V]) Next(
 	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 ) (f *Fetched[V], hit bool, err error) {
 	called := time.Now()
@@ -108,9 +128,7 @@ func (r *Recent[K, V]) Next(
 	}
 }
 
-// Serve is Get for the AgedFetch of another node. It does not return a value that is about to expire, for
-// which that node would ask again at once.
-func (r *Recent[K, V]) Serve(
+func (r *recent[K, V]) Serve(
 	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
 ) (value V, age time.Duration, _ error) {
 	for called := time.Now(); ; {
@@ -132,7 +150,7 @@ func (r *Recent[K, V]) Serve(
 }
 
 // join waits for the latest fetch of a key, and begins one if that is too old.
-func (r *Recent[K, V]) join(
+func (r *recent[K, V]) join(
 	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 ) (f *Fetched[V], hit bool, err error) {
 	r.mu.Lock()
@@ -160,7 +178,7 @@ func (r *Recent[K, V]) join(
 	return f, hit, f.err
 }
 
-func (r *Recent[K, V]) wait(ctx context.Context, holder admission.Holder, event <-chan struct{}) error {
+func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event <-chan struct{}) error {
 	select {
 	case <-event:
 		return nil
@@ -181,7 +199,7 @@ func (r *Recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 }
 
-func (r *Recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {
+func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {
 	expire := sync.OnceFunc(func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()

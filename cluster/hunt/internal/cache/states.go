@@ -19,9 +19,20 @@ const (
 //
 // For each hunt and K it keeps one value without a cutoff and one with a cutoff, because an organizer can
 // freeze a hunt any number of times.
-type States[K comparable, V any] struct {
+type States[K comparable, V any] interface {
+	// Update calls f with the value of a hunt, cutoff and key, after all other calls for that value. f returns
+	// the value's new size, also after an error.
+	Update(
+		ctx context.Context, hunt fsm.Incarnation, cutoff fsm.Time, key K, f func(*V) (bytes int, err error),
+	) (err error)
+
+	// Expire drops the values that have not been updated for a while, and those of hunts that do not exist.
+	Expire(exists func(fsm.Incarnation) bool)
+}
+
+type states[K comparable, V any] struct {
 	mu  sync.Mutex // makes finding or adding a value atomic
-	lru *LRU[stateKey[K], state[K, V]]
+	lru LRU[stateKey[K], state[K, V]]
 }
 
 type stateKey[K comparable] struct {
@@ -40,15 +51,13 @@ type state[K comparable, V any] struct {
 }
 
 // NewStates returns an empty set.
-func NewStates[K comparable, V any]() *States[K, V] {
-	return &States[K, V]{
+func NewStates[K comparable, V any]() States[K, V] {
+	return &states[K, V]{
 		lru: NewLRU[stateKey[K]](maxStates, maxStateBytes, func(s state[K, V]) int { return s.bytes }),
 	}
 }
 
-// Update calls f with the value of a hunt, cutoff and key, after all other calls for that value. f returns
-// the value's new size, also after an error.
-func (s *States[K, V]) Update(
+func (s *states[K, V]) Update(
 	ctx context.Context, hunt fsm.Incarnation, cutoff fsm.Time, key K, f func(*V) (bytes int, err error),
 ) (err error) {
 	k := stateKey[K]{hunt, cutoff != 0, key}
@@ -71,8 +80,7 @@ func (s *States[K, V]) Update(
 	return err
 }
 
-// Expire drops the values that have not been updated for a while, and those of hunts that do not exist.
-func (s *States[K, V]) Expire(exists func(fsm.Incarnation) bool) {
+func (s *states[K, V]) Expire(exists func(fsm.Incarnation) bool) {
 	expired := map[stateKey[K]]bool{}
 	for _, st := range s.lru.Values() {
 		if time.Since(st.used) > stateLifetime || !exists(st.key.hunt) {

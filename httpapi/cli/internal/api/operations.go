@@ -140,9 +140,9 @@ func fieldTable(op *rest.Operation) *term.Table {
 // wholeBody describes a body that only --input can supply. It returns "" for a JSON object, or for no body.
 func wholeBody(op *rest.Operation) string {
 	switch {
-	case op.TakesFile():
+	case op.TakesFile:
 		return "a file to upload"
-	case op.TakesDocument():
+	case op.TakesDocument:
 		return "a hunt in JSON or YAML"
 	case op.Batch:
 		return "one JSON object per line"

@@ -167,7 +167,7 @@ func (v fieldValues) encodeBody(hasInput bool) ([]byte, error) {
 
 // setInput makes the file at path, or standard input for "-", the body of req. Call closeInput after the request.
 func setInput(a *command.App, op *rest.Operation, path string, req *client.Request) (closeInput func(), err error) {
-	if !op.TakesFile() {
+	if !op.TakesFile {
 		req.Body, err = a.ReadFile(path, maxBody)
 		return func() {}, err
 	}

@@ -21,13 +21,14 @@ import (
 // its arguments and flags to Params and Body, and complete it with Print or Report:
 //
 //	c := NewCall(a, rest.SkipClue, &cobra.Command{Use: "skip HUNT TEAM CLUE", Short: "Give up a clue"})
-//	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Clue)
+//	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Clue)
 //	return c.Print(func(p *term.Page, s *rest.Skip) { p.Printf("score %d\n", s.Score) })
 //
 // The compiler generates a generic type's methods again for each endpoint, and there are dozens. So Call
-// has only what depends on the types, and [untypedCall] does the work.
+// has only what depends on the types, and a [Builder] does the work. That is not embedded, because
+// each instantiation would get wrappers of all its methods.
 type Call[Params, In, Out any] struct {
-	untypedCall
+	Cmd Builder
 
 	Params Params
 	Body   In
@@ -37,10 +38,10 @@ type Call[Params, In, Out any] struct {
 
 // NewCall begins the declaration of a command. cmd has its usage and help.
 func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd *cobra.Command) *Call[Params, In, Out] {
-	c := &Call[Params, In, Out]{untypedCall: untypedCall{Command: cmd, app: a, op: e.Operation}}
-	c.fetch = func(ctx context.Context) (any, error) {
+	c := &Call[Params, In, Out]{Cmd: Builder{Command: cmd, app: a, op: e.Operation}}
+	c.Cmd.fetch = func(ctx context.Context) (any, error) {
 		out := new(Out)
-		err := send(ctx, &c.untypedCall, c.Params, c.Body, out)
+		err := send(ctx, &c.Cmd, c.Params, c.Body, out)
 		if err == nil && c.After != nil {
 			err = c.After(out)
 		}
@@ -51,17 +52,16 @@ func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd 
 
 // Print completes a command that prints the response: as text renders it, or as JSON.
 func (c *Call[Params, In, Out]) Print(text func(*term.Page, *Out)) *cobra.Command {
-	return c.print(func(p *term.Page, out any) { text(p, out.(*Out)) })
+	return c.Cmd.print(func(p *term.Page, out any) { text(p, out.(*Out)) })
 }
 
 // Handle completes a command that does its own output.
 func (c *Call[Params, In, Out]) Handle(handle func(*Out) error) *cobra.Command {
-	return c.handle(func(out any) error { return handle(out.(*Out)) })
+	return c.Cmd.handle(func(out any) error { return handle(out.(*Out)) })
 }
 
-// untypedCall is the part of a [Call] that is the same for all endpoints.
-type untypedCall struct {
-	// Command is not embedded, because each instantiation of Call would get wrappers of all its methods.
+// Builder is the part of a [Call] that is the same for all endpoints.
+type Builder struct {
 	Command *cobra.Command
 
 	Options []client.Option
@@ -87,13 +87,13 @@ type untypedCall struct {
 }
 
 // Flags returns the command's flags.
-func (c *untypedCall) Flags() *pflag.FlagSet { return c.Command.Flags() }
+func (c *Builder) Flags() *pflag.FlagSet { return c.Command.Flags() }
 
 // Context returns the context of the running command.
-func (c *untypedCall) Context() context.Context { return c.Command.Context() }
+func (c *Builder) Context() context.Context { return c.Command.Context() }
 
 // Bind names the variables that receive the next arguments. Each must point to a kind of string.
-func (c *untypedCall) Bind(variables ...any) {
+func (c *Builder) Bind(variables ...any) {
 	for _, v := range variables {
 		if reflect.TypeOf(v).Elem().Kind() != reflect.String {
 			panic(fmt.Sprintf("command %s: cannot bind an argument to %T", c.Command.Name(), v))
@@ -103,14 +103,14 @@ func (c *untypedCall) Bind(variables ...any) {
 }
 
 // BindTeam binds the next argument, an optional team that defaults to that of the token.
-func (c *untypedCall) BindTeam(team *fsm.TeamID) {
+func (c *Builder) BindTeam(team *fsm.TeamID) {
 	c.Bind(team)
 	c.team = team
 	c.teamHint = "name the team after the hunt"
 }
 
 // TeamFlag declares --team, which defaults to the team of the token.
-func (c *untypedCall) TeamFlag(team *fsm.TeamID, usage string) {
+func (c *Builder) TeamFlag(team *fsm.TeamID, usage string) {
 	c.Flags().StringVar((*string)(team), "team", "", usage)
 	c.team = team
 	c.teamHint = "select a team with --team"
@@ -123,27 +123,27 @@ const (
 )
 
 // KeyFlag declares --key, which replaces the generated idempotency key.
-func (c *untypedCall) KeyFlag(usage string) { c.Flags().StringVar(&c.key, "key", "", usage) }
+func (c *Builder) KeyFlag(usage string) { c.Flags().StringVar(&c.key, "key", "", usage) }
 
 // WatchFlag declares --watch, which repeats the request.
-func (c *untypedCall) WatchFlag() { WatchFlag(c.Command, &c.watch) }
+func (c *Builder) WatchFlag() { WatchFlag(c.Command, &c.watch) }
 
 // Confirm declares --yes. Without it the command fails with the warning, in which {NAME} stands for
 // the argument of that name.
-func (c *untypedCall) Confirm(usage, warning string) {
+func (c *Builder) Confirm(usage, warning string) {
 	c.Flags().BoolVarP(&c.confirmed, "yes", "y", false, usage)
 	c.warning = warning
 }
 
 // Report completes a command that prints only a message on stderr, with {NAME} as in Confirm.
-func (c *untypedCall) Report(message string) *cobra.Command {
+func (c *Builder) Report(message string) *cobra.Command {
 	return c.handle(func(any) error {
 		fmt.Fprint(c.app.Stderr, c.expand(message))
 		return nil
 	})
 }
 
-func (c *untypedCall) print(text func(*term.Page, any)) *cobra.Command {
+func (c *Builder) print(text func(*term.Page, any)) *cobra.Command {
 	return c.run(func(ctx context.Context) error {
 		return c.app.Show(ctx, c.watch, func(ctx context.Context) (View, error) {
 			out, err := c.fetch(ctx)
@@ -152,7 +152,7 @@ func (c *untypedCall) print(text func(*term.Page, any)) *cobra.Command {
 	})
 }
 
-func (c *untypedCall) handle(handle func(any) error) *cobra.Command {
+func (c *Builder) handle(handle func(any) error) *cobra.Command {
 	return c.run(func(ctx context.Context) error {
 		out, err := c.fetch(ctx)
 		if err != nil {
@@ -162,7 +162,7 @@ func (c *untypedCall) handle(handle func(any) error) *cobra.Command {
 	})
 }
 
-func (c *untypedCall) run(body func(context.Context) error) *cobra.Command {
+func (c *Builder) run(body func(context.Context) error) *cobra.Command {
 	c.Command.RunE = c.app.WithClient(func(ctx context.Context, cl *client.Client, args []string) error {
 		c.Client = cl
 		if err := c.prepare(ctx, args); err != nil {
@@ -174,7 +174,7 @@ func (c *untypedCall) run(body func(context.Context) error) *cobra.Command {
 }
 
 // prepare checks the flags, and completes the request from the arguments and the token.
-func (c *untypedCall) prepare(ctx context.Context, args []string) error {
+func (c *Builder) prepare(ctx context.Context, args []string) error {
 	if c.warning != "" && !c.confirmed {
 		return Usagef("%s; confirm with --yes", c.expand(c.warning))
 	}
@@ -206,7 +206,7 @@ func (c *untypedCall) prepare(ctx context.Context, args []string) error {
 }
 
 // send makes the request of c, or the requests for all pages of a list. out points to the endpoint's Out.
-func send(ctx context.Context, c *untypedCall, params, body, out any) error {
+func send(ctx context.Context, c *Builder, params, body, out any) error {
 	if isList(c.op) {
 		return readList(ctx, c.Client, c.op, params, c.Limit, out)
 	}
@@ -214,7 +214,7 @@ func send(ctx context.Context, c *untypedCall, params, body, out any) error {
 }
 
 // expand replaces each {NAME} in text with the argument of that name.
-func (c *untypedCall) expand(text string) string {
+func (c *Builder) expand(text string) string {
 	for i, name := range argumentNames(c.Command) {
 		text = strings.ReplaceAll(text, "{"+name+"}", c.Flags().Arg(i))
 	}

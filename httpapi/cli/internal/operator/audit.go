@@ -26,17 +26,17 @@ record, with the number of its changes.`,
   cairn audit --limit 0 -o json > audit.json`,
 	})
 
-	f := c.Flags()
+	f := c.Cmd.Flags()
 	f.StringVar((*string)(&c.Params.Hunt), "hunt", "", "only acts on this `HUNT`, which may have been deleted")
 	f.StringVar(&c.Params.Action,
 		"action", "", "only this `ACTION`, such as team.adjust, or all of one noun, such as team")
 	f.StringVar(&c.Params.Target, "target", "", "only acts on this `KIND/ID`, such as team/owls")
 	f.StringVar(&c.Params.Actor, "actor", "", "only acts of this `ACTOR`: a role, or the id of a token or node")
 	f.StringVar(&since, "since", "", "only acts since this `TIME`, or in the last period such as 15m")
-	f.IntVar(&c.Limit, "limit", 100, "at most `N` records; 0 for all")
+	f.IntVar(&c.Cmd.Limit, "limit", 100, "at most `N` records; 0 for all")
 	f.BoolVar(&stale, "stale", false, "read any replica, which needs no quorum but may miss the latest acts")
 
-	c.Before = func([]string) (err error) {
+	c.Cmd.Before = func([]string) (err error) {
 		if stale {
 			c.Params.Consistency = rest.Stale
 		}

@@ -36,9 +36,9 @@ partition could not be checked.`,
 		Example: "  cairn operator check-consistency\n  cairn operator check-consistency 3 7 -o json",
 	})
 
-	c.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
-	c.Before = func(args []string) (err error) {
-		c.Client.Timeout = timeout
+	c.Cmd.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
+	c.Cmd.Before = func(args []string) (err error) {
+		c.Cmd.Client.Timeout = timeout
 		c.Body.Partitions, err = partitionIDs(args)
 		return err
 	}

@@ -33,7 +33,7 @@ func keysCommand(a *command.App) *cobra.Command {
 		Long: `Show the generation of the cluster's CA and cluster key, the progress of a rotation, the
 expiry of each node's certificate, and the removed nodes that still have the keys.`,
 	})
-	c.WatchFlag()
+	c.Cmd.WatchFlag()
 	return c.Print(printKeys)
 }
 

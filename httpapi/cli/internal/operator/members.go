@@ -143,7 +143,7 @@ func undrainCommand(a *command.App) *cobra.Command {
 		GroupID: command.GroupCluster,
 		Example: "  cairn undrain --node n2",
 	})
-	requireNodeFlag(c.Command, &c.Params.Node)
+	requireNodeFlag(c.Cmd.Command, &c.Params.Node)
 	return a.Online(c.Print(func(p *term.Page, n *rest.Node) { p.Table(nodeTable([]rest.Node{*n})) }))
 }
 

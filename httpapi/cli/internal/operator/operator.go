@@ -146,7 +146,7 @@ later.`,
 		Example: "  cairn operator transfer 7 n2",
 	})
 
-	c.Before = func(args []string) error {
+	c.Cmd.Before = func(args []string) error {
 		ids, err := partitionIDs(args[:1])
 		if err != nil {
 			return err

@@ -41,9 +41,9 @@ Without --accept-loss, the command only shows what it would do.`,
 		Example: "  cairn partitions recover\n  cairn partitions recover --accept-loss\n  cairn partitions recover 3 7 --accept-loss",
 	})
 
-	c.Flags().BoolVar(&c.Body.AcceptLoss, "accept-loss", false,
+	c.Cmd.Flags().BoolVar(&c.Body.AcceptLoss, "accept-loss", false,
 		"perform the recovery, losing entries that only the abandoned replicas have")
-	c.Before = func(args []string) (err error) {
+	c.Cmd.Before = func(args []string) (err error) {
 		c.Body.Partitions, err = partitionIDs(args)
 		return err
 	}

@@ -395,7 +395,7 @@ func withNames[Params, In, Out any](
 	c *command.Call[Params, In, Out], handle func(*Out, map[fsm.NodeID]string) error,
 ) *cobra.Command {
 	return c.Handle(func(out *Out) error {
-		name, err := fetchNames(c.Context(), c.Client)
+		name, err := fetchNames(c.Cmd.Context(), c.Cmd.Client)
 		if err != nil {
 			return err
 		}

@@ -40,13 +40,13 @@ a finish, which otherwise has the time of this command. It also moves a later so
 		Annotations: map[string]string{command.FreeLastArgument: ""},
 	})
 
-	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Kind)
-	c.KeyFlag(command.RetryKeyUsage)
-	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` to adjust")
-	c.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` that the team sees (required)")
-	c.Flags().StringVar(&at, "at", "", "the past `TIME` of a solve or an unlock, in RFC 3339")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Kind)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
+	c.Cmd.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` to adjust")
+	c.Cmd.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` that the team sees (required)")
+	c.Cmd.Flags().StringVar(&at, "at", "", "the past `TIME` of a solve or an unlock, in RFC 3339")
 
-	c.Before = func(args []string) (err error) {
+	c.Cmd.Before = func(args []string) (err error) {
 		if c.Body.Reason == "" {
 			return command.Usagef("--reason is required: the team sees it in its timeline")
 		}
@@ -96,8 +96,8 @@ func teamUndo(a *command.App) *cobra.Command {
 adjustment and its reversal stay in the timeline. Repeating the command has no effect.`,
 		Example: `  cairn team undo lighthouse red 1 --reason "wrong team"`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Params.Adjustment)
-	c.Flags().StringVar(&c.Params.Reason, "reason", "", "`TEXT` that the team sees")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Params.Adjustment)
+	c.Cmd.Flags().StringVar(&c.Params.Reason, "reason", "", "`TEXT` that the team sees")
 	return c.Print(adjustmentText)
 }
 
@@ -109,8 +109,8 @@ func teamTimeline(a *command.App) *cobra.Command {
 the points lost for lateness. PENALTY is added to the elapsed time. A team token
 identifies the team.`,
 	})
-	c.Bind(&c.Params.Hunt)
-	c.BindTeam(&c.Params.Team)
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.BindTeam(&c.Params.Team)
 	return c.Print(func(p *term.Page, all *rest.Timeline) { p.Table(timelineTable(all.Events)) })
 }
 

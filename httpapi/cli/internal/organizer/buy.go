@@ -17,10 +17,10 @@ func buyCommand(a *command.App) *cobra.Command {
 the team's keys and the offers.`,
 		Example: "  CAIRN_TOKEN=cairn_t_... cairn buy manor library",
 	})
-	c.Bind(&c.Params.Hunt, &c.Body.Clue)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` that buys the clue (organizers)")
-	c.KeyFlag(command.KeyUsage)
-	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Clue)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` that buys the clue (organizers)")
+	c.Cmd.KeyFlag(command.KeyUsage)
+	c.Cmd.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 	return a.Online(c.Print(func(p *term.Page, r *rest.Purchase) {
 		p.Printf("unlocked %s for %s, %s left\n", r.Clue, term.Count(r.KeyCost, "key"), term.Thousands(r.Keys))
 	}))

@@ -26,9 +26,9 @@ start with "cairn team update HUNT TEAM --starts-at ''".`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn team start forest
   cairn team start forest red`,
 	})
-	c.Bind(&c.Params.Hunt)
-	c.BindTeam(&c.Params.Team)
-	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.BindTeam(&c.Params.Team)
+	c.Cmd.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 	return c.Print(func(p *term.Page, t *rest.Team) {
 		p.Printf("Team %s: %s.\n", t.ID, teamClockText(t.Clock))
 	})
@@ -150,11 +150,11 @@ interrupted, repeat it with the same --key: each team moves once.`,
 		Example: "  cairn team shift forest --by=30m\n  cairn team shift forest --by=-1h",
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.KeyFlag(command.RetryKeyUsage)
-	c.Flags().DurationVar(&by, "by", 0, "the `DURATION` to add, which may be negative (required)")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
+	c.Cmd.Flags().DurationVar(&by, "by", 0, "the `DURATION` to add, which may be negative (required)")
 
-	c.Before = func([]string) error {
+	c.Cmd.Before = func([]string) error {
 		if by == 0 {
 			return command.Usagef("--by is required, as in --by=30m or --by=-1h")
 		}
@@ -174,8 +174,8 @@ func huntAddPause(a *command.App) *cobra.Command {
 limits and late penalties follow at once. Guesses made in it still count.`,
 		Example: "  cairn hunt add-pause forest 2026-05-01T14:10:00+02:00 2026-05-01T14:25:00+02:00",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Before = func(args []string) (err error) {
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Before = func(args []string) (err error) {
 		c.Body, err = parsePause(args[1], args[2])
 		return err
 	}
@@ -188,8 +188,8 @@ func huntRemovePause(a *command.App) *cobra.Command {
 		Short: "Let the clocks count a past interval again",
 		Long:  `Remove an interval from the hunt's pauses. It may cover several, or a part of one.`,
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Before = func(args []string) error {
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Before = func(args []string) error {
 		pause, err := parsePause(args[1], args[2])
 		c.Params.From = pause.From.Std()
 		c.Params.Until = pause.Until.Std()

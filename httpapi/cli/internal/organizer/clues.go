@@ -29,8 +29,8 @@ identifies the team; organizers select one with --team.`,
   cairn clues lighthouse tide-table --team red`,
 	})
 
-	c.Bind(&c.Params.Hunt, &id)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` whose clues to show (organizers)")
+	c.Cmd.Bind(&c.Params.Hunt, &id)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` whose clues to show (organizers)")
 
 	return a.Online(c.Handle(func(list *rest.Clues) error {
 		if id == "" {
@@ -193,10 +193,10 @@ negative. Hints are free once the clue is solved or the hunt is over. "cairn clu
 CLUE" lists a clue's hints with their prices and the times when they become available.`,
 		Example: "  CAIRN_TOKEN=cairn_t_... cairn hint lighthouse tide-table midnight",
 	})
-	c.Bind(&c.Params.Hunt, &c.Body.Clue, &c.Body.Hint)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` that takes the hint (organizers)")
-	c.KeyFlag(command.KeyUsage)
-	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Clue, &c.Body.Hint)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` that takes the hint (organizers)")
+	c.Cmd.KeyFlag(command.KeyUsage)
+	c.Cmd.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 	return a.Online(c.Print(func(p *term.Page, h *rest.TakenHint) {
 		p.Printf("%s\ncost %s, score %s\n",
 			strings.TrimSpace(h.Text), price(h.Cost, penalty(h.Penalty)), term.Thousands(h.Score))
@@ -214,10 +214,10 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 		Example: "  CAIRN_TOKEN=cairn_t_... cairn skip lighthouse tide-table",
 	})
 
-	c.Bind(&c.Params.Hunt, &c.Body.Clue)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` that skips the clue (organizers)")
-	c.KeyFlag(command.KeyUsage)
-	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Clue)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` that skips the clue (organizers)")
+	c.Cmd.KeyFlag(command.KeyUsage)
+	c.Cmd.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
 
 	return a.Online(c.Print(func(p *term.Page, s *rest.Skip) {
 		p.Printf("cost %s, score %s\n", price(s.Cost, penalty(s.Penalty)), term.Thousands(s.Score))

@@ -19,9 +19,9 @@ func colleagueInvite(a *command.App) *cobra.Command {
 		Short:   "Print a link that lets one person into the hunt's console",
 		Example: "  cairn colleague invite lighthouse Ada --role judge",
 	})
-	c.Bind(&c.Params.Hunt, &c.Body.Name)
-	c.Flags().StringVar(&c.Body.Role, "role", "organizer", "`ROLE`: organizer or judge")
-	c.Flags().StringVar(&c.Body.TTL, "ttl", "", "`DURATION` within which the link must be used (default: 168h)")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Name)
+	c.Cmd.Flags().StringVar(&c.Body.Role, "role", "organizer", "`ROLE`: organizer or judge")
+	c.Cmd.Flags().StringVar(&c.Body.TTL, "ttl", "", "`DURATION` within which the link must be used (default: 168h)")
 	return c.Print(func(p *term.Page, i *rest.Invitation) {
 		p.Printf("This link works once, until %s:\n%s\n", term.Time(i.AcceptBy), i.URL)
 	})
@@ -32,7 +32,7 @@ func colleagueList(a *command.App) *cobra.Command {
 		Use:   "list HUNT",
 		Short: "List the invited organizers and the judges",
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 	return c.Print(func(p *term.Page, list *rest.Colleagues) {
 		t := term.NewTable("=ID", "NAME", "ROLE", "ACCEPTED", "ACCEPT BY")
 		for _, k := range list.Colleagues {
@@ -47,6 +47,6 @@ func colleagueRevoke(a *command.App) *cobra.Command {
 		Use:   "revoke HUNT ID",
 		Short: "End a colleague's access, with the judges, displays and webhooks that they created",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Colleague)
-	return c.Report("revoked colleague {ID}\n")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Colleague)
+	return c.Cmd.Report("revoked colleague {ID}\n")
 }

@@ -96,16 +96,16 @@ func huntSubmissions(a *command.App) *cobra.Command {
   cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
 	})
 
-	c.Bind(&c.Params.Hunt)
-	f := c.Flags()
+	c.Cmd.Bind(&c.Params.Hunt)
+	f := c.Cmd.Flags()
 	f.StringVar((*string)(&c.Params.Clue), "clue", "", "only guesses at this `CLUE`")
 	f.StringVar((*string)(&c.Params.Team), "team", "", "only guesses of this `TEAM`")
 	f.StringVar(&c.Params.Verdict, "verdict", "", "only guesses with this `VERDICT`, such as correct or incorrect")
 	f.StringVar(&c.Params.Answer, "answer", "", "only answers that contain this `TEXT`, in any case")
 	f.StringVar(&since, "since", "", "only guesses since this `TIME`, or in the last period such as 15m")
-	f.IntVar(&c.Limit, "limit", 100, "at most `N` guesses; 0 for all")
+	f.IntVar(&c.Cmd.Limit, "limit", 100, "at most `N` guesses; 0 for all")
 
-	c.Before = func([]string) (err error) {
+	c.Cmd.Before = func([]string) (err error) {
 		c.Params.Since, err = command.ParseSince(since)
 		return err
 	}
@@ -134,11 +134,11 @@ func huntWrongAnswers(a *command.App) *cobra.Command {
 apart are one row. If one should count, accept it with "cairn hunt rejudge --accept".`,
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
-	c.Flags().IntVar(&c.Params.PageSize, "limit", 20, "at most `N` answers")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
+	c.Cmd.Flags().IntVar(&c.Params.PageSize, "limit", 20, "at most `N` answers")
 	c.Params.Consistency = rest.Strong
-	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
+	c.Cmd.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
 
 	return c.Print(func(p *term.Page, list *rest.WrongAnswers) {
 		t := term.NewTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
@@ -160,10 +160,10 @@ func huntSharedAnswers(a *command.App) *cobra.Command {
 Neither team is notified or penalized.`,
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
-	c.Flags().IntVar(&c.Params.PageSize, "limit", 100, "at most `N` answers")
-	c.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
+	c.Cmd.Flags().IntVar(&c.Params.PageSize, "limit", 100, "at most `N` answers")
+	c.Cmd.Before = func([]string) error { return checkAnswerLimit(c.Params.PageSize) }
 
 	return c.Print(func(p *term.Page, list *rest.SharedAnswers) {
 		if list.Total == 0 {

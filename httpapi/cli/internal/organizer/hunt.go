@@ -51,15 +51,15 @@ func huntShow(a *command.App) *cobra.Command {
 		Use:   "show HUNT",
 		Short: "Show a hunt and, for organizers, its statistics",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Options = []client.Option{client.SaveETag(&etag)}
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Options = []client.Option{client.SaveETag(&etag)}
 	return c.Handle(func(h *rest.Hunt) error {
 		if a.WantsJSON() {
 			return a.PrintJSON(h)
 		}
 
 		// Only organizers may read the statistics. Anyone else gets the hunt without them.
-		stats, err := client.Call(c.Context(), c.Client, rest.GetStats, rest.HuntRead{Hunt: h.ID}, nil)
+		stats, err := client.Call(c.Cmd.Context(), c.Cmd.Client, rest.GetStats, rest.HuntRead{Hunt: h.ID}, nil)
 		if k := fsm.KindOf(err); err != nil && k != fsm.Unauthenticated && k != fsm.Forbidden {
 			return err
 		}
@@ -123,8 +123,8 @@ func huntState(a *command.App, verb, state, short string) *cobra.Command {
 		Use:   verb + " HUNT",
 		Short: short,
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` to store with the change; only organizers see it")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` to store with the change; only organizers see it")
 	c.Body.State = state
 	c.After = func(h *rest.Hunt) error {
 		if state == "paused" {
@@ -172,10 +172,10 @@ A hunt that is created again gets new station codes. To keep printed ones, creat
 an archive of "hunt export". If a backup has the hunt, an admin can bring it back with
 "backup restore-hunt".`,
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Confirm("confirm the deletion",
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Confirm("confirm the deletion",
 		"this deletes {HUNT} with all its teams, submissions and organizer tokens (only a backup can bring it back)")
-	return c.Report("Deleted hunt {HUNT}.\n")
+	return c.Cmd.Report("Deleted hunt {HUNT}.\n")
 }
 
 // Verdicts lists the verdicts in display order.

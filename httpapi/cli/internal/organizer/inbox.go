@@ -25,9 +25,9 @@ func inboxList(a *command.App) *cobra.Command {
 closed, latest first. "cairn media photos --pending --save DIR" downloads the photos.`,
 		Example: "  cairn inbox list lighthouse --kind question",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar(&c.Params.State, "state", "open", "`STATE` of the items: open or closed")
-	c.Flags().StringVar(&c.Params.Kind, "kind", "", "only items of this `KIND`: question or photo")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar(&c.Params.State, "state", "open", "`STATE` of the items: open or closed")
+	c.Cmd.Flags().StringVar(&c.Params.Kind, "kind", "", "only items of this `KIND`: question or photo")
 	return c.Print(func(p *term.Page, all *rest.Inbox) { p.Table(itemTable(all.Inbox...)) })
 }
 
@@ -58,7 +58,7 @@ func inboxShow(a *command.App) *cobra.Command {
 		Use:   "show HUNT ITEM",
 		Short: "Show an item with its clue and the team's recent guesses",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Item)
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Item)
 
 	return c.Print(func(p *term.Page, item *rest.InboxDetail) {
 		p.Table(itemTable(item.InboxItem))
@@ -87,12 +87,13 @@ func newDecision[In any](
 	a *command.App, e rest.Endpoint[rest.ItemPath, In, rest.InboxItem], cmd *cobra.Command,
 ) *command.Call[rest.ItemPath, In, rest.InboxItem] {
 	c := command.NewCall(a, e, cmd)
-	c.Bind(&c.Params.Hunt, &c.Params.Item)
-	c.KeyFlag(command.KeyUsage)
-	takeOver := c.Flags().Bool("take-over", false, "end another judge's claim first (organizers)")
-	c.Before = func([]string) (err error) {
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Item)
+	c.Cmd.KeyFlag(command.KeyUsage)
+	takeOver := c.Cmd.Flags().Bool("take-over", false, "end another judge's claim first (organizers)")
+	c.Cmd.Before = func([]string) (err error) {
 		if *takeOver {
-			_, err = client.Call(c.Context(), c.Client, rest.ReleaseInboxItem, c.Params, rest.NewClaim{TakeOver: true})
+			_, err = client.Call(c.Cmd.Context(), c.Cmd.Client, rest.ReleaseInboxItem, c.Params,
+				rest.NewClaim{TakeOver: true})
 		}
 		return err
 	}
@@ -106,7 +107,7 @@ func inboxAnswer(a *command.App) *cobra.Command {
 		Use: "answer HUNT ITEM TEXT", Short: "Answer a question",
 		Example: `  cairn inbox answer lighthouse red.12 "Look behind the anchor."`,
 	})
-	c.Bind(&c.Body.Text)
+	c.Cmd.Bind(&c.Body.Text)
 	return c.Print(itemText)
 }
 
@@ -115,8 +116,8 @@ func inboxAccept(a *command.App) *cobra.Command {
 		Use: "accept HUNT ITEM", Short: "Accept a photo, which solves its clue at the time it was sent",
 		Example: `  cairn inbox accept lighthouse red.14 --bonus 5 --text "Great pose!"`,
 	})
-	c.Flags().Int64Var(&c.Body.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
-	c.Flags().StringVar(&c.Body.Text, "text", "", "a comment, which the team sees")
+	c.Cmd.Flags().Int64Var(&c.Body.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
+	c.Cmd.Flags().StringVar(&c.Body.Text, "text", "", "a comment, which the team sees")
 	return c.Print(itemText)
 }
 
@@ -125,7 +126,7 @@ func inboxReject(a *command.App) *cobra.Command {
 		Use: "reject HUNT ITEM", Short: "Reject a photo, or close a question without an answer",
 		Example: `  cairn inbox reject lighthouse red.14 --reason "The lighthouse is not in the picture."`,
 	})
-	c.Flags().StringVar(&c.Body.Reason, "reason", "", "the `REASON`, which the team sees")
+	c.Cmd.Flags().StringVar(&c.Body.Reason, "reason", "", "the `REASON`, which the team sees")
 	return c.Print(itemText)
 }
 
@@ -133,8 +134,8 @@ func inboxReopen(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.ReopenInboxItem, &cobra.Command{
 		Use: "reopen HUNT ITEM", Short: "Reverse a decision and its effect on the score",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Item)
-	c.KeyFlag(command.KeyUsage)
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Item)
+	c.Cmd.KeyFlag(command.KeyUsage)
 	return c.Print(itemText)
 }
 
@@ -145,9 +146,9 @@ func inboxAsk(a *command.App) *cobra.Command {
 		Long:    `Send a team's question to the staff. The reply appears in "cairn team timeline".`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn inbox ask lighthouse "Is the pier open?" --clue pier`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Body.Text)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` that asks (organizers)")
-	c.KeyFlag(command.KeyUsage)
-	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` that the question is about")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Text)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` that asks (organizers)")
+	c.Cmd.KeyFlag(command.KeyUsage)
+	c.Cmd.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` that the question is about")
 	return c.Print(func(p *term.Page, q *rest.Request) { p.Printf("%s\n", q.ID) })
 }

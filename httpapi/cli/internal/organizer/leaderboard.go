@@ -171,9 +171,9 @@ The command overrides freeze_at in the hunt's document until you change that fie
 		Example: "  cairn hunt freeze city\n  cairn hunt freeze city --at 2026-05-01T17:00:00+02:00",
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
-	c.Before = func([]string) (err error) {
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
+	c.Cmd.Before = func([]string) (err error) {
 		c.Body.At, err = parseAt(at)
 		return err
 	}
@@ -185,7 +185,7 @@ func huntReveal(a *command.App) *cobra.Command {
 		Use:   "reveal HUNT",
 		Short: "End the freeze, or cancel one that has not begun",
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 	return c.Print(printFreeze)
 }
 

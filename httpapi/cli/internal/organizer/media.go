@@ -143,8 +143,8 @@ func mediaDelete(a *command.App) *cobra.Command {
 		Use:   "delete HUNT ID",
 		Short: "Delete a photo, or a file that the hunt no longer refers to",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Media)
-	return c.Report("")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Media)
+	return c.Cmd.Report("")
 }
 
 // uploadProgress returns functions that update and remove a status line.

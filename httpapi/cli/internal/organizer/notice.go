@@ -31,14 +31,14 @@ the notice can then download the file, which keeps its metadata, such as a photo
   cairn notice send lighthouse "![The detour](media:$(cairn media upload lighthouse detour.png))"`,
 	})
 
-	c.Bind(&c.Params.Hunt, &c.Body.Text)
-	c.KeyFlag(command.RetryKeyUsage)
-	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "only for teams that have this `CLUE`")
-	c.Flags().StringSliceVar(&teams, "team", nil, "only for this `TEAM`; may be repeated")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.Text)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
+	c.Cmd.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "only for teams that have this `CLUE`")
+	c.Cmd.Flags().StringSliceVar(&teams, "team", nil, "only for this `TEAM`; may be repeated")
 
-	c.Before = func([]string) error {
+	c.Cmd.Before = func([]string) error {
 		// An unset shell variable must not turn a targeted notice into a public one.
-		if f := c.Flags(); f.Changed("team") && len(teams) == 0 || f.Changed("clue") && c.Body.Clue == "" {
+		if f := c.Cmd.Flags(); f.Changed("team") && len(teams) == 0 || f.Changed("clue") && c.Body.Clue == "" {
 			return command.Usagef("--team and --clue must not be empty")
 		}
 		for _, team := range teams {
@@ -54,7 +54,7 @@ func noticeList(a *command.App) *cobra.Command {
 		Use:   "list HUNT",
 		Short: "List the notices that the token may see",
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 	return c.Print(func(p *term.Page, list *rest.Notices) { p.Table(noticeTable(list.Notices...)) })
 }
 

@@ -82,7 +82,7 @@ func huntRetention(a *command.App) *cobra.Command {
 		Long: `Show when privacy.retain erases the teams' personal data and revokes their codes. A team
 has no date if the hunt keeps everything, or if it has not played and the hunt has no end.`,
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 	return c.Print(func(p *term.Page, r *rest.Retention) {
 		p.Printf("Expired:    %s\nScheduled:  %s\n",
 			term.Count(r.Expired, "team"), term.Count(r.Scheduled, "team"))

@@ -19,8 +19,8 @@ func prizeList(a *command.App) *cobra.Command {
 		Use:   "list HUNT",
 		Short: "List the prizes and what is left of them",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.WatchFlag()
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.WatchFlag()
 	return c.Print(func(p *term.Page, list *rest.Prizes) { p.Table(prizeTable(list.Prizes...)) })
 }
 
@@ -29,8 +29,8 @@ func prizeWinners(a *command.App) *cobra.Command {
 		Use:   "winners HUNT PRIZE",
 		Short: "List a prize's winners and their codes",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Prize)
-	c.Flags().IntVar(&c.Limit, "limit", 0, "list only the first `N` winners")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
+	c.Cmd.Flags().IntVar(&c.Cmd.Limit, "limit", 0, "list only the first `N` winners")
 	return c.Print(func(p *term.Page, list *rest.Winners) { p.Table(winnerTable(list.Winners...)) })
 }
 
@@ -41,8 +41,8 @@ func prizeCollect(a *command.App) *cobra.Command {
 		Long: `Mark a team's prize as collected. This cannot be undone. The command fails if the prize
 was already collected, so hand it over only after a success.`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
-	c.KeyFlag(command.RetryKeyUsage)
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
 	c.After = func(got *rest.Collection) error {
 		if got.AlreadyCollected {
 			return fsm.Errorf(fsm.Conflict, "team %s already collected this prize at %s; do not hand it over again",
@@ -60,9 +60,9 @@ func prizeRevoke(a *command.App) *cobra.Command {
 		Long: `Take a prize back from a team, which cannot win it again. The next team to solve the clue
 wins it instead, except that a voucher code is never issued again.`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
-	c.Flags().IntVar(&c.Params.Number, "number", 0, "the winner's number `N`, if two winners have had the team's ID")
-	c.Confirm("confirm that the team loses the prize", "team {TEAM} would lose prize {PRIZE} permanently")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
+	c.Cmd.Flags().IntVar(&c.Params.Number, "number", 0, "the winner's number `N`, if two winners have had the team's ID")
+	c.Cmd.Confirm("confirm that the team loses the prize", "team {TEAM} would lose prize {PRIZE} permanently")
 	return c.Print(func(p *term.Page, w *rest.Winner) { p.Table(winnerTable(*w)) })
 }
 
@@ -76,9 +76,9 @@ from "prize winners": that many prizes or codes are not awarded. Too low a numbe
 one code to two teams. The command has no effect unless the prize is suspended.`,
 		Example: "  cairn prize resume lighthouse coffee --skip 20",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Prize)
-	c.Flags().IntVar(&c.Body.Skip, "skip", 0, "set `N` aside for winners that were lost; 0 if there are none")
-	c.Command.MarkFlagRequired("skip") // cannot fail: the flag was just declared
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
+	c.Cmd.Flags().IntVar(&c.Body.Skip, "skip", 0, "set `N` aside for winners that were lost; 0 if there are none")
+	c.Cmd.Command.MarkFlagRequired("skip") // cannot fail: the flag was just declared
 	return c.Print(func(p *term.Page, prize *rest.Prize) { p.Table(prizeTable(*prize)) })
 }
 

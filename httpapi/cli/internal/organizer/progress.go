@@ -27,14 +27,14 @@ clue, the earliest deadline first. The JSON output has each team's state of each
   cairn hunt progress lighthouse --not-back`,
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.WatchFlag()
-	f := c.Flags()
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.WatchFlag()
+	f := c.Cmd.Flags()
 	f.IntVarP(&c.Params.Limit, "limit", "n", 100, "at most `N` teams, up to 500")
 	f.StringVar(&c.Params.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&c.Params.NotBack, "not-back", false, "only teams that have started and have not solved the finish clue")
 
-	c.Before = func([]string) error {
+	c.Cmd.Before = func([]string) error {
 		if c.Params.Limit < 1 {
 			return command.Usagef("--limit must be positive")
 		}

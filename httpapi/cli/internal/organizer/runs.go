@@ -21,12 +21,12 @@ newest open one. Only the team cards must be printed again.`,
 		Example: "  cairn hunt run-again city\n  cairn hunt run-again city --id city-may --at 2027-05-01T10:00:00+02:00",
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar((*string)(&c.Body.ID), "id", "", "`ID` of the run (default: the first run's, with a number)")
-	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the run starts (default now)")
-	c.KeyFlag("idempotency `KEY`; repeating the command with it creates no second run")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar((*string)(&c.Body.ID), "id", "", "`ID` of the run (default: the first run's, with a number)")
+	c.Cmd.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the run starts (default now)")
+	c.Cmd.KeyFlag("idempotency `KEY`; repeating the command with it creates no second run")
 
-	c.Before = func([]string) (err error) {
+	c.Cmd.Before = func([]string) (err error) {
 		c.Body.StartsAt, err = parseAt(at)
 		return err
 	}
@@ -43,7 +43,7 @@ func huntVisits(a *command.App) *cobra.Command {
 		Use:   "visits HUNT",
 		Short: "Show a trail's visitors by day, and where they stop",
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 
 	return c.Print(func(p *term.Page, v *rest.Visits) {
 		p.Printf("visitors  %s\nfinished  %s\nno solve  %s\n\n",

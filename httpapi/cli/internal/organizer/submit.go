@@ -79,17 +79,17 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 		Args:        guess.checkArgs,
 	})
 
-	c.Bind(&c.Params.Hunt)
-	c.TeamFlag(&c.Params.Team, "the `TEAM` that submits (organizers)")
-	c.KeyFlag(command.KeyUsage)
-	f := c.Flags()
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.TeamFlag(&c.Params.Team, "the `TEAM` that submits (organizers)")
+	c.Cmd.KeyFlag(command.KeyUsage)
+	f := c.Cmd.Flags()
 	f.StringVar(&guess.player, "player", "", "`NAME` of the player, kept in the history")
 	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
 	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
 	f.StringVar(&guess.media, "media", "", "the `ID` of a photo or video, from \"cairn media upload\"")
 
-	c.Before = func(args []string) (err error) {
+	c.Cmd.Before = func(args []string) (err error) {
 		c.Body, err = guess.submission(args)
 		return err
 	}

@@ -33,9 +33,9 @@ func teamAdd(a *command.App) *cobra.Command {
 		Example: "  cairn team add lighthouse red --name \"The Red Team\"",
 	})
 
-	c.Bind(&c.Params.Hunt, &c.Body.ID)
-	c.KeyFlag("idempotency `KEY`; a retry with the same key returns the same token")
-	f := c.Flags()
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.ID)
+	c.Cmd.KeyFlag("idempotency `KEY`; a retry with the same key returns the same token")
+	f := c.Cmd.Flags()
 	f.Uint32Var(&c.Body.Position, "position", 0,
 		"the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
 	f.StringVar(&c.Body.Name, "name", "", "the team's `NAME` (default: its id)")
@@ -44,8 +44,8 @@ func teamAdd(a *command.App) *cobra.Command {
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
 
-	c.Options = []client.Option{client.SaveCreated(&created)}
-	c.Before = func([]string) error {
+	c.Cmd.Options = []client.Option{client.SaveCreated(&created)}
+	c.Cmd.Before = func([]string) error {
 		c.Body.Name = cmp.Or(c.Body.Name, string(c.Body.ID))
 		if err := setOwnClock(&c.Body, startsAt, limit); err != nil {
 			return command.Usagef("%v", err)
@@ -57,7 +57,7 @@ func teamAdd(a *command.App) *cobra.Command {
 		t := term.NewTable("=TEAM", "NAME", "=TOKEN", "STATUS")
 		t.Add(made.Team.ID, made.Team.Name, made.Token, creationStatus(created))
 		p.Table(t)
-		joinText(p, &made.Team, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		joinText(p, &made.Team, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }
 
@@ -74,12 +74,12 @@ func teamShow(a *command.App) *cobra.Command {
 		Short: "Show a team, its rank and its clues",
 		Long:  "Show a team, its rank, its clock and its clues. A team token identifies the team.",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.BindTeam(&c.Params.Team)
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.BindTeam(&c.Params.Team)
 	c.Params.Rank = true
 	return c.Print(func(p *term.Page, t *rest.Team) {
 		teamText(p, t)
-		joinText(p, t, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		joinText(p, t, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }
 
@@ -138,9 +138,9 @@ func teamReset(a *command.App) *cobra.Command {
 		Long: `Delete a team's guesses, solves, hints, skips, adjustments, questions and photos, and a
 start that it took itself. The team keeps its profile, token and join code.`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
-	c.KeyFlag("idempotency `KEY`; a retry with the same key does not reset the team again")
-	c.Confirm("confirm the reset", "this permanently deletes the play and the photos of team {TEAM}")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Cmd.KeyFlag("idempotency `KEY`; a retry with the same key does not reset the team again")
+	c.Cmd.Confirm("confirm the reset", "this permanently deletes the play and the photos of team {TEAM}")
 	return c.Print(func(p *term.Page, t *rest.Team) {
 		p.Printf("Reset team %s. Its players stay signed in.\n", t.ID)
 	})
@@ -153,10 +153,10 @@ func teamDelete(a *command.App) *cobra.Command {
 		Long: `Delete a team with its events and photos, and revoke its tokens and join code. Its ID can
 be used again. To keep a team but take it off the leaderboard, use "cairn team update".`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
-	c.KeyFlag("idempotency `KEY`; a retry with the same key does not delete a new team with this ID")
-	c.Confirm("confirm the deletion", "this permanently deletes team {TEAM} with its events and photos")
-	return c.Report("Deleted team {TEAM}.\n")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Cmd.KeyFlag("idempotency `KEY`; a retry with the same key does not delete a new team with this ID")
+	c.Cmd.Confirm("confirm the deletion", "this permanently deletes team {TEAM} with its events and photos")
+	return c.Cmd.Report("Deleted team {TEAM}.\n")
 }
 
 func teamList(a *command.App) *cobra.Command {
@@ -164,10 +164,10 @@ func teamList(a *command.App) *cobra.Command {
 		Use:   "list HUNT",
 		Short: "List a hunt's teams by id",
 	})
-	c.Bind(&c.Params.Hunt)
-	c.Flags().StringVar(&c.Params.Search, "search", "", "list only teams whose id, name or division contains `TEXT`")
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().StringVar(&c.Params.Search, "search", "", "list only teams whose id, name or division contains `TEXT`")
 	return c.Print(func(p *term.Page, all *rest.Teams) {
-		teamsText(p, all.Teams, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		teamsText(p, all.Teams, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }
 
@@ -196,8 +196,8 @@ A new start or time limit also changes the team's elapsed time and late penalty.
   cairn team update lighthouse red --status disqualified --reason "plays with blue"`,
 	})
 
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
-	f := c.Flags()
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
+	f := c.Cmd.Flags()
 	f.StringVar(&name, "name", "", "the team's `NAME`")
 	f.StringVar(&kind, "kind", "", kindUsage)
 	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
@@ -207,7 +207,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
 
 	// An empty value removes a field, so only the flags that were given become part of the patch.
-	c.Before = func([]string) error {
+	c.Cmd.Before = func([]string) error {
 		given := func(flag string, value *string) *string {
 			if f.Changed(flag) {
 				return value
@@ -232,7 +232,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	}
 
 	return c.Print(func(p *term.Page, team *rest.Team) {
-		teamsText(p, []rest.Team{*team}, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		teamsText(p, []rest.Team{*team}, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }
 
@@ -241,12 +241,12 @@ func teamToken(a *command.App) *cobra.Command {
 		Use:   "token HUNT TEAM",
 		Short: "Replace a team's token and join code, signing its players out",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
 	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
 		t := term.NewTable("=TEAM", "NAME", "=TOKEN")
 		t.Add(made.Team.ID, made.Team.Name, made.Token)
 		p.Table(t)
-		joinText(p, &made.Team, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		joinText(p, &made.Team, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }
 
@@ -258,8 +258,8 @@ func teamHistory(a *command.App) *cobra.Command {
 each was judged. Rejected submissions are not listed: those to a locked clue, without
 attempts left, or while the hunt was paused or over.`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
-	c.Flags().IntVarP(&c.Limit, "limit", "n", 100, "at most `N` answers; 0: all")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Cmd.Flags().IntVarP(&c.Cmd.Limit, "limit", "n", 100, "at most `N` answers; 0: all")
 	return c.Print(func(p *term.Page, all *rest.Submissions) {
 		p.Table(historyTable(all.Submissions))
 		if all.NextPageToken != "" {
@@ -316,9 +316,9 @@ func teamCode(a *command.App) *cobra.Command {
 		Long: `Replace a team's join code, for example after its card was lost. Players who have
 joined stay signed in. To sign them out as well, use "cairn team token".`,
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
 	return c.Print(func(p *term.Page, t *rest.Team) {
 		p.Printf("%s  %s\n", t.ID, t.Name)
-		joinText(p, t, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+		joinText(p, t, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }

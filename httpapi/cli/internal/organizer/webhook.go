@@ -25,9 +25,9 @@ secret that verifies their signatures. An event is sent again until the receiver
 with a 2xx status, always with the same webhook-id.`,
 		Example: "  cairn webhook add lighthouse https://example.org/hook --event clue.solved",
 	})
-	c.Bind(&c.Params.Hunt, &c.Body.URL)
-	c.KeyFlag(command.RetryKeyUsage)
-	c.Flags().StringSliceVar(&c.Body.Events, "event", nil,
+	c.Cmd.Bind(&c.Params.Hunt, &c.Body.URL)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
+	c.Cmd.Flags().StringSliceVar(&c.Body.Events, "event", nil,
 		"send only this `TYPE`: clue.solved, team.finished or inbox.created; may be repeated")
 	return c.Print(func(p *term.Page, w *rest.Webhook) {
 		t := term.NewTable("=ID", "EVENTS", "=SECRET")
@@ -41,7 +41,7 @@ func webhookList(a *command.App) *cobra.Command {
 		Use:   "list HUNT",
 		Short: "List webhooks with the state of their deliveries",
 	})
-	c.Bind(&c.Params.Hunt)
+	c.Cmd.Bind(&c.Params.Hunt)
 	return c.Print(func(p *term.Page, list *rest.Webhooks) {
 		t := term.NewTable("=ID", "URL", "EVENTS", "DELIVERED", "@LAST", "FAILURE")
 		for _, w := range list.Webhooks {
@@ -57,6 +57,6 @@ func webhookDelete(a *command.App) *cobra.Command {
 		Use:   "delete HUNT ID",
 		Short: "Delete a webhook",
 	})
-	c.Bind(&c.Params.Hunt, &c.Params.Webhook)
-	return c.Report("deleted webhook {ID}\n")
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Webhook)
+	return c.Cmd.Report("deleted webhook {ID}\n")
 }

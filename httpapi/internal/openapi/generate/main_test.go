@@ -27,7 +27,7 @@ func TestEveryFieldIsTagged(t *testing.T) {
 	seen := map[reflect.Type]bool{}
 	for _, op := range rest.Operations() {
 		bodies := []reflect.Type{op.Out}
-		if !op.TakesFile() {
+		if !op.TakesFile {
 			bodies = append(bodies, op.In)
 		}
 		for _, v := range op.Variants {

@@ -165,9 +165,9 @@ func jsonBody(op *rest.Operation, t reflect.Type) body {
 // requestBodies returns the alternatives of an operation that has a body.
 func requestBodies(op *rest.Operation) []body {
 	switch {
-	case op.TakesFile():
+	case op.TakesFile:
 		return []body{{Media: "application/octet-stream"}}
-	case op.TakesDocument():
+	case op.TakesDocument:
 		return []body{jsonBody(op, op.In), {"application/yaml", rest.Document{}}}
 	}
 	return []body{jsonBody(op, op.In)}
