@@ -37,6 +37,7 @@ func (c *call) serveZip(name string, write func(io.Writer) error) error {
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return err
 	}
+
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: name + ".zip"}, 64<<10)
 	c.Extend(archiveTimeout)
@@ -73,8 +74,9 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 		if err != nil {
 			return nil, err
 		}
-		return c.finishImport(ctx, a, rest.ArchiveImport{Created: created, Files: len(a.Media)},
-			p.Results && a.Schedule != nil)
+
+		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
+		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)
 	})
 }
 
@@ -90,6 +92,7 @@ func (c *call) finishImport(
 ) (*rest.ArchiveImport, error) {
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
+
 	if results {
 		r, err := c.game.Archives.ImportResults(ctx, c.session, a)
 		if err != nil {
@@ -101,10 +104,12 @@ func (c *call) finishImport(
 		out.Photos = r.Photos
 		c.Log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
+
 	c.existed = !out.Created
 	return &out, nil
 }
 
+// withArchive receives a hunt's archive, and passes it to use.
 func (c *call) withArchive(
 	body io.Reader, use func(context.Context, *archive.Archive) (*rest.ArchiveImport, error),
 ) (*rest.ArchiveImport, error) {
@@ -136,6 +141,7 @@ func withZip[T any](c *call, body io.Reader, use func(context.Context, *io.Secti
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return nil, err
 	}
+
 	file, err := os.CreateTemp("", "cairn-archive-")
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the archive; set TMPDIR to a writable directory: %w", err)
@@ -144,12 +150,15 @@ func withZip[T any](c *call, body io.Reader, use func(context.Context, *io.Secti
 		defer os.Remove(file.Name())
 	}
 	defer file.Close()
+
 	size, err := io.Copy(file, io.LimitReader(body, archive.MaxSize+1))
 	if err != nil {
 		return nil, err
 	} else if size > archive.MaxSize {
 		return nil, tooLarge
 	}
+
+	// The upload may have taken far longer than c.Ctx allows, so the import gets a deadline of its own.
 	c.Extend(archiveTimeout + pipeline.TransferIdle)
 	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
 	defer cancel()

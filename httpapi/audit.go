@@ -23,43 +23,58 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 			return nil, problem.Invalid(filter.name, fmt.Sprintf("must have at most %d bytes", audit.MaxField))
 		}
 	}
+
 	q := audit.Query{
-		Hunt: fsm.HuntRef{ID: p.Hunt}, Action: p.Action,
-		Target: p.Target, Actor: p.Actor, Since: timeOrZero(p.Since),
+		Hunt:   fsm.HuntRef{ID: p.Hunt},
+		Action: p.Action,
+		Target: p.Target,
+		Actor:  p.Actor,
+		Since:  timeOrZero(p.Since),
 	}
-	l := listing{
-		route: c.Route.Path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
+	list := listing{
+		route:  c.Route.Path,
+		hunt:   q.Hunt,
+		filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
 	}
-	if r, err := l.position(p.PageToken); err != nil {
+	if r, err := list.position(p.PageToken); err != nil {
 		return nil, err
 	} else if r != nil {
-		q.Before = (audit.Key{At: fsm.Time(r.Varint()), ID: r.String(audit.MaxField)})
+		q.Before = audit.Key{At: fsm.Time(r.Varint()), ID: r.String(audit.MaxField)}
 		if r.Done() != nil {
 			return nil, errCursor
 		}
 	}
-	q.Limit = p.PageSize + 1
+
+	q.Limit = p.PageSize + 1 // a further record shows that there is a next page
 	page, err := c.game.Access.AuditLog(c.Ctx, c.session, q, c.consistency)
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.AuditLog{
 		Records:      show.List(page.Records[:min(len(page.Records), p.PageSize)], restAuditRecord),
 		DroppedUntil: show.Time(page.Dropped),
 	}
 	if len(page.Records) > p.PageSize {
+		last := &page.Records[p.PageSize-1]
 		var w wire.Writer
-		w.Varint(int64(page.Records[p.PageSize-1].At))
-		w.String(page.Records[p.PageSize-1].ID)
-		out.NextPageToken = l.token(w.B)
+		w.Varint(int64(last.At))
+		w.String(last.ID)
+		out.NextPageToken = list.token(w.B)
 	}
 	return &out, nil
 }
 
 func restAuditRecord(r *audit.Record) rest.AuditRecord {
 	return rest.AuditRecord{
-		ID: r.ID, At: r.At, Actor: rest.AuditActor(r.Actor), Action: r.Action, Hunt: r.Hunt.ID, Target: r.Target,
+		ID:     r.ID,
+		At:     r.At,
+		Actor:  rest.AuditActor(r.Actor),
+		Action: r.Action,
+		Hunt:   r.Hunt.ID,
+		Target: r.Target,
 		Detail: r.Detail,
-		Count:  r.Count, LastAt: r.Last,
+		Count:  r.Count,
+		LastAt: r.Last,
 	}
 }

@@ -15,6 +15,14 @@ import (
 	"cairn/httpapi/rest"
 )
 
+// A request proves who sends it in one of three ways:
+//
+//   - A team's token is signed, so any node can verify it alone. Whether it has been revoked is known only to the
+//     team's partition, which checks that whenever it applies one of the team's commands.
+//   - Any other token is looked up in the controller's state.
+//   - A browser sends cookies instead; see cookies.go. They hold a team's token, or a session that stands for
+//     another token. Such a session is a secret, and is not to be confused with the access.Session of one request.
+
 var (
 	errSessionEnded = fsm.Errorf(fsm.Unauthenticated, "the session has ended; join the team or sign in again")
 	errNotAToken    = fsm.Errorf(fsm.Unauthenticated, "this is a browser's session, which is valid only as a cookie")
@@ -37,14 +45,18 @@ func (c *call) tokenConsistency() Consistency {
 	return Default
 }
 
-// Authorize implements pipeline.Handler.
+// Authorize implements pipeline.Handler. It sets c.Principal, c.session and c.Holder.
 func (c *call) Authorize() error {
-	if c.Route.Access == permission.Team && c.IsRead() { // the token's check and the read concern one partition
+	// A team's read asks its partition twice: whether the token is revoked, and then for the data. With this
+	// context, the two share one read barrier.
+	if c.Route.Access == permission.Team && c.IsRead() {
 		c.Ctx = engine.WithBarrier(c.Ctx)
 	}
 	if err := c.authorize(); err != nil {
 		return err
 	}
+
+	// Now that the caller is known, its leases count against its own share, and not only against its address.
 	if c.session != nil {
 		address := c.Holder.Address
 		c.Holder = c.session.Holder()
@@ -66,24 +78,30 @@ func (c *call) authorize() error {
 		}
 		return c.Charge(nil)
 	}
+
+	// A session is safe only with the checks that a cookie gets, so it is not accepted as a bearer token. The
+	// errors go through openSession, so that guessing tokens is rate limited too.
 	if token := c.bearerToken(); auth.IsSession(token) {
 		return c.openSession(errNotAToken)
 	} else if token != "" {
 		return c.openSession(c.authenticate(token))
 	}
+
 	// A browser adds Basic credentials for a proxy that asks for them, so cookies come first.
 	if tokens := c.cookies().secrets(); len(tokens) > 0 {
 		return c.authorizeCookies(tokens)
 	}
-	if c.R.Header.Get("Authorization") != "" {
+
+	if c.R.Header.Get("Authorization") != "" { // it has another scheme, or no token
 		return c.openSession(access.ErrNoToken)
 	}
-	return c.openSession(nil)
+	return c.openSession(nil) // anonymous
 }
 
 // authorizeCookies opens the session with the first token that allows the request. A browser
 // sends its cookies unasked, so invalid ones are ignored where no token is needed.
 func (c *call) authorizeCookies(tokens []string) error {
+	// A browser also sends cookies with a request that another site's page has caused (cross-site request forgery).
 	if err := c.api.site.CheckOrigin(c.R); err != nil {
 		if limited := c.Charge(nil); limited != nil {
 			return limited
@@ -91,6 +109,9 @@ func (c *call) authorizeCookies(tokens []string) error {
 		return err
 	}
 	c.W.Private = true
+
+	// A browser may have several cookies, as when an organizer also plays in a team. One that is invalid or does
+	// not allow the request gives way to the next. Any other error, such as an outage, ends the search.
 	var forbidden error
 	for _, token := range tokens {
 		err := c.authenticateCookie(token)
@@ -105,6 +126,8 @@ func (c *call) authorizeCookies(tokens []string) error {
 			return err
 		}
 	}
+
+	// No cookie allows the request. If one was valid, Forbidden is more accurate than a demand to sign in.
 	err := c.dropCookie()
 	if forbidden != nil {
 		return forbidden
@@ -117,6 +140,7 @@ func (c *call) dropCookie() error {
 	c.token = ""
 	c.Principal = nil
 	c.cookie = false
+
 	err := c.openSession(nil)
 	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
 		return errSessionEnded
@@ -133,11 +157,17 @@ func (c *call) openSession(authErr error) (err error) {
 	if authErr != nil {
 		return authErr
 	}
+
 	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{
-		Who: c.Principal, Level: c.Route.Access, Hunt: fsm.HuntID(c.Param("hunt")),
-		Team:  fsm.TeamID(c.Param("team")),
-		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(), Language: c.language(),
-		Deletes: c.Route.ID == rest.DeleteHunt.ID,
+		Who:         c.Principal,
+		Level:       c.Route.Access,
+		Hunt:        fsm.HuntID(c.Param("hunt")),
+		Team:        fsm.TeamID(c.Param("team")),
+		Fresh:       c.Route.Fresh,
+		BigScreen:   c.Route.BigScreen,
+		Consistency: c.tokenConsistency(),
+		Language:    c.language(),
+		Deletes:     c.Route.ID == rest.DeleteHunt.ID,
 	})
 	return err
 }
@@ -149,6 +179,7 @@ func (c *call) authenticate(token string) (err error) {
 	case access.IsTeamToken(token):
 		c.Principal, err = c.game.Access.AuthenticateTeam(c.Ctx, token)
 	case c.Route.LocalView && c.tokenConsistency() == Stale:
+		// An operator must be able to inspect a cluster that has lost its quorum; see verifyForView.
 		c.Principal, err = c.cluster.AuthenticateStale(c.Ctx, token)
 	default:
 		c.Principal, err = c.cluster.Authenticate(c.Ctx, token)
@@ -161,9 +192,11 @@ func (c *call) authenticateCookie(secret string) error {
 	if err := c.authenticate(secret); err != nil {
 		return err
 	}
-	if !auth.IsSession(secret) {
+	if !auth.IsSession(secret) { // a team's token
 		return nil
 	}
+
+	// A session has the rights of staff, so another site must not even cause a read with it.
 	if !c.Route.CookieOnly && c.api.site.Foreign(c.R) {
 		return site.ErrCrossOrigin
 	}
@@ -176,14 +209,16 @@ func (c *call) Reauthenticate() error {
 	if c.Principal == nil {
 		return nil
 	}
+
 	if c.Principal.Role == access.RoleTeam && !c.Route.TakesFile {
-		// The partition checks the token's generation when it applies the command. A key
-		// rotation takes about a second, so a faster request is spared a second check of the signature.
+		// The partition checks for a revocation when it applies the command, which leaves only the rotation of the
+		// signing key. That takes about a second, so a faster request is spared a second check of the signature.
 		if time.Since(c.Began) < time.Second {
 			return nil
 		}
 		return c.game.Access.CheckTeamSignature(c.Ctx, c.token)
 	}
+
 	ctx, cancel := context.WithTimeout(c.R.Context(), pipeline.DefaultTimeout) // an upload outlasts c.Ctx
 	defer cancel()
 	_, err := c.api.verify(ctx, c.token, Default)
@@ -196,11 +231,10 @@ func (a *api) verify(ctx context.Context, token string, cons Consistency) (*acce
 	if !access.IsTeamToken(token) {
 		return a.Cluster.Authenticate(ctx, token)
 	}
+
 	who, err := a.game.Access.AuthenticateTeam(ctx, token)
 	if err == nil {
-		_, err = a.game.Access.Authorize(ctx, access.Request{
-			Who: who, Level: permission.Token, Consistency: cons,
-		})
+		_, err = a.game.Access.Authorize(ctx, access.Request{Who: who, Level: permission.Token, Consistency: cons})
 	}
 	return who, err
 }

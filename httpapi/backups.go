@@ -26,13 +26,15 @@ type Backups interface {
 func createBackup(c *call, _ rest.None, in rest.NewBackup) error {
 	out := &attachment{call: c, media: c.Route.Media}
 	c.Extend(archiveTimeout)
-	return c.cluster.CreateBackup(c.R.Context(), backup.Request{
-		Act: c.session.Act(), Recipients: in.Recipients, Accepted: func(id string) {
-			out.name = "cairn-" + id + ".backup"
-			c.W.Header().Set(rest.BackupIDHeader, id)
-			c.W.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
-		},
-	}, out)
+
+	// The first write sends the headers, so they are set as soon as the backup has its id.
+	accepted := func(id string) {
+		out.name = "cairn-" + id + ".backup"
+		c.W.Header().Set(rest.BackupIDHeader, id)
+		c.W.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
+	}
+	req := backup.Request{Act: c.session.Act(), Recipients: in.Recipients, Accepted: accepted}
+	return c.cluster.CreateBackup(c.R.Context(), req, out)
 }
 
 // CreateBackup implements Backups.
@@ -47,6 +49,7 @@ func (n Node) ListBackups(ctx context.Context) (*rest.Backups, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := &rest.Backups{Backups: []rest.Backup{}, Failures: catalog.Failures}
 	for _, b := range slices.Backward(catalog.Entries) {
 		row := restBackup(n.Node.Cluster(), b)
@@ -73,9 +76,15 @@ func lastBackup(st *controller.State) *rest.Backup {
 // restBackup omits the partitions.
 func restBackup(cluster string, b controller.Backup) *rest.Backup {
 	out := &rest.Backup{
-		ID: b.ID, Started: b.Started, Finished: b.Finished, Node: b.Node, Size: b.Size,
+		ID:        b.ID,
+		Started:   b.Started,
+		Finished:  b.Finished,
+		Node:      b.Node,
+		Size:      b.Size,
 		SHA256:    hex.EncodeToString(b.Hash[:]),
-		Encrypted: b.Encrypted, Files: b.Files, LostFiles: b.Lost,
+		Encrypted: b.Encrypted,
+		Files:     b.Files,
+		LostFiles: b.Lost,
 	}
 	if b.Destination != "" {
 		out.Location = b.Destination + "/" + backup.FileName(cluster, b.ID, b.Encrypted)

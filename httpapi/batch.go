@@ -39,9 +39,13 @@ type submissionLines struct {
 const maxEchoedKey = 256
 
 func (submissionLines) Prepare(_ int, in *rest.BatchLine, err error) (*play.ImportedSubmission, fsm.TeamID) {
-	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: input.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: in.Position, Media: in.Media,
-	}}
+	l := &play.ImportedSubmission{
+		Key:   in.Key,
+		Team:  in.Team,
+		At:    in.At,
+		Guess: input.Guess{Clue: in.Clue, Answer: in.Answer, Position: in.Position, Media: in.Media},
+	}
+
 	if err == nil {
 		err = pipeline.CheckKey("key", in.Key)
 	}
@@ -106,6 +110,8 @@ func (h teamLines) prepare(number int, in *rest.NewTeam) (*teams.ImportedTeam, e
 	if err != nil {
 		return nil, err
 	}
+
+	// A batch has one idempotency key, from which each line derives its own.
 	return h.im.PrepareTeam(team, h.call.key+"#"+strconv.Itoa(number))
 }
 
@@ -124,6 +130,7 @@ func (h teamLines) Append(b []byte, l *teams.ImportedTeam) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.TeamLine{Error: h.call.Problem(l.Err)})
 	}
+
 	status := "exists"
 	if l.Result.New {
 		status = "created"

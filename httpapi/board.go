@@ -19,6 +19,7 @@ const (
 	boardMiss = "miss" // fetched from the partitions
 )
 
+// encodedBoardOf returns the encoding of a leaderboard, which is computed once and lives as long as b.
 func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
 }
@@ -36,6 +37,7 @@ type encodedBoard struct {
 	size  int // bytes of pages
 }
 
+// pageKey identifies a cached response of an encodedBoard.
 type pageKey struct {
 	list        listing
 	start, rows int
@@ -68,30 +70,36 @@ func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boar
 	if p := b.pages[key]; p != nil {
 		return p
 	}
+
 	p := newBoardPage(b.encode(page, list))
 	isKept := page.Cache != standings.CacheBypassed && (b.size < maxPageBytes || page.Whole)
 	if isKept && len(p.plain) >= pipeline.MinGzip {
 		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
 		b.pages[key] = p
-		b.size = b.size + len(p.plain)
+		b.size += len(p.plain)
 	}
 	return p
 }
 
-// encode returns the JSON of a rest.Leaderboard.
+// encode returns the JSON of a rest.Leaderboard. A team's rank depends on the division that is listed, so it is
+// the only part of a row that is encoded here.
 func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []byte {
 	size := 128 + maxCursor
 	for _, row := range page.Rows {
 		size += len(rowPrefix) + 8 + len(b.rows[row.Index])
 	}
+
 	out := append(make([]byte, 0, size), '{')
 	if page.Board.AsOf != 0 {
 		out = fmt.Appendf(out, `"as_of":%q,`, page.Board.AsOf)
 	}
 	out = fmt.Appendf(out, `"frozen":%t,`, page.Board.Frozen)
 	if len(page.Board.Divisions) > 0 {
-		out = append(appendJSON(append(out, `"divisions":`...), page.Board.Divisions), ',')
+		out = append(out, `"divisions":`...)
+		out = appendJSON(out, page.Board.Divisions)
+		out = append(out, ',')
 	}
+
 	out = append(out, `"leaderboard":[`...)
 	for i, row := range page.Rows {
 		if i > 0 {
@@ -100,13 +108,16 @@ func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []b
 		if row.Rank == 0 {
 			out = append(out, '{')
 		} else {
-			out = append(strconv.AppendInt(append(out, rowPrefix...), int64(row.Rank), 10), ',')
+			out = append(out, rowPrefix...)
+			out = strconv.AppendInt(out, int64(row.Rank), 10)
+			out = append(out, ',')
 		}
 		out = append(out, b.rows[row.Index]...)
 	}
 	out = append(out, ']')
+
 	if n := len(page.Rows); page.More && n > 0 {
-		out = fmt.Appendf(out, `,"next_page_token":%q`, list.placeToken(page.Rows[n-1].Place))
+		out = fmt.Appendf(out, `,"next_page_token":%q`, list.rankToken(page.Rows[n-1].Place))
 	}
 	return append(out, "}\n"...)
 }
@@ -127,7 +138,6 @@ func newBoardPage(body []byte) *boardPage {
 // writePage responds with a page, or with 304 if the client has it.
 func (c *call) writePage(p *boardPage) error {
 	h := c.W.Header()
-	body := p.plain
 	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
 	h.Set("Cache-Control", "no-cache")
 	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")
@@ -135,10 +145,13 @@ func (c *call) writePage(p *boardPage) error {
 		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	if p.gzipped != nil && takesGzip(c.R.Header.Get("Accept-Encoding")) {
+
+	body := p.plain
+	if p.gzipped != nil && acceptsGzip(c.R.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
 		body = p.gzipped()
 	}
+
 	c.unload()
 	if p.mediaType != "" {
 		return c.WriteAs(p.mediaType, http.StatusOK, body)

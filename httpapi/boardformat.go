@@ -51,6 +51,7 @@ func (b *encodedBoard) formatted(
 	if p := b.pages[key]; p != nil {
 		return p
 	}
+
 	p := newBoardPage(f.encode(doc, board.Results(division)))
 	p.mediaType = f.mediaType
 	if len(p.plain) >= pipeline.MinGzip { // which also keeps made-up divisions out of the cache

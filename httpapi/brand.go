@@ -21,6 +21,7 @@ func getBrandPicture(c *call, p rest.BrandPictureParams, _ rest.None) error {
 	if p.Icon != "" && !asIcon {
 		return problem.Invalid("icon", "must be 192 or 512, or left out")
 	}
+
 	f, err := c.game.Media.FindBrand(c.Ctx, c.session, p.Picture)
 	if err != nil {
 		return err
@@ -31,9 +32,10 @@ func getBrandPicture(c *call, p rest.BrandPictureParams, _ rest.None) error {
 			return err
 		}
 	}
-	if icon == nil {
+	if icon == nil { // none was requested, or the picture cannot be scaled
 		return c.serveFile(hex.EncodeToString(f.Hash[:]), f)
 	}
+
 	h := c.W.Header()
 	h.Set("Content-Type", picture.PNG)
 	h.Set("Content-Length", strconv.Itoa(len(icon)))

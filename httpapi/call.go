@@ -15,18 +15,22 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// call is a request with its credentials. It implements pipeline.Handler.
+// call is one request as a handler sees it: the pipeline's state of it, the caller's credentials, and the
+// services. It implements pipeline.Handler, whose methods the pipeline calls in this order: Authorize (auth.go),
+// Handle, and after an error Failed (metrics.go).
 type call struct {
 	*pipeline.Call
 	api     *api
 	game    *hunt.Service
 	cluster Cluster
-	handle  func(*call) error
+	handle  func(*call) error // of the route; it parses the request, runs the handler, and responds
 
+	// Authorize sets these.
 	token   string          // from the Authorization header or a cookie
 	cookie  bool            // the token came from a cookie
 	session *access.Session // nil on open routes
 
+	// parse sets these.
 	key         string      // the idempotency key, if the endpoint is Keyed
 	consistency Consistency // from the parameter of that name
 
@@ -39,13 +43,20 @@ func (c *call) Handle() error {
 	if c.Route.Localized && c.IsRead() {
 		c.vary("Accept-Language")
 	}
+
 	err := c.handle(c)
-	if err != nil && c.cookie && c.IsRead() && !c.W.Begun() && fsm.KindOf(err) == fsm.Unauthenticated {
-		// The handler found the cookie's token revoked, which Authorize does not always check.
+
+	// Authorize does not always check whether a team's token is revoked, so the handler may be the first to find
+	// out. A browser sends its cookies unasked, and a revoked one must not keep it from reading a public hunt.
+	// The read is therefore repeated without the cookie.
+	revokedCookie := err != nil && c.cookie && fsm.KindOf(err) == fsm.Unauthenticated
+	if revokedCookie && c.IsRead() && !c.W.Begun() {
 		if err = c.dropCookie(); err == nil {
 			err = c.handle(c)
 		}
 	}
+
+	// NotFound may only mean that this node had not yet seen the hunt being deleted and created again.
 	if c.session != nil {
 		err = c.session.Recheck(c.Ctx, err)
 	}
@@ -60,9 +71,12 @@ func (c *call) parse(params, body any) (err error) {
 			return err
 		}
 	}
+
 	if err := c.DecodeParams(params); err != nil {
 		return err
 	}
+
+	// Many endpoints have these two parameters, so they are applied here and not by each handler.
 	for i := range c.Route.Params {
 		switch name := c.Route.Params[i].Name; name {
 		case "consistency":
@@ -74,6 +88,7 @@ func (c *call) parse(params, body any) (err error) {
 			return err
 		}
 	}
+
 	return c.DecodeBody(body)
 }
 
@@ -107,6 +122,7 @@ func parseConsistency(text string) (Consistency, error) {
 	return 0, problem.Invalid("consistency", "must be strong or stale, or left out")
 }
 
+// setView applies the parameter view, with which staff see what the public sees.
 func (c *call) setView(view string) error {
 	switch view {
 	case "":
@@ -128,12 +144,14 @@ func (c *call) respond(out any) error {
 		c.W.WriteHeader(status)
 		return nil
 	}
+
 	c.setStaleness()
 	c.unload()
 	return c.Write(status, out)
 }
 
-// unload must be called before a response that may have to wait for its client; see access.Session.Unload.
+// unload drops the session's hunt. It must be called before a response that may have to wait for its client, so that
+// slow clients do not keep old versions of a large hunt in memory.
 func (c *call) unload() {
 	if c.session != nil {
 		c.session.Unload()

@@ -37,10 +37,13 @@ func inviteColleague(c *call, p rest.HuntPath, in rest.NewInvitation) (*rest.Inv
 	if err != nil {
 		return nil, err
 	}
+
 	t, secret, err := c.cluster.Invite(c.Ctx, c.session.Act(), in.Role, p.Hunt, name, cmp.Or(ttl, defaultInvitationTTL))
 	if err != nil {
 		return nil, err
 	}
+
+	// A browser does not send a URL's fragment, so the secret stays out of the logs of proxies.
 	link := fmt.Sprintf("%s/admin/h/%s#invitation=%s", c.api.site.BaseURL(c.R), p.Hunt, secret)
 	return &rest.Invitation{Token: restToken(&t), Secret: secret, URL: link}, nil
 }
@@ -65,8 +68,12 @@ func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedI
 	if err != nil {
 		return nil, err
 	}
+
+	// The response has the hunt's title, which is read with the role that the invitation grants.
 	session, err := c.game.Access.Authorize(c.Ctx, access.Request{
-		Who: &access.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}}, Level: permission.Read, Hunt: t.Hunt,
+		Who:   &access.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}},
+		Level: permission.Read,
+		Hunt:  t.Hunt,
 	})
 	if err != nil {
 		return nil, err

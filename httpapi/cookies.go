@@ -81,8 +81,12 @@ func plainLoopback(r *http.Request) bool {
 // set stores a cookie in the browser, or deletes it if value is empty.
 func (j cookieJar) set(name, value string) {
 	cookie := &http.Cookie{
-		Name: name, Value: value, Path: j.site.Prefix + "/", MaxAge: int(cookieAge / time.Second),
-		HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name:     name,
+		Value:    value,
+		Path:     j.site.Prefix + "/",
+		MaxAge:   int(cookieAge / time.Second),
+		HttpOnly: true,
+		SameSite: http.SameSiteLaxMode,
 	}
 	if value == "" {
 		cookie.MaxAge = -1
@@ -90,23 +94,27 @@ func (j cookieJar) set(name, value string) {
 	if name == staffCookie {
 		cookie.SameSite = http.SameSiteStrictMode
 	}
-	r := j.call.R
+
 	// The page's origin also reveals HTTPS behind a proxy that is not configured.
+	r := j.call.R
 	scheme, _, _ := strings.Cut(r.Header.Get("Origin"), ":")
 	localPage := scheme == "http" && plainLoopback(r)
 	if scheme == "https" || j.site.Secure(r) && !localPage {
 		cookie.Name = j.securePrefix() + name
 		cookie.Secure = true
 	}
+
 	http.SetCookie(j.call.W, cookie)
 }
 
-// selected returns the names of the cookies that a request about the session itself means: the team's
-// if a hunt is given, else the staff cookie, or else, unless the request asks for that, all others.
+// selected returns the names of the cookies that a request about the session itself refers to, such as a sign-out.
+// With a hunt, that is the cookie of its team. Otherwise it is the staff cookie. If the browser has none, and the
+// request does not ask for it, it is those of all teams and displays.
 func (j cookieJar) selected(hunt string) (names []string) {
 	if hunt != "" {
 		return []string{teamCookiePrefix + hunt}
 	}
+
 	if j.get(staffCookie) == "" && j.call.R.URL.Query().Get("session") != "staff" {
 		for _, cookie := range j.call.R.Cookies() {
 			name := strings.TrimPrefix(cookie.Name, j.securePrefix())
@@ -128,6 +136,7 @@ func (j cookieJar) secrets() (secrets []string) {
 	if c.R.Header.Get("Cookie") == "" {
 		return nil
 	}
+
 	q := c.R.URL.Query()
 	var names []string
 	switch hunt := c.Param("hunt"); {
@@ -142,6 +151,7 @@ func (j cookieJar) secrets() (secrets []string) {
 	default:
 		names = []string{teamCookiePrefix + hunt, staffCookie}
 	}
+
 	for _, name := range names {
 		if secret := j.get(name); access.IsTeamToken(secret) || auth.IsSession(secret) {
 			secrets = append(secrets, secret)
@@ -182,12 +192,14 @@ func proofOf(keyHash [32]byte) string { return hex.EncodeToString(keyHash[:16]) 
 
 // checkSessionKey returns an error unless the request proves as much of its session's key as its route needs.
 func (c *call) checkSessionKey() error {
+	// The session was created without a key.
 	if c.Principal.KeyHash == [32]byte{} {
 		if c.Route.GrantsAccess {
 			return errNoSessionKey
 		}
 		return nil
 	}
+
 	proof := c.linkProof()
 	if proof == "" && c.Route.CookieOnly {
 		return nil

@@ -59,6 +59,7 @@ func (l listing) position(token string) (*wire.Reader, error) {
 	if err != nil || len(b) < 5 || b[0] != cursorVersion {
 		return nil, errCursor
 	}
+
 	body := b[:len(b)-4]
 	sum := b[len(b)-4:]
 	if l.sum(body) != binary.LittleEndian.Uint32(sum) {
@@ -100,8 +101,8 @@ func (l listing) numberPosition(token string) (uint32, error) {
 	return n, nil
 }
 
-// placeToken and placePosition are for leaderboards.
-func (l listing) placeToken(p view.Place) string {
+// rankToken and rankPosition are for leaderboards.
+func (l listing) rankToken(p view.Place) string {
 	var w wire.Writer
 	for _, k := range p.Key {
 		w.Varint(k)
@@ -110,11 +111,12 @@ func (l listing) placeToken(p view.Place) string {
 	return l.token(w.B)
 }
 
-func (l listing) placePosition(token string) (*view.Place, error) {
+func (l listing) rankPosition(token string) (*view.Place, error) {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return nil, err
 	}
+
 	var p view.Place
 	for i := range p.Key {
 		p.Key[i] = r.Varint()

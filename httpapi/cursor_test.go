@@ -38,11 +38,11 @@ func TestCursorRoundTrip(t *testing.T) {
 		for i := range place.Key {
 			place.Key[i] = rapid.Int64().Draw(t, "key")
 		}
-		token := l.placeToken(place)
+		token := l.rankToken(place)
 		if len(token) > maxCursor {
 			t.Fatalf("a token of %d characters", len(token))
 		}
-		if got, err := l.placePosition(token); err != nil || *got != place {
+		if got, err := l.rankPosition(token); err != nil || *got != place {
 			t.Fatalf("%+v came back as %+v, %v", place, got, err)
 		}
 		id := string(place.Team)
@@ -60,22 +60,22 @@ func TestCursorRoundTrip(t *testing.T) {
 // changes.
 func TestCursorIsBound(t *testing.T) {
 	own := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
-	token := own.placeToken(view.Place{Key: view.RankKey{-5, 7}, Team: "red"})
+	token := own.rankToken(view.Place{Key: view.RankKey{-5, 7}, Team: "red"})
 	for _, other := range []listing{
 		{route: "/s", hunt: own.hunt, filter: "f"},
 		{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 4}, filter: "f"},
 		{route: "/r", hunt: fsm.HuntRef{ID: "lake", Incarnation: 3}, filter: "f"},
 		{route: "/r", hunt: own.hunt, filter: ""},
 	} {
-		if _, err := other.placePosition(token); fsm.KindOf(err) != fsm.Invalid {
+		if _, err := other.rankPosition(token); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%+v took the token of %+v: %v", other, own, err)
 		}
 	}
 	for i := range token {
 		bad := []byte(token)
 		bad[i] ^= 1
-		p, err := own.placePosition(string(bad))
-		if err == nil && string(bad) != token && own.placeToken(*p) != string(bad) {
+		p, err := own.rankPosition(string(bad))
+		if err == nil && string(bad) != token && own.rankToken(*p) != string(bad) {
 			t.Errorf("changed at %d, and taken as %+v", i, p)
 		}
 	}
@@ -83,11 +83,11 @@ func TestCursorIsBound(t *testing.T) {
 
 func FuzzCursor(f *testing.F) {
 	l := listing{route: "/r"}
-	f.Add(l.placeToken(view.Place{Team: "red"}))
+	f.Add(l.rankToken(view.Place{Team: "red"}))
 	f.Add(l.numberToken(7))
 	f.Add("AQ")
 	f.Fuzz(func(t *testing.T, token string) {
-		if p, err := l.placePosition(token); err == nil && p != nil && !fsm.ValidID(string(p.Team)) {
+		if p, err := l.rankPosition(token); err == nil && p != nil && !fsm.ValidID(string(p.Team)) {
 			t.Errorf("%q: a place of no team: %+v", token, p)
 		}
 		if n, err := l.numberPosition(token); err == nil && n == 0 && token != "" {
@@ -102,7 +102,7 @@ func TestTakesGzip(t *testing.T) {
 		"": false, "gzip": true, "br, GZIP": true, "br;q=1.0, gzip;q=0.8": true, "gzip;q=0": false,
 		"gzip; q=0.000, br": false, "identity": false,
 	} {
-		if takesGzip(header) != want {
+		if acceptsGzip(header) != want {
 			t.Errorf("%q: %v", header, !want)
 		}
 	}

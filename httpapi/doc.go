@@ -1,12 +1,49 @@
 // Package httpapi has the handlers of the REST API. [New] returns the handler of all routes.
 //
-// Package rest declares each endpoint, and the file of its subject here binds a handler to it:
+// A handler translates between HTTP and the game service or the [Cluster]. It holds no rules of the game, and any
+// node serves any request.
 //
-//	bind(rest.SkipClue, skipClue)
+// # One request
 //
-//	func skipClue(c *call, p rest.TeamPath, in rest.NewSkip) (*rest.Skip, error)
+// A team sends a guess:
 //
-// A handler gets an authorized request with its parameters and body parsed, calls the game service or the
-// [Cluster], and converts the result. It holds no rules. Routing, limits, decoding and error responses
-// are in internal/pipeline; auth.go checks tokens and cookies.
+//	POST /v1/hunts/city/teams/red/submissions
+//	Authorization: Bearer ...
+//	Idempotency-Key: 7f3a
+//
+//	{"clue": "fountain", "answer": "1887"}
+//
+// Package rest declares this endpoint as rest.SubmitGuess: its path, the access that it needs, its limits, and the
+// types of its bodies. The request then takes these steps:
+//
+//  1. Package internal/pipeline finds the route, and gives the request an id and a deadline. The route wraps it in
+//     a call (call.go), which is what every handler receives.
+//  2. call.Authorize (auth.go) verifies the bearer token or the cookie, and charges the team's rate limit. It opens
+//     an access.Session, which tells the game service who asks, and about which hunt and team.
+//  3. The pipeline admits the request, unless the node is full and the team already has its share.
+//  4. call.parse reads the idempotency key and the parameters, and decodes the body strictly.
+//  5. The handler, submitGuess (play.go), passes the guess to the game service. The service proposes a command to
+//     the team's partition, and returns once that is committed and applied. A retry with the same idempotency key
+//     gets the same result, from any node.
+//  6. call.respond writes the result as JSON.
+//
+// Any step may return an error instead. The pipeline writes it as a problem (internal/problem), whose status follows
+// from the error's fsm.Kind.
+//
+// The player app keeps a WebSocket open, on which it receives the changes of its team's state (socket.go). A guess
+// that arrives on the socket is turned into the request above, and takes the same steps.
+//
+// # Adding an endpoint
+//
+// Declare it in package rest. Then bind a handler to it in the file of its subject here:
+//
+//	bind(rest.SendNotice, sendNotice)
+//
+//	func sendNotice(c *call, p rest.HuntPath, in rest.NewNotice) (*rest.Notice, error)
+//
+// The handler gets an authorized request with its parameters and body parsed. A move of a team, such as
+// rest.SkipClue, needs no handler: its body is the game's command, and handleMove serves it.
+//
+// Where possible, a service returns the body of the response itself, and package rest has an alias of that type. A
+// function named restX converts a result that cannot be the body, because it has a secret or another shape.
 package httpapi

@@ -41,6 +41,7 @@ func validateHunt(c *call, _ rest.None, in rest.Document) (*rest.Validation, err
 	return validate(c.Ctx, in, isYAML)
 }
 
+// validate checks a hunt's document. The document's problems are part of the result, and are not an error.
 func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, error) {
 	parse := document.ParseDraft
 	if isYAML {
@@ -49,11 +50,13 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	draft, err := parse(ctx, body)
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		return &rest.Validation{
-			Errors: show.List(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{},
+			Errors:   show.List(bad.Problems, restDocumentProblem),
+			Warnings: []rest.DocumentProblem{},
 		}, nil
 	} else if err != nil {
 		return nil, err
 	}
+
 	doc, errs, warnings := draft.Check(ctx)
 	out := &rest.Validation{}
 	if doc != nil {
@@ -64,12 +67,16 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 		out.Document = draft.JSON()
 		out.YAML = string(draft.YAML())
 	}
-	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= document.MaxRemoteYAML {
+
+	// An editor that sends JSON shows the response's YAML, so the problems get their lines in that.
+	hasProblems := len(errs)+len(warnings) > 0
+	if !isYAML && hasProblems && len(out.YAML) <= document.MaxRemoteYAML {
 		if written, err := document.ParseDraftYAML(ctx, []byte(out.YAML)); err == nil { // it may exceed a limit
 			errs = written.Locate(errs)
 			warnings = written.Locate(warnings)
 		}
 	}
+
 	out.Errors = show.List(errs, restDocumentProblem)
 	out.Warnings = show.List(warnings, restDocumentProblem)
 	return out, nil
@@ -97,9 +104,8 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	trial, err := play.Try(doc, in.Team, input.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: in.Position,
-	})
+
+	trial, err := play.Try(doc, in.Team, input.Guess{Clue: in.Clue, Answer: in.Answer, Position: in.Position})
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +126,7 @@ func loadTemplates(dir fs.FS) (rest.Templates, error) {
 	if dir == nil {
 		return out, nil
 	}
+
 	names, err := fs.Glob(dir, "*/hunt.yaml")
 	if err != nil {
 		return out, err
@@ -144,6 +151,8 @@ func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
 	if err != nil {
 		return t, err
 	}
+
+	// The hunt file names its files by path. The template names each by the id that it will get when it is uploaded.
 	err = doc.ResolveMedia(func(name string, use document.Use) (string, error) {
 		read := fs.ReadFile
 		if use == document.UsePage {
@@ -156,6 +165,7 @@ func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
 		}
 		return id, err
 	})
+
 	t.Document = doc.JSON()
 	return t, err
 }

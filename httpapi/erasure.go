@@ -22,6 +22,9 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 		return nil, err
 	}
 	e.After = fsm.TeamID(after)
+
+	// Each step erases some teams. The loop stops at half the timeout, so that the last step has time to finish, and
+	// the client gets a token to continue with.
 	for more := true; more; more = !e.Done && time.Since(c.Began) < c.Timeout/2 {
 		if err := c.game.Privacy.Erase(c.Ctx, c.session, &e); err != nil {
 			return nil, err
@@ -29,6 +32,7 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 	}
 	c.Log().Info("hunt erased", "hunt", c.session.Ref().ID, "submissions", e.Submissions, "photos", e.Files,
 		"done", e.Done)
+
 	out := rest.Erasure{Teams: e.Teams, Submissions: e.Submissions, Photos: e.Files, Delayed: e.Delayed, Done: e.Done}
 	if !e.Done {
 		out.NextPageToken = list.idToken(string(e.After))
@@ -37,11 +41,15 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 }
 
 func erasureOf(in *rest.NewErasure) organize.Erasure {
+	// A request that names teams and no kind of data erases every kind.
 	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
 	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
 	return organize.Erasure{
-		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
-		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
+		Photos:    chosen(in.Photos),
+		Positions: chosen(in.Positions),
+		Nicknames: chosen(in.Nicknames),
+		Questions: chosen(in.Questions),
+		Only:      in.Teams,
 	}
 }
 

@@ -44,14 +44,15 @@ func parseETag(tag string) (version uint64, inc fsm.Incarnation, ok bool) {
 	}
 	inner, closed := strings.CutSuffix(inner, `"`)
 	inner, _, _ = strings.Cut(inner, ".") // see viewTag
-	v, l, ok := strings.Cut(inner, "-")
-	version, err1 := strconv.ParseUint(v, 10, 64)
-	n, err2 := strconv.ParseUint(l, 10, 64)
-	return version, fsm.Incarnation(n), ok && closed && err1 == nil && err2 == nil
+
+	versionText, incarnationText, ok := strings.Cut(inner, "-")
+	version, versionErr := strconv.ParseUint(versionText, 10, 64)
+	incarnation, incarnationErr := strconv.ParseUint(incarnationText, 10, 64)
+	return version, fsm.Incarnation(incarnation), ok && closed && versionErr == nil && incarnationErr == nil
 }
 
-// takesGzip reports whether Accept-Encoding names gzip, with no weight of 0 (RFC 9110, section 12.5.3).
-func takesGzip(header string) bool { return web.Accepts(header, "gzip") }
+// acceptsGzip reports whether Accept-Encoding names gzip, with no weight of 0 (RFC 9110, section 12.5.3).
+func acceptsGzip(header string) bool { return web.Accepts(header, "gzip") }
 
 // notModified reports whether If-None-Match names tag. Weak tags match too: the
 // comparison of RFC 9110, section 13.1.2.
@@ -79,6 +80,7 @@ func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uin
 	if header == "*" {
 		return current, nil
 	}
+
 	version, inc, ok := parseETag(originalTag(header))
 	switch {
 	case !ok && entityTag.MatchString(header):

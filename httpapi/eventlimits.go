@@ -21,7 +21,7 @@ const servingInterval = time.Second
 const (
 	endClient      = "client"      // it disconnected, or sent a message that was rejected
 	endSlow        = "slow"        // it stopped reading
-	endDisplaced   = "displaced"   // a client with a smaller share needed its place
+	endDisplaced   = "displaced"   // a client with a smaller share needed its lease
 	endRevoked     = "revoked"     // its token is no longer valid, or the hunt is deleted or private
 	endUnavailable = "unavailable" // the node is draining, stopping or cut off
 )
@@ -46,6 +46,7 @@ func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
 	for _, reason := range []string{endClient, endSlow, endDisplaced, endRevoked, endUnavailable} {
 		s.closed.WithLabelValues(reason)
 	}
+
 	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "cairn_event_streams", Help: "Open event streams.",
 	}, func() float64 {
@@ -57,6 +58,7 @@ func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
 		Name: "cairn_board_computations_total",
 		Help: "Rounds in which this node, as the aggregator of a hunt, merged the standings of its partitions.",
 	}, func() float64 { return float64(service.Standings.BoardComputations()) })
+
 	cfg.Registry.MustRegister(s.closed, open, computed)
 	return s
 }
@@ -69,6 +71,8 @@ func (s *eventStreams) admit(c *call) (release func(), err error) {
 	if err := c.Acquire(c.Pools.Events); err != nil {
 		return nil, err
 	}
+
+	// The monitor runs only while a stream is open, so a handler has no goroutine that needs to be stopped.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open == 0 {
@@ -77,6 +81,7 @@ func (s *eventStreams) admit(c *call) (release func(), err error) {
 		go s.monitor(ctx)
 	}
 	s.open++
+
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -124,12 +129,13 @@ func (s *eventStreams) ended(ctx context.Context, request string, displaced bool
 		reason = endDisplaced
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		reason = endSlow
-	case ctx.Err() != nil, kind == fsm.Invalid, kind == fsm.RateLimited:
+	case ctx.Err() != nil, kind == fsm.Invalid, kind == fsm.RateLimited: // the client's doing
 	case kind == fsm.Unauthenticated || kind == fsm.NotFound:
 		reason = endRevoked
 	case kind != fsm.Internal:
 		reason = endUnavailable
 	}
+
 	s.closed.WithLabelValues(reason).Inc()
 	s.cfg.Logger.Debug("event stream ended", "request", request, "reason", reason, "error", err)
 }

@@ -42,9 +42,9 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+
 	// A browser that reconnects sends the header along with the original, older parameter.
-	stream, err := c.game.Live.Open(c.Ctx, c.session,
-		cmp.Or(c.R.Header.Get("Last-Event-ID"), p.LastEventID))
+	stream, err := c.game.Live.Open(c.Ctx, c.session, cmp.Or(c.R.Header.Get("Last-Event-ID"), p.LastEventID))
 	if err != nil {
 		release()
 		return err
@@ -54,6 +54,7 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 		release()
 		return err
 	}
+
 	h := c.W.Header()
 	h["Content-Type"] = eventStreamType
 	h["Cache-Control"] = noTransform
@@ -64,6 +65,8 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 		c.W.WriteHeader(http.StatusOK)
 		return nil
 	}
+
+	// The function below may run after this handler has returned. It uses copies, so that the call can be freed.
 	w := &eventWriter{stream: stream, checkToken: c.tokenCheck()}
 	request := c.ID
 	displaced := c.Displaced()
@@ -103,6 +106,7 @@ func (w *eventWriter) run(ctx context.Context) error {
 	defer keepAlive.Stop()
 	w.keepAlive()
 	w.write(fmt.Appendf(nil, "retry: %d\n\n", (minRetry + rand.N(retryJitter)).Milliseconds()))
+
 	for {
 		if err := w.poll(ctx); err != nil {
 			return err

@@ -40,6 +40,7 @@ func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustme
 			return nil, problem.Invalid("at", "must be after 1970-01-01T00:00:00Z")
 		}
 	}
+
 	a, err := c.game.Teams.Adjust(c.Ctx, c.session, c.key, cmd)
 	if err != nil {
 		return nil, err
@@ -60,6 +61,7 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 		}
 		return value, nil
 	}
+
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		if d, err := time.ParseDuration(text); err == nil {
@@ -72,17 +74,24 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
-		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: show.AdjustmentValue(kind, a.Value),
-		Reason: a.Reason, PlayedAt: show.Time(a.PlayedAt),
-		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
+		ID:       strconv.FormatUint(uint64(a.ID), 10),
+		Kind:     kind,
+		Clue:     a.Clue,
+		Value:    show.AdjustmentValue(kind, a.Value),
+		Reason:   a.Reason,
+		At:       a.At,
+		PlayedAt: show.Time(a.PlayedAt),
+		Points:   a.Points,
+		Score:    a.Score,
+		Undone:   a.Undone,
+		Replayed: a.Replayed,
 	}
 }
 
 func undoAdjustment(c *call, p rest.UndoAdjustmentParams, _ rest.None) (*rest.Adjustment, error) {
-	param := p.Adjustment
-	id, err := strconv.ParseUint(param, 10, 32)
+	id, err := strconv.ParseUint(p.Adjustment, 10, 32)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
+		return nil, fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", p.Adjustment)
 	}
 	a, err := c.game.Teams.Undo(c.Ctx, c.session, c.key, uint32(id), p.Reason)
 	if err != nil {
@@ -101,6 +110,7 @@ func getTimeline(c *call, p rest.TeamPage, _ rest.None) (*rest.Timeline, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Timeline{Events: show.List(entries[:min(len(entries), p.PageSize)], show.EventOf)}
 	if len(entries) > p.PageSize {
 		out.NextPageToken = l.numberToken(entries[p.PageSize-1].Seq)

@@ -84,6 +84,7 @@ func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c.existed = !created
 	if created {
 		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: v.ID}))
@@ -106,7 +107,10 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	v := c.game.Hunts.Get(c.session)
 	tag := viewTag(v)
-	if v.FreezeAt == 0 && !v.Preview && notModified(c.R.Header.Get("If-None-Match"), tag) {
+
+	// The tag names a version. A freeze can begin without a new one, and a preview has the same tag as the full view.
+	tagSuffices := v.FreezeAt == 0 && !v.Preview
+	if tagSuffices && notModified(c.R.Header.Get("If-None-Match"), tag) {
 		c.W.Header().Set("ETag", tag)
 		c.vary("Authorization, Cookie")
 		c.W.WriteHeader(http.StatusNotModified)
@@ -125,6 +129,7 @@ func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Hunts{Hunts: show.List(views, c.api.restHunt)}
 	if more {
 		out.NextPageToken = l.idToken(string(views[len(views)-1].ID))
@@ -174,7 +179,7 @@ func getHuntTime(c *call, _ rest.HuntPath, _ rest.None) (*rest.HuntTime, error) 
 	if err != nil {
 		return nil, err
 	}
-	return new(presentHuntTime(t)), nil
+	return new(restHuntTime(t)), nil
 }
 
 func repairHuntTime(c *call, _ rest.HuntPath, _ rest.None) (*rest.HuntTime, error) {
@@ -182,12 +187,15 @@ func repairHuntTime(c *call, _ rest.HuntPath, _ rest.None) (*rest.HuntTime, erro
 	if err != nil {
 		return nil, err
 	}
-	return new(presentHuntTime(t)), nil
+	return new(restHuntTime(t)), nil
 }
 
-func presentHuntTime(t hunts.Time) rest.HuntTime {
+func restHuntTime(t hunts.Time) rest.HuntTime {
 	return rest.HuntTime{
-		Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second),
+		Now:              t.Now,
+		LogTime:          t.Log,
+		Ahead:            t.Ahead(),
+		MovedBackSeconds: int64(t.MovedBack / time.Second),
 	}
 }
 

@@ -33,6 +33,7 @@ func (c *call) readImport(in io.Reader, limit int64) ([]byte, error) {
 	if err := c.Acquire(c.Pools.Imports); err != nil {
 		return nil, err
 	}
+
 	data, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
 		return nil, err
@@ -48,13 +49,13 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	if err != nil {
 		return nil, err
 	}
+
 	// The request's timeout starts again, because the upload may have taken all of it.
 	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 	defer cancel()
 	c.Account().Spend(importWork * admission.Work(len(data)))
-	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), importer.Options{
-		Name: p.Name, Course: p.Course,
-	})
+	options := importer.Options{Name: p.Name, Course: p.Course}
+	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), options)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fsm.Errorf(fsm.TooLarge,
 			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.Timeout)
@@ -65,9 +66,13 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Import{
-		Format: r.Format, Document: r.Document.JSON(), YAML: string(r.Document.YAML()), Courses: r.Courses,
-		Notes: []rest.ImportNote{},
+		Format:   r.Format,
+		Document: r.Document.JSON(),
+		YAML:     string(r.Document.YAML()),
+		Courses:  r.Courses,
+		Notes:    []rest.ImportNote{},
 	}
 	c.Account().Spend(importWork * admission.Work(len(out.Document))) // the file may have been compressed
 	for _, u := range uploads {

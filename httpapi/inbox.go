@@ -43,10 +43,17 @@ func listQuestions(c *call, _ rest.TeamRead, _ rest.None) (*rest.Requests, error
 	return &rest.Requests{Requests: show.List(items, restRequest)}, nil
 }
 
+// restRequest returns a question as its team sees it, which is without the judge.
 func restRequest(v *view.Item) rest.Request {
 	return rest.Request{
-		ID: v.ID(), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
-		Reply: v.Reply, RepliedAt: show.Time(v.DecidedAt),
+		ID:        v.ID(),
+		State:     v.State.String(),
+		Clue:      v.Clue,
+		Text:      v.Text,
+		Player:    v.Player,
+		At:        v.At,
+		Reply:     v.Reply,
+		RepliedAt: show.Time(v.DecidedAt),
 	}
 }
 
@@ -59,11 +66,13 @@ func listInbox(c *call, p rest.InboxParams, _ rest.None) (*rest.Inbox, error) {
 	if err := l.decode(p.PageToken, &q.After); err != nil {
 		return nil, err
 	}
-	q.Limit = p.PageSize + 1
+
+	q.Limit = p.PageSize + 1 // a further item shows that there is a next page
 	items, open, err := c.game.Inbox.List(c.Ctx, c.session, q, c.consistency)
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Inbox{Inbox: show.List(items[:min(len(items), p.PageSize)], restItem), Open: open}
 	if len(items) > p.PageSize {
 		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))
@@ -76,6 +85,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 	if !q.Closed && state != "" && state != "open" {
 		return q, problem.Invalid("state", "must be open or closed")
 	}
+
 	for _, k := range []view.ItemKind{view.KindQuestion, view.KindPhoto} {
 		if kind == k.String() {
 			q.Kind = &k
@@ -89,8 +99,17 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 
 func restItem(v *organize.InboxItem) rest.InboxItem {
 	out := rest.InboxItem{
-		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
-		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media, Form: show.Form(v.Form),
+		ID:       v.ID(),
+		Kind:     v.Key.Kind.String(),
+		State:    v.State.String(),
+		Team:     v.Key.Team,
+		TeamName: v.TeamName,
+		Clue:     v.Clue,
+		At:       v.At,
+		Player:   v.Player,
+		Text:     v.Text,
+		Media:    v.Media,
+		Form:     show.Form(v.Form),
 	}
 	if v.Definition != nil {
 		out.ClueTitle = v.Definition.Title
@@ -100,12 +119,17 @@ func restItem(v *organize.InboxItem) rest.InboxItem {
 	} else if v.Key.Kind == view.KindPhoto {
 		out.Review = "before"
 	}
+
 	if v.ClaimedUntil != 0 {
 		out.Claim = &rest.InboxClaim{Judge: v.Judge.Name, Mine: v.Mine, ExpiresAt: v.ClaimedUntil}
 	}
 	if v.DecidedAt != 0 {
 		out.Decision = &rest.InboxDecision{
-			Judge: v.Judge.Name, Mine: v.Mine, At: v.DecidedAt, Text: v.Reply, Bonus: v.Bonus,
+			Judge: v.Judge.Name,
+			Mine:  v.Mine,
+			At:    v.DecidedAt,
+			Text:  v.Reply,
+			Bonus: v.Bonus,
 		}
 	}
 	return out
@@ -116,10 +140,14 @@ func getInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxDetail, err
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.InboxDetail{InboxItem: restItem(v.InboxItem), Guesses: show.List(v.Guesses, show.EventOf)}
 	if clue := v.Definition; clue != nil {
 		out.Reference = &rest.InboxReference{
-			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),
+			Prompt:   clue.Prompt,
+			Solution: clue.Solution,
+			Points:   clue.Points,
+			Hints:    append([]string{}, v.Hints...),
 		}
 	}
 	return &out, nil

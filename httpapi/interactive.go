@@ -69,6 +69,8 @@ func (a *api) restPageLink(link *media.PageLink) rest.PageLink {
 // bundleEntryWork is the work for each file of a bundle, whose directory every request reads.
 const bundleEntryWork admission.Work = 2 * time.Microsecond
 
+// getPageFile serves a file from the zip archive of an interactive clue. The page runs in a sandbox and gets no
+// credentials, so the secret link in the path authorizes the request.
 func getPageFile(c *call) error {
 	if err := sandbox.CheckRequest(c.R); err != nil {
 		return err
@@ -78,13 +80,17 @@ func getPageFile(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	root := rest.PageFilesPrefix + token + "/"
 	sandbox.SetHeaders(c.W.Header(), c.api.site.Sources(c.R, c.api.site.Prefix+root), c.api.site.Sources(c.R, ""))
+
+	// The request had no token, so only the link shows whose share the download counts against.
 	grant.Holder.Address = c.Holder.Address
 	c.Holder = grant.Holder
 	if err := c.Acquire(c.Pools.Downloads); err != nil {
 		return err
 	}
+
 	c.Extend(openTimeout + pipeline.TransferIdle)
 	ctx, cancel := context.WithTimeout(c.R.Context(), openTimeout)
 	defer cancel()
@@ -93,6 +99,7 @@ func getPageFile(c *call) error {
 		return err
 	}
 	defer content.Close()
+
 	files, err := zipfs.OpenBundle(io.NewSectionReader(content, 0, content.Size), content.Size)
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "the clue's upload %v", err)

@@ -36,10 +36,12 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 	if err := c.Acquire(pool); err != nil {
 		return nil, err
 	}
+
 	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
 		Picture: p.Picture,
-		Team:    p.Team, Size: c.R.ContentLength,
-		Body: unloadingReader{in, c.session},
+		Team:    p.Team,
+		Size:    c.R.ContentLength,
+		Body:    unloadingReader{in, c.session},
 	})
 	if err != nil {
 		return nil, err
@@ -100,6 +102,7 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 		defer file.Close()
 		content = file
 	}
+
 	h := c.W.Header()
 	h.Set("ETag", etag)
 	if f.Owner == "" && !f.NoStore {
@@ -108,6 +111,7 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 		h.Set("Cache-Control", "private, no-store, no-transform")
 	}
 	setContentHeaders(h, f)
+
 	if r := c.R.Header.Get("Range"); strings.Contains(r, ",") || c.R.Method == http.MethodHead {
 		c.R.Header.Del("Range") // each range could cost a block read; RFC 9110 allows ignoring the header
 	}
@@ -156,7 +160,7 @@ func setContentHeaders(h http.Header, f *media.File) {
 	base, _, _ := strings.Cut(mediaType, ";")
 	switch class, _, _ := strings.Cut(base, "/"); {
 	case base == "image/svg+xml", base == "application/pdf", base == "application/zip",
-		base == "application/vnd.pmtiles":
+		base == "application/vnd.pmtiles": // an attachment that keeps its type
 	case class == "image", class == "audio", class == "video", base == "application/ogg", base == "text/plain":
 		disposition = "inline"
 	default:
@@ -165,6 +169,7 @@ func setContentHeaders(h http.Header, f *media.File) {
 	if f.Name != "" {
 		disposition = cmp.Or(mime.FormatMediaType(disposition, map[string]string{"filename": f.Name}), disposition)
 	}
+
 	h.Set("Content-Type", mediaType)
 	h.Set("Content-Disposition", disposition)
 	h.Set("Content-Security-Policy", mediaPolicy)

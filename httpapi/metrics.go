@@ -16,14 +16,14 @@ const (
 	outcomeRecorded    = "recorded"    // judged by this request
 	outcomeReplayed    = "replayed"    // a duplicate of an earlier idempotency key
 	outcomeImported    = "imported"    // a batch line; separate because it may queue for long
-	outcomeRefused     = "refused"     // by a game rule, or invalid
+	outcomeRejected    = "refused"     // by a game rule, or invalid
 	outcomeUnavailable = "unavailable" // not applied
 	outcomeUnknown     = "unknown"     // possibly applied
 	outcomeInternal    = "internal"
 )
 
 var outcomes = []string{
-	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRefused, outcomeUnavailable, outcomeUnknown,
+	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRejected, outcomeUnavailable, outcomeUnknown,
 	outcomeInternal,
 }
 
@@ -46,9 +46,11 @@ func newMetrics(reg prometheus.Registerer) *gameMetrics {
 		Name: "cairn_submissions_total", Help: "Verdicts returned by this node, including replayed ones.",
 	}, []string{"verdict"})
 	latency := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "cairn_submission_duration_seconds",
-		Help: "Time from reading a submission to its result, on the node that received it.", Buckets: metrics.Durations,
+		Name:    "cairn_submission_duration_seconds",
+		Help:    "Time from reading a submission to its result, on the node that received it.",
+		Buckets: metrics.Durations,
 	}, []string{"outcome"})
+
 	for v := range m.verdicts {
 		m.verdicts[v] = verdicts.WithLabelValues(view.Verdict(v).String())
 	}
@@ -58,6 +60,7 @@ func newMetrics(reg prometheus.Registerer) *gameMetrics {
 	for _, r := range []string{boardHit, boardMiss} {
 		m.boards.WithLabelValues(r)
 	}
+
 	reg.MustRegister(verdicts, latency, m.boards)
 	return m
 }
@@ -67,13 +70,14 @@ func newMetrics(reg prometheus.Registerer) *gameMetrics {
 const minClientTimeout = time.Second
 
 // submitted records the outcome and duration of a submission, unless its client canceled it. s is nil unless
-// the submission was recorded, which some errors are too.
+// the submission was recorded. Both s and err may be set: a check-in at the wrong location is recorded, and rejected.
 func (m *gameMetrics) submitted(c *call, s *view.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
 	case s == nil:
 		outcome = outcomeOf(err)
-		if outcome != outcomeInternal && c.R.Context().Err() != nil && took < minClientTimeout {
+		canceled := took < minClientTimeout && c.R.Context().Err() != nil
+		if canceled && outcome != outcomeInternal {
 			return
 		}
 	case c.Route.Batch:
@@ -81,17 +85,18 @@ func (m *gameMetrics) submitted(c *call, s *view.Submission, err error, took tim
 	case s.Replayed:
 		outcome = outcomeReplayed
 	}
+
 	if s != nil {
 		m.verdicts[s.Verdict].Inc()
 	}
 	m.submissions[outcome].Observe(took.Seconds())
 }
 
-// Failed records a submission that failed before it reached its handler's call to the
-// cluster, because of overload or because its token could not be checked. Client errors are not
+// Failed implements pipeline.Handler. It records a submission that failed before it reached the game
+// service, because of overload or because its token could not be checked. Client errors are not
 // recorded.
 func (c *call) Failed(err error) {
-	if o := outcomeOf(err); c.Route.Access == permission.Play && !c.counted && o != outcomeRefused {
+	if o := outcomeOf(err); c.Route.Access == permission.Play && !c.counted && o != outcomeRejected {
 		c.api.metrics.submitted(c, nil, err, time.Since(c.Began))
 	}
 }
@@ -105,5 +110,5 @@ func outcomeOf(err error) string {
 	case fsm.Unavailable, fsm.Overloaded:
 		return outcomeUnavailable
 	}
-	return outcomeRefused
+	return outcomeRejected
 }

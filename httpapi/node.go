@@ -46,7 +46,13 @@ func gamePrincipal(p *auth.Principal, err error) (*access.Principal, error) {
 		return nil, err
 	}
 	return &access.Principal{
-		Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node, KeyHash: p.KeyHash,
+		Role:    p.Role,
+		Hunt:    p.Hunt,
+		Expires: p.Expires,
+		Token:   p.Token,
+		Name:    p.Name,
+		Node:    p.Node,
+		KeyHash: p.KeyHash,
 	}, nil
 }
 
@@ -75,8 +81,11 @@ func restLocal(l *clusteradmin.LocalView) *rest.LocalView {
 		return nil
 	}
 	return &rest.LocalView{
-		Node: l.Node, QuorumLost: l.QuorumLost(), Voters: l.Voters, Reachable: l.Reachable,
-		SilenceMS: l.Silence.Milliseconds(),
+		Node:       l.Node,
+		QuorumLost: l.QuorumLost(),
+		Voters:     l.Voters,
+		Reachable:  l.Reachable,
+		SilenceMS:  l.Silence.Milliseconds(),
 	}
 }
 
@@ -86,12 +95,23 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	if err != nil {
 		return nil, err
 	}
+
 	out := &rest.Cluster{
-		ID: v.State.Cluster(), FeatureLevel: uint32(v.State.Level()), ControllerLeader: v.Leader, Nodes: []rest.Node{},
-		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: v.State.HuntCount(),
-		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
-		Time: v.Now, LogTime: show.Time(v.LogTime), Replicas: v.State.Replicas(),
+		ID:               v.State.Cluster(),
+		FeatureLevel:     uint32(v.State.Level()),
+		ControllerLeader: v.Leader,
+		Nodes:            []rest.Node{},
+		Partitions:       len(v.Partitions),
+		TableVersion:     v.State.TableVersion(),
+		Hunts:            v.State.HuntCount(),
+		Replicas:         v.State.Replicas(),
+		FailureTolerance: v.FailureTolerance(),
+		Local:            restLocal(v.Local),
+		LastBackup:       lastBackup(v.State),
+		Time:             v.Now,
+		LogTime:          show.Time(v.LogTime),
 	}
+
 	for _, s := range v.Stores {
 		out.Stores = append(out.Stores, restStore(s))
 	}
@@ -119,18 +139,29 @@ func restStore(s clusteradmin.StoreView) rest.ExternalStore {
 
 func restNode(m clusteradmin.NodeView) rest.Node {
 	out := rest.Node{
-		ID: m.ID, Name: m.Name, Address: m.Address, HTTP: m.HTTP, Zone: m.Zone,
-		State: m.Status, Controller: m.Controller, Version: m.Version,
+		ID:         m.ID,
+		Name:       m.Name,
+		Address:    m.Address,
+		HTTP:       m.HTTP,
+		Zone:       m.Zone,
+		State:      m.Status,
+		Slow:       m.Slow,
+		Controller: m.Controller,
+		Version:    m.Version,
 	}
 	if m.AdminState != controller.Serving {
 		out.AdminState = m.AdminState.String()
 	}
-	out.Slow = m.Slow
+
 	if m.HasHeartbeat {
 		out.Disk = &rest.Disk{FreeBytes: m.Free, State: m.Space.String()}
 		out.Load = &rest.Load{
-			Replicas: m.Replicas, Leading: m.Leading, CPU: m.CPU, QueueDepth: m.Queue,
-			QueueWait: float64(m.Wait.Microseconds()) / 1e3, AgeMS: m.Age.Milliseconds(),
+			Replicas:   m.Replicas,
+			Leading:    m.Leading,
+			CPU:        m.CPU,
+			QueueDepth: m.Queue,
+			QueueWait:  float64(m.Wait.Microseconds()) / 1e3,
+			AgeMS:      m.Age.Milliseconds(),
 		}
 	}
 	return out
@@ -153,6 +184,7 @@ func (n Node) Remove(ctx context.Context, act audit.Act, node string) (*rest.Nod
 	return n.change(ctx, node, func(id fsm.NodeID) error { return n.Admin().Remove(ctx, act, id) })
 }
 
+// change applies do to the member that node names, and returns the member's new state.
 func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error) (*rest.Node, error) {
 	m, err := n.Admin().Find(ctx, node)
 	if err != nil {
@@ -161,14 +193,14 @@ func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error
 	if err := do(m.ID); err != nil {
 		return nil, err
 	}
+
 	v, err := n.Admin().View(ctx)
 	if err != nil {
 		return nil, appliedButUnread(err)
 	}
-	for _, m2 := range v.Nodes {
-		if m2.ID == m.ID {
-			out := restNode(m2)
-			return &out, nil
+	for _, changed := range v.Nodes {
+		if changed.ID == m.ID {
+			return new(restNode(changed)), nil
 		}
 	}
 	return nil, fsm.Errorf(fsm.NotFound, "node %s is no longer a member", m.Name)
@@ -190,12 +222,12 @@ func (n Node) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to
 	if err := n.Admin().Transfer(ctx, act, p, m.ID); err != nil {
 		return nil, err
 	}
+
 	v, err := n.Admin().View(ctx)
 	if err != nil {
 		return nil, appliedButUnread(err)
 	}
-	row := restPartition(v.Partitions[p])
-	return &row, nil
+	return new(restPartition(v.Partitions[p])), nil
 }
 
 // Split implements Operator.
@@ -213,16 +245,21 @@ func (n Node) Recover(
 ) (*rest.Recoveries, error) {
 	plan, err := n.Admin().PlanRecovery(ctx, partitions)
 	if err == nil && accept && len(partitions) == 0 {
-		plan, err = withoutEmpty(plan)
+		plan, err = withoutRecreated(plan)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	out := &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}
 	for _, r := range plan {
 		rec := rest.Recovery{
-			Partition: r.Partition, Survivor: r.Survivor.Node, RecreateOn: r.RecreateOn, Last: r.Last,
-			Damaged: r.Damaged, Fenced: []fsm.NodeID{},
+			Partition:  r.Partition,
+			Survivor:   r.Survivor.Node,
+			RecreateOn: r.RecreateOn,
+			Last:       r.Last,
+			Damaged:    r.Damaged,
+			Fenced:     []fsm.NodeID{},
 		}
 		for _, g := range r.Fenced {
 			rec.Fenced = append(rec.Fenced, g.Node)
@@ -230,31 +267,33 @@ func (n Node) Recover(
 		slices.Sort(rec.Fenced)
 		out.Recoveries = append(out.Recoveries, rec)
 	}
+
 	if !accept {
 		return out, nil
 	}
 	return out, n.Admin().Recover(ctx, act, plan)
 }
 
-// withoutEmpty removes the partitions that would be recreated empty. Their nodes may still return,
+// withoutRecreated removes the partitions that would be recreated empty. Their nodes may still return,
 // so they are recovered only when named explicitly. It returns Conflict if no other partition
 // remains.
-func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error) {
-	var rest []clusteradmin.Recovery
+func withoutRecreated(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error) {
+	var surviving []clusteradmin.Recovery
 	var empty []string
 	for _, r := range plan {
 		if r.RecreateOn == "" {
-			rest = append(rest, r)
+			surviving = append(surviving, r)
 		} else {
 			empty = append(empty, strconv.Itoa(int(r.Partition)))
 		}
 	}
-	if len(rest) == 0 && len(empty) > 0 {
+
+	if len(surviving) == 0 && len(empty) > 0 {
 		return nil, fsm.Errorf(fsm.Conflict,
 			"no replica of partition %s survives: a partition is recreated empty only if it is named explicitly",
 			strings.Join(empty, ", "))
 	}
-	return rest, nil
+	return surviving, nil
 }
 
 // FinalizeUpgrade implements Operator.
@@ -299,10 +338,18 @@ func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, 
 
 func restPartition(p clusteradmin.PartitionView) rest.Partition {
 	row := rest.Partition{
-		ID: p.ID, Slots: [2]fsm.Slot{p.Range.First, p.Range.Last}, Epoch: p.Epoch, Leader: p.Leader,
-		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{}, Teams: p.Teams,
-		Bytes: p.Bytes,
+		ID:        p.ID,
+		Slots:     [2]fsm.Slot{p.Range.First, p.Range.Last},
+		Epoch:     p.Epoch,
+		Leader:    p.Leader,
+		Preferred: p.Preferred,
+		State:     p.State,
+		Replicas:  []rest.ReplicaInfo{},
+		Target:    []fsm.NodeID{},
+		Teams:     p.Teams,
+		Bytes:     p.Bytes,
 	}
+
 	for _, m := range p.Members {
 		role := "non_voter"
 		if m.Voter {

@@ -33,6 +33,7 @@ func getPack(c *call, _ rest.TeamPath, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+
 	c.W.Header().Set("ETag", `"`+p.ID+`"`)
 	if has(p.ID) {
 		c.W.WriteHeader(http.StatusNotModified)
@@ -47,6 +48,7 @@ func writePack(c *call, p *offline.Pack) error {
 	files := show.List(p.Files, func(f **offline.File) rest.PackFile {
 		return rest.PackFile{Name: (*f).Name, Size: (*f).Size}
 	})
+	// The envelope is the response with empty data, which is inserted at the offset at.
 	envelope := append(appendJSON(nil, rest.Pack{ID: p.ID, Files: files}), '\n')
 	const dataField = `"data":"`
 	at := bytes.Index(envelope, []byte(dataField)) + len(dataField)
@@ -72,7 +74,8 @@ func writePack(c *call, p *offline.Pack) error {
 }
 
 func getCheckpoint(c *call, _ rest.TeamPath, _ rest.None) (*rest.Checkpoint, error) {
-	// The stamp precedes the read, so that the checkpoint has every change up to its time, such as a reset.
+	// The proof of contact is stamped before the read, so that the checkpoint has every change up to that time,
+	// such as a reset.
 	contact, err := c.game.Play.Contact(c.session)
 	if err != nil {
 		return nil, err

@@ -56,8 +56,9 @@ func listPartitions(c *call, _ rest.Read, _ rest.None) (*rest.Partitions, error)
 	return parts, c.verifyForView(parts.Local)
 }
 
-// verifyForView must be called for an endpoint with LocalView. If the controller's leader was reached after
-// all, the token can be verified, and so it must be.
+// verifyForView must be called for an endpoint with LocalView. With consistency=stale, its token was accepted
+// without asking the controller, and may have been revoked. That is good enough for the node's own view during an
+// outage. But if the controller's leader has provided the view after all, the token can be verified, and so it must be.
 func (c *call) verifyForView(local *rest.LocalView) error {
 	if c.consistency != Stale || local != nil {
 		return nil

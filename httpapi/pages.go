@@ -22,15 +22,23 @@ func pageRoutes(a *api) []route {
 	p.site.FrameSources = func(r *http.Request) []string {
 		return a.site.Sources(r, a.site.Prefix+rest.PageFilesPrefix)
 	}
+
 	get := func(path string, handle func(*call) error) route {
 		return route{
 			Operation: &rest.Operation{
-				Method: "GET", Path: path, Access: permission.Open, Statuses: []int{http.StatusOK},
-				CookieOnly: true, BigScreen: true, Localized: strings.Contains(path, "{hunt}"),
+				Method:     "GET",
+				Path:       path,
+				Access:     permission.Open,
+				Statuses:   []int{http.StatusOK},
+				CookieOnly: true,
+				BigScreen:  true,
+				Localized:  strings.Contains(path, "{hunt}"),
 			},
-			page: true, handle: handle,
+			page:   true,
+			handle: handle,
 		}
 	}
+
 	return []route{
 		get("/", p.getHome),
 		get("/h/{hunt}", p.huntPage(web.Player)),
@@ -89,6 +97,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	if !fsm.ValidID(h.ID) {
 		return h, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", h.ID)
 	}
+
 	var cancel context.CancelFunc
 	c.Ctx, cancel = context.WithTimeout(c.Ctx, pageLookupTimeout)
 	defer cancel()
@@ -96,16 +105,22 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	if c.Charge(nil) != nil {
 		return h, nil
 	}
+
 	var principals []*access.Principal
 	for _, token := range c.cookies().secrets() {
 		if c.authenticateCookie(token) == nil {
 			principals = append(principals, c.Principal)
 		}
 	}
+
+	// Try the principal of each cookie, and last the anonymous caller.
 	for _, who := range append(principals, nil) {
 		req := access.Request{
-			Who: who, Level: permission.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true,
-			Language: strings.Join(web.Preference(c.R), ","),
+			Who:       who,
+			Level:     permission.Preview,
+			Hunt:      fsm.HuntID(h.ID),
+			BigScreen: true,
+			Language:  strings.Join(web.Preference(c.R), ","),
 		}
 		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {
 			view := p.api.game.Hunts.Get(session)

@@ -36,16 +36,19 @@ func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) erro
 	if err != nil {
 		return err
 	}
+
 	file, err := c.openFile(f)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	c.Account().Spend(personalizeWork * admission.Work(f.Size))
 	content, err := media.Personalize(c.InTurns(file), replacements)
 	if err != nil {
 		return err
 	}
+
 	f.Size = content.Size
 	f.NoStore = true
 	c.W.Header().Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(content.Hash[:])+":")

@@ -26,12 +26,18 @@ func listGallery(c *call, p rest.GalleryParams, _ rest.None) (*rest.Gallery, err
 	if err := l.decode(p.PageToken, &after); err != nil {
 		return nil, err
 	}
+
 	items, err := c.game.Inbox.Gallery(c.Ctx, c.session, view.ListGallery{
-		Clue: p.Clue, Team: p.Team, AfterTeam: after.Team, AfterSeq: after.Seq, Limit: p.PageSize + 1,
+		Clue:      p.Clue,
+		Team:      p.Team,
+		AfterTeam: after.Team,
+		AfterSeq:  after.Seq,
+		Limit:     p.PageSize + 1,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Gallery{Gallery: show.List(items[:min(len(items), p.PageSize)], restItem)}
 	if len(items) > p.PageSize {
 		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))

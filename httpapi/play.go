@@ -32,13 +32,18 @@ func handleMove(c *call) error {
 	return c.respond(result)
 }
 
+// submitGuess serves a guess, whether it arrived as a request or on a socket. A wrong guess is a verdict, and not an
+// error.
 func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submission, error) {
 	begin := time.Now() // excludes the upload of the body
 	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, in)
+
+	// A malformed guess never reaches the cluster, and says nothing about its health.
 	if _, malformed := errors.AsType[*input.FieldError](err); !malformed {
 		c.api.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
 	}
+
 	if err != nil {
 		return nil, err
 	}
@@ -55,8 +60,10 @@ func listTeamSubmissions(c *call, p rest.TeamPage, _ rest.None) (*rest.Submissio
 	if err != nil {
 		return nil, err
 	}
+
+	// The list is newest first, and submissions are numbered from 1 without gaps. So it ends with number 1.
 	out := rest.Submissions{Submissions: show.List(rows, show.RecordedSubmission)}
-	if n := len(rows); n > 0 && rows[n-1].Number > 1 { // numbers have no gaps
+	if n := len(rows); n > 0 && rows[n-1].Number > 1 {
 		out.NextPageToken = l.numberToken(rows[n-1].Number)
 	}
 	return &out, nil

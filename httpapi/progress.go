@@ -24,7 +24,8 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 		return nil, err
 	}
 	return &rest.Progress{
-		At: report.At, Totals: restProgressTotals(&report.Totals),
+		At:       report.At,
+		Totals:   restProgressTotals(&report.Totals),
 		Progress: show.List(report.Teams, c.restTeamProgress),
 		More:     report.More,
 	}, nil
@@ -33,10 +34,12 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 	n := &t.Clocks
 	out := rest.ProgressTotals{
-		Waiting: n[view.ClockWaiting] + n[view.ClockReady],
-		Playing: n[view.ClockRunning] + n[view.ClockPaused],
-		Late:    n[view.ClockLate], Finished: n[view.ClockFinished], Over: n[view.ClockOver],
-		NotBack: t.NotBack,
+		Waiting:  n[view.ClockWaiting] + n[view.ClockReady],
+		Playing:  n[view.ClockRunning] + n[view.ClockPaused],
+		Late:     n[view.ClockLate],
+		Finished: n[view.ClockFinished],
+		Over:     n[view.ClockOver],
+		NotBack:  t.NotBack,
 	}
 	for _, count := range n {
 		out.Teams += count
@@ -47,17 +50,30 @@ func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 func (c *call) restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
 	t := c.profile(&p.Team)
 	return rest.TeamProgress{
-		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status,
-		Clock: *t.Clock,
-		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn),
-		Clues: show.List(p.Clues, restClueProgress),
+		Team:     t.ID,
+		Name:     t.Name,
+		Division: t.Division,
+		Kind:     t.Kind,
+		Status:   t.Status,
+		Clock:    *t.Clock,
+		Stuck:    wholeSeconds(p.Stuck),
+		NotBack:  p.NotBack,
+		CheckIn:  restCheckIn(p.CheckIn),
+		Clues:    show.List(p.Clues, restClueProgress),
 	}
 }
 
 func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 	return rest.ClueProgress{
-		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: show.Time(c.DoneAt),
-		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints, Away: c.Away,
+		Clue:       c.ID,
+		State:      c.State.String(),
+		UnlockedAt: c.UnlockedAt,
+		DoneAt:     show.Time(c.DoneAt),
+		OpenFor:    wholeSeconds(c.OpenFor),
+		Attempts:   c.Attempts,
+		Exhausted:  c.Exhausted,
+		Hints:      c.Hints,
+		Away:       c.Away,
 	}
 }
 

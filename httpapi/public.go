@@ -34,17 +34,18 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) er
 	_, verbose := r.URL.Query()["verbose"]
 	var b strings.Builder
 	failed := 0
-	for _, k := range checks {
+	for _, check := range checks {
 		switch {
-		case !k.OK:
+		case !check.OK:
 			failed++
-			b.WriteString("[-]" + k.Name + " failed: " + k.Detail + "\n")
-		case k.Detail != "":
-			b.WriteString("[!]" + k.Name + " warning: " + k.Detail + "\n")
+			b.WriteString("[-]" + check.Name + " failed: " + check.Detail + "\n")
+		case check.Detail != "":
+			b.WriteString("[!]" + check.Name + " warning: " + check.Detail + "\n")
 		case verbose:
-			b.WriteString("[+]" + k.Name + " ok\n")
+			b.WriteString("[+]" + check.Name + " ok\n")
 		}
 	}
+
 	status := http.StatusOK
 	if failed > 0 {
 		status = http.StatusServiceUnavailable
@@ -52,6 +53,7 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) er
 	} else {
 		b.WriteString("ok\n")
 	}
+
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
 	_, err := w.Write([]byte(b.String()))
@@ -67,10 +69,12 @@ func (a *api) authorizeMetrics(c *call) error {
 	if a.SeparateAdmin || a.site.Local(c.R) {
 		return nil
 	}
+
 	token := c.bearerToken()
 	if token == "" || auth.IsSession(token) || access.IsTeamToken(token) {
 		return errMetricsToken
 	}
+
 	// The route is exempt from limits, but looking up an unknown token involves the controller.
 	if err := c.Charge(nil); err != nil {
 		return err

@@ -30,19 +30,24 @@ func rejectDryRunInURL(c *call) error {
 
 func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
 	r := organize.Rejudge{
-		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept,
+		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke},
+		Accept:         in.Accept,
 	}
 	l := c.listing(fmt.Sprint(r.RejudgeOptions, r.Accept))
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return nil, err
 	}
+
 	step, err := c.game.Guesses.Rejudge(c.Ctx, c.session, r)
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Rejudge{
-		Changes: show.List(step.Changes, restRejudgeChange), Done: step.Done, HuntVersion: c.session.Version(),
-		Progress: rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
+		Changes:     show.List(step.Changes, restRejudgeChange),
+		Done:        step.Done,
+		HuntVersion: c.session.Version(),
+		Progress:    rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
 	}
 	if step.Done { // teams may have been added or deleted on the way
 		out.Progress.Total = step.Next.Teams
@@ -52,6 +57,8 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 	return &out, nil
 }
 
+// rejudgeToken returns the page token of the next step. It has the hunt's version, so that a step can detect an edit
+// since the first one.
 func rejudgeToken(l listing, version uint64, next organize.RejudgeCursor) string {
 	var w wire.Writer
 	w.Uvarint(version)
@@ -89,13 +96,17 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 	if err := l.decode(p.PageToken, &f.Before); err != nil {
 		return nil, err
 	}
+
 	page, err := c.game.Guesses.Feed(c.Ctx, c.session, f, p.PageSize, c.consistency)
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.HuntSubmissions{Submissions: show.List(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
 		return rest.HuntSubmission{
-			Submission: show.RecordedSubmission(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
+			Submission: show.RecordedSubmission(&row.Submission),
+			Team:       row.Position.Team,
+			TeamName:   row.TeamName,
 		}
 	})}
 	if page.Next != nil {
@@ -108,6 +119,8 @@ func feedFilterOf(p rest.HuntSubmissionsParams) (f organize.FeedFilter, err erro
 	f.Clue = p.Clue
 	f.Team = p.Team
 	f.Answer = p.Answer
+	f.Since = timeOrZero(p.Since)
+
 	if name := p.Verdict; name != "" {
 		var names []string
 		for v := range view.Verdict(view.Verdicts) {
@@ -120,7 +133,6 @@ func feedFilterOf(p rest.HuntSubmissionsParams) (f organize.FeedFilter, err erro
 			return f, problem.Invalid("verdict", "must be one of "+strings.Join(names, ", "))
 		}
 	}
-	f.Since = timeOrZero(p.Since)
 	return f, nil
 }
 

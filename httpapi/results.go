@@ -26,11 +26,13 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	if !known {
 		return problem.Invalid("format", "must be csv, clues or iof")
 	}
+
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return err
 	}
 	c.Extend(archiveTimeout)
 	ctx := c.R.Context()
+
 	teams, err := c.game.Standings.Results(ctx, c.session)
 	if err != nil {
 		return err
@@ -40,12 +42,14 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 		scans := format == "iof" && h.Document.FinishClue != ""
 		return c.game.Standings.ReadPlay(ctx, c.session, teams, scans, each)
 	}
+
 	file.call = c
 	file.name = string(h.ID) + file.name
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	// The encoders would flush a bufio.Writer that they are given, so they get only its Write.
 	buffer := bufio.NewWriterSize(&file, 64<<10)
 	out := struct{ io.Writer }{buffer}
+
 	switch format {
 	case "csv":
 		err = results.WriteTeams(out, h.Document, teams)

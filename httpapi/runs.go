@@ -26,6 +26,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 			return nil, errStartsAt
 		}
 	}
+
 	// Copying the files costs as much as importing them.
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return nil, err
@@ -37,6 +38,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c.existed = !created
 	if created {
 		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: c.session.Ref().ID}))
@@ -49,10 +51,12 @@ func findRun(c *call, p rest.HuntPath, in rest.RunSearch) (*rest.FoundRun, error
 		id, err := c.game.Teams.FindTeamRun(c.Ctx, p.Hunt, in.JoinCode)
 		err = c.ChargeJoin(err)
 		if fsm.KindOf(err) == fsm.NotFound {
+			// The response must not reveal which runs exist, so a wrong code leads to the hunt of the path.
 			return &rest.FoundRun{Hunt: p.Hunt}, nil
 		}
 		return &rest.FoundRun{Hunt: id}, err
 	}
+
 	id, err := c.game.Teams.FindRun(c.Ctx, p.Hunt, in.StationCode)
 	return &rest.FoundRun{Hunt: id}, err
 }
@@ -62,10 +66,17 @@ func getVisits(c *call, _ rest.HuntRead, _ rest.None) (*rest.Visits, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := &rest.Visits{
-		Visitors: v.Visitors, Finished: v.Finished, NoSolve: v.Visitors - v.Finished,
-		Today: document.FormatDay(today), Days: show.List(v.Days, restDayVisits), Clues: []rest.ClueVisits{},
+		Visitors: v.Visitors,
+		Finished: v.Finished,
+		NoSolve:  v.Visitors - v.Finished,
+		Today:    document.FormatDay(today),
+		Days:     show.List(v.Days, restDayVisits),
+		Clues:    []rest.ClueVisits{},
 	}
+
+	// The document's clues come first, in its order. Clues that an edit has removed follow.
 	doc := c.session.Hunt().Document
 	for i := range doc.Clues {
 		out.Clues = append(out.Clues, rest.ClueVisits(v.Clue(doc.Clues[i].ID)))

@@ -46,8 +46,8 @@ type Config struct {
 	// Version is the program version shown in the OpenAPI document.
 	Version string
 	// MaxRequests bounds the requests in progress, including event streams. It must be below the
-	// connection limit; see Conns. Like the next three, it is the size of an admission.Pool. The
-	// default leaves as many beside the event streams as the admission scheduler can hold.
+	// connection limit; see pipeline.Conns. Like the next three, it is the size of an admission.Pool.
+	// The default is MaxEventStreams plus the requests that the admission scheduler can run and queue.
 	MaxRequests int
 	// MaxStreams bounds the batches in progress. Another one waits for up to DefaultTimeout and
 	// then fails with Overloaded. Default 64.
@@ -71,7 +71,7 @@ type Config struct {
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
 	// HijackedClosed is called after closing a connection that an event stream took over from
-	// net/http; see Conns.Closed. It may be nil.
+	// net/http; see pipeline.Conns.Closed. It may be nil.
 	HijackedClosed func(net.Conn)
 	// Stopping ends when the server shuts down. Batches then end with an error line. It may
 	// be nil.
@@ -95,12 +95,14 @@ func (c Config) WithDefaults() Config {
 	if c.Pages == nil {
 		c.Pages = web.Embedded()
 	}
+
 	c.Version = cmp.Or(c.Version, "dev")
 	c.MaxStreams = cmp.Or(c.MaxStreams, 64)
 	c.MaxEventStreams = cmp.Or(c.MaxEventStreams, 12_288)
 	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxEventStreams+admission.MaxLimit+admission.MaxQueued)
 	c.MaxUploads = cmp.Or(c.MaxUploads, 8)
 	c.Window = cmp.Or(c.Window, 1024)
+
 	if c.Stopping == nil {
 		c.Stopping = context.Background()
 	}
@@ -163,6 +165,7 @@ func New(cfg Config) *Handler {
 	if err := cfg.Validate(); err != nil {
 		panic(err)
 	}
+
 	a := &api{
 		Config:    cfg,
 		game:      cfg.Cluster.Game(),
@@ -176,12 +179,23 @@ func New(cfg Config) *Handler {
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
 	a.document = sync.OnceValue(a.openAPI)
+
 	p := pipeline.New(pipeline.Config{
-		Logger: cfg.Logger, Registry: cfg.Registry, Tracer: cfg.Tracer,
-		MaxRequests: cfg.MaxRequests, MaxStreams: cfg.MaxStreams, MaxEventStreams: cfg.MaxEventStreams,
-		MaxUploads: cfg.MaxUploads, Window: cfg.Window,
-		Rejected: cfg.Rejected, HijackedClosed: cfg.HijackedClosed, Stopping: cfg.Stopping,
+		Logger:          cfg.Logger,
+		Registry:        cfg.Registry,
+		Tracer:          cfg.Tracer,
+		MaxRequests:     cfg.MaxRequests,
+		MaxStreams:      cfg.MaxStreams,
+		MaxEventStreams: cfg.MaxEventStreams,
+		MaxUploads:      cfg.MaxUploads,
+		Window:          cfg.Window,
+		Rejected:        cfg.Rejected,
+		HijackedClosed:  cfg.HijackedClosed,
+		Stopping:        cfg.Stopping,
 	})
+
+	// All routers share the pipeline, and with it the limits and metrics. That of the sockets' guesses is not
+	// wrapped by the site, because their paths have no prefix, and the handshake has checked their origin.
 	a.submissions = a.router(p, playRoutes)
 	all := a.serve(p, table)
 	h := &Handler{Handler: all, Admin: all, pipeline: p}
@@ -193,11 +207,12 @@ func New(cfg Config) *Handler {
 	return h
 }
 
-// serve returns the handler of a route table.
+// serve returns the handler of a route table for a port: the router, within what the site adds to it.
 func (a *api) serve(p *pipeline.Pipeline, table []route) http.Handler {
 	return a.site.Wrap(a.router(p, table))
 }
 
+// router returns the handler that passes each request of a route table through the pipeline, as a call.
 func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
 	return p.Router(show.List(table, func(rt *route) pipeline.Route {
 		begin := func(c *pipeline.Call) pipeline.Handler {
@@ -207,7 +222,8 @@ func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
 	}))
 }
 
-// withoutAdmin returns a table without /metrics, whose routes for admins reject every request.
+// withoutAdmin returns the table of the client port. It has no /metrics. Its routes for admins reject every request
+// without looking at the token, with an error that names the other port.
 func withoutAdmin(table []route) (public []route) {
 	for _, rt := range table {
 		if rt.Access == permission.Admin {

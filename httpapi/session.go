@@ -40,8 +40,9 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	if err != nil {
 		return nil, err
 	}
-	huntID := p.Hunt
-	request := access.Request{Level: permission.Open, Hunt: huntID, Language: c.language()}
+
+	// The route needs no token, so Authorize has opened no session.
+	request := access.Request{Level: permission.Open, Hunt: p.Hunt, Language: c.language()}
 	c.session, err = c.game.Access.Authorize(c.Ctx, request)
 	if err != nil {
 		return nil, err
@@ -50,15 +51,20 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	if err != nil {
 		return nil, c.ChargeJoin(err)
 	}
+
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
-		Team: c.profile(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
-		Languages: view.Languages, Language: view.Language, Brand: c.api.restBrand(view),
+		Team:      c.profile(joined.Team),
+		Title:     view.Title,
+		Privacy:   rest.Privacy(view.Privacy),
+		Languages: view.Languages,
+		Language:  view.Language,
+		Brand:     c.api.restBrand(view),
 	}
 	if !in.DryRun {
 		out.Token = joined.Token
-		if checkOrigin(c) == nil {
-			c.cookies().set(teamCookiePrefix+string(huntID), joined.Token)
+		if checkOrigin(c) == nil { // see checkJoinOrigin
+			c.cookies().set(teamCookiePrefix+string(p.Hunt), joined.Token)
 		}
 	}
 	return &out, nil
@@ -81,6 +87,8 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A team's cookie holds its token. Staff get a session instead, which can be revoked without the token.
 	if who.Role != access.RoleTeam {
 		secret, err = c.api.replaceSession(c, who)
 		if err != nil {
@@ -102,6 +110,7 @@ func (a *api) replaceSession(c *call, who *access.Principal) (secret string, err
 	if err := c.ChargeSignIn(who.Token); err != nil {
 		return "", err
 	}
+
 	if err := a.Cluster.RevokeSession(c.Ctx, c.cookies().get(cookieOf(who))); err != nil {
 		return "", err
 	}
@@ -113,6 +122,7 @@ func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
 	if hunt != "" && !fsm.ValidID(hunt) {
 		return nil, problem.Invalid("hunt", "must be the id of a hunt")
 	}
+
 	jar := c.cookies()
 	for _, name := range jar.selected(hunt) {
 		// After an error the cookie stays, so that the client can try again.
@@ -126,8 +136,14 @@ func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
 
 func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 	return &rest.WhoAmI{
-		Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name,
-		ExpiresAt: show.Time(p.Expires), TokenID: p.Token, Proof: c.linkProof(),
+		Role:      p.Role,
+		Hunt:      p.Hunt.ID,
+		Team:      p.Team,
+		Player:    p.Player,
+		ExpiresAt: show.Time(p.Expires),
+		Name:      p.Name,
+		TokenID:   p.Token,
+		Proof:     c.linkProof(),
 	}
 }
 

@@ -48,6 +48,7 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+
 	set, err := c.api.newSheets(c, teams, zone, p.Lang)
 	if err != nil {
 		return err
@@ -56,6 +57,7 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if p.Team != "" || p.Search != "" || p.PageToken != "" {
 		set.Poster = nil
 	}
+
 	if next != "" {
 		query := c.R.URL.Query()
 		query.Set("page_token", next)
@@ -73,6 +75,7 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 		}
 		return []rest.Team{c.profile(team)}, "", nil
 	}
+
 	l := c.listing("")
 	from, err := l.idPosition(p.PageToken)
 	if err != nil {
@@ -105,6 +108,7 @@ func writeSheets(c *call, set *sheets.Set) error {
 		return err
 	}
 	c.Account().Spend(sheetByteWork * admission.Work(page.Len()))
+
 	h := c.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy",

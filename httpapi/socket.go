@@ -26,6 +26,9 @@ const partSize = 32 << 10
 const otherFields = 400
 
 // socket serves one WebSocket. It implements live.StateSink.
+//
+// It has two goroutines: run sends the changes of the team's state, and handle serves the client's messages, one at
+// a time.
 type socket struct {
 	api    *api
 	conn   *pipeline.Socket
@@ -36,27 +39,33 @@ type socket struct {
 	keepAlive  *time.Ticker
 }
 
+// openSocket completes the handshake. The socket runs after this handler has returned, so it must not retain the call.
 func openSocket(c *call, p rest.StateParams, _ rest.None) error {
 	// Browsers let any page open a WebSocket with the cookie, and read from it.
 	if c.cookie && c.api.site.Foreign(c.R) {
 		return site.ErrCrossOrigin
 	}
+
 	stream, err := openState(c, p.Version)
 	if err != nil {
 		return err
 	}
 	s := &socket{
-		api: c.api, stream: stream, submitPath: rest.SubmitGuess.URL(rest.TeamPath{Hunt: p.Hunt, Team: p.Team}),
-		header: http.Header{"Authorization": {"Bearer " + c.token}, "Accept-Language": {c.language()}},
+		api:        c.api,
+		stream:     stream,
+		submitPath: rest.SubmitGuess.URL(rest.TeamPath{Hunt: p.Hunt, Team: p.Team}),
+		header:     http.Header{"Authorization": {"Bearer " + c.token}, "Accept-Language": {c.language()}},
 	}
+
 	request := c.ID
 	displaced := c.Displaced()
 	err = c.ServeSocket(func(ctx context.Context, conn *pipeline.Socket) {
 		defer stream.close()
 		s.conn = conn
-		s.api.events.ended(ctx, request, displaced(), s.run(ctx))
+		err := s.run(ctx)
+		s.api.events.ended(ctx, request, displaced(), err)
 	})
-	if err != nil {
+	if err != nil { // the handshake failed, and the function above will not run
 		stream.close()
 	}
 	return err
@@ -66,9 +75,10 @@ func openSocket(c *call, p rest.StateParams, _ rest.None) error {
 func (s *socket) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	s.conn.Receive(s.handle, cancel)
+	s.conn.Receive(s.handle, cancel) // its error becomes the cause of ctx
 	s.keepAlive = time.NewTicker(keepAliveInterval)
 	defer s.keepAlive.Stop()
+
 	var err error
 	for err == nil {
 		select {
@@ -83,6 +93,8 @@ func (s *socket) run(ctx context.Context) error {
 			err = ctx.Err()
 		}
 	}
+
+	// If the reader has ended the socket, its error is the reason. The client gets the reason as a last message.
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
@@ -92,6 +104,7 @@ func (s *socket) run(ctx context.Context) error {
 	return err
 }
 
+// send sends a message, which also serves as a keepalive.
 func (s *socket) send(m *rest.ServerMessage) error {
 	s.keepAlive.Reset(keepAliveInterval)
 	return s.conn.Send(m)
@@ -106,6 +119,7 @@ func (s *socket) State(c *live.Changes) error {
 		}
 		clues = clues[n:]
 	}
+
 	var notices []rest.Notice
 	size := 0
 	for n := range c.Notices {
@@ -119,6 +133,7 @@ func (s *socket) State(c *live.Changes) error {
 		notices = append(notices, restNotice(n))
 		size += otherFields + len(n.Text)
 	}
+
 	return s.send(&rest.ServerMessage{State: s.api.restChanges(c, clues, notices)})
 }
 
@@ -156,6 +171,8 @@ func (s *socket) handle(message []byte) error {
 	if m.Submit != nil {
 		return s.submit(m.Submit)
 	}
+
+	// The message is a watch. It does not pass through the pipeline as a guess does, so it is charged here.
 	if err := s.conn.Charge(); err != nil {
 		return err
 	}
@@ -174,13 +191,20 @@ func (s *socket) submit(in *rest.Submit) error {
 	if err := pipeline.CheckKey("submit.key", in.Key); err != nil {
 		return err
 	}
+
+	// The header is quoted, because a bare key that begins with a quote would be read as a quoted one.
 	s.header[rest.KeyHeader] = []string{strconv.Quote(in.Key)}
 	status, body := s.conn.Post(s.api.submissions, s.submitPath, s.header, in.Guess)
+
+	// The response is JSON already, so it is spliced into a rest.ServerMessage and not decoded and encoded again.
 	field := `,"submission":` // of a rest.SubmitResult
 	if status != http.StatusOK {
 		field = `,"problem":`
 	}
-	out := appendJSON(append(make([]byte, 0, 256+len(body)), `{"result":{"key":`...), in.Key)
-	out = append(append(out, field...), bytes.TrimSpace(body)...)
+	out := make([]byte, 0, 256+len(body))
+	out = append(out, `{"result":{"key":`...)
+	out = appendJSON(out, in.Key)
+	out = append(out, field...)
+	out = append(out, bytes.TrimSpace(body)...)
 	return s.conn.SendEncoded(append(out, "}}"...))
 }

@@ -73,9 +73,14 @@ func finishSignIn(c *call, _ rest.None, in rest.SignInCode) (*rest.SignedIn, err
 	if err := c.ChargeSignIn(person.Account); err != nil {
 		return nil, err
 	}
+
 	secret, hunts, err := c.cluster.SignIn(c.Ctx, auth.SignIn{
-		Account: person.Account, Name: person.Name, Role: person.Role,
-		Invitation: in.Invitation, Hunt: in.Hunt, KeyHash: c.keyHash(),
+		Account:    person.Account,
+		Name:       person.Name,
+		Role:       person.Role,
+		Invitation: in.Invitation,
+		Hunt:       in.Hunt,
+		KeyHash:    c.keyHash(),
 	})
 	if err != nil {
 		return nil, err
@@ -84,7 +89,8 @@ func finishSignIn(c *call, _ rest.None, in rest.SignInCode) (*rest.SignedIn, err
 	if err != nil {
 		return nil, err
 	}
-	// Only now, so that a rejected sign-in leaves the browser's session as it was.
+
+	// The previous session is revoked last, so that a rejected sign-in leaves the browser signed in as it was.
 	if err := c.cluster.RevokeSession(c.Ctx, c.cookies().get(staffCookie)); err != nil {
 		return nil, err
 	}

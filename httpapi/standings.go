@@ -82,6 +82,7 @@ func boardQuery(c *call, p rest.LeaderboardParams) (query standings.BoardQuery, 
 	if !query.Unlisted && p.Include != "" {
 		return query, problem.Invalid("include", "must be all, or left out")
 	}
+
 	switch {
 	case p.Paginate == nil || *p.Paginate:
 	case c.asksForPage():
@@ -89,6 +90,7 @@ func boardQuery(c *call, p rest.LeaderboardParams) (query standings.BoardQuery, 
 	default:
 		query.Limit = 0
 	}
+
 	err = input.CleanDivision(&query.Division)
 	return query, err
 }
@@ -111,15 +113,18 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 		query.Limit = 0
 		query.Unlisted = query.Unlisted || format.unlisted
 	}
+
 	// A token holds a rank key, which has no meaning under another ranking.
-	ranking, err := c.game.Standings.Ranking(c.Ctx, c.session, p.PageToken != "" && query.Consistency != Stale)
+	fresh := p.PageToken != "" && query.Consistency != Stale
+	ranking, err := c.game.Standings.Ranking(c.Ctx, c.session, fresh)
 	if err != nil {
 		return err
 	}
 	list := c.listing(ranking + " " + query.Division)
-	if query.After, err = list.placePosition(p.PageToken); err != nil {
+	if query.After, err = list.rankPosition(p.PageToken); err != nil {
 		return err
 	}
+
 	page, err := c.game.Standings.Leaderboard(c.Ctx, c.session, query)
 	if err != nil {
 		return err
@@ -130,6 +135,7 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 	case standings.CacheMiss:
 		c.api.metrics.boards.WithLabelValues(boardMiss).Inc()
 	}
+
 	c.setStaleness()
 	if format != nil {
 		doc := c.session.Hunt().Document
@@ -143,6 +149,7 @@ func restStats(s *standings.Stats) rest.Stats {
 	for v, n := range s.Submissions {
 		out.Submissions[view.Verdict(v).String()] = n
 	}
+
 	for i, clue := range s.Clues {
 		out.Clues[i] = rest.ClueStats{
 			ID: clue.ID, Value: s.Values[clue.ID], Solved: clue.Ranked, Attempts: clue.Attempts,
@@ -156,10 +163,17 @@ func restStats(s *standings.Stats) rest.Stats {
 
 func restRow(r *view.Row, rank int) rest.Row {
 	return rest.Row{
-		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
-		FinishedAt: show.Time(r.FinishedAt), LastSolve: show.Time(r.LastSolve),
-		Division: r.Division, Elapsed: show.Elapsed(r.Elapsed, r.FinishedAt != 0),
-		Status: r.Key.Placing().String(), SolveTime: show.Elapsed(r.SolveTime, r.RanksSolveTime),
+		Rank:            rank,
+		Team:            r.Team,
+		Name:            r.Name,
+		Score:           r.Score,
+		Solves:          r.Solves,
+		FinishedAt:      show.Time(r.FinishedAt),
+		LastSolve:       show.Time(r.LastSolve),
+		Division:        r.Division,
+		Elapsed:         show.Elapsed(r.Elapsed, r.FinishedAt != 0),
+		Status:          r.Key.Placing().String(),
+		SolveTime:       show.Elapsed(r.SolveTime, r.RanksSolveTime),
 		TimeToLastScore: show.Duration(max(r.ToLastScore, 0)),
 		TimeToLastSolve: show.Duration(max(r.ToLastSolve, 0)),
 	}

@@ -41,7 +41,12 @@ func openState(c *call, version string) (*stateStream, error) {
 		release()
 		return nil, err
 	}
-	return &stateStream{stream, c.tokenCheck(), c.StreamReservation(), release}, nil
+	return &stateStream{
+		StateStream: stream,
+		checkToken:  c.tokenCheck(),
+		reserve:     c.StreamReservation(),
+		release:     release,
+	}, nil
 }
 
 func (s *stateStream) close() {
@@ -59,14 +64,16 @@ func (s *stateStream) poll(ctx context.Context, sink live.StateSink) error {
 	return s.reserve(s.Size())
 }
 
+// awaitChanges serves a long poll, which replaces the socket where a proxy does not pass one.
 func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 	changes, err := nextChanges(c, p.Version)
 	if err != nil {
 		return err
 	}
+
 	c.unload()
 	c.vary("Accept-Encoding")
-	if takesGzip(c.R.Header.Get("Accept-Encoding")) {
+	if acceptsGzip(c.R.Header.Get("Accept-Encoding")) {
 		return c.WriteCompressed(changes)
 	}
 	return c.Write(http.StatusOK, changes)
@@ -92,7 +99,10 @@ func nextChanges(c *call, version string) (*rest.Changes, error) {
 			err = ctx.Err()
 		}
 	}
-	if err != nil && (sink.Changes == nil || ctx.Err() == nil) {
+
+	// A timeout is no error once there has been a poll: its changes are empty, and confirm the client's version.
+	unchanged := sink.Changes != nil && ctx.Err() != nil
+	if err != nil && !unchanged {
 		return nil, err
 	}
 
@@ -143,9 +153,13 @@ func (a *api) restChanges(c *live.Changes, clues []rest.Clue, notices []rest.Not
 
 func restBoardChanges(c *live.BoardChanges) *rest.LeaderboardChanges {
 	out := &rest.LeaderboardChanges{
-		Watch: rest.Watch(c.Watch), Frozen: c.Page.Board.Frozen, Divisions: c.Page.Board.Divisions,
-		Truncated: c.Page.More, Rank: c.Ranks.Overall, DivisionRank: c.Ranks.Division,
-		Rows: show.List(c.Changed, func(r *standings.RankedRow) rest.Row { return restRow(r.Row, r.Rank) }),
+		Watch:        rest.Watch(c.Watch),
+		Frozen:       c.Page.Board.Frozen,
+		Divisions:    c.Page.Board.Divisions,
+		Truncated:    c.Page.More,
+		Rank:         c.Ranks.Overall,
+		DivisionRank: c.Ranks.Division,
+		Rows:         show.List(c.Changed, func(r *standings.RankedRow) rest.Row { return restRow(r.Row, r.Rank) }),
 	}
 	if c.Reordered {
 		out.Teams = show.List(c.Page.Rows, func(r *standings.RankedRow) fsm.TeamID { return r.Team })

@@ -33,11 +33,15 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 	if err != nil {
 		return nil, err
 	}
+
 	header := c.W.Header().Clone()
 	out, err := c.game.Teams.Register(c.Ctx, c.session, teams.Registration{
-		NewTeam: team, Code: in.RegistrationCode, Key: c.key, Replayable: c.R.Header.Get(rest.KeyHeader) != "",
-		Address: c.Holder.Address,
-		Charge:  func() (func(), error) { return c.ChargeRegistration() },
+		NewTeam:    team,
+		Code:       in.RegistrationCode,
+		Key:        c.key,
+		Replayable: c.R.Header.Get(rest.KeyHeader) != "",
+		Address:    c.Holder.Address,
+		Charge:     func() (func(), error) { return c.ChargeRegistration() },
 	})
 	if err != nil {
 		if fsm.KindOf(err) == fsm.NotFound { // the rate limit's headers would reveal a hidden hunt
@@ -46,10 +50,11 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 		}
 		return nil, err
 	}
+
 	c.existed = !out.New
 	if out.New {
-		c.W.Header().Set("Location",
-			c.api.site.Prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
+		path := rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID})
+		c.W.Header().Set("Location", c.api.site.Prefix+path)
 	}
 	return &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}, nil
 }
@@ -78,6 +83,7 @@ func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := rest.Teams{Teams: show.List(teams[:min(len(teams), p.PageSize)], c.profile)}
 	for i := range out.Teams {
 		out.Teams[i].Pack = offline.Status(c.session, &teams[i])
@@ -112,6 +118,7 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	}
 	out := c.game.Teams.Show(c.session, t).Team
 	out.Pack = offline.Status(c.session, t)
+
 	if p.Rank {
 		ranks, err := c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
 		if err != nil {
@@ -158,6 +165,7 @@ func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
 	if in.Meta != nil {
 		patch.Meta = new(string(*in.Meta))
 	}
+
 	err := patchClock(&patch, in)
 	return patch, err
 }

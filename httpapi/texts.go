@@ -32,6 +32,7 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 	if err != nil {
 		return nil, err
 	}
+
 	// The request's timeout starts again, because the upload may have taken all of it.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), c.Timeout)
 	defer cancel()

@@ -99,6 +99,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	if i < 0 {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", strings.Join(roles, " or "), id)
 	}
+
 	who := c.session.Who()
 	invited := who.Name != "" && who.Hunt.ID != "" // other organizers of one hunt have no name
 	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
@@ -172,18 +173,22 @@ func parseTTL(text string, limit time.Duration) (time.Duration, error) {
 
 func restToken(t *controller.Token) rest.Token {
 	out := rest.Token{
-		ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: show.Time(t.Expires),
-		FromKey: t.FromKey,
+		ID:         t.ID,
+		Role:       t.Role,
+		Hunt:       t.Hunt,
+		Name:       t.Name,
+		Created:    t.Created,
+		ExpiresAt:  show.Time(t.Expires),
+		FromKey:    t.FromKey,
+		CreatedBy:  t.Creator,
+		Account:    t.Account,
+		AcceptedAt: show.Time(t.Accepted),
 	}
-	out.CreatedBy = t.Creator
-	out.Account = t.Account
-	out.AcceptedAt = show.Time(t.Accepted)
 	if t.Pending() {
 		out.AcceptBy = show.Time(t.AcceptBy)
 	}
 	if t.Limited {
-		uses := t.Uses
-		out.UsesLeft = &uses
+		out.UsesLeft = new(t.Uses)
 	}
 	return out
 }
@@ -198,9 +203,12 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The dependents are counted first, because they may be on any page.
 	dependents := countDependents(tokens, c.game.Webhooks.CountByCreator())
 	tokens = slices.DeleteFunc(tokens, func(t controller.Token) bool { return t.ID <= from })
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
+
 	out := rest.Tokens{Tokens: show.List(tokens[:min(len(tokens), p.PageSize)], restToken)}
 	for i := range out.Tokens {
 		out.Tokens[i].Dependents = dependents[tokens[i].ID]
@@ -217,6 +225,7 @@ func countDependents(tokens []controller.Token, webhooks map[string]int) map[str
 	for creator, n := range webhooks {
 		counts[creator] = &rest.Dependents{Webhooks: n}
 	}
+
 	for _, t := range tokens {
 		if counts[t.Creator] == nil {
 			counts[t.Creator] = &rest.Dependents{}

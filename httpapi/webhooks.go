@@ -35,10 +35,16 @@ func deleteWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.None, error)
 	return nil, c.game.Webhooks.Remove(c.Ctx, c.session, p.Webhook)
 }
 
+// restWebhook omits the secret, which only the response to its creation has.
 func restWebhook(w *webhook.Webhook) rest.Webhook {
 	return rest.Webhook{
-		ID: w.ID, URL: w.URL, Events: w.Types, Created: w.Created,
-		Delivered: w.Delivered, DeliveredAt: show.Time(w.DeliveredAt), Failure: w.Failure,
+		ID:           w.ID,
+		URL:          w.URL,
+		Events:       w.Types,
+		Created:      w.Created,
+		Delivered:    w.Delivered,
+		DeliveredAt:  show.Time(w.DeliveredAt),
+		Failure:      w.Failure,
 		FailingSince: show.Time(w.FailingSince),
 	}
 }

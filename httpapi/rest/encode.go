@@ -20,6 +20,7 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	b = appendTime(b, s.At)
 	b = append(b, `,"hunt_version":`...)
 	b = strconv.AppendUint(b, s.HuntVersion, 10)
+
 	b = append(b, `,"points":`...)
 	b = strconv.AppendInt(b, s.Points, 10)
 	b = append(b, `,"score":`...)
@@ -36,6 +37,7 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 		b = append(b, `,"next_attempt_at":`...)
 		b = appendTime(b, *s.NextAttemptAt)
 	}
+
 	b = appendOptional(b, `,"reply":`, s.Reply)
 	b = append(b, `,"unlocked":[`...)
 	for i, id := range s.Unlocked {
@@ -48,6 +50,7 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	b = strconv.AppendBool(b, s.Ranked)
 	b = append(b, `,"replayed":`...)
 	b = strconv.AppendBool(b, s.Replayed)
+
 	b = appendOptional(b, `,"answer":`, s.Answer)
 	b = appendOptional(b, `,"player":`, s.Player)
 	if s.ClaimedAt != nil {
@@ -110,7 +113,7 @@ func appendTime(b []byte, t fsm.Time) []byte {
 // U+FFFD; U+2028 and U+2029 are escaped, as encoding/json does.
 func appendString(b []byte, s string) []byte {
 	b = append(b, '"')
-	start := 0 // of the bytes that are still to be appended
+	start := 0 // of the run of bytes that need no escape, and are still to be appended
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
@@ -127,6 +130,7 @@ func appendString(b []byte, s string) []byte {
 			i += n
 			continue
 		}
+
 		if c >= 0x20 && c != '"' && c != '\\' {
 			i++
 			continue

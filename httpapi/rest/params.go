@@ -89,14 +89,19 @@ type TeamPage struct {
 	Consistency Consistency `query:"consistency"`
 }
 
+// paramsOf describes the fields of an endpoint's Params, in their order.
 func paramsOf(t reflect.Type) (params []Param) {
 	if t == reflect.TypeFor[None]() {
 		return nil
 	}
+
 	for f := range t.Fields() {
 		p := Param{
-			Name: f.Tag.Get("query"), Required: f.Tag.Get("required") == "true", Default: f.Tag.Get("default"),
-			Struct: t, Field: f,
+			Name:     f.Tag.Get("query"),
+			Required: f.Tag.Get("required") == "true",
+			Default:  f.Tag.Get("default"),
+			Struct:   t,
+			Field:    f,
 		}
 		if name, ok := f.Tag.Lookup("path"); ok {
 			p.Name = name
@@ -107,6 +112,8 @@ func paramsOf(t reflect.Type) (params []Param) {
 			p.Enum = strings.Split(enum, ",")
 		}
 		p.Max, _ = strconv.Atoi(f.Tag.Get("max")) // 0 without the tag
+
+		// These parameters mean the same on every endpoint, so their fields need no further tags.
 		switch p.Name {
 		case "page_size":
 			p.Max = MaxPage
@@ -137,6 +144,7 @@ func URL(op *Operation, params any) string {
 			query.Set(p.Name, formatParam(field))
 		}
 	}
+
 	if len(query) == 0 {
 		return path
 	}

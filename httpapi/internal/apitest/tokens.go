@@ -56,6 +56,7 @@ func (c *Cluster) CreateToken(
 		return controller.Token{}, "", err
 	}
 	admission.Spend(ctx, engine.MetadataWork)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := len(c.tokens)
@@ -68,6 +69,7 @@ func (c *Cluster) CreateToken(
 	if ttl > 0 {
 		t.Expires = c.Now() + fsm.Time(ttl.Microseconds())
 	}
+
 	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
 	c.tokens[secret] = t
 	c.register(t)

@@ -45,6 +45,7 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 			uses[code.Key] = code.Uses
 		}
 	}
+
 	for key, list := range uses {
 		for _, use := range list {
 			m := clues[use.Clue]
@@ -66,12 +67,15 @@ func (c *clue) matchable() *match.Clue {
 	if c.task != nil {
 		*m = c.task.Match.Clue
 	}
+
+	// The section is cached between evaluations, and must not be modified.
 	m.Answers = slices.Clone(m.Answers)
 	m.Codes = slices.Clone(m.Codes)
 	m.Parts = slices.Clone(m.Parts)
 	if m.Parts == nil {
 		m.Parts = make([]uint32, len(m.Answers))
 	}
+
 	for j, code := range c.answers {
 		if code != nil {
 			m.Answers[j] = answer.Answer{Kind: answer.Code, Value: code.Key, Reply: code.Reply}
@@ -84,10 +88,15 @@ func (c *clue) matchable() *match.Clue {
 func (r *replay) canJudge(s *game.Submit) bool {
 	id := r.fork.Resolve(*s)
 	key := r.hunt.codeKey(s.Answer)
+
+	// The guess is for no unlocked clue that the phone knows of. The server agrees if it cannot be a code at all, or
+	// if the phone has the codes of all unlocked clues.
 	if id == "" {
 		mistyped := r.hunt.public.OnlySealedCodes && !seal.MayBeCode(key)
-		return mistyped || s.Target == "" && s.Match == game.Malformed || r.knowsAllCodes()
+		malformed := s.Target == "" && s.Match == game.Malformed
+		return mistyped || malformed || r.knowsAllCodes()
 	}
+
 	c := r.hunt.byID[id]
 	if c == nil || c.task == nil {
 		return false
@@ -95,6 +104,8 @@ func (r *replay) canJudge(s *game.Submit) bool {
 	if c.task.Match.Complete {
 		return true
 	}
+
+	// The pack lacks some of the clue's answers, so the phone can judge only a code that it has opened.
 	code := c.code(key)
 	return code != nil && (code != c.arrival || s.Clue == "" || s.Match == game.Arrived)
 }

@@ -64,6 +64,7 @@ func (e *Engine) open(in *Input) (*hunt, error) {
 		}
 		*e = Engine{in.Pack, in.Checkpoint, h}
 	}
+
 	if err := e.hunt.addCodes(in); err != nil {
 		return nil, err
 	}
@@ -88,9 +89,11 @@ func newHunt(in *Input) (*hunt, error) {
 	if pack.Header != h.checkpoint.Header {
 		return nil, ErrMismatch
 	}
+
 	if err := json.Unmarshal(pack.Public, &h.public); err != nil {
 		return nil, fmt.Errorf("read the pack: %w", err)
 	}
+
 	h.clues = make([]clue, h.public.Clues)
 	h.opener = seal.NewOpener(pack.Sealed)
 	h.opener.AddKeys(h.checkpoint.Keys)
@@ -127,7 +130,14 @@ func (h *hunt) addCodes(in *Input) error {
 		const length = len(seal.Key{})
 		key, err := hex.DecodeString(in.CodeKeys[code])
 		if err != nil || len(key) != length {
-			return &MissingKeyError{code, h.salt, seal.Passes, seal.MemoryKiB, 1, uint32(length)}
+			return &MissingKeyError{
+				Password:    code,
+				Salt:        h.salt,
+				Iterations:  seal.Passes,
+				MemoryKiB:   seal.MemoryKiB,
+				Parallelism: 1,
+				Length:      uint32(length),
+			}
 		}
 		h.opener.AddCode(seal.Key(key))
 		h.codes = append(h.codes, code)
@@ -177,6 +187,7 @@ func readSection[T any](h *hunt, node seal.Node) *T {
 	if !isOpen {
 		return nil
 	}
+
 	var section payload.Section[T]
 	h.err = errors.Join(h.err, json.Unmarshal(data, &section))
 	for _, f := range section.Files {

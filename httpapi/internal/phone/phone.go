@@ -103,6 +103,7 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	fork, err := game.NewFork(h.checkpoint.State, h.names())
 	if errors.Is(err, wire.ErrUnknownField) {
 		return nil, ErrBuild
@@ -110,9 +111,11 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 	if err != nil {
 		return nil, fmt.Errorf("restore the checkpoint: %w", err)
 	}
+
 	r := replay{hunt: h, fork: fork, matcher: h.matcher(fork)}
 	out := &Output{Outcomes: show.List(in.Actions, r.apply), CodeKeys: in.CodeKeys}
 	fork.Advance(timeOf(in.Now))
+
 	team := fork.Team()
 	hunt := h.shown(team)
 	shown := show.Show(hunt, team, show.Player, show.Full, fork.Now())

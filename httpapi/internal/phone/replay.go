@@ -27,9 +27,11 @@ var (
 	errContained = errors.New(Contained)
 )
 
+// apply advances the fork to the time of an action, and applies the action if the phone can judge it.
 func (r *replay) apply(a *Action) Outcome {
 	r.fork.Advance(timeOf(a.At))
 	out := Outcome{Key: a.Key, State: Judged}
+
 	envelope := partition.Envelope{Key: a.Key}
 	err := errWaits
 	switch {
@@ -40,6 +42,7 @@ func (r *replay) apply(a *Action) Outcome {
 	case a.Skip != nil:
 		out.Skip, err = r.skip(envelope, *a.Skip)
 	}
+
 	switch {
 	case errors.Is(err, errWaits):
 		out.State = Waits
@@ -89,6 +92,7 @@ func (r *replay) submit(e partition.Envelope, g input.Guess, upload string) (*sh
 	if r.matcher.IgnoresPosition(cmd) {
 		cmd.Position = view.Position{}
 	}
+
 	result, err := execute[view.Submission](r, cmd, &cmd.Player, r.canJudge(cmd))
 	if err != nil {
 		return nil, err

@@ -52,17 +52,21 @@ func (h *hunt) shown(t *view.Team) *show.Hunt {
 	}
 }
 
+// content returns the texts of a clue, from its open sections and the checkpoint. It returns false if the phone
+// cannot read what the team may see of it.
 func (h *hunt) content(progress *view.Clue) (content.Clue, bool) {
 	c := h.byID[progress.ID]
 	if c == nil || c.task == nil && !progress.Away {
 		return content.Clue{}, false
 	}
+
 	out := content.Clue{Heading: c.heading.Content}
 	out.Value = out.Points
 	shown, wasUnlocked := h.checkpoint.Clues[progress.ID]
 	if wasUnlocked {
 		out.Worth = content.Worth{Value: shown.Value, Solved: shown.Solved, Bonus: shown.Bonus}
 	}
+
 	if c.task != nil {
 		out.Task = c.task.Content
 		out.Solution = cmp.Or(shown.Solution, c.task.Solution)

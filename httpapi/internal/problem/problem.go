@@ -73,6 +73,7 @@ func Write(w http.ResponseWriter, p *rest.Problem) {
 	if p.Status == http.StatusUnauthorized {
 		h.Set("WWW-Authenticate", `Bearer realm="cairn"`)
 	}
+
 	body, err := json.Marshal(p)
 	if err != nil {
 		panic(err) // a Problem has only strings and numbers

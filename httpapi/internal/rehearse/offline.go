@@ -14,6 +14,7 @@ func OfflineClues(doc *document.Document) (clues []rest.OfflineClue) {
 	if doc.Offline == "" {
 		return nil
 	}
+
 	for i, status := range keygraph.New(doc).Analyze() {
 		clue := rest.OfflineClue{
 			Clue:      doc.Clues[i].ID,

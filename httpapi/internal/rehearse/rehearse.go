@@ -33,11 +33,13 @@ func Run(ctx context.Context, doc *document.Document, teams []rest.RehearsalTeam
 				fmt.Sprintf("must be a duration with a unit, as in 90m, from 1s to %.0fh", rules.MaxDuration.Hours()))
 		}
 	}
+
 	doc.ChooseRanking(nil)
 	result, err := rehearsal.Run(ctx, doc, expected)
 	if err != nil {
 		return nil, err
 	}
+
 	out := &rest.Rehearsal{Findings: []rest.Finding{}, Incomplete: result.Incomplete}
 	out.Duration.Fast = result.Fast.Round(time.Second).String()
 	out.Duration.Slow = result.Slow.Round(time.Second).String()

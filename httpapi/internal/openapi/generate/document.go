@@ -96,11 +96,17 @@ type generator struct {
 func (g *generator) operation(op *rest.Operation) *huma.Operation {
 	access, security := describeAccess(op)
 	out := &huma.Operation{
-		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary,
+		OperationID: op.ID,
+		Method:      op.Method,
+		Path:        op.Path,
+		Summary:     op.Summary,
 		Description: strings.TrimSpace(op.Doc + "\n\n**Access:** " + access),
-		Tags:        []string{tagOf(op)}, Parameters: g.params(op), Responses: map[string]*huma.Response{},
-		Security: security,
+		Tags:        []string{tagOf(op)},
+		Parameters:  g.params(op),
+		Responses:   map[string]*huma.Response{},
+		Security:    security,
 	}
+
 	example := g.examples[op.ID]
 	if op.In != nil {
 		bodies := requestBodies(op)
@@ -108,6 +114,7 @@ func (g *generator) operation(op *rest.Operation) *huma.Operation {
 		required := !op.OptionalBody || op == rest.FreezeHunt.Operation // as published; the server is more lenient
 		out.RequestBody = &huma.RequestBody{Required: required, Content: g.content(bodies, example.Request)}
 	}
+
 	for _, status := range op.Statuses {
 		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(successHeaders(op)...)}
 		if status == http.StatusOK && slices.Contains(op.Statuses, http.StatusCreated) {
@@ -118,6 +125,8 @@ func (g *generator) operation(op *rest.Operation) *huma.Operation {
 		}
 		out.Responses[strconv.Itoa(status)] = r
 	}
+
+	// OpenAPI has one response for each status, which several kinds of error may share.
 	byStatus := map[int][]fsm.KindInfo{}
 	for _, kind := range errorKinds(op) {
 		e := kind.Info()
@@ -145,6 +154,7 @@ func (g *generator) delivery() *huma.Operation {
 			},
 		},
 	}
+
 	for _, h := range [][2]string{
 		{
 			"webhook-id",

@@ -102,6 +102,7 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 		}
 		params = append(params, out)
 	}
+
 	headers := slices.Clone(op.Headers)
 	if op.Localized {
 		params = append(params, &huma.Param{
@@ -122,6 +123,7 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 			Schema: &huma.Schema{Type: "string"},
 		})
 	}
+
 	for _, p := range params {
 		if p.Description == "" {
 			panic("openapi: parameter " + p.Name + " of " + op.ID + " is not described")
@@ -142,6 +144,7 @@ func paramSchema(p rest.Param) *huma.Schema {
 	case time.Time:
 		s.Format = "date-time"
 	}
+
 	for _, value := range p.Enum {
 		s.Enum = append(s.Enum, value)
 	}
@@ -226,6 +229,7 @@ func errorKinds(op *rest.Operation) []fsm.Kind {
 	if strings.Contains(op.Path, "{team}/") && op.Keyed { // a key from before a reset
 		all = append(all, fsm.Conflict)
 	}
+
 	slices.Sort(all)
 	return slices.Compact(all)
 }

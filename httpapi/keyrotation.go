@@ -40,16 +40,25 @@ func (n Node) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := st.Keys.Latest
+
+	latest := st.Keys.Latest
 	out := &rest.Keys{
-		Generation: g.Number, Phase: st.Keys.Phase.String(), Created: g.Created, Fingerprint: st.Fingerprint,
-		TeamTokens: g.TeamTokens,
-		Exposed:    []rest.ExposedNode{},
+		Generation:  latest.Number,
+		Phase:       st.Keys.Phase.String(),
+		Created:     latest.Created,
+		Fingerprint: st.Fingerprint,
+		TeamTokens:  latest.TeamTokens,
+		Exposed:     []rest.ExposedNode{},
 	}
+
 	for _, node := range st.Nodes {
 		m := node.Member
 		row := rest.NodeKeys{
-			ID: m.ID, Name: m.Name, Down: m.State == controller.Down, Joined: m.Joined, Current: node.Current,
+			ID:      m.ID,
+			Name:    m.Name,
+			Down:    m.State == controller.Down,
+			Joined:  m.Joined,
+			Current: node.Current,
 		}
 		if node.Err != nil {
 			row.Error = node.Err.Error()
@@ -60,6 +69,7 @@ func (n Node) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 		}
 		out.Nodes = append(out.Nodes, row)
 	}
+
 	for _, m := range st.Exposed {
 		out.Exposed = append(out.Exposed, rest.ExposedNode{ID: m.ID, Name: m.Name, Removed: m.Since})
 	}
