@@ -20,6 +20,10 @@ const (
 // Rewind moves the times that a wrong clock has put in the future back to the present. It is a
 // piecewise linear function that never decreases. The catalog and all partitions apply the same
 // one, so it never reverses the order of two events. It is immutable, and its zero value moves nothing.
+//
+// The service plans it from a survey of all partitions, and the controller stores it with a new version of the
+// hunt. It thus reaches each partition once, together with the moved pauses, across failovers, splits and restores.
+// A partition rewrites the hunt's journals and folds them again, which pauses it for as long as restoring them.
 type Rewind struct {
 	Number uint64 `cbor:"1,keyasint,omitempty"` // counts the rewinds of a hunt, from 1
 	Moves  []Move `cbor:"2,keyasint,omitempty"` // in ascending order
@@ -60,6 +64,8 @@ func (r Rewind) Apply(t Time) Time {
 	if i == len(r.Moves) {
 		return before.To + (t - before.From)
 	}
+
+	// Interpolate between the two moves. The product of two intervals can exceed 64 bits.
 	after := r.Moves[i]
 	hi, lo := bits.Mul64(uint64(t-before.From), uint64(after.To-before.To))
 	scaled, _ := bits.Div64(hi, lo, uint64(after.From-before.From))
@@ -80,10 +86,13 @@ func PlanMoves(future []Time, floor, now Time) []Move {
 		}
 		return sum
 	}
+
+	// Lower the limit on each interval until all fit between floor and now.
 	limit := points[len(points)-1] - points[0]
 	for limit > minInterval && floor+length(limit) >= now {
 		limit = max(limit-limit/8, minInterval)
 	}
+
 	moves := []Move{{From: points[0], To: max(now-length(limit), floor+1)}}
 	for i, from := range points[1:] {
 		moves = append(moves, Move{From: from, To: moves[i].To + min(from-moves[i].From, limit)})
@@ -98,6 +107,8 @@ func Breakpoints(times []Time) []Time {
 	if len(times) <= MaxMoves {
 		return times
 	}
+
+	// Order the intervals by length, longest first.
 	starts := make([]int, len(times)-1)
 	for i := range starts {
 		starts[i] = i
@@ -105,6 +116,7 @@ func Breakpoints(times []Time) []Time {
 	slices.SortFunc(starts, func(a, b int) int {
 		return cmp.Or(cmp.Compare(times[b+1]-times[b], times[a+1]-times[a]), cmp.Compare(a, b))
 	})
+
 	kept := []Time{times[0], times[len(times)-1]}
 	for _, i := range starts[:MaxMoves/2-1] {
 		kept = append(kept, times[i], times[i+1])

@@ -40,6 +40,7 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 	if len(states) == 0 {
 		return b, nil
 	}
+
 	merged := &slices.MaxFunc(states, compareHistories).(*hunt).Ruleset
 	for _, s := range states {
 		h := s.(*hunt)
@@ -54,6 +55,8 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 		merged = cmp.Or(extended, merged)
 		b.addPartition(h, merged.Number)
 	}
+
+	// The history is sent in one command, so its oldest revisions are dropped until it fits.
 	for history := merged.Durable; ; history.Revisions = history.Revisions[1:] {
 		b.History = wire.Marshal(storedState{Durable: wire.Marshal(&history)})
 		if len(b.History) <= historyBytes || len(history.Revisions) == 0 {
@@ -71,6 +74,7 @@ func compareHistories(a, b partition.Hunt) int {
 func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
 	b.Teams += h.Teams.Len()
 	b.PastVisits.Add(&h.PastVisits)
+
 	renumber := field.Walker{ClueID: h.dictionaryID, Number: func(id fsm.ClueID) uint32 { return numbers[id] }}
 	for t := range h.AllTeams() {
 		records := recordsOf(t.Journal)
@@ -83,10 +87,12 @@ func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
 		}
 		b.addJournal(t.ID, records, t.Journal.Cells())
 	}
+
 	// Without its tombstone, the prize of a deleted team would go to the next team with its id.
 	for id, gone := range h.deleted.Scan {
 		b.addJournal(id, []partition.Record{recordOfEvent(gone)}, nil)
 	}
+
 	for owner, l := range h.ledgers.Scan { // a compacted ledger may not fit in an entry
 		e := l.unchanged()
 		records := []partition.Record{recordOfEvent(e)}
@@ -129,6 +135,7 @@ func (b *Backup) Transfer(at fsm.Time, convert func(joincode.Sealed) joincode.Se
 				if err := unmarshal(stored.Data, &rec); err != nil {
 					return err
 				}
+
 				switch e := rec.events[0].(type) {
 				case *registered:
 					e.joinCode = convert(e.joinCode)

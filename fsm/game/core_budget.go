@@ -36,13 +36,15 @@ func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fs
 	} else if len(rec.events) == 0 && rec.cellGrowth(t) <= 0 {
 		return nil
 	}
+
 	percent := u.Percent()
 	if percent < LargeTeamPercent || !isBudgeted(cmd) {
 		return nil
 	}
+
 	limit := 100
 	switch {
-	case t == nil || rec.rewrite != nil && rec.rewrite.growth > 0:
+	case t == nil || rec.rewrite != nil && rec.rewrite.growth > 0: // a registration or an import
 		limit = newTeamPercent
 	case rec.rewrite != nil: // a deletion, reset or erasure
 		return nil

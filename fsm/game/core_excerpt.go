@@ -63,6 +63,7 @@ func (x *Excerpt) clueID(n uint32) fsm.ClueID {
 	return x.Clues[n].ID
 }
 
+// dictionaryID is ClueID for a number that may be unknown, for which it returns "".
 func (h *hunt) dictionaryID(n uint32) fsm.ClueID {
 	if h.CheckClues(n) != nil {
 		return ""

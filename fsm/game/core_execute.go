@@ -31,7 +31,8 @@ func Decode(c *partition.Command) (Command, error) {
 	return cmd, nil
 }
 
-// Execute implements partition.Hunt.
+// Execute implements partition.Hunt. It decides a new command, commits its effect, and returns its response. A
+// rejection is in the result; an error stops the replica.
 func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
 	t, _ := tx.Derived().(*state.Team)
 	return h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
@@ -43,6 +44,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+
 		h.scratch.usage = tx.Usage()
 		h.scratch.journal = tx.Journal()
 		h.scratch.level = tx.Level()
@@ -50,10 +52,13 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if *rec, err = cmd.decide(h, t, now); err != nil {
 			return nil, err
 		}
+
+		// A hunt with visitors makes room by deleting idle ones, so its budget rejects nothing while it has some.
 		evicts := h.canEvict(c.Team, rec, now)
 		if err := checkBudget(h.scratch.usage, cmd, t, rec); err != nil && !evicts {
 			return nil, err
 		}
+
 		switch {
 		case rec.rewrite != nil:
 			h.countRewrite(t)
@@ -66,10 +71,12 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+
 		tx.KeepBlob(upload)
 		if evicts {
 			h.evict(tx, c.Team, now)
 		}
+
 		t, _ = tx.Derived().(*state.Team) // the command may have created, replaced or deleted it
 		return cmd.result(h, t, rec), nil
 	})
@@ -87,6 +94,8 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		h.settle(t, rec)
 		tags |= inboxTag(t, rec, tags)
 	}
+
+	// Some commands change state outside the journal, with or without events.
 	if u, ok := cmd.(unjournaled); ok {
 		if tags := u.apply(h, t, now); tags != 0 {
 			tx.Notify(tags)
@@ -99,18 +108,23 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 	if len(rec.events) == 0 {
 		return nil
 	}
+
+	// Append calls Fold, which changes t.
 	rec.checkLevel(h.level())
 	pending := h.pendingButGone(t)
 	if err := tx.Append(h.scratch.encode(rec), tags); err != nil {
 		return err
 	}
+
+	// A solve may earn a prize of which none is left. Recording the miss now saves asking the prize's owner.
 	if len(h.gone.Prizes) > 0 && kindOf(cmd).number == kindSubmit {
 		h.recordMisses(tx, t, pending, now)
 	}
 	return nil
 }
 
-// Replay implements partition.Hunt.
+// Replay implements partition.Hunt. It responds to a retry from the record of the first attempt, whatever has
+// happened to the hunt since. The token must still be valid.
 func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.Result, error) {
 	t, _ := h.Teams.Get(c.Team)
 	return h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
@@ -134,6 +148,7 @@ func (h *hunt) handle(
 	if fatal != nil {
 		return partition.Result{}, fatal
 	}
+
 	h.Visited = &h.scratch.visited
 	defer func() {
 		h.scratch = scratch{}

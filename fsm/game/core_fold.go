@@ -9,9 +9,9 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Fold implements partition.Hunt. It is the only function that changes a team.
-// It works from the stored bytes even during Apply, so a field that is missing
-// from an event's encoding has no effect from the start, not just after a restore.
+// Fold implements partition.Hunt. It applies the last record of j to the state, and is the only function that
+// changes a team. It works from the stored bytes even during Apply, so a field that is missing from an event's
+// encoding has no effect from the start, not just after a restore.
 func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	return h.fold(now, id, j, j.Incomplete())
 }
@@ -34,6 +34,8 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	if err != nil {
 		return err
 	}
+
+	// Two kinds of journal belong to no team: a prize's ledger, and a tombstone.
 	if rules.IsPrizeOwner(id) {
 		return h.foldLedger(id, j, rec)
 	}
@@ -42,6 +44,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		h.teamsMemory += gone.estimateMemory()
 		return nil
 	}
+
 	t, exists := j.Derived.(*state.Team)
 	switch _, registers := rec.events[0].(*registered); {
 	case exists == registers || !exists && j.Len() > 1:
@@ -53,6 +56,8 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		h.Teams.Set(id, t)
 		j.Derived = t
 	}
+
+	// The indexes are ordered by what the events change, so the team's old position is needed to move it.
 	before := h.Standing(t)
 	h.Visitors.Remove(t)
 	for _, e := range rec.events {
@@ -60,6 +65,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 			return err
 		}
 	}
+
 	if rec.changesScore() {
 		t.MarkLast(state.MarkScore)
 	}
@@ -69,10 +75,11 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	indexMilestone(t, rec)
 	h.updateMemory(t)
 	h.Visitors.Add(t)
+
 	switch {
 	case incomplete:
 		return nil
-	case t.Unindexed:
+	case t.Unindexed: // the end of a whole journal
 		t.Unindexed = false
 		h.RescoreTeam(t, state.Standing{})
 	default:
@@ -96,7 +103,7 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 		h.AddSolve(&t.Totals, t, p.Row())
 	case guess.isPriced(&h.Scoring):
 		h.AddCharge(&t.Totals, t, guess.charge(uint32(t.Journal.Len()), rec.at))
-	default:
+	default: // a guess that neither solves nor costs anything
 		return
 	}
 	h.ReplaceChange(changedAt, t.ChangedAt)

@@ -46,6 +46,7 @@ func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 	if err := s.restoreNames(names); err != nil {
 		return nil, err
 	}
+
 	h := emptyHunt()
 	h.Durable = s.Rules.History
 	for n, id := range h.Durable.Dict {
@@ -55,6 +56,7 @@ func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 		return nil, err
 	}
 	copy(h.Gates.Current.Routes, s.Rules.Routes) // in place, because the gates point to them
+
 	journal := new(partition.Journal)
 	for i, rec := range s.Records {
 		if err := journal.AppendReserved(rec.Kind, rec.Key, rec.Data); err != nil {
@@ -64,6 +66,7 @@ func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 			return nil, err
 		}
 	}
+
 	t, _ := h.Teams.Get(s.Team)
 	return &Fork{hunt: h, team: t, values: s.Values, now: s.LogTime, level: min(s.Level, feature.Latest)}, nil
 }
@@ -73,6 +76,7 @@ func (s *checkpointState) restoreNames(names []ClueNames) error {
 	if len(names) != len(clues) {
 		return errForkNames
 	}
+
 	ids := map[fsm.ClueID]fsm.ClueID{}
 	for i, name := range names {
 		if len(name.Hints) > len(clues[i].Hints) {
@@ -83,6 +87,7 @@ func (s *checkpointState) restoreNames(names []ClueNames) error {
 			state.RenameHint(&clues[i], j, id)
 		}
 	}
+
 	rename := func(id fsm.ClueID) fsm.ClueID { return cmp.Or(ids[id], id) }
 	s.Rules.RenameClues(rename)
 	for i := range s.Values {
@@ -119,6 +124,8 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 	t := f.team
 	c := Encode(cmd)
 	c.Envelope = partition.Envelope{Team: t.ID, Generation: t.Generation, Version: h.Version, Key: c.Key}
+
+	// These are the steps of Execute that need no partition.
 	result, err := h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
 		if err := h.checkRetired(t, cmd); err != nil {
 			return nil, err
@@ -128,6 +135,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		h.settle(t, &rec)
 		if err := f.append(c, &rec); err != nil {
 			return nil, err

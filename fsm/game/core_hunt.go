@@ -48,6 +48,7 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 			return nil, err
 		}
 	}
+
 	for n, id := range h.Durable.Dict {
 		if _, known := h.Number[id]; known {
 			return nil, fmt.Errorf("clue %.64q has two numbers", id)
@@ -89,6 +90,7 @@ func (h *hunt) decodeState(data []byte) error {
 	if err := wire.UnmarshalStrict(data, &stored); err != nil {
 		return err
 	}
+
 	h.Claims = stored.Claims
 	h.PastVisits = stored.PastVisits
 	h.gone = stored.Gone
@@ -96,6 +98,7 @@ func (h *hunt) decodeState(data []byte) error {
 	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
 		return err
 	}
+
 	switch {
 	case len(h.PastVisits.Submissions) > int(view.Verdicts):
 		return errors.New("the visits have an unknown verdict")
@@ -117,6 +120,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	if err != nil {
 		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
+
 	if rejected := h.SetRules(now, version, compiled); rejected != nil {
 		return rejected, nil
 	}

@@ -11,8 +11,18 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Contact is a time at which a phone was connected before it queued an action. The proposer has verified it.
-// With a Contact, the action's claimed time becomes its time of play; see state.Queued.
+// A phone without a signal queues its guesses, hints and skips, and sends each later with the time at which it
+// claims to have been made. A phone can lie, so a claim has limited effects:
+//
+//   - Any guess that claims to precede a deadline meets it, if it is received during the grace period that follows.
+//     The deadlines are the hunt's end, the team's time limit, the clue's closing and the team's finish.
+//   - With a Contact, the claim may also become the action's time of play, from which unlocks and timers run. It
+//     ranks only if the hunt says so; see state.Queued.
+//
+// The record always has the time at which the action was received, so journals stay in order.
+
+// Contact is a time at which a phone was connected before it queued an action. The proposer has verified it, so
+// the action cannot have been made earlier.
 type Contact struct {
 	At    fsm.Time `cbor:"1,keyasint,omitempty"`
 	Phone uint32   `cbor:"2,keyasint,omitempty"` // distinguishes the team's phones; 0 if there is no contact
@@ -43,7 +53,9 @@ func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.T
 		tm.Queued = h.BoundClaim(t, clue, c.contact.Phone, c.earliest(), now)
 		claimed = tm.Queued.PlayedAt
 	}
+
 	tm.GraceClaim = h.AcceptClaim(t, clue, claimed, tm.Counted(), now)
+	// Older replicas reject every guess after the finish, so all must do so until the feature level is raised.
 	tm.AfterFinish = h.level() >= 2 && h.InFinishGrace(t, clue, claimed, at, now)
 	return tm
 }
@@ -81,6 +93,8 @@ func (c timeClaim) checkTimedUnlock(h *hunt, t *state.Team, clue fsm.ClueID, now
 	if !exists {
 		return nil
 	}
+
+	// The phone's timer has also run during the pauses since its contact.
 	since := min(max(c.contact.At, 0), now)
 	paused := now - since - h.Rules.Pauses.Between(since, now)
 	if at := h.UnlockedAt(t, i); now < at && at <= c.earliest()+paused {

@@ -182,9 +182,16 @@ func (h *hunt) tags(rec *record) partition.Tags {
 // inboxTag returns TagInbox if rec, which has the given tags, may change one of t's items.
 func inboxTag(t *state.Team, rec *record, tags partition.Tags) partition.Tags {
 	photo := find[*submitted](rec)
+	switch {
+	case photo != nil && photo.needsReview():
+		return TagInbox
+	case photo == nil && len(rec.events) > 0 && kindOfEvent(rec.events[0]).inbox:
+		return TagInbox
+	}
+
+	// Whether an undecided item is still open is derived from the team's progress, which rec may change.
 	undecided := func(it state.Item) bool { return it.Outcome == view.ItemOpen }
-	if photo != nil && photo.needsReview() || photo == nil && len(rec.events) > 0 && kindOfEvent(rec.events[0]).inbox ||
-		tags&TagProgress != 0 && slices.ContainsFunc(t.Items, undecided) {
+	if tags&TagProgress != 0 && slices.ContainsFunc(t.Items, undecided) {
 		return TagInbox
 	}
 	return 0

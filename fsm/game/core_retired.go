@@ -12,6 +12,9 @@ import (
 	"cairn/fsm/wire"
 )
 
+// A retry is recognized by its record. A deletion or a reset discards records, so a delayed retry would be applied a
+// second time. The team therefore keeps a hash of each discarded request, which is then called retired.
+
 // ErrRetired rejects the retry of a request whose record a deletion or a reset has discarded.
 var ErrRetired = fsm.Errorf(fsm.Conflict, "this Idempotency-Key was used before the team was deleted or reset, "+
 	"so the request is not applied again; use a new key for a new request")
@@ -50,6 +53,7 @@ func (h *hunt) checkRetired(t *state.Team, cmd Command) *fsm.Error {
 	if len(retired) == 0 || e.Key == "" {
 		return nil
 	}
+
 	var code joincode.Sealed
 	if create, ok := cmd.(*CreateTeam); ok {
 		code = create.JoinCode

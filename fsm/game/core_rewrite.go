@@ -11,8 +11,16 @@ import (
 	"cairn/fsm/wire"
 )
 
-// rewrite is the effect of a command that replaces its team's journal instead of appending to it.
+// rewrite is the effect of a command that replaces its team's journal instead of appending to it. The hunt forgets
+// the team and folds the new journal, as a restore would, so the command takes time in proportion to one journal.
 // The events of the command's record, if it has any, follow the new journal.
+//
+//	Erase         the same records without some kinds of personal data, and an erased event
+//	Expire        the same without any kind, and a rotation that issues no token or join code
+//	ResetTeam     the records of the profile and the credentials, and a reset event
+//	DeleteTeam    a tombstone, which a later CreateTeam absorbs, so that token generations never repeat
+//	ImportTeam    the existing records, followed by those of an archive
+//	RestoreTeam   the existing records, followed by those of a backup
 type rewrite struct {
 	journal     partition.Journal
 	rules       *state.Ruleset // replaces the hunt's if it is set; see withClues
@@ -38,6 +46,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		w.removed = h.deleteVisitor(tx, w.visitor)
 		return nil
 	}
+
 	if len(rec.events) > 0 {
 		add := w.journal.Append
 		if w.useReserve {
@@ -49,6 +58,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		// The positions that identify the team's items will be used again.
 		h.Claims = slices.DeleteFunc(h.Claims, func(held index.Claim) bool { return held.Team == c.Team })
 	}
+
 	if w.rules != nil {
 		h.Ruleset = *w.rules
 		h.encoded = wire.Marshal(&h.Durable)
@@ -59,6 +69,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 			return err
 		}
 	}
+
 	tx.Discard() // even if the journal is unchanged, because rejected guesses are only in the log
 	if w.removePages {
 		tx.RemoveCells(TagPage)

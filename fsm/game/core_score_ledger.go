@@ -10,9 +10,12 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// ledger replays a team's events under the installed rules and a valuation. Its last score
-// therefore equals the team's, whatever was edited since the events were recorded. The effect
-// of a record does not depend on later ones, except for one of type "updated".
+// ledger replays a team's events to find its score after each one, for timelines, graphs and responses. The points
+// in the records cannot simply be summed, because an edit of the rules applies to the past. It therefore uses the
+// installed rules and a valuation, and its last score equals the team's.
+//
+// The effect of a record does not depend on later ones, except for one of type "updated", so phones can receive
+// the entries of a timeline one at a time.
 type ledger struct {
 	h      *state.Ruleset
 	t      state.Team    // a copy, with the AdjustedTime so far
@@ -199,6 +202,9 @@ func (l *ledger) post(rec *record, entry *view.Entry) {
 // settle sets the score that t will have once rec is folded.
 func (h *hunt) settle(t *state.Team, rec *record) {
 	rec.score = t.Score + rec.points()
+
+	// The sum is right for an ordinary guess. Anything else may change the late penalty or what earlier
+	// charges cost, and needs a replay.
 	guess := find[*submitted](rec) != nil
 	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
 	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {

@@ -66,6 +66,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 	if h.RulesMemory > maxCheckpointRules {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's rules are too large for offline play; play with a connection")
 	}
+
 	r.countUnlocks(4) // the rules are also copied, and evaluated twice
 	r.count(recordSteps * (t.Journal.Len() + len(h.Numbers)))
 
@@ -74,6 +75,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 	shown := viewTeam(h, t, r.valuer(), r.logTime(), r.now())
 	at := max(r.logTime(), min(r.now(), cmp.Or(shown.NextChange, fsm.Never)-1))
 
+	// Copy the journal without its secrets, and note which clue ids the team's timeline shows anyway.
 	s := checkpointState{Team: t.ID, LogTime: at, Level: r.m.Level()}
 	removed := removedParts{}
 	inTimeline := map[fsm.ClueID]bool{}
@@ -92,9 +94,11 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 		}
 		s.Records = append(s.Records, out)
 	}
+
 	if s.Rules, err = h.Anonymize(t, inTimeline); err != nil {
 		return nil, err
 	}
+
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	for _, v := range deref(r.scope.Valuation).Clues {
 		if i, exists := h.Index[v.ID]; exists && unlocks.At(i) <= s.LogTime {
@@ -103,6 +107,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 			s.Values = append(s.Values, v)
 		}
 	}
+
 	return &Checkpoint{Team: shown, State: wire.Marshal(&s), Parts: foundParts(h, t)}, nil
 }
 

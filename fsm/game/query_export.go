@@ -33,12 +33,14 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	x := &Export{Excerpt: Excerpt{Offset: q.Offset}, Len: uint32(t.Journal.Len()), Epoch: t.Epoch}
 	if q.Offset == 0 {
 		x.Files = slices.DeleteFunc(r.m.BlobsOwnedBy(r.scope.Hunt, q.Team), func(b partition.Blob) bool {
-			return b.Expires != 0
+			return b.Expires != 0 // an upload that no submission has used
 		})
 	}
+
 	renumber := field.Walker{ClueID: h.dictionaryID, Number: x.number}
 	for i, size := int(q.Offset), 0; i < t.Journal.Len() && size < exportBytes; i++ {
 		stored := t.Journal.At(i)
@@ -55,6 +57,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		size += len(stored.Key) + len(stored.Data)
 		r.count(2 * entrySteps) // the caller walks its fields again, and compresses them
 	}
+
 	for i := range x.Clues {
 		clue := &x.Clues[i]
 		if _, present := h.Index[clue.ID]; !present {

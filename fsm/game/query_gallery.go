@@ -17,6 +17,7 @@ func (r Reader) ListGallery(q view.ListGallery) (items []view.Item, _ error) {
 	if h == nil {
 		return nil, nil
 	}
+
 	h.Teams.Ascend(max(q.Team, q.AfterTeam), func(id fsm.TeamID, t *state.Team) bool {
 		if q.Team != "" && id != q.Team {
 			return false
@@ -39,6 +40,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	if h == nil {
 		return nil, nil
 	}
+
 	cutoff := cmp.Or(q.Cutoff, fsm.Never)
 	byClue := make([]newest, len(h.Durable.Dict))
 	for t := range h.AllTeams() {
@@ -52,6 +54,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 			}
 		}
 	}
+
 	for _, clue := range q.Clues {
 		n, known := h.Number[clue]
 		if !known {
@@ -82,6 +85,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 	if h == nil {
 		return out, nil
 	}
+
 	cutoff := cmp.Or(q.Cutoff, fsm.Never)
 	until := min(r.now(), cutoff)
 	var solves newest
@@ -92,10 +96,12 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 		out.Waiting = out.Waiting || h.Start(t) > until && !h.EndedBy(r.now())
 		for _, row := range t.Clues.Rows {
 			if row.Ranked && row.SolvedAt < cutoff {
+				// Seq carries the clue's number.
 				solves.offer(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)
 			}
 		}
 	}
+
 	for _, position := range solves {
 		t, _ := h.Teams.Get(position.Team)
 		out.Solves = append(out.Solves,
@@ -104,7 +110,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 	return out, nil
 }
 
-// newest holds the latest positions that it was offered, newest first.
+// newest holds the latest of the positions that were added, newest first.
 type newest []view.FeedPosition
 
 func (n *newest) offer(p view.FeedPosition, limit int) {

@@ -10,9 +10,15 @@ import (
 
 func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item {
 	v := &view.Item{
-		Key: it.Indexed, Epoch: t.Epoch, State: t.ItemState(it), TeamName: t.Name, Clue: h.ClueID(it.Clue), At: it.At,
-		Counted: it.Counted,
+		Key:      it.Indexed,
+		Epoch:    t.Epoch,
+		State:    t.ItemState(it),
+		TeamName: t.Name,
+		Clue:     h.ClueID(it.Clue),
+		At:       it.At,
+		Counted:  it.Counted,
 	}
+
 	switch e := recordAt(t, it.Seq).events[0].(type) {
 	case *asked:
 		v.Player = e.player
@@ -23,6 +29,7 @@ func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item 
 		v.Text = e.answer
 		v.Form = e.form
 	}
+
 	if it.Outcome != view.ItemOpen {
 		e := find[*decided](recordAt(t, it.Decision))
 		v.Judge = e.judge
@@ -84,6 +91,7 @@ func (r Reader) GetItem(q view.GetItem) (*view.ItemDetail, error) {
 	if missing != nil {
 		return nil, missing
 	}
+
 	r.count(recordSteps * min(t.Journal.Len(), maxGuessesRead))
 	v := &view.ItemDetail{Item: *h.viewItem(t, it, r.now()), Guesses: h.recentGuesses(t, it)}
 	if i, ok := h.Index[v.Clue]; ok {

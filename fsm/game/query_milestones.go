@@ -25,6 +25,8 @@ func rewindCursor(k view.Cursor, r fsm.Rewind) view.Cursor {
 func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, _ error) {
 	owned := r.m.Info().Range
 	now := r.logTime()
+
+	// There is a page for each cursor whose slots overlap the partition's.
 	for _, c := range q.Cursors {
 		first := max(c.Slots.First, owned.First)
 		last := min(c.Slots.Last, owned.Last)
@@ -36,6 +38,7 @@ func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, 
 	if h == nil || len(pages) == 0 || q.Limit <= 0 {
 		return pages, nil
 	}
+
 	rewind := h.Rules.Rewind
 	for i := range pages {
 		if pages[i].Next.Rewind > rewind.Number { // this replica has yet to apply it
@@ -43,6 +46,7 @@ func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, 
 		}
 		pages[i].Next = rewindCursor(pages[i].Next, rewind)
 	}
+
 	layout, _ := r.m.Layout(r.scope.Hunt)
 	slotOf := func(team fsm.TeamID) fsm.Slot { return layout.Slot(fsm.SlotOf(r.scope.Hunt.ID, team)) }
 	for i, found := range h.FindMilestones(slotOf, pages, now, q.Limit) {

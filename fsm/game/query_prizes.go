@@ -15,6 +15,7 @@ func (r Reader) GetLedger(q view.GetLedger) (*view.Ledger, error) {
 	if r.hunt == nil {
 		return new(view.Ledger), nil
 	}
+
 	l := r.hunt.ledgerOf(owner)
 	out := r.hunt.viewLedger(owner)
 	add := func(number uint32) bool {
@@ -88,6 +89,7 @@ func (r Reader) PrizeWork() (list []PrizeWork) {
 	if h == nil {
 		return nil
 	}
+
 	for _, p := range h.Rules.Prizes {
 		work := PrizeWork{Pending: len(h.PendingClaims(p.ID, 1)) > 0}
 		if owner := rules.PrizeOwner(p.ID); r.m.CheckOwner(r.scope.Hunt, owner) == nil {

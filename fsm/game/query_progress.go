@@ -16,6 +16,7 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 	if h == nil {
 		return s, nil
 	}
+
 	now := r.now()
 	left := min(q.Teams, maxScanCells/max(len(h.Numbers), 1))
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
@@ -26,6 +27,7 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 			r.countUnlocks(1)
 			state.ScanTeam(&s, &state.Unlocks{H: &h.Ruleset, T: t}, q.Filter.NotBack, now)
 		}
+
 		r.count(teamSteps)
 		left--
 		if left <= 0 {
@@ -33,6 +35,7 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 		}
 		return left > 0
 	})
+
 	s.Keys = view.FirstKeys(s.Keys, q.Limit)
 	return s, nil
 }
@@ -70,11 +73,13 @@ func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {
 	row.Team.Meta = ""
 	row.Stuck = u.Stuck(clock, now)
 	row.NotBack = u.NotBack(clock)
+
 	for i := range h.Numbers {
 		if at := u.At(i); at <= now && h.Rules.State != rules.Draft {
 			row.Clues = append(row.Clues, u.ReportClue(i, at, clock.Playing() && !clock.Finished, now))
 		}
 	}
+
 	if t.Located != 0 {
 		rec := mustDecode(t.Journal.At(int(t.Located - 1)))
 		if e := find[*submitted](rec); e.position.Valid {

@@ -36,6 +36,7 @@ func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, e
 	if err := r.checkVersion(q.Version); err != nil {
 		return nil, err
 	}
+
 	for _, each := range q.Teams {
 		h, t, err := r.lookup(each.Team, 0)
 		if err != nil {
@@ -45,6 +46,7 @@ func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, e
 			r.countScore(t)
 			r.count(recordSteps * (len(each.Clues[i].Right) + len(each.Clues[i].Rivals)))
 		}
+
 		list, rejected := previewTeam(h, t, each.Clues, r.logTime())
 		if rejected != nil {
 			return nil, rejected
@@ -69,6 +71,7 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 			independent = append(independent, &cmds[i])
 		}
 	}
+
 	order := slices.Concat(independent, dependent)
 	work := 0
 	for i := 0; i < len(order); i++ {
@@ -78,6 +81,7 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 			return nil, fsm.Errorf(fsm.TooLarge,
 				"the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)
 		}
+
 		r, err := order[i].review(h, t)
 		if err != nil {
 			return nil, err
@@ -86,10 +90,11 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 		if len(rec.events) == 0 {
 			continue
 		}
+
 		changes = append(changes, *clueChange(h, t, &rec))
 		if len(dependent) > 0 {
 			t = afterRejudge(h, t, &rec)
-			i = min(i, len(independent)-1)
+			i = min(i, len(independent)-1) // start the dependent commands again
 		}
 	}
 	return changes, nil

@@ -24,6 +24,7 @@ func (r Reader) GetSpan(q view.GetSpan) (view.Span, error) {
 	if h == nil {
 		return view.Span{}, nil
 	}
+
 	var until fsm.TeamID
 	last := q.After
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
@@ -51,6 +52,7 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 	if h == nil {
 		return page, nil
 	}
+
 	var d guessDecoder
 	all := make([]view.RecordedGuess, 0, maxScanRecords) // shared by the teams
 	records := 0
@@ -68,6 +70,7 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 		if seq >= uint32(t.Journal.Len()) {
 			return true
 		}
+
 		for ; seq < uint32(t.Journal.Len()) && !full(); records++ {
 			seq++
 			if t.IsSubmission(seq) {
@@ -77,12 +80,14 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 				}
 			}
 		}
+
 		page.Teams = append(page.Teams, view.TeamGuesses{
 			Team: id, Guesses: slices.Clip(all[first:]), Mark: view.Mark{Seq: seq, At: t.RecordTime(seq)},
 		})
 		page.More = full()
 		return !page.More
 	})
+
 	r.count(records*recordSteps + 2*cap(all))
 	return page, nil
 }
@@ -96,12 +101,14 @@ func chooseGuess(
 	if e.verdict == view.VerdictArrived {
 		return g, false
 	}
+
 	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
 		for p := range t.Clues.All() {
 			addAcceptance(&g, h, p)
 		}
 		return g, s.Purpose != view.ScanWrong
 	}
+
 	g.Clue = h.ClueID(e.clue)
 	if e.isJudged() || s.Clue != "" && g.Clue != s.Clue {
 		return g, false
@@ -111,6 +118,7 @@ func chooseGuess(
 	if i, exists := h.Index[g.Clue]; exists && e.missedPlace() && e.answer != "" {
 		g.Free = h.Rules.Clues[i].Limit != 0 || h.Scoring.PricesWrong(e.clue)
 	}
+
 	switch s.Purpose {
 	case view.ScanGains:
 		return g, !p.Solved || at < p.SolvedAt

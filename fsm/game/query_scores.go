@@ -14,17 +14,19 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := r.valuer()
 	if v != nil {
 		t = v.Public(t)
 	}
 	l := newLedger(h, t, v)
 	l.cutoff = deref(r.scope.Valuation).Cutoff
+
 	var points []view.ScorePoint
 	var last int64
 	steps := scoreSteps(t, l.scoreRecords())
 	stride := 1
-	if h.LateAfter(t) != fsm.Never { // settle visits every solve
+	if h.LateAfter(t) != fsm.Never { // the late penalty visits every solve, so a long history is sampled
 		stride += len(steps) * t.Clues.Len() / state.MaxWork
 	}
 	for i, s := range steps {
@@ -37,6 +39,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 			last = score
 		}
 	}
+
 	if len(points) <= q.Limit {
 		return points, nil
 	}

@@ -20,6 +20,8 @@ const maxFeedRecords = 2048
 
 func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 	h := r.hunt
+
+	// Build a heap of the teams, ordered by their newest submission.
 	var heads index.FeedHeads
 	if q.Filter.Team != "" {
 		_, t, err := r.lookup(q.Filter.Team, 0)
@@ -34,6 +36,7 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 	for i := len(heads)/2 - 1; i >= 0; i-- {
 		heads.Sink(i)
 	}
+
 	var d guessDecoder
 	var last view.FeedPosition
 	text := strings.ToLower(q.Answer)
@@ -42,16 +45,19 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 		if !ok {
 			return page, nil
 		}
-		if examined > 0 && (len(page.Rows) >= q.Limit || size > maxPageText || examined == maxFeedRecords) {
+		full := len(page.Rows) >= q.Limit || size > maxPageText || examined == maxFeedRecords
+		if examined > 0 && full {
 			page.Next = &last
 			return page, nil
 		}
+
 		last = head.FeedPosition
 		e, _ := d.decode(head.T, head.Seq)
 		r.count(recordSteps + len(e.answer)/16)
-		if (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
+		selected := (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
 			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
-			(text == "" || strings.Contains(strings.ToLower(e.answer), text)) {
+			(text == "" || strings.Contains(strings.ToLower(e.answer), text))
+		if selected {
 			stored := head.T.Journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
 			page.Rows = append(page.Rows, view.FeedRow{Position: last, TeamName: head.T.Name, Submission: s})
@@ -70,6 +76,7 @@ func (r Reader) ListSubmissions(q view.ListSubmissions) ([]view.Submission, erro
 		return nil, err
 	}
 	r.count(t.Journal.Len() / marksPerStep)
+
 	var out []view.Submission
 	number := uint32(t.Submissions())
 	size := 0
@@ -116,6 +123,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 	if err != nil || !t.NearQuota(c.Generation) {
 		return nil //nolint:nilerr // Apply reports it
 	}
+
 	now := r.logTime()
 	n, exists := h.Number[c.Clue]
 	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
@@ -123,6 +131,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
+
 	if t.Progress(n).Solved || c.repeatsMiss(t, n) {
 		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
 			"and is too close to its submission limit for repetitions to be accepted")

@@ -11,27 +11,36 @@ import (
 	"cairn/fsm/game/view"
 )
 
+// viewClue returns what t sees of clue i of the rules, which it has unlocked.
 func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.Clue {
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
 	v := view.Clue{
-		ID: rule.ID, Attempts: p.Attempts, Limit: state.AttemptLimit(rule, p), SolvedAt: p.SolvedAt, Ranked: p.Ranked,
-		UnlockedAt: unlockedAt, NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
+		ID:            rule.ID,
+		Attempts:      p.Attempts,
+		Limit:         state.AttemptLimit(rule, p),
+		SolvedAt:      p.SolvedAt,
+		Ranked:        p.Ranked,
+		UnlockedAt:    unlockedAt,
+		NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
+		ClosesAt:      rule.Closes,
+		Closed:        h.Missed(rule.Closes, 0, now),
+		Skipped:       p.Skipped,
+		GivesKeys:     rule.GivesKeys,
 	}
-	v.ClosesAt = rule.Closes
-	v.Closed = h.Missed(rule.Closes, 0, now)
-	v.Skipped = p.Skipped
-	v.GivesKeys = rule.GivesKeys
 	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
 			Cost: skip.Cost, Penalty: fsm.Duration(skip.Penalty), AvailableAt: h.Estimate(unlockedAt, skip.After, now),
 		}
 	}
+
+	// The rest belongs to the task, which the team gets once it has arrived.
 	if t.Away(rule, &p) {
 		v.Away = true
 		v.Limit = 0
 		return v
 	}
+
 	viewGuesses(t, &v, rule, p)
 	v.PageVersion = t.Journal.Cell(string(rule.ID)).Version
 	for j := range rule.Hints {
@@ -47,18 +56,22 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	h := u.H
 	shown.Keys = h.ViewKeys(u.T)
+
+	// Unlocks by time need no command, so the view says when it will next change by itself; see Tick.
 	next := fsm.Never
 	expect := func(at fsm.Time) {
 		if at > logTime {
 			next = min(next, at)
 		}
 	}
+
 	var played, remaining bool
 	orders := map[string][]state.Stop{} // what remains of each route
 	for i := range h.Gates.Current.Routes {
 		r := &h.Gates.Current.Routes[i]
 		orders[r.Round] = r.Order(h, u.T)
 	}
+
 	for i, g := range h.Gates.Current.Gates {
 		if order := orders[g.Round]; len(order) > 0 { // a route's clues fill its positions in the team's order
 			id := h.ClueID(uint32(order[0].Clue))
@@ -68,9 +81,10 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 				shown.Route = append(shown.Route, id)
 			}
 		}
+
 		at := u.At(i)
 		expect(at)
-		if at > logTime {
+		if at > logTime { // the clue is locked, but may be for sale
 			offer := u.Offer(i)
 			switch closes := h.Rules.Clues[i].Closes; {
 			case offer.From > logTime:
@@ -83,6 +97,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			}
 			continue
 		}
+
 		clue := viewClue(h, u.T, i, at, now)
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
@@ -92,8 +107,9 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
 	}
+
 	shown.Complete = shown.Clock.Finished || h.Rules.Finish == "" && played && !remaining
-	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
+	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
 		expect(h.Scoring.GraceEnds)
 	}
 	graceEnd := h.FinishGraceEnd(u.T)
@@ -112,6 +128,7 @@ func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress
 	v.Pending = p.Pending != 0 && !p.Solved
 	v.Found = state.PartsFound(&rule.Parts, p)
 	v.Needed = rule.Parts.Needed
+
 	show := func(seq uint32) {
 		e := find[*submitted](mustDecode(t.Journal.At(int(seq - 1))))
 		v.Accepted = append(v.Accepted, view.Guess{
@@ -126,6 +143,7 @@ func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress
 		}
 		seen[a.Part] = true
 	}
+
 	if p.Pending != 0 && p.SolvedBy != 0 {
 		show(p.Pending)
 	}
@@ -156,6 +174,7 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	if h == nil || q.Limit <= 0 {
 		return nil, nil
 	}
+
 	var out []view.Team
 	v := r.valuer()
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {

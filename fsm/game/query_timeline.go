@@ -95,6 +95,7 @@ func (r Reader) ListTails(q view.ListTails) (tails []view.Tail, _ error) {
 func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 	_, t, err := r.lookup(q.Team, 0)
 	if fsm.KindOf(err) == fsm.NotFound {
+		// A deleted team reports a generation above that of its tokens, which are thereby revoked.
 		if h := r.hunt; h != nil {
 			if gone, ok := h.deleted.Get(q.Team); ok {
 				return view.Tail{Generation: gone.generation + 1, Epoch: gone.Epoch}, nil
@@ -108,6 +109,7 @@ func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 	if err != nil {
 		return view.Tail{}, err
 	}
+
 	tail := view.Tail{Generation: t.Generation, Epoch: t.Epoch, Len: uint32(t.Journal.Len())}
 	// Only the last page is verified, which covers the earlier ones. Verifying each would take quadratic time.
 	isLast := int64(q.After)+int64(q.Limit) >= int64(tail.Len)
@@ -115,6 +117,7 @@ func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 		q.After = 0
 		q.Digest = 0
 	}
+
 	tail.Entries = r.entries(t, q.After, q.Limit)
 	if q.Verify {
 		tail.Digest = q.Digest.Append(tail.Entries)

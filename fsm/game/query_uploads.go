@@ -16,6 +16,7 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 	if err := h.CheckOpen(t, now, now); err != nil {
 		return none, err
 	}
+
 	rejection := fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue that asks for a photo")
 	for _, clue := range q.Clues {
 		i, locked := h.Playable(t, clue, q.Generation, now)
@@ -44,6 +45,7 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	if err := h.CheckAnswerTime(t, rule.ID, tm, now); err != nil {
 		return err
 	}
+
 	p := t.Progress(h.Numbers[i])
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)

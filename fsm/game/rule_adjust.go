@@ -48,6 +48,7 @@ func checkAdjustment(k view.AdjustmentKind, hasClue bool, value int64) *fsm.Erro
 	if k >= view.AdjustmentKinds {
 		return fsm.Errorf(fsm.Invalid, "unknown adjustment kind %d", k)
 	}
+
 	switch kind := adjustmentKinds[k]; {
 	case kind.needClue && !hasClue:
 		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s requires a clue", k)
@@ -98,8 +99,11 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if len(t.Adjustments) >= MaxAdjustments {
 		return record{}, fsm.Errorf(fsm.TooLarge, "a team can have at most %d adjustments", MaxAdjustments)
 	}
+
 	e := &adjusted{
-		id: uint32(len(t.Adjustments) + 1), Change: state.Change{Kind: cmd.Kind, Value: cmd.Value}, reason: cmd.Reason,
+		id:       uint32(len(t.Adjustments) + 1),
+		Change:   state.Change{Kind: cmd.Kind, Value: cmd.Value},
+		reason:   cmd.Reason,
 		playedAt: cmd.At,
 	}
 	if cmd.At != 0 {
@@ -107,6 +111,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 			return record{}, err
 		}
 	}
+
 	i, exists := h.Index[cmd.Clue]
 	if cmd.Kind == view.AdjustUnsolve { // also for a clue that was removed from the hunt
 		_, exists = h.Number[cmd.Clue]
@@ -117,6 +122,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	} else if cmd.Clue != "" {
 		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
+
 	switch p := t.Progress(e.Clue); {
 	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
@@ -128,9 +134,13 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
+		// If the clue is solved already, At is earlier, and the revocation makes room for the moved solve.
 		solve := h.solve(t, solved{
-			clue: p.Clue, practice: t.Kind == view.Test, adjustment: e.id, grant: cmd.grant(h, t, i, now),
-			age: now - cmp.Or(cmd.At, now),
+			clue:       p.Clue,
+			practice:   t.Kind == view.Test,
+			adjustment: e.id,
+			grant:      cmd.grant(h, t, i, now),
+			age:        now - cmp.Or(cmd.At, now),
 		}, now, now)
 		return newRecord(now, slices.Concat([]event{e}, revocation(p), []event{solve})...), nil
 	case cmd.Kind == view.AdjustUnsolve && !p.Solved && p.Pending == 0 && p.Accepted.Len() == 0:
@@ -213,6 +223,8 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			return err
 		}
 	}
+
+	// a.Before keeps the progress that the adjustment overwrites, for an Undo.
 	a := state.Adjustment{Change: e.Change, At: cmp.Or(e.playedAt, at), Seq: uint32(t.Journal.Len())}
 	p := t.Progress(e.Clue)
 	switch e.Kind {
@@ -255,6 +267,7 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		p.Pending = 0
 		h.SetProgress(t, p)
 	}
+
 	t.Retained += int32(state.ProgressSize * len(a.Before) * 3 / 2)
 	t.Adjustments = append(t.Adjustments, a)
 	return t.Advance(at)
@@ -273,6 +286,8 @@ func (e *adjusted) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 func (e *adjusted) fields(f *field.Walker) {
 	f.Count("id", &e.id)
 	adjustmentKindNames.Field(f, "kind", &e.Kind)
+
+	// The walker marks a missing clue with NoClue, and the event with HasClue.
 	if !e.HasClue {
 		e.Clue = state.NoClue
 	}
@@ -281,6 +296,7 @@ func (e *adjusted) fields(f *field.Walker) {
 	if !e.HasClue {
 		e.Clue = 0
 	}
+
 	if e.Kind == view.AdjustTime {
 		f.Visit("value", (*time.Duration)(&e.Value))
 	} else {
@@ -304,7 +320,14 @@ func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
 
 func (h *hunt) viewAdjustment(c state.Change, id uint32, reason string, rec *record) *view.Adjustment {
 	return &view.Adjustment{
-		ID: id, Kind: c.Kind, Clue: h.adjustedClue(c), Value: c.Value, Reason: reason,
-		At: rec.at, Points: rec.points(), Score: rec.score, Replayed: rec.replayed,
+		ID:       id,
+		Kind:     c.Kind,
+		Clue:     h.adjustedClue(c),
+		Value:    c.Value,
+		Reason:   reason,
+		At:       rec.at,
+		Points:   rec.points(),
+		Score:    rec.score,
+		Replayed: rec.replayed,
 	}
 }

@@ -67,6 +67,7 @@ func (cmd *Erase) rewriteJournal(h *hunt, t *state.Team) (*rewrite, *fsm.Error) 
 				personal.erase(cmd, h, t)
 			}
 		}
+
 		if data := marshal(rec); !bytes.Equal(data, stored.Data) {
 			stored.Data = data
 			w.changed++

@@ -87,10 +87,14 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, tm state.Timing) fsm.Time {
 		return cmd.offer(h, t, i, tm).AvailableAt
 	})
+
+	// A team whose play is over may still read hints, so that error is held back. It stands if the team has
+	// not started.
 	over := h.CheckTiming(t, tm, now)
 	if over != nil && (over.Kind != fsm.HuntOver || h.Start(t) == fsm.Never || now < t.StartsAt) {
 		return record{}, over
 	}
+
 	i, err := claim.playable(h, t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
@@ -100,6 +104,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
 		return record{}, err
 	}
+
 	p = h.AsPlayed(t, p, tm)
 	free := p.Solved || p.Skipped || t.Kind == view.Test
 	taken := t.HasHint(p.Clue, cmd.Hint)
@@ -107,6 +112,8 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
 	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, tm)):
+		// Taking a hint again has no effect. The exception is a queued request that was played before the team
+		// paid, whose event replaces that charge; see hintTaken.earlier.
 		return newRecord(now), nil
 	case over != nil && !p.Solved && !h.Rules.Over(tm.Played()): // other teams are still playing
 		return record{}, over
@@ -116,6 +123,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
+
 	offer := cmd.offer(h, t, i, tm)
 	if now < offer.AvailableAt {
 		return record{}, state.WaitUntil(HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
@@ -124,9 +132,15 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, fsm.Errorf(HintNotAvailable,
 			"the hint is not available until hint %s is taken", offer.Requires)
 	}
+
 	e := &hintTaken{
-		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: free, earlier: taken,
-		whileClosed: h.Rules.State == rules.Closed, queued: queued{tm.Queued},
+		clue:        p.Clue,
+		hint:        rule.ID,
+		player:      cmd.Player,
+		free:        free,
+		earlier:     taken,
+		whileClosed: h.Rules.State == rules.Closed,
+		queued:      queued{tm.Queued},
 	}
 	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
 		e.cost = offer.Cost
@@ -149,6 +163,7 @@ func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 	return r
 }
 
+// hintTaken is the event that gives a team a hint.
 type hintTaken struct {
 	clue    uint32
 	hint    string
@@ -165,10 +180,16 @@ type hintTaken struct {
 	earlier bool `level:"2"`
 }
 
+// charge returns the hint's charge, and whether it can cost anything.
 func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
 	return state.Charge{
-		Kind: state.ChargeHint, At: e.queued.CountedTime(at), Clue: e.clue, Seq: seq, Hint: e.hint,
-		Paid: state.PriceOf(e.cost, e.penalty), IfSolved: e.whileClosed,
+		Kind:     state.ChargeHint,
+		At:       e.queued.CountedTime(at),
+		Clue:     e.clue,
+		Seq:      seq,
+		Hint:     e.hint,
+		Paid:     state.PriceOf(e.cost, e.penalty),
+		IfSolved: e.whileClosed,
 	}, !e.free
 }
 
@@ -214,12 +235,14 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if t.HasHint(e.clue, e.hint) != e.earlier {
 		return errors.New("the hint is already taken, or there is none to replace")
 	}
+
 	if t.Hints == nil {
 		t.Hints = map[state.HintKey]struct{}{}
 	}
 	e.hint = strings.Clone(e.hint)
 	t.Hints[state.HintKey{Clue: e.clue, ID: e.hint}] = struct{}{}
 	t.Retained += int32(len(e.hint))
+
 	if c, due := e.charge(uint32(t.Journal.Len()), at); due {
 		if e.earlier {
 			t.AddWork(int(t.Progress(e.clue).Attempts) + len(t.Charges)) // see ledger.reprice

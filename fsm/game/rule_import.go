@@ -53,10 +53,14 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if err != nil || len(fresh) == 0 {
 		return record{}, err
 	}
+
 	w := &rewrite{changed: len(fresh)}
 	if w.rules, err = withClues(&h.Ruleset, cmd.Clues); err != nil {
 		return record{}, err
 	}
+
+	// A record that Fold rejects after the commit would stop every replica, so a scratch hunt folds them all first.
+	// Each new record is checked against the team as the earlier ones have left it.
 	scratch := emptyHunt()
 	scratch.Ruleset = *cmp.Or(w.rules, &h.Ruleset)
 	for i := range existing.Len() + len(fresh) {
@@ -77,6 +81,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
 		}
 	}
+
 	w.growth = scratch.teamsMemory - deref(t).Memory + scratch.RulesMemory - h.RulesMemory
 	return record{rewrite: w}, w.journal.Validate()
 }
@@ -105,6 +110,7 @@ func (cmd *ImportTeam) encode(
 	if err != nil {
 		return partition.Record{}, err
 	}
+
 	rec := record{at: r.At, score: r.Score}
 	renumber := field.Walker{ClueID: cmd.clueID, Number: func(id fsm.ClueID) uint32 { return rules.Number[id] }}
 	for _, e := range r.Events {
@@ -119,6 +125,7 @@ func (cmd *ImportTeam) encode(
 		}
 		rec.events = append(rec.events, e.event)
 	}
+
 	if err := checkImported(t, &rec); err != nil {
 		return partition.Record{}, err
 	}
@@ -163,6 +170,7 @@ func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Erro
 	if len(h.Durable.Dict)+len(missing) > rules.MaxClueIDs/2 {
 		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs/2)
 	}
+
 	next := *h
 	next.Durable.Dict = slices.Clone(h.Durable.Dict)
 	next.Durable.Kept = slices.Clone(h.Durable.Kept)
@@ -178,6 +186,7 @@ func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Erro
 			next.Durable.Kept = append(next.Durable.Kept, clue.Points)
 		}
 	}
+
 	next.IndexRules()
 	next.RulesMemory = state.EstimateRules(next.Rules, &next.Durable)
 	next.Gates = next.IndexGates(next.Durable.Revisions, next.CompileGates())
@@ -219,6 +228,8 @@ type consequences struct {
 	solve   *solved
 }
 
+// consequencesOf returns an error unless the events after the first are unsolved, solved and arrived, each optional
+// and in that order.
 func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	c := consequences{find[*unsolved](rec), find[*solved](rec)}
 	rest := rec.events[1:]
@@ -231,6 +242,7 @@ func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	if len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
 		return c, impossible("a line can revoke one solve, and then add one")
 	}
+
 	if c.solve != nil && c.solve.adjustment == 0 && c.solve.grant != state.GrantPlay {
 		return c, impossible("a solve without an adjustment is play")
 	}

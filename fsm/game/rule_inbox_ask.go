@@ -44,6 +44,7 @@ func (cmd *Ask) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error
 	if t.Status == view.Disqualified {
 		return record{}, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.ID)
 	}
+
 	e := &asked{clue: state.NoClue, text: cmd.Text, player: cmd.Player, seq: uint32(t.Journal.Len() + 1)}
 	if cmd.Clue != "" {
 		i, err := h.Playable(t, cmd.Clue, cmd.Generation, now)
@@ -52,6 +53,7 @@ func (cmd *Ask) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error
 		}
 		e.clue = h.Numbers[i]
 	}
+
 	switch all, open := t.CountQuestions(); {
 	case all >= MaxQuestions:
 		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can ask at most %d questions", MaxQuestions)
@@ -74,7 +76,7 @@ func (cmd *Ask) result(h *hunt, t *state.Team, rec *record) any {
 // asked is the event of a question.
 type asked struct {
 	seq    uint32 // the record's position in the journal
-	clue   uint32 // or noClue
+	clue   uint32 // or state.NoClue
 	text   string // empty once it is erased
 	player string
 }

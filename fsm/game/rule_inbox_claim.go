@@ -52,7 +52,7 @@ func (h *hunt) checkAvailable(t *state.Team, it *state.Item, judge view.Judge, t
 	return nil
 }
 
-// Claim reserves an open item for a judge for ClaimTTL, or renews the reservation; its result is
+// Claim reserves an open item of the inbox for a judge for ClaimTTL, or renews the reservation; its result is
 // the Item. It fails with Conflict if the item is closed or another judge holds it. Releasing an
 // item that the judge does not hold has no effect.
 type Claim struct {
@@ -78,6 +78,8 @@ func (cmd *Claim) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 	if err := h.checkAvailable(t, it, cmd.Judge, cmd.TakeOver, now); err != nil {
 		return record{}, err
 	}
+
+	// The limits leave out a claim on this item, which the new one replaces.
 	all := 0
 	own := 0
 	for i := range h.Claims {
@@ -99,20 +101,31 @@ func (cmd *Claim) apply(h *hunt, t *state.Team, now fsm.Time) partition.Tags {
 	it := t.Item(cmd.Item.Seq)
 	old := h.ClaimOn(t, it, now)
 	own := old != nil && old.Judge.Token == cmd.Judge.Token
-	if cmd.Release && !own && (old == nil || !cmd.TakeOver) {
+	mayRelease := own || old != nil && cmd.TakeOver
+	if cmd.Release && !mayRelease {
 		return 0
 	}
+
+	// Claims that have lapsed are dropped here too, since no timer removes them.
 	h.Claims = slices.DeleteFunc(h.Claims, func(c index.Claim) bool {
 		return c.Item.Seq == it.Seq && c.Team == t.ID || !h.InEffect(&c, now)
 	})
 	if cmd.Release {
 		return TagInbox
 	}
+
+	// The command's strings may point into the log entry, which the claim must not retain.
 	judge := view.Judge{
-		Token: strings.Clone(cmd.Judge.Token), Name: strings.Clone(cmd.Judge.Name), Organizer: cmd.Judge.Organizer,
+		Token:     strings.Clone(cmd.Judge.Token),
+		Name:      strings.Clone(cmd.Judge.Name),
+		Organizer: cmd.Judge.Organizer,
 	}
 	h.Claims = append(h.Claims, index.Claim{
-		Team: t.ID, Item: cmd.Item, Decisions: it.Decisions, Judge: judge, Expires: now + state.Micros(ClaimTTL),
+		Team:      t.ID,
+		Item:      cmd.Item,
+		Decisions: it.Decisions,
+		Judge:     judge,
+		Expires:   now + state.Micros(ClaimTTL),
 	})
 	if own {
 		return 0

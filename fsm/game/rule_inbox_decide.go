@@ -14,6 +14,10 @@ import (
 	"cairn/fsm/wire"
 )
 
+// An item of the inbox is a question or a photo, named by its team and its position in the journal. Videos and open
+// answers are photos with another Form. Depending on its clue, a photo counts at once and is reviewed later
+// (Item.Counted), or is pending until a judge accepts it.
+
 func init() {
 	registerCommand[Decide](commandKind{number: 29})
 	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), inbox: true})
@@ -98,6 +102,7 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 				"a judge can give this photo a bonus of at most %d points; an organizer can give more", limit)
 		}
 	}
+
 	e := &decided{item: it.Seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
 	if outcome == view.ItemOpen {
 		err = cmd.checkReopen(h, t, it, e)
@@ -107,6 +112,7 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if err != nil {
 		return record{}, err
 	}
+
 	if it.Kind == view.KindQuestion {
 		return newRecord(now, e), nil
 	}
@@ -150,7 +156,8 @@ func (cmd *Decide) checkReopen(h *hunt, t *state.Team, it *state.Item, e *decide
 func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemState, now fsm.Time) []event {
 	before := t.Progress(it.Clue)
 	after := withOutcome(t, before, it, outcome)
-	var solver uint32
+
+	var solver uint32 // the position of the guess that solves the clue afterwards, or 0
 	if it.Counted {
 		solver = state.CompletingGuess(h.partsOf(it.Clue), after)
 	} else if outcome == view.ItemAccepted { // the decision solves the whole clue
@@ -158,6 +165,7 @@ func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemStat
 	} else if before.SolvedAt != t.CountedTime(it.Seq) { // a rejudge has found an earlier guess that solves it
 		return nil
 	}
+
 	switch {
 	case after.Accepted.Len() > before.Accepted.Len() && solver != 0 && !before.Solved:
 		return solveAtGuess(h, t, it.Clue, solver, now)
@@ -174,17 +182,19 @@ func withOutcome(t *state.Team, p state.Progress, it *state.Item, outcome view.I
 	i, listed := slices.BinarySearchFunc(accepted, it.Seq, func(a state.Acceptance, seq uint32) int {
 		return int(a.Seq) - int(seq)
 	})
+	// A photo that counted from the start and was accepted is missing from the list only if an adjustment has
+	// revoked it since. Reopening it must not bring it back.
+	countedBefore := it.Counted && it.Outcome == view.ItemAccepted
 	switch {
-	case counts && !listed && !(it.Counted && it.Outcome == view.ItemAccepted):
-		// not if an adjustment has revoked it since
-		p.Accepted = state.AcceptancesOf(slices.Insert(slices.Clone(accepted), i, state.Acceptance{
-			Seq: it.Seq, Part: find[*submitted](recordAt(t, it.Seq)).part,
-		}))
+	case counts && !listed && !countedBefore:
+		photo := state.Acceptance{Seq: it.Seq, Part: find[*submitted](recordAt(t, it.Seq)).part}
+		p.Accepted = state.AcceptancesOf(slices.Insert(slices.Clone(accepted), i, photo))
 	case !counts && listed:
 		p.Accepted = state.AcceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
 	}
+
 	switch {
-	case it.Counted:
+	case it.Counted: // it is never pending
 	case outcome == view.ItemOpen:
 		p.Pending = max(p.Pending, it.Seq)
 	default:
@@ -250,12 +260,14 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		e.bonus != 0 && it.Kind != view.KindPhoto:
 		return errors.New("the decision is not one for this kind of item")
 	}
+
 	if it.Kind == view.KindPhoto {
 		h.SetProgress(t, withOutcome(t, t.Progress(it.Clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
 		t.Charges = append(t.Charges, e.charge(t))
 	}
+
 	it.Outcome = e.outcome
 	it.Decision = uint32(t.Journal.Len())
 	it.DecidedAt = at

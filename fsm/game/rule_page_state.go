@@ -49,21 +49,25 @@ func (cmd *SetPageState) decide(h *hunt, t *state.Team, now fsm.Time) (record, *
 	rec := newRecord(now)
 	old := t.Journal.Cell(string(cmd.Clue))
 	write := xxhash.Sum64String(cmd.Key)
-	if slices.Contains(old.Writes, write) {
+	if slices.Contains(old.Writes, write) { // a retry, which the partition cannot recognize without a record
 		return rec, nil
 	}
+
 	if err := cmd.checkPlayable(h, t, now); err != nil {
 		return record{}, err
 	}
 	if old.Version != cmd.IfVersion {
 		return record{}, fsm.Errorf(fsm.Conflict, "the state has changed since that version; read it again")
 	}
+
 	rec.cell = &partition.Cell{
-		Name: string(cmd.Clue), Data: cmd.Data,
+		Name: string(cmd.Clue),
+		Data: cmd.Data,
 		// A counter would repeat versions after a reset, an erasure or a restore.
 		Version: max(old.Version+1, uint64(max(now, 0))),
 		Writes:  slices.Concat(old.Writes[max(0, len(old.Writes)+1-partition.MaxCellWrites):], []uint64{write}),
 	}
+
 	quota := partition.MaxCells
 	if t.Restricted(cmd.Generation) {
 		quota = openPagesQuota

@@ -142,10 +142,12 @@ func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) e
 	if e == nil || len(rec.events) > 1 || e.issued < l.Issued || e.issued > rules.MaxWinners {
 		return errors.New("the record is not a valid change of a prize's ledger")
 	}
+
 	if l.records == 0 {
 		h.ledgers.Set(owner, l)
 	}
 	h.teamsMemory -= l.estimateMemory()
+
 	if e.fenced != l.Fenced {
 		l.fencedAt = rec.at
 	}
@@ -159,12 +161,14 @@ func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) e
 	l.Fenced = e.fenced
 	l.Reconciled = e.reconciled
 	l.Resumed = e.resumed
+
 	for _, w := range e.winners {
 		if w.Number == 0 || w.Number > l.Issued || l.contradicts(w) {
 			return errors.New("the winner contradicts the prize's ledger")
 		}
 		l.put(w)
 	}
+
 	l.records = j.Len()
 	l.bytes = j.Size()
 	l.entries += len(e.winners)

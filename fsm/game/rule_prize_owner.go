@@ -79,6 +79,7 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	if err != nil || !cmd.decidable(h, l) {
 		return newRecord(now), err
 	}
+
 	e := l.unchanged()
 	added := map[view.Claimant]bool{}
 	for _, c := range cmd.Teams {
@@ -128,6 +129,7 @@ func (cmd *AckWinners) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	if cmd.ReadUnder < h.Rules.Recovered {
 		return record{}, errRecovered
 	}
+
 	e := l.unchanged()
 	for _, w := range cmd.Winners {
 		if current, _ := l.winners.Get(w.Number); current != w || w.Delivered {
@@ -183,6 +185,7 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		w.CollectedAt = now
 		w.Collector = cmd.Collector
 	}
+
 	w.Delivered = false
 	e := l.unchanged()
 	e.winners = []view.Winner{w}
@@ -240,12 +243,14 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 	case l.Reconciled >= cmd.Recovered:
 		return newRecord(now), nil
 	}
+
 	e := l.unchanged()
 	for _, w := range cmd.Winners {
 		repeats := func(other view.Winner) bool { return other.Number == w.Number || other.Claimant == w.Claimant }
 		if l.contradicts(w) || slices.ContainsFunc(e.winners, repeats) {
 			continue
 		}
+
 		old, _ := l.winners.Get(w.Number)
 		merged := cmp.Or(old, view.Winner{Claimant: w.Claimant, Number: w.Number, At: w.At})
 		merged.CollectedAt = cmp.Or(old.CollectedAt, w.CollectedAt)
@@ -257,6 +262,7 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 			e.winners = append(e.winners, merged)
 		}
 	}
+
 	if cmd.Done {
 		e.reconciled = cmd.Recovered
 	}

@@ -58,6 +58,7 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 	if err := h.requireVersion(cmd.DecidedUnder); err != nil {
 		return record{}, err
 	}
+
 	w := &cmd.Winner
 	switch {
 	case w.Claimant != t.Claimant():
@@ -69,13 +70,25 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 	case w.Number == 0:
 		return newRecord(now), nil
 	}
-	e := &prizeRecorded{cmd.Prize, w.Number, cmd.DecidedUnder, w.CollectedAt != 0, w.Revoked}
+
+	e := &prizeRecorded{
+		prize:     cmd.Prize,
+		number:    w.Number,
+		version:   cmd.DecidedUnder,
+		collected: w.CollectedAt != 0,
+		revoked:   w.Revoked,
+	}
+
+	// Copies may be repeated and reordered, so a recorded win keeps its number, and only gains flags.
 	if old := t.Outcome(cmd.Prize); old.IsFinal() && old.Number != 0 {
 		collected := old.CollectedAt != 0
 		if (collected || !e.collected) && (old.Revoked || !e.revoked) {
 			return newRecord(now), nil
 		}
-		e = &prizeRecorded{cmd.Prize, old.Number, old.Version, collected || e.collected, old.Revoked || e.revoked}
+		e.number = old.Number
+		e.version = old.Version
+		e.collected = collected || e.collected
+		e.revoked = old.Revoked || e.revoked
 	}
 	return newRecord(now, e), nil
 }

@@ -55,10 +55,13 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 	if err := h.CheckPlay(t, now, now); err != nil {
 		return record{}, err
 	}
+
 	_, locked := h.Playable(t, cmd.Clue, cmd.Generation, now)
-	if locked == nil {
+	if locked == nil { // the team has the clue, perhaps because a teammate has just bought it
 		return newRecord(now), nil
 	}
+
+	// A clue that is not for sale yet gets the same error as one that does not exist.
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	i, exists := h.Index[cmd.Clue]
 	if !exists || unlocks.Offer(i).From > now {
@@ -71,6 +74,7 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
+
 	balance := h.Balance(t)
 	left := balance - int64(rule.KeyCost)
 	if left < 0 {
@@ -91,6 +95,8 @@ func (cmd *BuyClue) result(h *hunt, t *state.Team, rec *record) any {
 	return &view.Purchase{Clue: cmd.Clue, Keys: h.Balance(t)}
 }
 
+// purchased is the event that unlocks a clue for keys. The balance is not stored but derived, so that edits and
+// rejudges need no event; see state.Ruleset.Balance.
 type purchased struct {
 	clue    uint32
 	cost    uint32 // keys

@@ -173,15 +173,18 @@ func (r *review) candidates() (list []state.Acceptance) {
 	unlockedAt := r.h.UnlockedAt(r.t, r.i)
 	taken := r.acceptedByRivals()
 	away := r.t.Away(r.rule, &r.was)
+
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || taken[g.Seq] ||
-			r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at)) ||
-			e.clue != r.was.Clue && (unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
+		// A code without a clue is recorded even if its clue is locked, or the team has yet to arrive.
+		tooEarly := e.clue != r.was.Clue && (unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
+		tooLate := r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at))
+		barred := g.Seq < unsolvedAt || taken[g.Seq] || tooEarly || tooLate
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
 	}
+
 	for _, a := range r.was.Accepted.List() {
 		_, right := slices.BinarySearchFunc(r.Right, a.Seq, func(g RightGuess, seq uint32) int {
 			return cmp.Compare(g.Seq, seq)
@@ -194,6 +197,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 			list = append(list, a)
 		}
 	}
+
 	slices.SortFunc(list, state.Acceptance.Compare)
 	return list
 }
@@ -205,6 +209,7 @@ func (r *review) accepted() (list []state.Acceptance, complete bool) {
 	slices.SortStableFunc(candidates, func(a, b state.Acceptance) int {
 		return cmp.Compare(r.t.CountedTime(a.Seq), r.t.CountedTime(b.Seq))
 	})
+
 	for _, a := range candidates {
 		if r.isWholePhoto(a) && r.was.Solved {
 			return append(list, a), true
@@ -262,21 +267,27 @@ func (r *review) withPhotos(list []state.Acceptance) []state.Acceptance {
 func (r *review) events(now fsm.Time) []event {
 	accepted, complete := r.accepted()
 	e := &rejudged{
-		clue: r.was.Clue, before: state.Completion(r.rule, r.was), after: view.CompletionSolved,
+		clue:     r.was.Clue,
+		before:   state.Completion(r.rule, r.was),
+		after:    view.CompletionSolved,
 		accepted: r.withPhotos(accepted),
 	}
+
+	// The clue is solved by the completing guess or by an organizer's grant, whichever is earlier.
 	solvedAt := fsm.Never
 	var solvedBy uint32
 	if complete {
 		e.guess = accepted[len(accepted)-1].Seq
 		solvedAt = r.solveTime(e.guess)
 	}
-	// An earlier rejudge may have replaced it.
+	// The grant is looked up among the adjustments, because an earlier rejudge may have replaced its solve.
 	if _, grant := r.staffDecisions(); grant != 0 && r.t.Adjustment(grant).At < solvedAt {
 		e.guess = 0
 		solvedAt = r.t.Adjustment(grant).At
 		solvedBy = grant
 	}
+
+	// Without Revoke, and for a solve that staff granted, a rejudge can only make the solve earlier.
 	keeps := r.was.Solved && (!r.Revoke || r.was.SolvedBy != 0)
 	var effects []event
 	switch {
@@ -291,11 +302,10 @@ func (r *review) events(now fsm.Time) []event {
 		if keeps && r.was.Ranked && !find[*solved](&record{events: effects}).ranked {
 			return nil // the guess was made outside the hunt, and the team would lose its points
 		}
-	default:
+	default: // the clue is not solved afterwards
 		after := state.Progress{Accepted: state.AcceptancesOf(accepted)}
-		if !r.was.Solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool {
-			return r.was.HasPart(id) != after.HasPart(id)
-		}) {
+		partChanged := func(id uint32) bool { return r.was.HasPart(id) != after.HasPart(id) }
+		if !r.was.Solved && !slices.ContainsFunc(r.rule.Parts.IDs, partChanged) {
 			return nil
 		}
 		e.after = state.Completion(r.rule, after)
@@ -304,6 +314,8 @@ func (r *review) events(now fsm.Time) []event {
 			e.guess = accepted[len(accepted)-1].Seq
 		}
 	}
+
+	// Whatever the score changes by besides the solve's points comes from the clue's charges.
 	rec := newRecord(now, append([]event{e}, effects...)...)
 	e.refund = r.h.project(r.t, &rec).score - r.t.Score - rec.points()
 	return rec.events
@@ -345,17 +357,19 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := t.Advance(at); err != nil {
 		return err
 	}
+
 	p := t.Progress(e.clue)
 	p.Accepted = state.AcceptancesOf(e.accepted)
-	if slices.ContainsFunc(e.accepted, func(a state.Acceptance) bool {
-		return !t.IsSubmission(a.Seq)
-	}) || e.guess != 0 && !p.HasAccepted(e.guess) {
+	missing := func(a state.Acceptance) bool { return !t.IsSubmission(a.Seq) }
+	if slices.ContainsFunc(e.accepted, missing) || e.guess != 0 && !p.HasAccepted(e.guess) {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
+
 	t.Excuse(e.clue, e.accepted)
 	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
+
 	c := state.Correction{At: at, PlayAt: at}
 	if e.guess != 0 {
 		c.PlayAt = t.CountedTime(e.guess)
@@ -404,6 +418,7 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 			return impossible("a rejudge cannot accept a photo")
 		}
 	}
+
 	if answers > rules.MaxParts {
 		return tooMany(rules.MaxParts, "accepted answers to a clue")
 	}
@@ -430,8 +445,13 @@ func clueChange(h *hunt, t *state.Team, rec *record) *view.ClueChange {
 		return &view.ClueChange{}
 	}
 	v := &view.ClueChange{
-		Changed: true, Team: t.ID, Name: t.Name, Clue: h.ClueID(e.clue), Before: e.before, After: e.after,
-		Points: rec.points(),
+		Changed: true,
+		Team:    t.ID,
+		Name:    t.Name,
+		Clue:    h.ClueID(e.clue),
+		Before:  e.before,
+		After:   e.after,
+		Points:  rec.points(),
 	}
 	v.Answer, v.At = e.decisiveGuess(t)
 	if solve := find[*solved](rec); solve != nil {

@@ -50,8 +50,8 @@ func (cmd *RestoreTeam) validate() *fsm.Error {
 }
 
 func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	existing := h.scratch.journal // t is nil for a tombstone or a ledger
-	known := int64(existing.Len()) - int64(cmd.Part.Offset)
+	existing := h.scratch.journal                           // t is nil for a tombstone or a ledger
+	known := int64(existing.Len()) - int64(cmd.Part.Offset) // records of the part that an earlier attempt stored
 	switch c := cmd.Part.Cell; {
 	case cmd.IfVersion != h.Version || known < 0:
 		return record{}, ErrRestoreInterrupted
@@ -65,10 +65,13 @@ func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 	case known >= int64(len(cmd.Part.Records)):
 		return record{}, nil
 	}
+
 	adopted, err := cmd.adoptedRules(h, now)
 	if err != nil {
 		return record{}, err
 	}
+
+	// A record that Fold rejects after the commit would stop every replica, so a scratch hunt folds them all first.
 	w := &rewrite{rules: adopted}
 	scratch := emptyHunt()
 	scratch.Ruleset = *cmp.Or(adopted, &h.Ruleset)

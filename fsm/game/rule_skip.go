@@ -71,15 +71,18 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := h.CheckTiming(t, tm, now); err != nil {
 		return record{}, err
 	}
+
 	i, err := claim.playable(h, t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
+	// A queued skip that was played before a teammate's solve still takes effect.
 	if p.Skipped || h.AsPlayed(t, p, tm).Solved {
 		return newRecord(now), nil
 	}
+
 	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
 		return record{}, err
 	}
@@ -92,10 +95,16 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if at := h.Estimate(h.UnlockedAt(t, i), rule.Skip.After, now); now < at {
 		return record{}, state.WaitUntil(SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
-	p.Skipped = true
+
+	p.Skipped = true // in this copy, to find what the skip unlocks
 	p.SkippedAt = tm.Played()
-	e := &skipped{clue: p.Clue, unlocked: h.UnlockedBy(t, p, now), player: cmd.Player, free: t.Kind == view.Test}
-	e.queued = queued{tm.Queued}
+	e := &skipped{
+		clue:     p.Clue,
+		unlocked: h.UnlockedBy(t, p, now),
+		player:   cmd.Player,
+		free:     t.Kind == view.Test,
+		queued:   queued{tm.Queued},
+	}
 	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
 		e.cost = rule.Skip.Cost
 		e.penalty = rule.Skip.Penalty
@@ -119,6 +128,7 @@ func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
 	return r
 }
 
+// skipped is the event of a team giving up a clue.
 type skipped struct {
 	clue     uint32
 	cost     int64         // under the rules of that time
@@ -174,6 +184,7 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := t.Advance(at); err != nil {
 		return err
 	}
+
 	p := t.Progress(e.clue)
 	if p.Skipped || p.Solved && e.queued.Phone == 0 { // a queued skip may precede a teammate's solve
 		return errors.New("the clue is already solved or skipped")

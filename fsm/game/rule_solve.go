@@ -11,6 +11,9 @@ import (
 	"cairn/fsm/wire"
 )
 
+// Solves have no command of their own. A guess, a judge's decision, an adjustment, an undo or a rejudge ends its
+// record with these events. To move a solve in time, a record has unsolved and then solved.
+
 func init() {
 	registerEvent[solved](eventKind{number: eventSolved, name: "solved"})
 	registerEvent[unsolved](eventKind{number: 17, name: "unsolved"})
@@ -22,11 +25,11 @@ type solved struct {
 	practice   bool   // by a test team, so it is never ranked
 	adjustment uint32 // the AdjustSolve that granted it; 0 for the team's own
 	grant      state.Grant
-	age        fsm.Time // microseconds from the solve to this event
+	age        fsm.Time // microseconds from the time at which the solve counts to the time of its record
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 
-	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the arrival; see state.Queued
-	afterFinish bool `level:"2"` // the guess arrived after the team's finish, which therefore moves
+	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the receipt; see state.Queued
+	afterFinish bool `level:"2"` // the guess was received after the team's finish, which therefore moves
 
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool
@@ -54,20 +57,24 @@ func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) []even
 	return append(revocation(t.Progress(clue)), h.solve(t, e, now, now))
 }
 
-// solve returns the solve of a clue by a guess that arrived at the given time, for a record of time now.
-func (e *submitted) solve(clue uint32, arrival, now fsm.Time) solved {
+// solve returns the solve of a clue by a guess that was received at the given time, for a record of time now.
+func (e *submitted) solve(clue uint32, received, now fsm.Time) solved {
 	solve := solved{
-		clue: clue, practice: e.practice, age: now - e.queued.CountedTime(arrival), claimedAt: e.graceClaim,
+		clue:        clue,
+		practice:    e.practice,
+		age:         now - e.queued.CountedTime(received),
+		claimedAt:   e.graceClaim,
 		afterFinish: e.afterFinish,
 	}
-	if played := e.queued.PlayTime(arrival); played < arrival {
+	if played := e.queued.PlayTime(received); played < received {
 		solve.offline = true
 		solve.claimedAt = played
 	}
 	return solve
 }
 
-// followParts moves a solve, in a record of time at, behind the parts that other phones have found.
+// followParts corrects the time of a solve that was played offline, in a record of time at. The part that is
+// received last need not have been found last, and the clue was not complete until all were found.
 func (e *solved) followParts(t *state.Team, p state.Progress, at fsm.Time) {
 	if !e.offline {
 		return
@@ -89,8 +96,14 @@ func revocation(p state.Progress) []event {
 // restore returns the event that gives t a solve that it had, in a record of time now.
 func (h *hunt) restore(t *state.Team, was state.Progress, now fsm.Time) *solved {
 	return h.solve(t, solved{
-		clue: was.Clue, practice: was.Practice, adjustment: was.SolvedBy, grant: was.Grant, age: now - was.SolvedAt,
-		claimedAt: was.ClaimedAt, offline: was.Offline, afterFinish: was.AfterFinish,
+		clue:        was.Clue,
+		practice:    was.Practice,
+		adjustment:  was.SolvedBy,
+		grant:       was.Grant,
+		age:         now - was.SolvedAt,
+		claimedAt:   was.ClaimedAt,
+		offline:     was.Offline,
+		afterFinish: was.AfterFinish,
 	}, now, now)
 }
 
@@ -134,6 +147,7 @@ func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.unlocked...); err != nil {
 		return err
 	}
+
 	p := t.Progress(e.clue)
 	switch {
 	case p.Solved:
@@ -200,10 +214,12 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if !p.Solved {
 		return errors.New("the revocation matches no solve")
 	}
+
 	c := state.Correction{At: at}
 	if p.Grant != state.GrantCorrection {
 		c.PlayAt = p.SolvedAt
 	}
+
 	p.Solved = false
 	p.Practice = false
 	p.Offline = false
@@ -214,6 +230,7 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.SolvedBy = 0
 	p.Grant = state.GrantPlay
 	h.SetProgress(t, p)
+
 	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
 	t.Corrections = append(t.Corrections, c)
 	return nil

@@ -14,6 +14,14 @@ import (
 	"cairn/fsm/wire"
 )
 
+// Submit is the largest rule, and has five files:
+//
+//	rule_submit.go           the command, and decide, which calls everything else
+//	rule_submit_code.go      codes that are sent without a clue
+//	rule_submit_verdict.go   verdicts: duplicates, parts, strikes, and guesses that were played before a solve
+//	rule_submit_arrival.go   scans and check-ins that reveal a clue's task
+//	rule_submit_event.go     the event submitted; rule_submit_result.go builds the response from it
+
 func init() {
 	registerCommand[Submit](commandKind{number: kindSubmit, player: true})
 	registerEvent[submitted](eventKind{number: eventSubmitted, name: "submitted", command: new(Submit)})
@@ -37,16 +45,16 @@ const (
 type Match uint8
 
 const (
-	Wrong Match = iota
-	Correct
-	Nudged
-	Pending // a photo that a judge must review
+	Wrong   Match = iota // no answer of the clue matches
+	Correct              // an answer matches, which may be only one of several parts
+	Nudged               // a wrong answer that the organizer has foreseen, with a reply that helps
+	Pending              // a photo, a video or an open answer that a judge must review
 
 	// The guess could not be judged, and Submit.Reply says why. The first two are not recorded.
 	Malformed // the clue takes no guess of this form
 	PoorFix   // the position is not accurate enough
 	NotThere  // the position is missing or too far from the clue's location
-	NearMiss  // the position is not at the place, but its accuracy reaches it
+	NearMiss  // the position is not at the location, but its accuracy reaches it
 
 	Arrived // the code or the position that the clue's rules.Arrival asks for
 	matchEnd
@@ -62,9 +70,12 @@ func (m Match) FeatureLevel() feature.Level {
 	}
 }
 
-// Submit records a guess; its result is a Submission. Matching sets Match, Digest,
-// Reply, Target, Part, Others, Distance and the envelope's Version. If another version is installed by
-// the time it is applied, the command is Stale and the leader matches it again.
+// Submit records a guess; its result is a Submission.
+//
+// Comparing an answer takes Unicode tables, which differ between Go releases, so replicas cannot do it. A node
+// matches the answer before it proposes the command, and sets Match, Digest, Reply, Target, Part, Others, Distance
+// and the envelope's Version. If another version is installed by the time it is applied, the command is Stale and
+// the leader matches it again.
 //
 // A rejected submission is not recorded, and its key may be used again.
 type Submit struct {
@@ -145,10 +156,14 @@ func (cmd *Submit) validate() *fsm.Error {
 		textLimit{"player", cmd.Player, rules.MaxName}, textLimit{"media", cmd.Media, rules.MaxMediaID})
 }
 
+// time returns the time of the guess's record: the log time, unless an organizer imports past play.
 func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 
+// imported reports whether an organizer enters the guess for the team. It then neither waits for a cooldown nor
+// starts one.
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
+// claim returns what the phone says about when the guess was made.
 func (cmd *Submit) claim() timeClaim {
 	if cmd.At != 0 {
 		return timeClaim{at: cmd.ClaimedAt}
@@ -156,75 +171,136 @@ func (cmd *Submit) claim() timeClaim {
 	return timeClaim{cmd.ClaimedAt, cmd.Contact}
 }
 
+// decide turns the outcome of matching, which knows nothing about the team, into a verdict for this team. It returns
+// a rejection, which is not recorded and costs nothing, or a record with these events:
+//
+//	submitted   always, with the verdict
+//	unsolved    if a queued guess moves an existing solve to an earlier time; solved then follows
+//	solved      in that case, and if the verdict is correct
+//	arrived     if the guess reveals the tasks of clues
+//
+// A retry never gets here: the partition recognizes its idempotency key, and calls Replay.
 func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
-	clue := cmd.resolve(h, t, now)
-	tm := cmd.claim().timing(h, t, clue, at, now)
+	clue := cmd.resolve(h, t, now) // "" for a code of no unlocked clue
+
+	// A phone without a signal queues a guess, and later sends it with the time at which it claims to have been
+	// made. The timing says how far that claim is believed. For any other guess, all of its times are at.
+	claim := cmd.claim()
+	tm := claim.timing(h, t, clue, at, now)
 	if err := cmd.admit(h, t, clue, tm, now); err != nil {
 		return record{}, err
 	}
-	e := &h.scratch.decided
-	*e = submitted{
-		number: uint32(t.Submissions() + 1), ranked: h.RankedByClaim(t, tm.GraceClaim, tm.Counted()),
-		version: h.Version, digest: cmd.Digest,
-		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player,
-		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
-		details: details{
-			position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: tm.GraceClaim,
-		},
-		form: cmd.Form, queued: queued{tm.Queued}, afterFinish: tm.AfterFinish && clue != h.Rules.Finish,
-	}
+
+	e := cmd.newEvent(h, t, clue, tm)
 	if clue == "" {
-		return newRecord(at, e), cmd.decideUnknownCode(h, t, e, now)
+		if err := cmd.decideUnknownCode(h, t, e, now); err != nil {
+			return record{}, err
+		}
+		return newRecord(at, e), nil
 	}
-	i, err := cmd.claim().playable(h, t, clue, cmd.Generation, now)
+
+	// The clue must be unlocked, be neither skipped nor closed, and take a guess now. The lock comes first,
+	// because the other errors describe the clue.
+	i, err := claim.playable(h, t, clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
 	rule := &h.Rules.Clues[i]
-	p := t.Progress(h.Numbers[i])
+	p := t.Progress(h.Numbers[i]) // before this guess
 	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
 		return record{}, err
 	}
 	if err := cmd.admitAtClue(h, t, rule, &p, now); err != nil {
 		return record{}, err
 	}
+
 	cmd.judge(h, t, rule, p, tm, e)
+
+	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
+	// later edits.
 	if e.isPriced(&h.Scoring) {
 		charge := e.charge(0, at)
-		if p.Solved { // see earlierMistake
+		if p.Solved {
+			// The mistake was played before the solve, but received after it; see earlierMistake. What follows
+			// a solve is free, so it is priced at its time of play.
 			charge.At = tm.Played()
 		}
 		e.cost = h.Scoring.Due(t, &charge, &t.Clues).Cost
 	}
+
 	if e.verdict == view.VerdictCorrect {
-		if cmd.NoFinish && h.Rules.Clock.Enabled && clue == h.Rules.Finish {
+		// In a hunt with a clock, solving the finish clue ends the team's play. A client that wants to ask the
+		// player first sets NoFinish. This is the only rejection that depends on the answer being right.
+		endsPlay := h.Rules.Clock.Enabled && clue == h.Rules.Finish
+		if cmd.NoFinish && endsPlay {
 			return record{}, fsm.Errorf(WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
 		}
+
 		solve := e.solve(p.Clue, at, at)
 		solve.followParts(t, p, at)
-		return cmd.withArrivals(h, t, newRecord(at, e, h.solve(t, solve, at, now)), tm, now), nil
+		rec := newRecord(at, e, h.solve(t, solve, at, now))
+		return cmd.withArrivals(h, t, rec, tm, now), nil
 	}
+
 	rec := newRecord(at, e)
 	if p.Solved {
+		// A teammate's solve was received first, but this guess may have been played before it.
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, tm)...)
 	}
 	return cmd.withArrivals(h, t, rec, tm, now), nil
 }
 
+// newEvent returns the guess's event, still without a clue and a verdict. It is in the hunt's scratch memory.
+func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timing) *submitted {
+	// A phone without a signal may have solved this clue before a teammate finished. Such a guess still counts
+	// during the grace period, and moves the finish, so that no team can stop its clock and go on scoring.
+	afterFinish := tm.AfterFinish && clue != h.Rules.Finish
+
+	e := &h.scratch.decided
+	*e = submitted{
+		number:    uint32(t.Submissions() + 1),
+		ranked:    h.RankedByClaim(t, tm.GraceClaim, tm.Counted()),
+		practice:  t.Kind == view.Test,
+		version:   h.Version,
+		digest:    cmd.Digest,
+		solves:    t.Solves,
+		answer:    cmd.Answer,
+		player:    cmd.Player,
+		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
+		details: details{
+			position:   cmd.Position,
+			media:      cmd.Media,
+			implicit:   cmd.Clue == "",
+			graceClaim: tm.GraceClaim,
+		},
+		form:        cmd.Form,
+		queued:      queued{tm.Queued},
+		afterFinish: afterFinish,
+	}
+	return e
+}
+
 // admitAtClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
 // the error, which would otherwise reveal it.
 func (cmd *Submit) admitAtClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time) *fsm.Error {
+	// Some clues withhold their task until the team has arrived. A guess at the task before then is rejected
+	// rather than recorded, so that no rejudge can count it.
 	if !cmd.isArrival(rule) {
 		if err := t.CheckArrived(rule, p); err != nil {
 			return err
 		}
-	} else if !t.Away(rule, p) { // each teammate may scan the sheet, also during a cooldown
+	} else if !t.Away(rule, p) {
+		// The team has already arrived. Each teammate may scan the station again, also during a cooldown.
 		return nil
 	}
-	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), now); err != nil || p.Solved {
+
+	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), now); err != nil {
 		return err
+	}
+	if p.Solved { // any guess is then recorded, even a malformed one
+		return nil
 	}
 	return cmd.rejection()
 }
@@ -238,9 +314,14 @@ func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timin
 	if err := cmd.claim().checkReset(t); err != nil {
 		return err
 	}
+
+	// The hunt must be open and the team's clock running. After the hunt's end, the team's time limit or its
+	// finish, a guess passes if it claims to precede that, and is received within the grace period. Some hunts
+	// also allow late or unranked play.
 	if err := h.CheckAnswerTime(t, clue, tm, now); err != nil {
 		return err
 	}
+
 	if t.Submissions() >= rules.MaxSubmissions {
 		return fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", rules.MaxSubmissions)
 	}
@@ -251,7 +332,8 @@ func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timin
 }
 
 // rejection returns the error for a guess that could not be judged. It
-// describes the clue, so the caller must have checked that the team has unlocked it.
+// describes the clue, so the caller must have checked that the team has unlocked it. The node that matched the
+// guess cannot check that, or recognize a retry, which is why even a malformed guess goes through the log.
 func (cmd *Submit) rejection() *fsm.Error {
 	switch cmd.Match {
 	case Malformed:

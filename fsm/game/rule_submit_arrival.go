@@ -13,8 +13,9 @@ import (
 	"cairn/fsm/wire"
 )
 
-// A clue with rules.Arrival withholds its task until the team has scanned a station or checked in. Both are
-// submissions, because a phone cannot tell what a code is for, and queues them like any guess.
+// A clue with rules.Arrival withholds its task until the team has scanned a station or checked in with its
+// position. Until then the team is away. Both are submissions, because a phone cannot tell what a code is for, and
+// queues them like any guess.
 
 func init() {
 	registerEvent[arrived](eventKind{number: 25, name: "arrived"})
@@ -45,6 +46,8 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, tm state.Tim
 		if !exists {
 			continue
 		}
+
+		// rec is not folded yet, so t does not show what its solve unlocks.
 		rule := &h.Rules.Clues[i]
 		p := t.Progress(h.Numbers[i])
 		solve := find[*solved](&rec)
@@ -54,6 +57,7 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, tm state.Tim
 			clues = append(clues, p.Clue)
 		}
 	}
+
 	if clues != nil {
 		rec.events = append(rec.events, &arrived{clues: clues})
 	}

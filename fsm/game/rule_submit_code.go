@@ -9,14 +9,23 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// resolve returns the clue that the submission is for, or "" for a code that belongs to no
-// unlocked clue. Of several targets it selects the first that the code advances, or else the first
-// whose task is open, or the first that is unlocked. It makes that the first target of cmd.
+// resolve returns the clue that the submission is for, or "" for a code that belongs to no unlocked clue.
+//
+// A scanned code names no clue, and one station may serve several. The node that matched the code does not know
+// what the team has unlocked, so it lists them all as targets. resolve selects the first of those for which the code
+// is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
 func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
 		return cmd.Clue
 	}
-	const locked, unlocked, revisits, advances = 0, 1, 2, 3
+
+	// What the code would do for a target, from least to most useful.
+	const (
+		locked   = iota
+		unlocked // nothing, but the team may learn which clue it belongs to
+		revisits // it repeats the arrival at a clue that is still open
+		advances // it is the arrival or the answer that the team needs next
+	)
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	chosen := 0
 	best := locked
@@ -30,6 +39,7 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 		if unlockedAt > now {
 			continue
 		}
+
 		var claimed fsm.Time
 		if cmd.ClaimedAt > 0 {
 			claimed = max(cmd.ClaimedAt, unlockedAt) // as in AcceptClaim
@@ -37,10 +47,12 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 		p := t.Progress(h.Numbers[i])
 		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, cmd.time(now))
 		away := t.Away(&h.Rules.Clues[i], &p)
+		isArrival := target.Match == Arrived
+
 		use := unlocked
-		if open && away == (target.Match == Arrived) && (target.Part == 0 || !p.HasPart(target.Part)) {
+		if open && away == isArrival && (target.Part == 0 || !p.HasPart(target.Part)) {
 			use = advances
-		} else if open && target.Match == Arrived {
+		} else if open && isArrival {
 			use = revisits
 		}
 		if use > best {
@@ -51,6 +63,7 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if best == locked {
 		return ""
 	}
+
 	if chosen > 0 {
 		target := cmd.target(chosen)
 		cmd.Others[chosen-1] = cmd.target(0)
@@ -85,6 +98,9 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 			return err
 		}
 	}
+
+	// The code is incorrect, but belongs to no clue, so it spends no attempt and has no price. Unknown codes
+	// share one cooldown, and only a new one is a strike.
 	cooldown := &h.Rules.CodeCooldown
 	e.clue = state.NoClue
 	e.verdict = view.VerdictIncorrect

@@ -21,7 +21,7 @@ type submitted struct {
 	verdict   view.Verdict
 	ranked    bool   // under the rules of that time
 	practice  bool   // by a test team
-	clue      uint32 // or noClue
+	clue      uint32 // or state.NoClue
 	version   uint64
 	digest    uint64
 	solves    uint32 // before this submission
@@ -52,7 +52,7 @@ type details struct {
 	needed   uint32 // 0 unless the clue has parts
 	implicit bool   // the request named no clue
 
-	graceClaim fsm.Time // the result of AcceptClaim
+	graceClaim fsm.Time // the claimed time, if it made the guess meet a deadline; otherwise 0
 	cost       int64    // of a wrong answer, under the rules of that time
 
 	erased      bool // Erase has removed a part of the guess, so it cannot be judged again
@@ -106,6 +106,8 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := e.queued.fold(t, e.struckAt, at); err != nil {
 		return err
 	}
+
+	// Update the progress on the clue. A solve is left to the solved event that follows.
 	p := t.Progress(e.clue)
 	seq := uint32(t.Journal.Len())
 	changed := true
@@ -127,6 +129,8 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if changed {
 		h.SetProgress(t, p)
 	}
+
+	// Update the team's lists. Every wrong answer is kept, because an edit may give it a price later.
 	if e.isWrong() {
 		wrong := state.WrongAnswer{Seq: seq, Clue: uint16(e.clue), InGrace: e.graceClaim != 0}
 		t.Wrong = append(partition.Grow(t.Wrong, 1), wrong)
@@ -139,11 +143,13 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			Seq: seq, Clue: e.clue, At: at, Kind: view.KindPhoto, Counted: e.verdict != view.VerdictPending,
 		})
 	}
+
 	t.Verdicts[e.verdict]++
 	if t.Competes() {
 		h.Tally.Verdicts[e.verdict]++
 	}
 	t.MarkLast(state.AnswerMark(e.clue, e.digest))
+
 	if int(e.number) != t.Submissions() || e.attempts != p.Attempts {
 		return fmt.Errorf("recorded number and attempts are %d, %d, but the events add up to %d, %d",
 			e.number, e.attempts, t.Submissions(), p.Attempts)
@@ -278,7 +284,8 @@ func (e *submitted) fields(f *field.Walker) {
 
 func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	const renumbering = 1 << 20 // the same events can take more bytes in another hunt
-	// See earlierMistake.
+
+	// Only a queued guess can be wrong at a solved clue; see earlierMistake.
 	queuedMistake := e.queued.Phone != 0 && (e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate)
 	switch {
 	case t.Submissions() >= rules.MaxSubmissions:
@@ -290,6 +297,7 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0 && e.queued.Phone == 0):
 		return impossible("the solve of a correct answer has no adjustment or age")
 	}
+
 	moves := e.verdict == view.VerdictAlreadySolved && e.queued.Phone != 0 && c.solve != nil // see earlierSolve
 	return c.require(e.clue, moves, moves || e.verdict == view.VerdictCorrect)
 }
@@ -303,6 +311,7 @@ func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
 // near a hunt to try them all.
 func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	before := *e
+
 	if cmd.Photos && e.media != "" {
 		e.media = ""
 		e.photoErased = true
@@ -323,7 +332,9 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	if *e == before {
 		return
 	}
-	if e.media != before.media || e.answer != before.answer || e.media == "" && e.answer == "" {
+
+	onlyPosition := e.media == "" && e.answer == ""
+	if e.media != before.media || e.answer != before.answer || onlyPosition {
 		e.digest = 0
 	}
 	e.erased = true

@@ -9,6 +9,8 @@ import (
 	"cairn/fsm/wire"
 )
 
+// matches compares only what the client sent, because a retry may be matched under another version. An erased
+// guess has nothing left to compare but its clue.
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
 	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.ClueID(e.clue) == cmd.Clue)
@@ -25,20 +27,41 @@ func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	return &h.scratch.result
 }
 
+// submission returns the response to a guess. It reads only the record, so a retry gets the same one.
 func (h *hunt) submission(key string, rec *record) view.Submission {
 	e := find[*submitted](rec)
 	s := view.Submission{
-		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.ClueID(e.clue), At: rec.at, Version: e.version,
-		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
-		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
-		ClaimedAt: e.claimedAt, InGrace: e.graceClaim != 0, PlayedAt: e.queued.CountedTime(0),
-		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
+		Number:    e.number,
+		Key:       key,
+		Verdict:   e.verdict,
+		Clue:      h.ClueID(e.clue),
+		At:        rec.at,
+		Version:   e.version,
+		Points:    rec.points(),
+		Score:     rec.score,
+		Solves:    e.solves,
+		Attempts:  e.attempts,
+		Limit:     e.limit,
+		Reply:     e.reply,
+		Ranked:    e.ranked,
+		Replayed:  rec.replayed,
+		Answer:    e.answer,
+		Player:    e.player,
+		ClaimedAt: e.claimedAt,
+		InGrace:   e.graceClaim != 0,
+		PlayedAt:  e.queued.CountedTime(0),
+		Position:  e.position,
+		Media:     e.media,
+		Distance:  e.distance,
+		Found:     e.found,
+		Needed:    e.needed,
 	}
 	if e.wait > 0 {
 		s.NextAttemptAt = cmp.Or(e.struckAt, rec.at) + e.wait
 	}
+
 	if solve := find[*solved](rec); solve != nil {
-		if solve.ranked && e.verdict == view.VerdictCorrect {
+		if solve.ranked && e.verdict == view.VerdictCorrect { // a solve that only moves is counted already
 			s.Solves++
 		}
 		for _, n := range solve.unlocked {

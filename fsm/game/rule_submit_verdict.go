@@ -10,50 +10,70 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// judge sets the verdict of e and its effect on the clue.
+// judge sets the verdict of e, and its effect on the clue. p is the progress before the guess.
+//
+// A guess can have two costs besides points. Only the verdict incorrect spends one of the clue's limited
+// attempts. A strike counts toward the clue's cooldown, which slows down guessing.
 func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing, e *submitted) {
-	counts := rule.Cooldown.Enabled() && !cmd.imported() && !p.Solved
+	canStrike := rule.Cooldown.Enabled() && !cmd.imported() && !p.Solved
+
 	e.clue = p.Clue
 	e.attempts = p.Attempts
 	e.limit = state.AttemptLimit(rule, p)
 	e.found = state.PartsFound(&rule.Parts, p)
 	e.needed = rule.Parts.Needed
+
 	switch {
 	case p.Solved && !cmd.earlierMistake(h, t, rule, p, tm):
 		e.verdict = view.VerdictAlreadySolved
+
 	case cmd.Match == Arrived, cmd.isArrival(rule) && !t.Away(rule, &p):
+		// The team arrives now, or has arrived before, in which case a check-in cannot miss. The event that
+		// reveals the task is added by withArrivals.
 		e.verdict = view.VerdictArrived
+
 	case cmd.Match == Nudged:
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply
+
 	case cmd.Match == NearMiss:
+		// The player may be at the location, so an inaccurate position costs nothing.
 		e.verdict = view.VerdictPoorFix
 		e.reply = cmd.Reply
 		e.distance = cmd.Distance
+
 	case cmd.Match == NotThere:
+		// A position elsewhere is a strike, or a team could search the map at full speed. A missing one is not.
 		e.verdict = view.VerdictNotThere
 		e.reply = cmd.Reply
-		e.strike = counts && cmd.Position.Valid
+		e.strike = canStrike && cmd.Position.Valid
+
 	case cmd.Match == Correct || cmd.Match == Pending:
+		// This precedes the search for duplicates: an answer that was incorrect may be right after an edit.
 		e.verdict = cmd.accept(h, t, rule, p, e)
-	default:
-		if incorrect, verbatim := cmd.repeats(h, t, p.Clue); incorrect {
+
+	default: // Wrong
+		// Teammates often try the same wrong answer, which spends only one attempt. Another spelling of it is
+		// still a strike: the clue may have a stricter answer that tells the spellings apart, and trying them
+		// must not be free.
+		if repeated, verbatim := cmd.repeats(h, t, p.Clue); repeated {
 			e.verdict = view.VerdictDuplicate
-			e.strike = counts && !verbatim
+			e.strike = canStrike && !verbatim
 		} else {
 			e.verdict = view.VerdictIncorrect
-			e.strike = counts
+			e.strike = canStrike
 			e.attempts++
 		}
 		e.distance = cmd.Distance
 	}
+
 	if e.strike {
 		e.startCooldown(h, t, rule, p)
 	}
 }
 
 // accept returns the verdict of a guess that matched an answer of an unsolved clue.
-// e.found counts the parts that were found before it.
+// The verdict is correct, partial, pending or duplicate. e.found counts the parts that were found before it.
 func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) view.Verdict {
 	// Without this check, a revoked photo could be sent again.
 	if e.isJudged() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
@@ -62,6 +82,9 @@ func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Prog
 	if cmd.Match == Pending {
 		return view.VerdictPending
 	}
+
+	// A clue may need several answers, its parts, each of which counts once. Without parts, e.needed is 0, and
+	// any right answer solves it.
 	e.reply = cmd.Reply
 	if slices.Contains(rule.Parts.IDs, cmd.Part) {
 		e.part = cmd.Part
@@ -70,6 +93,7 @@ func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Prog
 	if isNew {
 		e.found++
 	}
+
 	switch {
 	case e.found >= e.needed: // even for a known part, if an edit has lowered the need
 		return view.VerdictCorrect
@@ -100,6 +124,7 @@ func (cmd *Submit) repeats(h *hunt, t *state.Team, clue uint32) (incorrect, verb
 	if !incorrect {
 		return false, false
 	}
+
 	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, cmd.Answer) {
 		if e.answer == cmd.Answer {
 			return true, true
@@ -127,7 +152,8 @@ func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64, tex
 	}
 }
 
-// startCooldown completes a strike.
+// startCooldown sets the wait that follows a strike. It runs from the time of the record or, for a queued guess,
+// from its time of play, so that guesses which a phone has spaced out can be sent at once.
 func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress) {
 	e.wait = rule.Cooldown.Wait(p.Strikes + 1)
 	if e.queued.Phone != 0 {
@@ -135,27 +161,37 @@ func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p st
 	}
 }
 
-// earlierMistake reports whether cmd is a wrong answer that was played before its clue's solve but arrived later.
-// It costs what it would have cost if its phone had returned first.
+// earlierMistake reports whether cmd is a wrong answer that was played before its clue's solve, but received after
+// it. It costs what it would have cost if its phone had reconnected first. That requires Rules.OfflineAll; see
+// AsPlayed.
 func (cmd *Submit) earlierMistake(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing) bool {
 	if cmd.Match != Wrong || cmd.isArrival(rule) || h.AsPlayed(t, p, tm).Solved {
 		return false
 	}
+
+	// The earlier checks waive the attempt limit at a solved clue, and the clock for a repeated finish.
 	limit := state.AttemptLimit(rule, p)
 	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, tm, tm.Arrival) == nil
 }
 
 // earlierSolve returns the events that move a solve back to e, a right answer that was played before it but
-// arrived later. The result then does not depend on which of two phones returns first.
+// received later. The result then does not depend on which of two phones reconnects first. The verdict of e remains
+// already_solved. It returns nil for any other guess.
 func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, tm state.Timing) []event {
-	solves := cmd.Match == Correct && e.needed == 0 && !e.isJudged()
-	if !solves || e.queued.Phone == 0 || p.SolvedBy != 0 || tm.Played() >= p.PlayedAt() {
+	solvesAlone := cmd.Match == Correct && e.needed == 0 && !e.isJudged()
+	playedEarlier := e.queued.Phone != 0 && tm.Played() < p.PlayedAt()
+	grantedByStaff := p.SolvedBy != 0
+	if !solvesAlone || !playedEarlier || grantedByStaff {
 		return nil
 	}
-	if h.CheckTiming(t, tm, tm.Arrival) != nil { // the finish may be repeated at any time
+	// The finish may be repeated at any time, so the team's clock has not been checked for it.
+	if h.CheckTiming(t, tm, tm.Arrival) != nil {
 		return nil
 	}
+
 	solve := e.solve(p.Clue, tm.Arrival, tm.Arrival)
+	// If the hunt ranks by the time received, this guess counts later than the solve. Only the time of play
+	// then moves.
 	solve.age = max(solve.age, tm.Arrival-p.SolvedAt)
 	solve.practice = p.Practice
 	solve.afterFinish = p.AfterFinish

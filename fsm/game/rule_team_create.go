@@ -78,14 +78,24 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if err := h.Rules.CheckDivision(cmd.Division); err != nil {
 		return record{}, err
 	}
+
+	// The team continues the token generations of a deleted one with its id, so that old tokens stay invalid.
 	predecessor, recreated := h.deleted.Get(cmd.Team)
 	if gone := deref(predecessor); gone.generation+1 < cmd.MinGeneration {
 		predecessor = &deleted{cmd.MinGeneration - 1, gone.Lineage}
 	}
+
 	rec := newRecord(now, &registered{
-		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
-		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit, position: cmd.Position, predecessor: predecessor,
-		visitDay: cmd.VisitDay,
+		public:      cmd.Public,
+		name:        cmd.Name,
+		kind:        cmd.Kind,
+		division:    cmd.Division,
+		joinCode:    cmd.JoinCode,
+		startsAt:    cmd.StartsAt,
+		timeLimit:   cmd.TimeLimit,
+		position:    cmd.Position,
+		predecessor: predecessor,
+		visitDay:    cmd.VisitDay,
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
@@ -114,7 +124,7 @@ type registered struct {
 	timeLimit time.Duration
 
 	predecessor *deleted // the tombstone that this team has replaced, or nil; MinGeneration may raise or create it
-	opened      fsm.Time // see team
+	opened      fsm.Time // see state.Team.Opened
 	imported    fsm.Time // when an ImportTeam created the team, or 0
 
 	visitDay view.Day `level:"2"`
@@ -144,6 +154,7 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if t.Generation != 0 {
 		return errors.New("the team is already registered")
 	}
+
 	t.Name = strings.Clone(e.name)
 	t.Division = strings.Clone(e.division)
 	t.Kind = e.kind
@@ -151,10 +162,12 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.VisitDay = e.visitDay
 	t.Created = at
 	t.Opened = e.opened
+
 	gone := deref(e.predecessor)
 	t.Lineage = gone.Lineage
 	t.Generation = gone.generation + 1
 	t.FirstGeneration = gone.generation + 1
+
 	t.StartsAt = e.startsAt
 	t.TimeLimit = e.timeLimit
 	h.SetJoinCode(t, e.joinCode)

@@ -31,6 +31,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if t == nil {
 		return record{}, errNoTeam(cmd.Team)
 	}
+
 	requests := slices.Clone(t.Retired)
 	for i := range t.Journal.Len() {
 		if stored := t.Journal.At(i); len(stored.Key) > 0 {
@@ -45,6 +46,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if cmd.Key != "" {
 		requests = append(requests, newRequest(kindOf(cmd).number, cmd.Key, ""))
 	}
+
 	rec := newRecord(now, &deleted{t.Generation, state.Lineage{Epoch: t.Epoch}.Next(requests)})
 	rec.rewrite = &rewrite{removeFiles: true, removePages: true}
 	return rec, nil

@@ -44,16 +44,22 @@ func (cmd *PatchTeam) validate() *fsm.Error {
 	if err := checkOwnClock(deref(cmd.StartsAt), deref(cmd.TimeLimit)); err != nil {
 		return err
 	}
-	return checkLengths(textLimit{"name", deref(cmd.Name), rules.MaxName}, textLimit{
-		"division", deref(cmd.Division), rules.MaxName,
-	},
-		textLimit{"meta", deref(cmd.Meta), rules.MaxMeta})
+	return checkLengths(
+		textLimit{"name", deref(cmd.Name), rules.MaxName},
+		textLimit{"division", deref(cmd.Division), rules.MaxName},
+		textLimit{"meta", deref(cmd.Meta), rules.MaxMeta},
+	)
 }
 
 func (cmd *PatchTeam) event() *patched {
 	return &patched{
-		name: cmd.Name, kind: cmd.Kind, status: cmd.Status, division: cmd.Division, meta: cmd.Meta,
-		startsAt: cmd.StartsAt, timeLimit: cmd.TimeLimit,
+		name:      cmd.Name,
+		kind:      cmd.Kind,
+		status:    cmd.Status,
+		division:  cmd.Division,
+		meta:      cmd.Meta,
+		startsAt:  cmd.StartsAt,
+		timeLimit: cmd.TimeLimit,
 	}
 }
 
@@ -98,6 +104,7 @@ func (*patched) points() int64 { return 0 }
 
 func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	competed := t.Competes()
+
 	setString(&t.Name, e.name)
 	setString(&t.Division, e.division)
 	setString(&t.Meta, e.meta)
@@ -110,12 +117,14 @@ func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if e.timeLimit != nil {
 		t.TimeLimit = *e.timeLimit
 	}
+
 	switch {
 	case t.Competes() && !competed:
 		h.CountTeam(t, 1)
 	case !t.Competes() && competed:
 		h.CountTeam(t, -1)
 	}
+
 	if e.startsAt != nil {
 		h.assignStart(t, *e.startsAt, at)
 	}

@@ -40,10 +40,12 @@ func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 			discarded = append(discarded, recordedRequest(stored, rec))
 		}
 	}
+
 	next := t.Next(discarded)
 	if h.scratch.usage.Percent() >= 100 && len(t.Retired) > 0 {
 		next.Retired = next.Retired[1:] // or repeated resets would grow the team without a budget
 	}
+
 	rec := newRecord(now, &reset{Lineage: next})
 	rec.rewrite = w
 	return rec, nil
@@ -52,7 +54,7 @@ func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 // reset is the event that follows the records that a ResetTeam has kept.
 type reset struct {
 	state.Lineage
-	opened fsm.Time // see team
+	opened fsm.Time // see state.Team.Opened
 }
 
 func (e *reset) code(c *wire.Codec) {

@@ -40,6 +40,7 @@ func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Erro
 	if a == nil {
 		return record{}, fsm.Errorf(fsm.NotFound, "team %s has no adjustment %d", t.ID, cmd.ID)
 	}
+
 	e := &undone{id: cmd.ID, refund: -a.ValueIf(view.AdjustPoints), reason: cmd.Reason}
 	switch p := t.Progress(a.Clue); {
 	case a.Undone:
@@ -51,6 +52,7 @@ func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Erro
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment",
 			h.adjustedClue(a.Change))
 	}
+
 	events := []event{e}
 	if a.Kind == view.AdjustSolve {
 		events = append(events, revocation(t.Progress(a.Clue))...)
@@ -97,9 +99,10 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if a == nil || a.Undone || e.refund != -a.ValueIf(view.AdjustPoints) {
 		return errors.New("the undo matches no adjustment in effect")
 	}
+
 	a.Undone = true
 	switch p := t.Progress(a.Clue); a.Kind {
-	case view.AdjustSolve, view.AdjustKeys:
+	case view.AdjustSolve, view.AdjustKeys: // a solve has its own events, and the balance is derived
 	case view.AdjustPoints:
 		t.AdjustedPoints -= a.Value
 		t.CorrectedAt = at
@@ -122,6 +125,7 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			h.SetProgress(t, p)
 		}
 	case view.AdjustUnlock:
+		// The clue stays unlocked from the earliest of the other unlocks that are in effect, if there is one.
 		t.AddWork(len(t.Adjustments) / 4)
 		p.Forced = false
 		p.ForcedAt = 0
@@ -134,6 +138,7 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		}
 		h.SetProgress(t, p)
 	}
+
 	a.Before = nil
 	return t.Advance(at)
 }

@@ -11,6 +11,11 @@ import (
 	"cairn/fsm/partition"
 )
 
+// A visitor is a team without a name, which is deleted without a tombstone: by Expire, or within any command that
+// adds a record once the budget is evictPercent full. Its counts are first added to the hunt's PastVisits.
+//
+// That has two costs. A flood that imitates real play shortens the time for which real visitors may be idle, and a
+// registration that is retried after the deletion counts as another visit.
 func init() {
 	registerCommand[ImportVisits](commandKind{number: 50, optionalKey: true, optionalTeam: true})
 }

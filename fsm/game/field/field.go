@@ -34,18 +34,21 @@ type Walker struct {
 	Invalid string                  // the first field that is out of range
 }
 
+// Visit passes a pointer to a field to the Visitor. It checks no range.
 func (f *Walker) Visit(name string, value any) {
 	if f.Visitor != nil {
 		f.Visitor(name, value)
 	}
 }
 
+// Require marks a field as out of range unless ok is set.
 func (f *Walker) Require(name string, ok bool) {
 	if !ok && f.Invalid == "" {
 		f.Invalid = name
 	}
 }
 
+// Ranged visits a number, which must be from lowest to highest.
 func Ranged[T ~int64 | ~uint16 | ~uint32 | ~uint64](f *Walker, name string, v *T, lowest, highest T) {
 	f.Visit(name, v)
 	f.Require(name, lowest <= *v && *v <= highest)
@@ -64,6 +67,7 @@ func (f *Walker) Points(name string, v *int64) { Ranged(f, name, v, 0, rules.Max
 
 func (f *Walker) Count(name string, v *uint32) { Ranged(f, name, v, 0, math.MaxUint32) }
 
+// Bounded visits a text of at most limit bytes.
 func Bounded[T ~string](f *Walker, name string, v *T, limit int) {
 	f.Visit(name, v)
 	f.Require(name, len(*v) <= limit)
@@ -144,7 +148,7 @@ func (list Names[T]) Field(f *Walker, name string, v *T) {
 	f.Require(name, ok)
 }
 
-// OptionalClue visits the id of a clue, which is empty for noClue.
+// OptionalClue visits the id of a clue, which is empty for state.NoClue.
 func (f *Walker) OptionalClue(name string, n *uint32) {
 	id := f.ClueID(*n)
 	f.Visit(name, &id)
@@ -156,6 +160,7 @@ func (f *Walker) OptionalClue(name string, n *uint32) {
 	f.Require(name, fsm.ValidID(string(id)))
 }
 
+// Clue visits a clue's number as its id, and renumbers it.
 func (f *Walker) Clue(name string, n *uint32) {
 	f.OptionalClue(name, n)
 	f.Require(name, *n != state.NoClue)

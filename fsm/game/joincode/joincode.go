@@ -33,7 +33,7 @@ const (
 	length     = 12 // characters of 5 bits
 	secretBits = 44
 
-	// joinAlphabet is Crockford's Base32 (https://www.crockford.com/base32.html).
+	// alphabet is Crockford's Base32 (https://www.crockford.com/base32.html).
 	alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 )
 
@@ -59,6 +59,7 @@ func Parse(s string) (code Code, ok bool) {
 		case 'I', 'L':
 			r = '1'
 		}
+
 		digit := strings.IndexRune(alphabet, r)
 		n++
 		if digit < 0 || n > length {
@@ -69,10 +70,11 @@ func Parse(s string) (code Code, ok bool) {
 	return code, n == length
 }
 
-// Sealed is a JoinCode that the caller has encrypted deterministically, so that the state holds no
+// Sealed is a Code that the caller has encrypted deterministically, so that the state holds no
 // usable code. It is empty if there is no code.
 type Sealed string
 
+// Validate returns Invalid if c exceeds MaxSealed.
 func (c Sealed) Validate() *fsm.Error {
 	if len(c) > MaxSealed {
 		return fsm.Errorf(fsm.Invalid, "the encrypted join code exceeds %d bytes", MaxSealed)

@@ -14,9 +14,9 @@ type Clock struct {
 	// of one costs LatePoints.
 	LatePoints int64         `cbor:"5,keyasint,omitempty"`
 	LatePer    time.Duration `cbor:"6,keyasint,omitempty"`
-	LateMax    time.Duration `cbor:"7,keyasint,omitempty"` // a team that is later has no place; 0 means unlimited
+	LateMax    time.Duration `cbor:"7,keyasint,omitempty"` // a team that is later has no rank; 0 means unlimited
 
-	// ClaimedTimes ranks an action that a phone queued at its time of play, instead of its arrival.
+	// ClaimedTimes ranks an action that a phone queued at its time of play, instead of the time it was received.
 	ClaimedTimes bool `cbor:"8,keyasint,omitempty" level:"2"`
 }
 

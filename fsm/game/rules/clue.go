@@ -70,6 +70,7 @@ func (c *Clue) validate(conds *CondValidator) error {
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
 		return fmt.Errorf("the decay or the number of bonuses is out of range")
 	}
+
 	if err := conds.Validate(&c.Unlock, MaxDepth); err != nil {
 		return err
 	}

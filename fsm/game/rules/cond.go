@@ -91,6 +91,7 @@ func (v *CondValidator) Validate(cond *Cond, depth int) error {
 	if cond.Op == SinceUnlock {
 		v.anchors[cond.Clue] = true
 	}
+
 	switch {
 	case depth == 0:
 		return fmt.Errorf("unlock conditions nested deeper than %d", MaxDepth)
@@ -108,6 +109,7 @@ func (v *CondValidator) Validate(cond *Cond, depth int) error {
 		(cond.Op == MinScore || cond.Op == MinSolves) && (cond.K < 1 || cond.K > MaxScore):
 		return errors.New("the delay, score or count of an unlock condition is out of range")
 	}
+
 	for i := range cond.Of {
 		if err := v.Validate(&cond.Of[i], depth-1); err != nil {
 			return err

@@ -41,6 +41,7 @@ func Decode(encoded []byte) (*Hunt, error) {
 		return nil, fmt.Errorf("%w: rules of %d bytes exceed the limit of %d",
 			wire.ErrMalformed, len(encoded), partition.MaxRules)
 	}
+
 	in := bytes.NewReader(encoded) // an io.ByteReader, so flate does not read ahead
 	flat, err := io.ReadAll(io.LimitReader(flate.NewReader(in), MaxInflated+1))
 	switch {
@@ -51,6 +52,7 @@ func Decode(encoded []byte) (*Hunt, error) {
 	case in.Len() > 0:
 		return nil, fmt.Errorf("%w: %d trailing bytes after the rules", wire.ErrMalformed, in.Len())
 	}
+
 	rules := new(Hunt)
 	if err := wire.UnmarshalStrict(flat, rules); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ type Hunt struct {
 
 	// Opened is when the hunt was created or last left draft. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`
-	// FinishRequired leaves a team without a finish without a place, once play has ended.
+	// FinishRequired leaves a team without a finish without a rank, once play has ended.
 	FinishRequired bool          `cbor:"17,keyasint,omitempty"`
 	Precision      time.Duration `cbor:"18,keyasint,omitempty"` // ranked times are multiples of it; 0 means exact
 	Divisions      []Division    `cbor:"19,keyasint,omitempty"` // empty if teams may have any
@@ -139,11 +139,13 @@ func (r *Hunt) Validate() error {
 	case r.CodeCooldown.validate() != nil:
 		return fsm.Errorf(fsm.Invalid, "the cooldown of unknown codes is out of range")
 	}
+
 	for i, c := range r.Ranking {
 		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {
 			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or repeated", i+1)
 		}
 	}
+
 	seen := make(map[fsm.ClueID]bool, len(r.Clues))
 	conds := NewCondValidator(len(r.Clues), MaxConds)
 	for i := range r.Clues {
@@ -162,6 +164,7 @@ func (r *Hunt) Validate() error {
 	return nil
 }
 
+// Ended reports whether the hunt's scheduled end has passed.
 func (r *Hunt) Ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
 
 // Over reports whether the hunt accepts no more play.

@@ -40,6 +40,7 @@ func (b *boards) move(before, after state.Standing) {
 			}
 		}
 	}
+
 	if !b.holds(after) {
 		return
 	}
@@ -115,11 +116,13 @@ func (h *Hunt) Page(from *boards, division string, after *view.Place, limit int)
 	if b == nil {
 		return p
 	}
+
 	p.Total = b.Len()
 	if after != nil {
 		p.Better = Better(b, after.Key)
 		p.Before = countUntil(b, func(row view.Place) bool { return after.Less(row) })
 	}
+
 	first, ok := b.GetAt(p.Before)
 	if !ok || limit <= 0 {
 		return p
@@ -141,10 +144,12 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 	if v == nil || v.cutoff == fsm.Never {
 		page.AsOf = h.Tally.Newest
 	}
+
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		if id == q.After {
 			return true
 		}
+
 		var s state.Standing
 		if v == nil {
 			s = h.Standing(t)
@@ -158,6 +163,7 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 			page.Rows = append(page.Rows, row)
 			page.Total++
 		}
+
 		q.Limit--
 		if q.Limit <= 0 {
 			next = id

@@ -28,6 +28,8 @@ func (h *Hunt) Compare(other *Hunt) error {
 	if !slices.EqualFunc(h.Visitors[:], other.Visitors[:], visitorGroup.equal) {
 		return errors.New("the order of the visitors differs from the restored one")
 	}
+
+	// So far both sides were updated incrementally. From here on, other is derived again from its teams.
 	other.Rescore()
 	other.rebuildPending()
 	if !slices.EqualFunc(h.pending, other.pending, pendingClaims.equal) {
@@ -36,6 +38,7 @@ func (h *Hunt) Compare(other *Hunt) error {
 	if err := h.verifyInbox(other); err != nil {
 		return err
 	}
+
 	divisions := []string{""}
 	for _, t := range h.Teams.Values() {
 		copied, _ := other.Teams.Get(t.ID)
@@ -47,6 +50,7 @@ func (h *Hunt) Compare(other *Hunt) error {
 	if !reflect.DeepEqual(h.Tally, other.Tally) {
 		return fmt.Errorf("statistics are %+v, recounted %+v", h.Tally, other.Tally)
 	}
+
 	slices.Sort(divisions)
 	divisions = slices.Compact(divisions)
 	if err := h.Boards.verify(&other.Boards, divisions); err != nil {
@@ -88,6 +92,7 @@ func (h *Hunt) verifyInbox(restored *Hunt) error {
 		}
 		rebuilt.Update(&copied)
 	}
+
 	got := h.Inbox.Keys.Items()
 	want := rebuilt.Keys.Items()
 	if !slices.Equal(got, want) || h.Inbox.Open != rebuilt.Open {

@@ -31,6 +31,8 @@ func (hs *FeedHeads) Next(f *view.FeedFilter) (feedHead, bool) {
 		if head.Seq == view.WholeTeam {
 			below = t.RecordsBefore(f.Before)
 		}
+
+		// Replace the head with the team's next older submission, or drop the team if it has none.
 		if seq := t.LastSubmission(below); seq != 0 && t.RecordTime(seq) >= f.Since {
 			(*hs)[0].At = t.RecordTime(seq)
 			(*hs)[0].Seq = seq
@@ -39,6 +41,8 @@ func (hs *FeedHeads) Next(f *view.FeedFilter) (feedHead, bool) {
 			*hs = (*hs)[:len(*hs)-1]
 		}
 		hs.Sink(0)
+
+		// A WholeTeam head was only a bound, so the search goes on.
 		if head.Seq != view.WholeTeam {
 			return head, true
 		}
@@ -46,6 +50,7 @@ func (hs *FeedHeads) Next(f *view.FeedFilter) (feedHead, bool) {
 	return feedHead{}, false
 }
 
+// Sink moves head i down until no child is newer.
 func (hs FeedHeads) Sink(i int) {
 	for {
 		newest := i

@@ -20,7 +20,7 @@ import (
 // Invariants, checked by Compare:
 //
 //  1. The leaderboards hold exactly the listed teams, each at its current rank key,
-//     and unlisted holds the other teams that have a row.
+//     and Unlisted holds the other teams that have a row.
 //  2. The statistics equal a recount over the competing teams.
 //  3. The inbox has one entry for each item of each team, under its current state.
 //  4. Visitors has each visitor once, in its current group and order.
@@ -71,7 +71,7 @@ func (h *Hunt) Rescore() {
 	}
 }
 
-// rescoreFrom is rescore after the installed rules have replaced others. Most versions, such as a
+// rescoreFrom is Rescore after the installed rules have replaced others. Most versions, such as a
 // pause or a corrected text, move few rows, so it keeps the leaderboards.
 func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
 	if previous.Rules == nil || !slices.Equal(previous.Rules.Ranking, h.Rules.Ranking) {
@@ -117,6 +117,7 @@ func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm
 		h.Durable.Dict = append(h.Durable.Dict, id)
 		h.Durable.Kept = append(h.Durable.Kept, 0)
 	}
+
 	before := h.Ruleset
 	if h.Rules != nil && h.Rules.State == rules.Draft && compiled.State != rules.Draft {
 		h.Durable.Opened = now
@@ -126,6 +127,7 @@ func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm
 	} else if h.Durable.Closed == 0 {
 		h.Durable.Closed = now
 	}
+
 	h.Version = version
 	h.Rules = compiled
 	h.IndexRules()
@@ -147,6 +149,7 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 	case previous.State == rules.Draft || h.Teams.Len() == 0: // no team has seen a clue
 		past = nil
 	default:
+		// An organizer may have edited past pauses. A rewind also changes them, but has moved the past gates too.
 		repaused := !h.Rules.Pauses.Continues(previous.Pauses) && h.Rules.Rewind.Number == previous.Rewind.Number
 		replaced := h.Gates.Current.ReplacedBy(current, repaused, now)
 		if repaused {
@@ -156,6 +159,7 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 			past = state.NewestRevisions(append(slices.Clip(past), replaced))
 		}
 	}
+
 	if previous != nil && h.Rules.Starts > now { // the hunt was postponed, so no past gate has opened
 		past = slices.Clone(past)
 		for i := range past {
@@ -163,6 +167,7 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 			past[i].Scoring.Starts = h.Rules.Starts
 		}
 	}
+
 	h.Durable.Revisions = past
 	h.Gates = h.IndexGates(past, current)
 }

@@ -19,6 +19,7 @@ func (h *Hunt) FindMilestones(
 	worst := slices.Repeat([]view.Cursor{{At: fsm.Never}}, len(pages))
 	oldest := slices.MinFunc(pages, func(a, b view.Milestones) int { return a.Next.Compare(b.Next) }).Next
 	var seqs []uint32
+
 	h.Teams.Scan(func(id fsm.TeamID, t *state.Team) bool {
 		if t.LastMilestone < oldest.At {
 			return true
@@ -28,12 +29,15 @@ func (h *Hunt) FindMilestones(
 		if p < 0 || t.LastMilestone < pages[p].Next.At {
 			return true
 		}
+
 		seqs = t.Marked(state.MarkMilestone, seqs[:0])
 		cursor := func(i int) view.Cursor {
 			return view.Cursor{At: t.RecordTime(seqs[i]), Team: id, Seq: seqs[i], Rewind: h.Rules.Rewind.Number}
 		}
 		first := sort.Search(len(seqs), func(i int) bool { return cursor(i).Compare(pages[p].Next) > 0 })
 		end := min(len(seqs), first+limit)
+
+		// More milestones may still get the time now, so those that have it are held back until the log time advances.
 		if first < end && t.LastMilestone >= now && cursor(end-1).At >= now {
 			pages[0].Waiting = id
 		}
@@ -44,6 +48,7 @@ func (h *Hunt) FindMilestones(
 			}
 			found[p] = append(found[p], k)
 		}
+
 		if len(found[p]) > 4*limit {
 			found[p] = FirstCursors(found[p], limit)
 			worst[p] = found[p][limit-1]

@@ -13,7 +13,7 @@ type tally struct {
 	teams    int
 	Verdicts [view.Verdicts]int
 	clues    []clueTally // by clue number
-	Newest   fsm.Time    // the latest totals.changedAt of any team
+	Newest   fsm.Time    // the latest Totals.ChangedAt of any team
 }
 
 type clueTally struct {
@@ -54,7 +54,7 @@ func newTally(h *state.Ruleset) tally {
 	return tally{clues: clues}
 }
 
-// firstSolves holds the earliest solves that it was offered, in order.
+// firstSolves holds the earliest of the solves that were added, in order.
 type firstSolves struct {
 	solves []view.FirstSolve
 	limit  int
@@ -179,7 +179,7 @@ func (h *Hunt) clueStats(n uint32) view.ClueStats {
 // Solves returns the result of view.ListSolves.
 func (h *Hunt) Solves(cutoff fsm.Time) (out []view.ClueSolves) {
 	clues := h.Tally.clues
-	if cutoff != 0 {
+	if cutoff != 0 { // the statistics include later solves, so they are counted again
 		clues = newTally(&h.Ruleset).clues
 		for t := range h.AllTeams() {
 			for i := range t.Clues.Rows {
@@ -189,6 +189,7 @@ func (h *Hunt) Solves(cutoff fsm.Time) (out []view.ClueSolves) {
 			}
 		}
 	}
+
 	for i, n := range h.Numbers {
 		c := &clues[n]
 		rule := &h.Rules.Clues[i]

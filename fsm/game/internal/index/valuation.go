@@ -10,7 +10,12 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Valuer applies a Valuation to the teams of a hunt, for one query. A nil valuer applies none.
+// Valuer applies a Valuation to the teams of a hunt, for one query. A nil Valuer applies none.
+//
+// A clue's dynamic value and the bonuses for its first solves depend on teams in other partitions, so they are not
+// stored. The service collects each clue's count and first solves, computes the values, and sends them with its
+// query. A frozen leaderboard is the same with a cutoff, which hides later events and teams that registered later.
+// The indexes know of neither, so a leaderboard is then a scan of all teams.
 type Valuer struct {
 	h       *Hunt
 	cutoff  fsm.Time // or never
@@ -21,7 +26,7 @@ type Valuer struct {
 }
 
 // Valuer returns nil if the leaderboards' indexes apply: without a valuation, and unless the end of play has
-// taken places away before the hunt was closed.
+// taken the ranks of unfinished teams away before the hunt was closed. The indexes do not depend on the time.
 func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 	if valuation == nil {
 		if !h.Rules.FinishRequired || h.Rules.State == rules.Closed || !h.EndedBy(now) {
@@ -29,11 +34,16 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 		}
 		valuation = new(view.Valuation)
 	}
+
 	cutoff := cmp.Or(valuation.Cutoff, fsm.Never)
 	v := &Valuer{
-		h: h, cutoff: cutoff, ended: h.EndedBy(min(now, cutoff)), values: slices.Clone(h.Scoring.Points),
+		h:       h,
+		cutoff:  cutoff,
+		ended:   h.EndedBy(min(now, cutoff)),
+		values:  slices.Clone(h.Scoring.Points),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
 	}
+
 	for _, c := range valuation.Clues {
 		n, known := h.Number[c.ID]
 		if !known { // the valuation is of a later version
@@ -75,6 +85,7 @@ func (v *Valuer) Value(t *state.Team, cutoff fsm.Time) *state.Team {
 		}
 		solves = append(solves, row)
 	}
+
 	v.scratch = *t
 	c := &v.scratch
 	c.Clues.Rows = solves
@@ -115,24 +126,27 @@ func (v *Valuer) visible(t *state.Team) (*state.Team, state.Standing) {
 	return t, state.Standing{}
 }
 
-// Page is hunt.page without an index: it scans the teams and keeps the best rows.
+// Page is Hunt.Page without an index: it scans the teams and keeps the best rows.
 func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit int) view.Page {
 	var page pageBuilder
 	page.Version = v.h.Version
 	if v.cutoff == fsm.Never {
 		page.AsOf = v.h.Tally.Newest
 	}
+
 	var worst *view.Place // a row that is not before it cannot be among the first limit
 	keepBest := func() {
 		slices.SortFunc(page.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
 		page.Rows = page.Rows[:min(limit, len(page.Rows))]
 	}
+
 	for t := range v.h.AllTeams() {
 		t, s := v.visible(t)
 		page.observe(t, s)
 		if !s.HasRow || s.Listed == unlisted || division != "" && division != s.Division {
 			continue
 		}
+
 		page.Total++
 		switch {
 		case after != nil && !after.Less(s.Place):
@@ -152,7 +166,7 @@ func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit i
 	return page.Page
 }
 
-// Better is Reader.Better under the valuation.
+// Better counts the other teams that rank strictly better than p under the valuation.
 func (v *Valuer) Better(p view.Place) (n int) {
 	for t := range v.h.AllTeams() {
 		if _, s := v.visible(t); s.Listed && t.ID != p.Team && s.Place.Key.Less(p.Key) {

@@ -93,6 +93,7 @@ func (v *visitors) NextToEvict(now fsm.Time, except fsm.TeamID) *state.Team {
 		if t == nil {
 			continue
 		}
+
 		if oldest == nil || idleLonger(t, oldest) {
 			oldest = t
 		}
@@ -101,6 +102,7 @@ func (v *visitors) NextToEvict(now fsm.Time, except fsm.TeamID) *state.Team {
 			largest = g.memory
 		}
 	}
+
 	if oldest != nil && now-oldest.IdleSince() >= state.Micros(visitTimeout) {
 		return oldest
 	}
@@ -136,6 +138,7 @@ func (h *Hunt) CountVisit(v *view.Visits, t *state.Team) {
 	for verdict, n := range t.Verdicts {
 		v.AddSubmissions(view.Verdict(verdict), int(n))
 	}
+
 	var last *state.ProgressRow
 	for i := range t.Clues.Rows {
 		row := &t.Clues.Rows[i]
@@ -148,6 +151,7 @@ func (h *Hunt) CountVisit(v *view.Visits, t *state.Team) {
 		}
 		v.AddClue(counts)
 	}
+
 	day := view.DayVisits{Day: t.VisitDay, Visitors: 1}
 	if h.completed(t) {
 		day.Finished = 1

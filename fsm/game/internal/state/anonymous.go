@@ -30,6 +30,7 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 	if err := wire.Unmarshal(wire.Marshal(&shared), a); err != nil { // a deep copy
 		return nil, err
 	}
+
 	a.Rules.Budget = 0
 	a.Rules.Prizes = nil
 	for i := range a.Rules.Clues {
@@ -43,6 +44,7 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 			}
 		}
 	}
+
 	h.fixOrders(t, a.Routes)
 	for i := range a.History.Revisions {
 		past := &a.History.Revisions[i]
@@ -54,6 +56,7 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 			})
 		}
 	}
+
 	a.RenameClues(func(id fsm.ClueID) fsm.ClueID {
 		n, exists := h.Number[id]
 		switch {
@@ -106,6 +109,7 @@ func (a *AnonymousRules) hideRounds() {
 		}
 		*round = names[*round]
 	}
+
 	for i := range a.Rules.Clues {
 		hide(&a.Rules.Clues[i].Round)
 	}
@@ -121,6 +125,7 @@ func (a *AnonymousRules) hideRounds() {
 		}
 		slices.Sort(d.Rounds)
 	}
+
 	for _, past := range a.History.Revisions {
 		for i := range past.Gates {
 			hide(&past.Gates[i].Round)

@@ -10,8 +10,8 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// after returns when d of unpaused time has passed since from. It returns never if
-// from is never, or while a pause stops the timer; see estimate.
+// after returns when d of unpaused time has passed since from. It returns Never if
+// from is Never, or while a pause stops the timer; see Estimate.
 func (h *Ruleset) after(from fsm.Time, d time.Duration) fsm.Time { return h.Rules.Pauses.Add(from, d) }
 
 // Estimate is like after, but assumes that a pause in progress ends now. It gives
@@ -26,7 +26,7 @@ func (h *Ruleset) Start(t *Team) fsm.Time {
 	return h.startUnder(t, h.Rules.Starts, h.Rules.Clock.TeamStart)
 }
 
-// startUnder is start for the given Rules.Starts and Clock.TeamStart.
+// startUnder is Start for the given Rules.Starts and Clock.TeamStart.
 func (h *Ruleset) startUnder(t *Team, starts fsm.Time, teamStart bool) fsm.Time {
 	switch {
 	case t.StartsAt != 0:
@@ -44,7 +44,7 @@ func (t *Team) Admitted(h *Ruleset) fsm.Time {
 	return max(t.Created, t.ResetAt, cmp.Or(t.Opened, h.Durable.Opened))
 }
 
-// firstPlay returns when t could first play. It is later than start for a team that
+// firstPlay returns when t could first play. It is later than Start for a team that
 // registered late, and for a hunt that was a draft until then.
 func (h *Ruleset) firstPlay(t *Team) fsm.Time { return max(h.Start(t), t.Admitted(h)) }
 
@@ -55,7 +55,7 @@ func Duration(us fsm.Time) time.Duration {
 	return time.Duration(min(max(us, -limit), limit)) * time.Microsecond
 }
 
-// notBefore returns the time before which t may not play, or 0. Unlike start it does
+// notBefore returns the time before which t may not play, or 0. Unlike Start it does
 // not depend on when the team was registered, so that an import may predate that.
 func (h *Ruleset) notBefore(t *Team) fsm.Time {
 	if t.StartsAt != 0 || t.Kind == view.Test {
@@ -104,7 +104,7 @@ func (h *Ruleset) finish(t *Team) Progress {
 	return t.Progress(h.finishClue)
 }
 
-// finishedPlay reports whether t has ended its play by finishing.
+// finishedPlay reports whether t has ended its play by finishing. Without a clock, a team plays on afterwards.
 func (h *Ruleset) finishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h.finish(t).Solved }
 
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
@@ -147,6 +147,7 @@ func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
 func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
 	started := h.Start(t) != fsm.Never
 	expired := now >= h.limitAt(t)
+
 	switch r := h.Rules; {
 	case r.State == rules.Draft:
 		return view.ClockWaiting

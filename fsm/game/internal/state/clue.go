@@ -85,6 +85,7 @@ func CompletingGuess(r rules.Parts, p Progress) uint32 {
 	return 0
 }
 
+// Completion returns whether a clue is solved, or some of its parts are found.
 func Completion(r *rules.Clue, p Progress) view.Completion {
 	switch {
 	case p.Solved:
@@ -95,7 +96,8 @@ func Completion(r *rules.Clue, p Progress) view.Completion {
 	return view.CompletionNone
 }
 
-// OfferHint returns the terms of a hint at the given time.
+// OfferHint returns when a hint is available and what it costs, as of the given time. Its timer starts when the team
+// unlocked the clue. It is free once no answer to the clue can count.
 func (h *Ruleset) OfferHint(
 	t *Team, clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time,
 ) view.Hint {
@@ -103,6 +105,7 @@ func (h *Ruleset) OfferHint(
 	if p.Solved || p.Skipped || now >= h.LastAnswer(clue) || r.State == rules.Closed {
 		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
+
 	offer := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(unlockedAt, rule.After, now), rule.At)}
 	if !r.Ended(now) {
 		if rule.Requires != "" && !t.HasHint(p.Clue, rule.Requires) {
@@ -112,10 +115,12 @@ func (h *Ruleset) OfferHint(
 		offer.Penalty = fsm.Duration(rule.Penalty)
 		return offer
 	}
+
+	// After the end hints are free, so they are withheld while a queued answer can still count.
 	if !r.Unranked {
 		offer.AvailableAt = min(unlockedAt, now)
 	}
-	if graceEnd := h.Estimate(r.Ends, r.Clock.Grace, now); now < graceEnd { // an answer can still count
+	if graceEnd := h.Estimate(r.Ends, r.Clock.Grace, now); now < graceEnd {
 		offer.AvailableAt = max(offer.AvailableAt, graceEnd)
 	}
 	return offer

@@ -12,6 +12,14 @@ import (
 	"cairn/fsm/wire"
 )
 
+// Unlock times are derived from the rules, so an edit could lock a clue that a team has already seen. To prevent
+// that, a version that changes a clue's gate (its condition, its route, the schedule and, for MinScore, the points)
+// keeps the replaced gate with the time of the change. A clue is unlocked at the first instant at which the gate then
+// in force was open. This covers idle teams and restores, and keeping a gate touches no team.
+//
+// The costs are a walk over a clue's past gates while it is locked, and a limit on their number. A division's rounds
+// are not part of a gate, so changing them can lock a clue again.
+
 // Limits of the replaced gates that a hunt retains. Beyond either, the oldest
 // revisions are dropped, and a clue that a team had only through them is locked again.
 const (
@@ -25,7 +33,7 @@ type gate struct {
 	Clue  uint16     `cbor:"1,keyasint,omitempty"`
 	Cond  rules.Cond `cbor:"2,keyasint,omitempty"`
 	Round string     `cbor:"3,keyasint,omitempty"` // of the route that the clue is on; empty if there is none
-	// pauses is the number of the hunt's pauses that cond's delays exclude. A pause
+	// Pauses is the number of the hunt's pauses that Cond's delays exclude. A pause
 	// reaches a partition shortly after it began, and must not take back what was
 	// unlocked in between.
 	Pauses uint16 `cbor:"4,keyasint,omitempty"`
@@ -70,14 +78,14 @@ func (rev *revision) Check(clues int) error {
 			return fmt.Errorf("the past gate of clue number %d is invalid", g.Clue)
 		}
 	}
+
 	if !rev.Pauses.Valid() {
 		return errors.New("the pauses of a past revision are invalid")
 	}
+	unknownClue := func(s Stop) bool { return int(s.Clue) >= clues }
 	for _, r := range rev.Routes {
 		if !r.Valid() || len(r.Stops) == 0 || len(r.Stops) > rules.MaxStops ||
-			slices.ContainsFunc(r.Stops, func(s Stop) bool {
-				return int(s.Clue) >= clues
-			}) {
+			slices.ContainsFunc(r.Stops, unknownClue) {
 			return fmt.Errorf("the past route of round %.64q is invalid", r.Round)
 		}
 	}
@@ -88,14 +96,19 @@ func (rev *revision) Check(clues int) error {
 func (h *Ruleset) CompileGates() *revision {
 	r := h.Rules
 	rev := &revision{
-		Until: fsm.Never, Starts: r.Starts, TeamStart: r.Clock.TeamStart, Gates: make([]gate, len(r.Clues)),
+		Until:     fsm.Never,
+		Starts:    r.Starts,
+		TeamStart: r.Clock.TeamStart,
+		Gates:     make([]gate, len(r.Clues)),
+		Scoring:   h.Scoring,
 	}
-	rev.Scoring = h.Scoring
+
 	for _, rule := range r.Routes {
 		if route := h.compileRoute(rule); len(route.Stops) > 0 {
 			rev.Routes = append(rev.Routes, route)
 		}
 	}
+
 	for i := range r.Clues {
 		g := gate{Clue: uint16(h.Numbers[i]), Cond: h.numbered(r.Clues[i].Unlock), Priced: r.Clues[i].KeyCost > 0}
 		if route := rev.route(r.Clues[i].Round); route != nil {
@@ -153,6 +166,8 @@ func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) rev
 		r := &rev.Routes[i]
 		rerouted[r.Round] = !reflect.DeepEqual(r, next.route(r.Round))
 	}
+
+	// Keep each gate that differs, or that depends on something that does.
 	unmatched := make(map[uint16]*gate, len(next.Gates))
 	for i := range next.Gates {
 		unmatched[next.Gates[i].Clue] = &next.Gates[i]
@@ -173,6 +188,8 @@ func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) rev
 		}
 		delete(unmatched, g.Clue)
 	}
+
+	// The gates that remain unmatched are those of added clues. Any of no conditions never holds.
 	for _, g := range next.Gates {
 		if unmatched[g.Clue] != nil {
 			past.Gates = append(past.Gates, gate{Clue: g.Clue, Cond: rules.Cond{Op: rules.Any}})
@@ -216,6 +233,8 @@ type gateRef struct {
 func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 	clues := len(h.Durable.Dict)
 	x := gateIndex{Current: current, history: make([][]gateRef, clues), dependents: make([][]uint16, clues)}
+
+	// A past revision uses the pauses as they were before the next edit of them.
 	for i := range past {
 		pauses := h.Rules.Pauses
 		if j := slices.IndexFunc(past[i:], func(rev revision) bool { return rev.Pauses != nil }); j >= 0 {
@@ -226,6 +245,8 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 	x.add(current, h.Rules.Pauses)
 	slices.Sort(x.anchors)
 	x.anchors = slices.Compact(x.anchors)
+
+	// Index which clues a solve can unlock, so that it need not evaluate all.
 	for i := range current.Gates {
 		appendOnce := func(list *[]uint16) {
 			if n := len(*list); n == 0 || (*list)[n-1] != uint16(i) {

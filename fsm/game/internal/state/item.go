@@ -11,7 +11,7 @@ import (
 // Item is the folded state of a question or a photo. Its texts stay in the journal.
 type Item struct {
 	Seq       uint32 // journal position, from 1, of the question or submission; it identifies the item
-	Clue      uint32 // or noClue
+	Clue      uint32 // or NoClue
 	At        fsm.Time
 	Kind      view.ItemKind
 	Counted   bool           // a photo that counts before it is reviewed
@@ -42,6 +42,8 @@ func (t *Team) Item(seq uint32) *Item {
 	return &t.Items[i]
 }
 
+// ItemState returns the decision in effect or, without one, whether the item still needs one. That is derived from
+// the clue's progress, so adjustments and rejudges need not know of items.
 func (t *Team) ItemState(it *Item) view.ItemState {
 	CountSteps(1)
 	if it.Outcome != view.ItemOpen {

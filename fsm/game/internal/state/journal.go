@@ -25,7 +25,7 @@ func AnswerMark(clue uint32, digest uint64) mark {
 	return mark(uint32(digest>>32)^uint32(digest)^clue*0x9e3779b1)&^markFlags | MarkSubmission
 }
 
-// Answer returns what answerMark has contributed to m.
+// Answer returns what AnswerMark has contributed to m.
 func (m mark) Answer() mark { return m &^ (MarkScore | MarkMilestone) }
 
 // MarkLast adds m to the mark of the record that is being folded.

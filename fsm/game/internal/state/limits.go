@@ -24,6 +24,7 @@ func (t *Team) quota(generation uint32) int {
 	return rules.MaxHistory
 }
 
+// Restricted reports whether a token is the first one of a self-registered team, which anyone can obtain.
 func (t *Team) Restricted(generation uint32) bool { return t.Public && generation == t.FirstGeneration }
 
 // CheckQuota must be called before an answer is judged: rejecting only wrong
@@ -40,17 +41,18 @@ func (t *Team) CheckQuota(generation uint32) *fsm.Error {
 	return nil
 }
 
+// NearQuota reports whether t has used three quarters of its submissions or of its storage.
 func (t *Team) NearQuota(generation uint32) bool {
 	return t.Submissions() >= rules.MaxSubmissions/4*3 || t.Size() >= t.quota(generation)/4*3
 }
 
 // Folding a journal takes linear time, except where an event visits or copies one of the team's lists.
-// Those events add to team.work, whose unit is the time to visit one element.
+// Those events add to Team.work, whose unit is the time to visit one element.
 const (
-	// maxWork is the work at which a team accepts no more records, from commands or from an archive.
+	// MaxWork is the work at which a team accepts no more records, from commands or from an archive.
 	// Playing MaxClues clues takes at most a fifth of it.
 	MaxWork = 1 << 22
-	// bytesPerWork is how much memory can be moved in one unit.
+	// BytesPerWork is how much memory can be moved in one unit.
 	BytesPerWork = 512
 )
 
@@ -140,6 +142,7 @@ func EstimateRules(compiled *rules.Hunt, past *History) int64 {
 	for _, d := range compiled.Divisions {
 		n += divisionRoundMemory * len(d.Rounds)
 	}
+
 	for i := range past.Revisions {
 		rev := &past.Revisions[i]
 		n += gateMemory*len(rev.Gates) + 8*len(rev.Scoring.Points) + stopMemory*len(rev.Pauses)

@@ -12,7 +12,8 @@ import (
 )
 
 // Prices are derived, as points are. A journal records which hints, skips and wrong answers a team had and
-// when, and the installed rules decide what they cost.
+// when, and the installed rules decide what they cost. A hint or skip that an edit has deleted keeps what was paid,
+// and a revoked clue counts for nothing.
 
 // Price is what a charge takes from a team.
 type Price struct {
@@ -119,6 +120,7 @@ func (s *Scoring) Charges(t *Team) iter.Seq[Charge] {
 				return
 			}
 		}
+
 		if !s.WrongPriced {
 			return
 		}
@@ -143,6 +145,7 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	if i, found := solves.Search(c.Clue); found {
 		solve = solves.Rows[i]
 	}
+
 	prices := s.prices(c.Clue)
 	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus
 	inGrace := c.InGrace || c.playTime(t) < s.Ends
@@ -152,6 +155,7 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {
 		return Price{}
 	}
+
 	switch c.Kind {
 	case ChargeHint:
 		return prices.ofHint(c)

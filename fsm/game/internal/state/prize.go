@@ -70,6 +70,7 @@ func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 		if clue != "" && p.Clue != clue {
 			continue
 		}
+
 		shown := view.TeamPrize{ID: p.ID, Generation: t.FirstGeneration}
 		switch o := t.Outcome(p.ID); {
 		case h.IsPending(t, p):

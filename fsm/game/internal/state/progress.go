@@ -28,8 +28,8 @@ type Progress struct {
 	rareProgress
 }
 
-// rareProgress is the part of a progress that is zero if a team has only sent answers. A new field
-// belongs here, unless progressRow gets it too.
+// rareProgress is the part of a Progress that is zero if a team has only sent answers. A new field
+// belongs here, unless ProgressRow gets it too.
 type rareProgress struct {
 	Granted int64 // attempts that organizers added to the limit
 
@@ -41,12 +41,12 @@ type rareProgress struct {
 	Admissions uint16 // the AdjustArrive adjustments in effect
 	Arrival    uint32 // journal position, from 1, of the team's own arrival
 
-	Practice    bool // see solved
-	Offline     bool // likewise
-	AfterFinish bool // likewise
+	Practice    bool // solved by a test team, so never ranked
+	Offline     bool // the solve was played at ClaimedAt, before it was received
+	AfterFinish bool // the solve was received after the team's finish, which it moves
 	Grant       Grant
 	SolvedBy    uint32   // the adjustment that granted the solve, or 0
-	ClaimedAt   fsm.Time // see solved
+	ClaimedAt   fsm.Time // the claimed time of the solve, if it is Offline or met a deadline by it
 
 	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review
 	PendingAt fsm.Time // of the first such photo, whatever became of it; 0 if there was none
@@ -87,13 +87,13 @@ type ProgressRow struct {
 	Solved, Ranked bool
 	Grant          Grant
 
-	overflows bool // the other fields are in progressTable.overflow instead
+	overflows bool // the other fields are in ProgressTable.overflow instead
 
 	attempts, strikes    uint8
 	lastStrike, accepted uint16 // journal positions
 }
 
-// Bytes of a progressRow and of a progress. They are constants because they affect the results of commands.
+// Bytes of a ProgressRow and of a Progress. They are constants because they affect the results of commands.
 const (
 	rowSize      = 24
 	ProgressSize = 136
@@ -102,9 +102,14 @@ const (
 // Row returns p's stored form.
 func (p *Progress) Row() ProgressRow {
 	r := ProgressRow{
-		SolvedAt: p.SolvedAt, Award: int32(p.Award), Clue: uint16(p.Clue), Solved: p.Solved, Ranked: p.Ranked,
-		Grant: p.Grant,
+		SolvedAt: p.SolvedAt,
+		Award:    int32(p.Award),
+		Clue:     uint16(p.Clue),
+		Solved:   p.Solved,
+		Ranked:   p.Ranked,
+		Grant:    p.Grant,
 	}
+
 	r.overflows = p.rareProgress != rareProgress{} || p.Accepted.several != nil || p.Accepted.single.Part != 0 ||
 		max(p.Attempts, p.Strikes) > math.MaxUint8 || max(p.LastStrike, p.Accepted.single.Seq) > math.MaxUint16
 	if !r.overflows {
@@ -272,6 +277,7 @@ func (l Acceptances) With(a Acceptance) Acceptances {
 	return Acceptances{several: slices.Concat(l.List(), []Acceptance{a})}
 }
 
+// Progress returns a copy of t's progress on a clue, given its number. For NoClue it has the strikes of unknown codes.
 func (t *Team) Progress(clue uint32) Progress {
 	if clue == NoClue {
 		return Progress{Clue: NoClue, Strikes: t.CodeStrikes, LastStrike: t.LastCodeStrike}
@@ -301,5 +307,5 @@ func (p *ProgressRow) Counts(cutoff fsm.Time) bool {
 }
 
 // NoClue is the clue number of a code that belongs to no unlocked clue. Such codes
-// are counted in team.codeStrikes.
+// are counted in Team.CodeStrikes.
 const NoClue = rules.MaxClueIDs

@@ -10,10 +10,13 @@ import (
 
 // An action that a phone made offline has up to three times:
 //
-//   - Its arrival is the time of its record, so journals, feeds and webhooks stay in order.
+//   - Its time received is the time of its record, so journals, feeds and webhooks stay in order.
 //   - Its time of play is the phone's claim, bounded by BoundClaim. Unlocks and timers run from it, so a queue
-//     that arrives at once is judged as it was played.
-//   - Its counted time is what ranks: the time of play under Clock.ClaimedTimes, and otherwise the arrival.
+//     that is sent at once is judged as it was played.
+//   - Its counted time is what ranks: the time of play under Clock.ClaimedTimes, and otherwise the time received.
+//
+// What a phone can do offline depends on its pack. With Rules.OfflineAll it holds every clue, answer and hint, and
+// applies the rules itself. Otherwise the pack is sealed, and only the server reveals hints and runs timers.
 
 // Queued describes an action that came with a proof of its phone's last contact. It is zero for any other.
 type Queued struct {
@@ -22,15 +25,15 @@ type Queued struct {
 	Counts   bool // PlayedAt is also the counted time
 }
 
-// PlayTime returns the time of play of an action that arrived at the given time.
-func (q Queued) PlayTime(arrival fsm.Time) fsm.Time { return cmp.Or(q.PlayedAt, arrival) }
+// PlayTime returns the time of play of an action that was received at the given time.
+func (q Queued) PlayTime(received fsm.Time) fsm.Time { return cmp.Or(q.PlayedAt, received) }
 
-// CountedTime returns the counted time of an action that arrived at the given time.
-func (q Queued) CountedTime(arrival fsm.Time) fsm.Time {
+// CountedTime returns the counted time of an action that was received at the given time.
+func (q Queued) CountedTime(received fsm.Time) fsm.Time {
 	if q.Counts {
 		return q.PlayedAt
 	}
-	return arrival
+	return received
 }
 
 // QueuedRecord is a Queued in a team's journal.
@@ -96,8 +99,11 @@ func (h *Ruleset) StrikeTime(r *rules.Clue, t *Team, p Progress, played fsm.Time
 }
 
 // BoundClaim returns the times of a phone's action on a clue, which may be unknown or locked. The caller has
-// moved claimed forward to the phone's last contact.
+// moved claimed forward to the phone's last contact. A claim that is not believed is no error: the action then
+// counts as played now.
 func (h *Ruleset) BoundClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
+	// Move the claim forward to the first time at which the action was possible: after the team's start, the
+	// phone's previous action and the clue's unlock, and outside a pause.
 	at := max(claimed, h.firstPlay(t), t.lastAction(phone))
 	var closes fsm.Time
 	if i, ok := h.Index[clue]; ok {
@@ -111,20 +117,25 @@ func (h *Ruleset) BoundClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, no
 			at = p.Until
 		}
 	}
+
 	// After these grace periods, hints are free and results may be public.
+	// A claim to precede one of these deadlines is therefore no longer believed.
 	expired := func(deadline fsm.Time) bool { return at < deadline && h.Missed(deadline, at, now) }
 	if at >= now || expired(h.Rules.Ends) || expired(closes) || h.Rules.State == rules.Closed {
 		return Queued{Phone: phone, PlayedAt: now}
 	}
+
 	// A sealed pack runs no timers, so a false claim must not shorten them. It is needed only to meet a deadline.
 	if !h.Rules.OfflineAll && !h.Rules.Clock.ClaimedTimes && !h.inAnyGrace(t, at, now) {
 		return Queued{Phone: phone, PlayedAt: now}
 	}
+
+	// A claim ranks only if it is received before the grace period after the team's time limit ends.
 	counts := h.Rules.Clock.ClaimedTimes && now < h.after(h.limitAt(t), h.Rules.Clock.Grace)
 	return Queued{Phone: phone, PlayedAt: at, Counts: counts}
 }
 
-// inAnyGrace reports whether a claim meets any deadline of t that its arrival misses. That includes the closing
+// inAnyGrace reports whether a claim meets any deadline of t that now has passed. That includes the closing
 // of another clue, which the action may unlock.
 func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
 	for i := range h.Rules.Clues {
@@ -172,7 +183,7 @@ func (h *Ruleset) AsPlayed(t *Team, p Progress, tm Timing) Progress {
 	return p
 }
 
-// missedSkip reports whether another phone's skip of a clue arrived after an action's contact.
+// missedSkip reports whether another phone's skip of a clue was received after an action's contact.
 func (t *Team) missedSkip(clue uint32, tm Timing) bool {
 	return slices.ContainsFunc(t.Charges, func(c Charge) bool {
 		return c.Kind == ChargeSkip && c.Clue == clue &&
@@ -238,14 +249,15 @@ func (t *Team) claimedSolves() (n uint32) {
 }
 
 // finishTime returns when a team with the given solves finished, or 0. So that no team can stop its clock and
-// go on scoring, the finish follows each solve that arrived after it, and a claimed finish follows all solves.
+// go on scoring, the finish follows each solve that was received after it, and a claimed finish follows all solves.
 // The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve.
 func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
 	finish := solves.Get(h.finishClue)
 	at := finish.SolvedAt
-	if !finish.Solved || len(solves.overflow) == 0 {
+	if !finish.Solved || len(solves.overflow) == 0 { // only an overflow entry can be Offline or AfterFinish
 		return at
 	}
+
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		if row.SolvedAt <= at || row.Ranked != finish.Ranked || row.Grant != GrantPlay {
@@ -276,8 +288,8 @@ func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
 	return h.after(h.finishArrival(t), h.Rules.Clock.Grace)
 }
 
-// InFinishGrace reports whether an action that arrives after t's finish still counts: it claims to precede the
-// finish's arrival, its clue was open by then, and the grace period has not ended.
+// InFinishGrace reports whether an action that is received after t's finish still counts: it claims to precede the
+// receipt of the finish, its clue was unlocked by then, and the grace period has not ended.
 func (h *Ruleset) InFinishGrace(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) bool {
 	if claimed <= 0 || !h.finishedPlay(t) {
 		return false

@@ -35,6 +35,8 @@ func (h *Ruleset) EndedBy(at fsm.Time) bool {
 	return closed || h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
 }
 
+// placing returns the class of t, which precedes all criteria in its rank key. Guests, and teams that are over time
+// or have not finished, thus follow the ranked ones.
 func (h *Ruleset) placing(t *Team, ended bool) view.Placing {
 	switch latest := h.Rules.Clock.LateMax; {
 	case t.Kind == view.Guest:
@@ -121,14 +123,21 @@ func (h *Ruleset) finishedAt(t *Team) fsm.Time {
 	return 0
 }
 
-// NewRow returns the row of a team at its place.
+// NewRow returns the leaderboard row of a team with the given rank key.
 func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 	row := view.Row{
-		Place: place, Name: t.Name, Division: t.Division, Score: h.Score(t), Solves: t.Solves,
-		FinishedAt: h.finishedAt(t), LastSolve: t.lastSolve, Elapsed: Duration(h.elapsed(t)),
+		Place:         place,
+		Name:          t.Name,
+		Division:      t.Division,
+		Score:         h.Score(t),
+		Solves:        t.Solves,
+		FinishedAt:    h.finishedAt(t),
+		LastSolve:     t.lastSolve,
+		Elapsed:       Duration(h.elapsed(t)),
+		ClaimedSolves: t.claimedSolves(),
 	}
-	row.ClaimedSolves = t.claimedSolves()
 	row.RanksSolveTime = h.ranksSolveTime
+
 	for i, by := range h.Rules.Ranking {
 		switch us := fsm.Time(place.Key[1+i]); {
 		case us == fsm.Never:

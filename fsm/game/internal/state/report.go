@@ -8,6 +8,8 @@ import (
 	"cairn/fsm/game/view"
 )
 
+// ScanTeam adds a team to the totals of s, and adds its sort key: the longest stuck first or, with onlyNotBack, the
+// earliest deadline.
 func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) {
 	clock := u.H.clock(u.T, now)
 	notBack := u.NotBack(clock)
@@ -65,6 +67,7 @@ func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
 	return Duration(u.H.Rules.Pauses.Between(max(since, advanced), now))
 }
 
+// ReportClue returns what organizers see of the team's progress on clue i of the rules.
 func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.Time) view.ClueProgress {
 	rule := &u.H.Rules.Clues[i]
 	p := u.T.Progress(u.H.Numbers[i])
@@ -73,6 +76,7 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	if p.Arrival != 0 {
 		c.ArrivedAt = u.T.PlayTime(p.Arrival)
 	}
+
 	switch c.State {
 	case view.ClueSolved:
 		c.DoneAt = p.SolvedAt
@@ -87,6 +91,7 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 		}
 	case view.CluePending, view.ClueClosed:
 	}
+
 	for j := range rule.Hints {
 		if u.T.HasHint(p.Clue, rule.Hints[j].ID) {
 			c.Hints++

@@ -18,6 +18,7 @@ type route struct {
 	Finish      bool   `cbor:"3,keyasint,omitempty"` // the last stop is the finish clue
 }
 
+// Stop is a clue on a route.
 type Stop struct {
 	Clue   uint16   `cbor:"1,keyasint,omitempty"` // number
 	Closes fsm.Time `cbor:"2,keyasint,omitempty"` // zero if the clue never closes
@@ -53,14 +54,16 @@ func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
 // Order returns the stops in t's order.
 //
 // A spread order is a row of a design over the stations that the route had when t
-// registered. A station that was added later takes a place that depends on no other
+// registered. A station that was added later takes a position that depends on no other
 // addition or removal, so an edit never changes the relative order of two stations.
 func (r *route) Order(h *Ruleset, t *Team) []Stop {
 	if !r.Spread {
 		return r.Stops
 	}
+
 	row := t.designRow()
 	original := r.atRegistration(h, t).stations()
+
 	// The upper half of a key is 2i+1 for step i of the design, and 2i for the gap before it.
 	keys := make(map[uint16]uint64, len(r.Stops))
 	for step, i := range Williams(len(original), row) {
@@ -73,6 +76,7 @@ func (r *route) Order(h *Ruleset, t *Team) []Stop {
 			keys[s.Clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
 		}
 	}
+
 	order := slices.Clone(r.Stops)
 	slices.SortFunc(order[:len(r.stations())], func(a, b Stop) int {
 		return cmp.Or(cmp.Compare(keys[a.Clue], keys[b.Clue]), cmp.Compare(a.Clue, b.Clue))
@@ -114,12 +118,14 @@ func Williams(n int, row uint32) []int {
 	if n == 0 {
 		return nil
 	}
+
 	units := []int{1, n - 1}
 	for u := 2; u < n-u; u++ {
 		if gcd(u, n) == 1 {
 			units = append(units, u, n-u)
 		}
 	}
+
 	first := int(row % uint32(n))
 	u := units[row/uint32(n)%uint32(len(units))]
 	order := make([]int, n)

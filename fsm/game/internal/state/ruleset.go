@@ -15,13 +15,13 @@ type Ruleset struct {
 	Version uint64
 	Rules   *rules.Hunt
 	Number  map[fsm.ClueID]uint32 // inverse of the dictionary
-	Numbers []uint32              // numbers[i] is the number of rules.Clues[i]
-	Index   map[fsm.ClueID]int    // position in rules.Clues
+	Numbers []uint32              // Numbers[i] is the number of Rules.Clues[i]
+	Index   map[fsm.ClueID]int    // position in Rules.Clues
 	Gates   gateIndex
 	Scoring Scoring
 
-	RulesMemory    int64  // see estimateRules
-	finishClue     uint32 // the number of rules.Finish, or noClue
+	RulesMemory    int64  // see EstimateRules
+	finishClue     uint32 // the number of Rules.Finish, or NoClue
 	divisions      map[string]*rules.Division
 	commonRounds   map[string]bool // whether every division has the round
 	ranksSolveTime bool
@@ -43,6 +43,7 @@ func (h *Ruleset) NewClues(compiled *rules.Hunt) (ids []fsm.ClueID, err *fsm.Err
 	return ids, nil
 }
 
+// IndexRules derives the lookup tables and the scoring from Rules, all of whose clues must be in the dictionary.
 func (h *Ruleset) IndexRules() {
 	clues := h.Rules.Clues
 	h.Numbers = make([]uint32, len(clues))
@@ -69,10 +70,12 @@ func (h *Ruleset) indexDivisions() {
 	if len(divisions) == 0 {
 		return
 	}
+
 	h.divisions = map[string]*rules.Division{}
 	for i := range divisions {
 		h.divisions[divisions[i].ID] = &divisions[i]
 	}
+
 	h.commonRounds = map[string]bool{}
 	for i := range h.Rules.Clues {
 		round := h.Rules.Clues[i].Round
@@ -101,7 +104,7 @@ func (h *Ruleset) Offers(t *Team, clue uint16) bool {
 	return h.commonRounds[round]
 }
 
-// ClueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
+// ClueID returns the id of a clue number that CheckClues has accepted, or "" for NoClue.
 func (h *Ruleset) ClueID(n uint32) fsm.ClueID {
 	if n == NoClue {
 		return ""
@@ -109,6 +112,7 @@ func (h *Ruleset) ClueID(n uint32) fsm.ClueID {
 	return h.Durable.Dict[n]
 }
 
+// CheckClues returns an error unless all numbers are in the dictionary.
 func (h *Ruleset) CheckClues(numbers ...uint32) error {
 	for _, n := range numbers {
 		if int64(n) >= int64(len(h.Durable.Dict)) {
@@ -120,17 +124,17 @@ func (h *Ruleset) CheckClues(numbers ...uint32) error {
 
 // History is the part of a hunt that depends on earlier versions of its rules.
 type History struct {
-	// dict numbers every clue id that any version has used. Events store these
+	// Dict numbers every clue id that any version has used. Events store these
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
 	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	// kept holds, by clue number, what a solve is worth once a version has removed the clue.
+	// Kept holds, by clue number, what a solve is worth once a version has removed the clue.
 	Kept []int64 `cbor:"2,keyasint,omitempty"`
-	// opened is the log time at which the hunt last stopped being a draft.
+	// Opened is the log time at which the hunt last stopped being a draft.
 	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
-	// closed is the log time at which the hunt was closed, or 0 if it is in another state.
+	// Closed is the log time at which the hunt was closed, or 0 if it is in another state.
 	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
-	// revisions are the gates that later versions replaced, oldest first. What a team
+	// Revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
 	Revisions []revision `cbor:"5,keyasint,omitempty"`
 }

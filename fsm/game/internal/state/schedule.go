@@ -9,6 +9,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
+// ErrEnded returns the rejection of play after the hunt's end.
 func ErrEnded(r *rules.Hunt) *fsm.Error {
 	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
 }
@@ -16,7 +17,7 @@ func ErrEnded(r *rules.Hunt) *fsm.Error {
 // Ranked reports whether what t does at the given time counts for its score.
 func (h *Ruleset) Ranked(t *Team, at fsm.Time) bool { return h.RankedByClaim(t, 0, at) }
 
-// RankedByClaim is ranked for an answer, given the result of acceptClaim.
+// RankedByClaim is Ranked for an action that may meet the hunt's end by its claim. claimed is its Timing.GraceClaim.
 func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
 	return t.Kind != view.Test && !h.Missed(h.Rules.Ends, claimed, at)
 }
@@ -27,13 +28,13 @@ func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
 	return h.CheckTiming(t, Timing{Arrival: at}, now)
 }
 
-// Timing holds the times of an action that is being decided.
+// Timing holds the times of an action that is being decided. Only the first is set unless a phone queued it.
 type Timing struct {
-	Arrival     fsm.Time // the time of its record
-	Contact     fsm.Time // of the phone that queued it
-	Queued      Queued
-	GraceClaim  fsm.Time // the result of AcceptClaim
-	AfterFinish bool     // the result of InFinishGrace
+	Arrival     fsm.Time // the time of its record: the log time, or the time that an import gives
+	Contact     fsm.Time // when the phone that queued it was last connected
+	Queued      Queued   // its time of play; zero without a contact
+	GraceClaim  fsm.Time // the claimed time, if that makes it meet a deadline; see AcceptClaim
+	AfterFinish bool     // it counts although the team has finished; see InFinishGrace
 }
 
 // Played returns the time of play; see Queued.
@@ -50,7 +51,7 @@ func (h *Ruleset) CheckTiming(t *Team, tm Timing, now fsm.Time) *fsm.Error {
 	return h.checkClock(t, tm)
 }
 
-// CheckOpen is the part of checkPlay that also applies to starting the team's clock.
+// CheckOpen is the part of CheckPlay that also applies to starting the team's clock.
 func (h *Ruleset) CheckOpen(t *Team, at, now fsm.Time) *fsm.Error {
 	switch r := h.Rules; {
 	case t.Status == view.Disqualified:
@@ -90,7 +91,8 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 	return nil
 }
 
-// checkClock returns an error unless t's clock has started and its play has not ended.
+// checkClock returns an error unless t's clock has started and its play has not ended. A hunt with Unranked allows
+// play after its end, without points, and one with LatePer allows it past the team's limit, for a penalty.
 func (h *Ruleset) checkClock(t *Team, tm Timing) *fsm.Error {
 	switch r := h.Rules; {
 	case !r.Unranked && h.Missed(r.Ends, tm.GraceClaim, tm.Counted()):
@@ -115,10 +117,11 @@ func WaitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
 
 // A phone that is offline queues an answer and later sends it with the time at which
 // it claims to have been made. The claim cannot be verified, so it only decides whether
-// the answer met a deadline. The event, and every time that is ranked, is the arrival.
+// the answer met a deadline. The event, and every time that is ranked, has the time received.
 // Queued describes what more a claim can do in a hunt that is played offline.
 
-// inGrace reports whether an answer that arrived after a deadline meets it by its claim.
+// inGrace reports whether an answer that was received at or after a deadline meets it by its claim: it claims to
+// precede the deadline, and the grace period that follows has not ended. at is the time received.
 func (h *Ruleset) inGrace(deadline, claimed, at fsm.Time) bool {
 	return claimed != 0 && claimed < deadline && deadline <= at && at < h.after(deadline, h.Rules.Clock.Grace)
 }
@@ -135,6 +138,7 @@ func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Tim
 	if claimed <= 0 || h.Rules.Clock.Grace == 0 {
 		return 0
 	}
+
 	var closes fsm.Time
 	if i, ok := h.Index[clue]; ok {
 		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
@@ -142,6 +146,7 @@ func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Tim
 			closes = h.Rules.Clues[i].Closes
 		}
 	}
+
 	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.Rules.Ends, claimed, at) || h.inGrace(closes, claimed, at) {
 		return claimed
 	}
@@ -149,7 +154,7 @@ func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Tim
 }
 
 // CheckAnswerTime is CheckTiming for an answer. A team
-// that has finished may repeat the finish clue, as each teammate does on arrival.
+// that has finished may repeat the finish clue, as each teammate does on reaching it.
 func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, tm Timing, now fsm.Time) *fsm.Error {
 	if err := h.CheckOpen(t, tm.Arrival, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
 		return err
@@ -165,7 +170,7 @@ func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
 // CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed.
 func (h *Ruleset) CheckClueOpen(r *rules.Clue, t *Team, p Progress, tm Timing) *fsm.Error {
 	switch {
-	case p.Solved:
+	case p.Solved: // guesses are still recorded, as already solved
 	case h.AsPlayed(t, p, tm).Skipped:
 		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
 	case h.Missed(r.Closes, tm.GraceClaim, tm.Counted()):

@@ -12,7 +12,7 @@ import (
 // what they are worth, so an edit of the rules applies to the past.
 //
 // The late penalty is derived, not recorded: it follows edits of the hunt's clock and
-// of a team's start and limit. team.score excludes it, and everything that is shown
+// of a team's start and limit. Totals.Score excludes it, and everything that is shown
 // or ranked includes it.
 
 // Scoring is the part of one version of the rules that values a team's events.
@@ -85,7 +85,7 @@ type Correction struct {
 // Totals summarize the events of a team that count.
 type Totals struct {
 	Score     int64    // before the late penalty
-	penalty   fsm.Time // microseconds added to the elapsed time
+	penalty   fsm.Time // microseconds added to the elapsed time; the sum could overflow a time.Duration
 	Solves    uint32   // ranked ones
 	lastSolve fsm.Time // of a ranked solve
 	lastScore fsm.Time // of the team's play that raised its score
@@ -180,10 +180,12 @@ func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	if limit == fsm.Never {
 		return 0
 	}
+
 	finished := fsm.Never
 	if p := solves.Get(h.finishClue); p.Ranked {
 		finished = h.finishTime(solves)
 	}
+
 	start := h.Start(t)
 	end := limit
 	CountSteps(solves.Len())

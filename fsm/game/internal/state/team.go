@@ -26,11 +26,11 @@ type Team struct {
 	Retention       retention
 	Verdicts        [view.Verdicts]int32
 	Stored          int32 // bytes of the records that count against the quota
-	work            int32 // see maxWork
-	Retained        int32 // bytes that events have added outside the lists that estimateMemory counts
+	work            int32 // see MaxWork
+	Retained        int32 // bytes that events have added outside the lists that EstimateMemory counts
 	HintWhileClosed bool  // a charge has IfSolved
 	LostSolve       bool  // one of its solves was revoked
-	Memory          int64 // the result of estimateMemory
+	Memory          int64 // the result of EstimateMemory
 
 	Generation      uint32 // of the valid token, from 1
 	FirstGeneration uint32 // 1 unless a deleted team had the same id
@@ -54,9 +54,9 @@ type Team struct {
 	JoinCode  joincode.Sealed
 	Position  uint32   // see CreateTeam.Position
 	VisitDay  view.Day // see CreateTeam.VisitDay
-	StartedAt fsm.Time // startsAt if the team took it, else 0
+	StartedAt fsm.Time // StartsAt if the team took it, else 0
 
-	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
+	CodeStrikes, LastCodeStrike uint32 // as in Progress, of codes that belong to no unlocked clue
 
 	Hints       map[HintKey]struct{}
 	Charges     []Charge // except for wrong answers
@@ -178,18 +178,39 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 	s := h.StandingIf(t, h.EndedBy(now))
 	score := h.Score(t)
 	return &view.Team{
-		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
-		SealedCode: t.JoinCode, PackVersion: t.PackVersion(),
-		Created: t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
+		ID:          t.ID,
+		Name:        t.Name,
+		Kind:        t.Kind,
+		Status:      t.Status,
+		Division:    t.Division,
+		Meta:        t.Meta,
+		Visitor:     t.IsVisitor(),
+		Created:     t.Created,
+		Generation:  t.Generation,
+		SealedCode:  t.JoinCode,
+		PackVersion: t.PackVersion(),
+		Version:     h.Version,
+
+		Score:         score,
+		LatePoints:    t.Score - score,
+		Solves:        t.Solves,
+		ClaimedSolves: t.claimedSolves(),
+		Submitted:     uint32(t.Submissions()),
+		Listed:        s.Listed,
+		Rank:          s.Place.Key,
+		Placing:       s.Place.Key.Placing(),
+
+		StartsAt:   t.StartsAt,
+		TimeLimit:  t.TimeLimit,
+		LastSolve:  t.lastSolve,
 		FinishedAt: h.finishedAt(t),
-		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
-		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
-		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, Elapsed: Duration(h.elapsed(t)), LatePoints: t.Score - score,
-		Placing: s.Place.Key.Placing(), Visitor: t.IsVisitor(), ClaimedSolves: t.claimedSolves(),
+		Elapsed:    Duration(h.elapsed(t)),
+		Penalty:    Duration(t.penalty),
+		ChangedAt:  t.ChangedAt,
 	}
 }
 
-// ViewAt is view plus the team's clock.
+// ViewAt is View plus the team's clock.
 func (h *Ruleset) ViewAt(t *Team, now fsm.Time) *view.Team {
 	shown := h.View(t, now)
 	shown.Clock = h.clock(t, now)

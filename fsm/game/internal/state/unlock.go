@@ -14,12 +14,12 @@ import (
 // unlocked at time now if that time is not later. The times are never stored: they are
 // a function of the team's state and of the hunt's past and current gates.
 //
-// An unlocks memoizes, so it must not be used after the team or the rules have changed.
+// An Unlocks memoizes, so it must not be used after the team or the rules have changed.
 type Unlocks struct {
 	H *Ruleset
 	T *Team
 
-	anchors  []fsm.Time // of h.gates.anchors
+	anchors  []fsm.Time // of H.Gates.anchors
 	released map[*route]map[uint16]fsm.Time
 	scores   map[*Scoring][]ScoreAt
 	solves   []fsm.Time // sorted; includes skips
@@ -99,6 +99,8 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	case rules.MinSolves:
 		return u.solvedCount(cond.K)
 	}
+
+	// The other operators need k of their operands, and hold from the time at which the kth does.
 	k := cond.Required()
 	if k == 0 {
 		return 0
@@ -184,6 +186,7 @@ func (s *Scoring) changes(t *Team) []ScoreAt {
 			changes = append(changes, ScoreAt{solves.playedAt(row), points})
 		}
 	}
+
 	for c := range s.Charges(t) {
 		if cost := s.Due(t, &c, &solves).Cost; cost != 0 {
 			changes = append(changes, ScoreAt{s.dueAt(t, &c, &solves), -cost})
@@ -194,6 +197,7 @@ func (s *Scoring) changes(t *Team) []ScoreAt {
 			changes = append(changes, ScoreAt{a.At, a.Value})
 		}
 	}
+
 	// Gains come first, so that a charge in the same microsecond locks nothing again.
 	slices.SortFunc(changes, func(a, b ScoreAt) int {
 		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(b.Points, a.Points))
@@ -231,7 +235,7 @@ func (p Progress) doneAt() fsm.Time {
 func (p Progress) passedAt() fsm.Time { return min(p.doneAt(), cmp.Or(p.PendingAt, fsm.Never)) }
 
 // UnlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
-// should share one unlocks instead.
+// should share one Unlocks instead.
 func (h *Ruleset) UnlockedAt(t *Team, i int) fsm.Time { return (&Unlocks{H: h, T: t}).At(i) }
 
 // UnlockedBy returns the numbers of the other clues that would be newly unlocked at time
@@ -242,6 +246,7 @@ func (h *Ruleset) UnlockedBy(t *Team, p Progress, now fsm.Time) (numbers []uint3
 		return nil
 	}
 	slices.Sort(candidates)
+
 	changed := *t
 	changed.Clues = t.Clues.Clone()
 	changed.Clues.Set(p)
