@@ -91,7 +91,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		}
 	}
 	if t != nil {
-		h.settle(t, rec)
+		h.setScoreAfter(t, rec)
 		tags |= inboxTag(t, rec, tags)
 	}
 

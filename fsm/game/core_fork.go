@@ -114,7 +114,7 @@ func (f *Fork) Contains(cmd Command) bool {
 // Resolve returns the clue that a matched guess would count for, or "" for a code of no unlocked clue.
 func (f *Fork) Resolve(cmd Submit) fsm.ClueID {
 	cmd.Others = slices.Clone(cmd.Others)
-	return cmd.resolve(f.hunt, f.team, f.now)
+	return cmd.resolveClue(f.hunt, f.team, f.now)
 }
 
 // Apply applies a Submit, TakeHint or SkipClue that the fork does not contain, and returns the input of
@@ -136,7 +136,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 			return nil, err
 		}
 
-		h.settle(t, &rec)
+		h.setScoreAfter(t, &rec)
 		if err := f.append(c, &rec); err != nil {
 			return nil, err
 		}

@@ -46,27 +46,27 @@ func (c timeClaim) earliest() fsm.Time { return min(max(c.at, c.contact.At), rul
 
 // timing returns the times of an action on a clue, for a record of time at.
 func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.Time) state.Timing {
-	tm := state.Timing{Arrival: at}
+	timing := state.Timing{Received: at}
 	claimed := c.at
 	if c.hasContact() {
-		tm.Contact = c.contact.At
-		tm.Queued = h.BoundClaim(t, clue, c.contact.Phone, c.earliest(), now)
-		claimed = tm.Queued.PlayedAt
+		timing.Contact = c.contact.At
+		timing.Queued = h.BoundTimeClaim(t, clue, c.contact.Phone, c.earliest(), now)
+		claimed = timing.Queued.PlayedAt
 	}
 
-	tm.GraceClaim = h.AcceptClaim(t, clue, claimed, tm.Counted(), now)
+	timing.GraceClaim = h.GraceClaim(t, clue, claimed, timing.Counted(), now)
 	// Older replicas reject every guess after the finish, so all must do so until the feature level is raised.
-	tm.AfterFinish = h.level() >= 2 && h.InFinishGrace(t, clue, claimed, at, now)
-	return tm
+	timing.AfterFinish = h.level() >= 2 && h.InFinishGrace(t, clue, claimed, at, now)
+	return timing
 }
 
-// timingOfOffer is timing for a hint or a skip, whose claim needs a contact. It moves the claim forward to the
+// timingOnceAvailable is timing for a hint or a skip, whose claim needs a contact. It moves the claim forward to the
 // result of availableAt, which gets the index of the unlocked clue.
-func (c timeClaim) timingOfOffer(
-	h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time, availableAt func(i int, tm state.Timing) fsm.Time,
+func (c timeClaim) timingOnceAvailable(
+	h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time, availableAt func(i int, timing state.Timing) fsm.Time,
 ) state.Timing {
 	if !c.hasContact() {
-		return state.Timing{Arrival: now}
+		return state.Timing{Received: now}
 	}
 	if i, exists := h.Index[clue]; exists && h.UnlockedAt(t, i) <= now {
 		c.at = max(c.at, availableAt(i, c.timing(h, t, clue, now, now)))

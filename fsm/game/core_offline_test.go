@@ -52,7 +52,7 @@ func TestClaimedTimesAreBounded(t *testing.T) {
 		for range 700 {
 			now, op := h.next()
 			got := applyAt(t, h.machine, now, op).Submission
-			if got == nil || got.Replayed || !op.(*Submit).claim().hasContact() {
+			if got == nil || got.Replayed || !op.(*Submit).timeClaim().hasContact() {
 				continue
 			}
 			hunt := h.hunt(h.ref.ID, h.ref.Incarnation)

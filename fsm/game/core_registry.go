@@ -102,10 +102,10 @@ type (
 		attach(h *hunt, t *state.Team, cmd *ImportTeam, now fsm.Time)
 	}
 
-	// scoredEvent can change a team's score or time. rescore applies it to a ledger, under the
+	// scoredEvent can change a team's score or time. rescore applies it to a scoreLedger, under the
 	// installed rules.
 	scoredEvent interface {
-		rescore(l *ledger, at fsm.Time)
+		rescore(l *scoreLedger, at fsm.Time)
 	}
 )
 

@@ -10,13 +10,13 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// ledger replays a team's events to find its score after each one, for timelines, graphs and responses. The points
+// scoreLedger replays a team's events to find its score after each one, for timelines, graphs and responses. The points
 // in the records cannot simply be summed, because an edit of the rules applies to the past. It therefore uses the
 // installed rules and a valuation, and its last score equals the team's.
 //
 // The effect of a record does not depend on later ones, except for one of type "updated", so phones can receive
 // the entries of a timeline one at a time.
-type ledger struct {
+type scoreLedger struct {
 	h      *state.Ruleset
 	t      state.Team    // a copy, with the AdjustedTime so far
 	valuer *index.Valuer // may be nil
@@ -40,14 +40,14 @@ type clueCharges struct {
 	due  state.Price // their sum
 }
 
-func newLedger(h *hunt, t *state.Team, v *index.Valuer) *ledger {
-	l := &ledger{h: &h.Ruleset, t: *t, valuer: v}
+func newScoreLedger(h *hunt, t *state.Team, v *index.Valuer) *scoreLedger {
+	l := &scoreLedger{h: &h.Ruleset, t: *t, valuer: v}
 	l.t.AdjustedTime = 0
 	return l
 }
 
 // apply adds the record at a journal position to the solves and the score.
-func (l *ledger) apply(rec *record, seq uint32) {
+func (l *scoreLedger) apply(rec *record, seq uint32) {
 	l.seq = seq
 	for _, e := range rec.events {
 		if scored, ok := e.(scoredEvent); ok {
@@ -57,24 +57,24 @@ func (l *ledger) apply(rec *record, seq uint32) {
 }
 
 // hides reports whether the cutoff hides what the team did at a time.
-func (l *ledger) hides(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
+func (l *scoreLedger) hides(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
 
 // adjust applies an adjustment (sign 1) or reverses it (sign -1).
-func (l *ledger) adjust(c state.Change, sign int64) {
+func (l *scoreLedger) adjust(c state.Change, sign int64) {
 	l.score += sign * c.ValueIf(view.AdjustPoints)
 	added := state.Micros(time.Duration(sign * c.ValueIf(view.AdjustTime)))
 	l.t.AdjustedTime += added
 	l.penalty += added
 }
 
-// expect supplies the times of the record that is being applied, if it has not been folded yet.
-func (l *ledger) expect(q queued) {
+// addQueued supplies the times of the record that is being applied, if it has not been folded yet.
+func (l *scoreLedger) addQueued(q queued) {
 	if q.Phone != 0 && int(l.seq) > l.t.Journal.Len() {
 		l.t.SetQueued(append(slices.Clip(l.t.Queued()), state.QueuedRecord{Queued: q.Queued, Seq: l.seq}))
 	}
 }
 
-func (l *ledger) charge(c state.Charge) {
+func (l *scoreLedger) charge(c state.Charge) {
 	if l.hides(c.At) {
 		return
 	}
@@ -93,27 +93,27 @@ func (l *ledger) charge(c state.Charge) {
 }
 
 // dropHint removes the charge that c replaces; see state.Charge.Replace.
-func (l *ledger) dropHint(c *state.Charge) {
+func (l *scoreLedger) dropHint(c *state.Charge) {
 	if clue := l.charges[c.Clue]; clue != nil {
 		clue.list = c.Replace(clue.list)
 		l.reprice(c.Clue)
 	}
 }
 
-func (l *ledger) due(c *state.Charge) state.Price {
+func (l *scoreLedger) due(c *state.Charge) state.Price {
 	if c.Kind == state.ChargeWrong && l.excused[clueGuess{c.Clue, c.Seq}] {
 		return state.Price{}
 	}
 	return l.h.Scoring.Due(&l.t, c, &l.solves)
 }
 
-func (l *ledger) setDue(clue *clueCharges, due state.Price) {
+func (l *scoreLedger) setDue(clue *clueCharges, due state.Price) {
 	l.score -= due.Cost - clue.due.Cost
 	l.penalty += due.Penalty - clue.due.Penalty
 	clue.due = due
 }
 
-func (l *ledger) excuse(clue uint32, accepted []state.Acceptance) {
+func (l *scoreLedger) excuse(clue uint32, accepted []state.Acceptance) {
 	if l.excused == nil {
 		l.excused = map[clueGuess]bool{}
 	}
@@ -123,7 +123,7 @@ func (l *ledger) excuse(clue uint32, accepted []state.Acceptance) {
 }
 
 // reprice follows a change of a clue's solve. It visits the clue's charges.
-func (l *ledger) reprice(n uint32) {
+func (l *scoreLedger) reprice(n uint32) {
 	if clue := l.charges[n]; clue != nil {
 		state.CountSteps(len(clue.list))
 		var due state.Price
@@ -134,21 +134,21 @@ func (l *ledger) reprice(n uint32) {
 	}
 }
 
-// settle updates the late penalty, and returns the score after it.
-func (l *ledger) settle() int64 {
+// applyLatePenalty updates the late penalty, and returns the score after it.
+func (l *scoreLedger) applyLatePenalty() int64 {
 	l.late = l.h.LatePoints(&l.t, l.score, &l.solves)
 	return l.score - l.late
 }
 
 // resume positions a new ledger after the last record of t, without its charges.
-func (l *ledger) resume(t *state.Team) {
+func (l *scoreLedger) resume(t *state.Team) {
 	l.score = t.Score
 	l.solves = t.Clues.Clone()
 	l.t.AdjustedTime = t.AdjustedTime
 }
 
 // scoreRecords returns the journal positions of the records that can change the score under the installed rules.
-func (l *ledger) scoreRecords() []uint32 {
+func (l *scoreLedger) scoreRecords() []uint32 {
 	seqs := l.t.Marked(state.MarkScore, nil)
 	if !l.h.Scoring.WrongPriced {
 		return seqs
@@ -164,12 +164,12 @@ func (l *ledger) scoreRecords() []uint32 {
 
 // seek positions a new ledger of t after n records. It decodes only those that can change the score, and returns
 // their number.
-func (l *ledger) seek(t *state.Team, n uint32) (decoded int) {
-	defer l.settle()
+func (l *scoreLedger) seek(t *state.Team, n uint32) (decoded int) {
+	defer l.applyLatePenalty()
 	changes := l.scoreRecords()
 	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only free answers follow
 		if l.valuer != nil {
-			t = l.valuer.Value(t, fsm.Never)
+			t = l.valuer.TeamBefore(t, fsm.Never)
 		}
 		l.resume(t)
 		return 0
@@ -184,14 +184,14 @@ func (l *ledger) seek(t *state.Team, n uint32) (decoded int) {
 	return decoded
 }
 
-// post applies the next record, and sets its effect in its entry.
-func (l *ledger) post(rec *record, entry *view.Entry) {
+// applyToEntry applies the next record, and sets its effect in its entry.
+func (l *scoreLedger) applyToEntry(rec *record, entry *view.Entry) {
 	score := l.score
 	late := l.late
 	penalty := l.penalty
 	l.apply(rec, entry.Seq)
 	if l.score != score || rec.changesScore() {
-		l.settle()
+		l.applyLatePenalty()
 	}
 	entry.Score = l.score - l.late
 	entry.Points = entry.Score - (score - late)
@@ -199,8 +199,8 @@ func (l *ledger) post(rec *record, entry *view.Entry) {
 	entry.Penalty = state.Duration(l.penalty - penalty)
 }
 
-// settle sets the score that t will have once rec is folded.
-func (h *hunt) settle(t *state.Team, rec *record) {
+// setScoreAfter sets the score that t will have once rec is folded.
+func (h *hunt) setScoreAfter(t *state.Team, rec *record) {
 	rec.score = t.Score + rec.points()
 
 	// The sum is right for an ordinary guess. Anything else may change the late penalty or what earlier
@@ -208,7 +208,7 @@ func (h *hunt) settle(t *state.Team, rec *record) {
 	guess := find[*submitted](rec) != nil
 	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
 	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {
-		rec.score = h.project(t, rec).settle()
+		rec.score = h.ledgerAfter(t, rec).applyLatePenalty()
 	}
 }
 
@@ -221,9 +221,9 @@ func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 	return e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
 }
 
-// project returns a ledger after all records of t and then rec.
-func (h *hunt) project(t *state.Team, rec *record) *ledger {
-	l := newLedger(h, t, nil)
+// ledgerAfter returns a ledger after all records of t and then rec.
+func (h *hunt) ledgerAfter(t *state.Team, rec *record) *scoreLedger {
+	l := newScoreLedger(h, t, nil)
 	l.resume(t)
 	if clue := rec.changedClue(); clue != state.NoClue {
 		for c := range h.Scoring.Charges(t) {

@@ -97,7 +97,7 @@ func FuzzReadRules(f *testing.F) {
 		h := m.hunt("h", 1)
 		team, _ := h.Teams.Get(benchTeam(0))
 		for i := range h.Rules.Clues {
-			h.solve(team, solved{clue: h.Numbers[i]}, epoch, epoch)
+			h.completeSolve(team, solved{clue: h.Numbers[i]}, epoch, epoch)
 		}
 		_, _ = m.Team("h", 1, team.ID)
 	})

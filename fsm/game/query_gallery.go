@@ -50,7 +50,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 				continue
 			}
 			if p := t.Progress(it.Clue); p.HasAccepted(it.Seq) {
-				byClue[it.Clue].offer(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
+				byClue[it.Clue].add(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 		for _, row := range t.Clues.Rows {
 			if row.Ranked && row.SolvedAt < cutoff {
 				// Seq carries the clue's number.
-				solves.offer(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)
+				solves.add(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 // newest holds the latest of the positions that were added, newest first.
 type newest []view.FeedPosition
 
-func (n *newest) offer(p view.FeedPosition, limit int) {
+func (n *newest) add(p view.FeedPosition, limit int) {
 	i := len(*n)
 	for i > 0 && (*n)[i-1].Compare(p) < 0 {
 		i--

@@ -110,12 +110,12 @@ func chooseGuess(
 	}
 
 	g.Clue = h.ClueID(e.clue)
-	if e.isJudged() || s.Clue != "" && g.Clue != s.Clue {
+	if e.isForStaff() || s.Clue != "" && g.Clue != s.Clue {
 		return g, false
 	}
 	p := t.Progress(e.clue)
 	addAcceptance(&g, h, p)
-	if i, exists := h.Index[g.Clue]; exists && e.missedPlace() && e.answer != "" {
+	if i, exists := h.Index[g.Clue]; exists && e.missedLocation() && e.answer != "" {
 		g.Free = h.Rules.Clues[i].Limit != 0 || h.Scoring.PricesWrong(e.clue)
 	}
 

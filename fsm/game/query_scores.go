@@ -19,12 +19,12 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	if v != nil {
 		t = v.Public(t)
 	}
-	l := newLedger(h, t, v)
+	l := newScoreLedger(h, t, v)
 	l.cutoff = deref(r.scope.Valuation).Cutoff
 
 	var points []view.ScorePoint
 	var last int64
-	steps := scoreSteps(t, l.scoreRecords())
+	steps := scoreChanges(t, l.scoreRecords())
 	stride := 1
 	if h.LateAfter(t) != fsm.Never { // the late penalty visits every solve, so a long history is sampled
 		stride += len(steps) * t.Clues.Len() / state.MaxWork
@@ -34,7 +34,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 		if i%stride != 0 && i < len(steps)-1 {
 			continue
 		}
-		if score := l.settle(); score != last {
+		if score := l.applyLatePenalty(); score != last {
 			points = append(points, view.ScorePoint{At: s.effective, Score: score})
 			last = score
 		}
@@ -50,21 +50,21 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	return sample, nil
 }
 
-// step is a record that can change the score, with the time at which it takes effect.
-type step struct {
+// scoreChange is a record that can change the score, with the time at which it takes effect.
+type scoreChange struct {
 	*record
 	seq       uint32
 	effective fsm.Time
 }
 
-// scoreSteps returns t's changes in the order of time. A solve that was granted for an earlier guess
+// scoreChanges returns t's changes in the order of time. A solve that was granted for an earlier guess
 // takes effect at that guess, but not before the previous change of the same clue.
-func scoreSteps(t *state.Team, changes []uint32) []step {
-	steps := make([]step, len(changes))
+func scoreChanges(t *state.Team, changes []uint32) []scoreChange {
+	steps := make([]scoreChange, len(changes))
 	latest := map[uint32]fsm.Time{}
 	for n, seq := range changes {
 		rec := recordAt(t, seq)
-		steps[n] = step{rec, seq, t.CountedTime(seq)}
+		steps[n] = scoreChange{rec, seq, t.CountedTime(seq)}
 		if e := find[*solved](rec); e != nil {
 			if find[*undone](rec) == nil {
 				steps[n].effective = max(rec.at-e.age, latest[e.clue])
@@ -74,6 +74,6 @@ func scoreSteps(t *state.Team, changes []uint32) []step {
 			latest[e.clue] = rec.at
 		}
 	}
-	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.effective, b.effective) })
+	slices.SortStableFunc(steps, func(a, b scoreChange) int { return cmp.Compare(a.effective, b.effective) })
 	return steps
 }

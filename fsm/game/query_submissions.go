@@ -117,7 +117,7 @@ func (r Reader) NearQuota(e *partition.Envelope) bool {
 // a known key, and for a submission that Apply would reject anyway.
 //
 // The rejection is not recorded and starts no cooldown. It therefore depends only on what the team has
-// sent and was told before, and never on c.Match, which would let it try answers or places for free.
+// sent and was told before, and never on c.Match, which would let it try answers or locations for free.
 func (r Reader) CheckRepeat(c *Submit) error {
 	h, t, err := r.lookup(c.Team, c.Generation)
 	if err != nil || !t.NearQuota(c.Generation) {
@@ -128,7 +128,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 	n, exists := h.Number[c.Clue]
 	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
 	if !exists || retry || c.Version != h.Version ||
-		h.CheckAnswerTime(t, c.Clue, state.Timing{Arrival: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
+		h.CheckAnswerTime(t, c.Clue, state.Timing{Received: c.time(now), GraceClaim: c.ClaimedAt}, now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
 

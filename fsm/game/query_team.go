@@ -44,7 +44,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	viewGuesses(t, &v, rule, p)
 	v.PageVersion = t.Journal.Cell(string(rule.ID)).Version
 	for j := range rule.Hints {
-		hint := h.OfferHint(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
+		hint := h.HintTerms(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
 		hint.Taken = t.HasHint(p.Clue, hint.ID)
 		v.Hints = append(v.Hints, hint)
 	}
@@ -77,7 +77,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			id := h.ClueID(uint32(order[0].Clue))
 			i = h.Index[id]
 			orders[g.Round] = order[1:]
-			if h.Offers(u.T, order[0].Clue) {
+			if h.DivisionHas(u.T, order[0].Clue) {
 				shown.Route = append(shown.Route, id)
 			}
 		}
@@ -89,7 +89,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			switch closes := h.Rules.Clues[i].Closes; {
 			case offer.From > logTime:
 				expect(offer.From)
-				remaining = remaining || h.Offers(u.T, uint16(h.Numbers[i]))
+				remaining = remaining || h.DivisionHas(u.T, uint16(h.Numbers[i]))
 			case !h.Missed(closes, 0, now):
 				expect(closes)
 				shown.Keys.Offers = append(shown.Keys.Offers, offer)
@@ -161,7 +161,7 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 
 func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *view.Team {
 	shown := h.ViewAt(t, now)
-	v.Revise(shown, t)
+	v.ApplyTo(shown, t)
 	shown.Prizes = h.ViewPrizes(t, "")
 	listClues(&state.Unlocks{H: &h.Ruleset, T: t}, shown, logTime, now)
 	return shown
@@ -182,7 +182,7 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
 			out = append(out, *h.View(t, r.now()))
 			r.countScore(t)
-			v.Revise(&out[len(out)-1], t)
+			v.ApplyTo(&out[len(out)-1], t)
 		}
 		return len(out) < q.Limit
 	})

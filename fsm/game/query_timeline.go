@@ -47,7 +47,7 @@ func (r Reader) digest(t *state.Team, n uint32) (d view.Digest) {
 // steps that it takes to get there.
 func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32, count func(int)) iter.Seq[*view.Entry] {
 	return func(yield func(*view.Entry) bool) {
-		l := newLedger(h, t, v)
+		l := newScoreLedger(h, t, v)
 		count(t.Journal.Len()/marksPerStep + recordSteps*l.seek(t, after))
 
 		var entry view.Entry
@@ -57,7 +57,7 @@ func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32, count fun
 			for _, e := range rec.events {
 				e.describe(h, t, &entry)
 			}
-			l.post(rec, &entry)
+			l.applyToEntry(rec, &entry)
 			if !yield(&entry) {
 				return
 			}

@@ -35,14 +35,14 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	const earliest = 1
 	rule := &h.Rules.Clues[i]
-	tm := state.Timing{
-		Arrival: now, GraceClaim: h.AcceptClaim(t, rule.ID, earliest, now, now),
+	timing := state.Timing{
+		Received: now, GraceClaim: h.GraceClaim(t, rule.ID, earliest, now, now),
 		AfterFinish: h.InFinishGrace(t, rule.ID, earliest, now, now),
 	}
 	if h.Rules.Clock.ClaimedTimes {
-		tm.Queued = h.BoundClaim(t, rule.ID, 0, earliest, now)
+		timing.Queued = h.BoundTimeClaim(t, rule.ID, 0, earliest, now)
 	}
-	if err := h.CheckAnswerTime(t, rule.ID, tm, now); err != nil {
+	if err := h.CheckAnswerTime(t, rule.ID, timing, now); err != nil {
 		return err
 	}
 
@@ -50,7 +50,7 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}
-	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, timing); err != nil {
 		return err
 	}
 	return state.CheckAttempt(rule, t, p, h.Rules.Pauses, true, now)

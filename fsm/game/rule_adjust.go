@@ -135,7 +135,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
 		// If the clue is solved already, At is earlier, and the revocation makes room for the moved solve.
-		solve := h.solve(t, solved{
+		solve := h.completeSolve(t, solved{
 			clue:       p.Clue,
 			practice:   t.Kind == view.Test,
 			adjustment: e.id,
@@ -207,7 +207,7 @@ func (e *adjusted) code(c *wire.Codec) {
 // retime moves playedAt, because the solve that follows is moved too.
 func (e *adjusted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.playedAt = move(e.playedAt) }
 
-func (e *adjusted) rescore(l *ledger, _ fsm.Time) { l.adjust(e.Change, 1) }
+func (e *adjusted) rescore(l *scoreLedger, _ fsm.Time) { l.adjust(e.Change, 1) }
 
 func (e *adjusted) points() int64 { return e.ValueIf(view.AdjustPoints) }
 

@@ -35,7 +35,7 @@ var HintNotAvailable = fsm.DeclareKind(22, fsm.KindInfo{
 
 // TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
 // pays for a hint once, and its score may become negative. Before the hint is
-// available, the command fails with HintNotAvailable.
+// available, the command fails with HintNotAvailable. A second request under another key reports a cost of 0.
 //
 // Once the clue is solved or skipped, or it or the hunt has closed and the grace period
 // is over, every hint is available and free.
@@ -68,15 +68,16 @@ func (cmd *TakeHint) validate() *fsm.Error {
 	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
 
-// offer returns the terms of the hint of clue i of the rules at its time of play, or zero if there is no such hint.
-func (cmd *TakeHint) offer(h *hunt, t *state.Team, i int, tm state.Timing) view.Hint {
+// terms returns the availability and price of the hint of clue i of the rules at its time of play,
+// or zero if there is no such hint.
+func (cmd *TakeHint) terms(h *hunt, t *state.Team, i int, timing state.Timing) view.Hint {
 	clue := &h.Rules.Clues[i]
 	rule := rules.FindHint(clue.Hints, cmd.Hint)
 	if rule == nil {
 		return view.Hint{}
 	}
-	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), tm)
-	return h.OfferHint(t, clue, p, rule, h.UnlockedAt(t, i), tm.Played())
+	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), timing)
+	return h.HintTerms(t, clue, p, rule, h.UnlockedAt(t, i), timing.Played())
 }
 
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
@@ -84,13 +85,13 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
-	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, tm state.Timing) fsm.Time {
-		return cmd.offer(h, t, i, tm).AvailableAt
+	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, timing state.Timing) fsm.Time {
+		return cmd.terms(h, t, i, timing).AvailableAt
 	})
 
 	// A team whose play is over may still read hints, so that error is held back. It stands if the team has
 	// not started.
-	over := h.CheckTiming(t, tm, now)
+	over := h.CheckTiming(t, timing, now)
 	if over != nil && (over.Kind != fsm.HuntOver || h.Start(t) == fsm.Never || now < t.StartsAt) {
 		return record{}, over
 	}
@@ -105,17 +106,17 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 
-	p = h.AsPlayed(t, p, tm)
+	p = h.AsPlayed(t, p, timing)
 	free := p.Solved || p.Skipped || t.Kind == view.Test
 	taken := t.HasHint(p.Clue, cmd.Hint)
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
-	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, tm)):
+	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, timing)):
 		// Taking a hint again has no effect. The exception is a queued request that was played before the team
 		// paid, whose event replaces that charge; see hintTaken.earlier.
 		return newRecord(now), nil
-	case over != nil && !p.Solved && !h.Rules.Over(tm.Played()): // other teams are still playing
+	case over != nil && !p.Solved && !h.Rules.Over(timing.Played()): // other teams are still playing
 		return record{}, over
 	case len(t.Hints) >= MaxHintsTaken:
 		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", MaxHintsTaken)
@@ -124,13 +125,13 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 
-	offer := cmd.offer(h, t, i, tm)
-	if now < offer.AvailableAt {
-		return record{}, state.WaitUntil(HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
+	terms := cmd.terms(h, t, i, timing)
+	if now < terms.AvailableAt {
+		return record{}, state.WaitUntil(HintNotAvailable, "the hint is not available", terms.AvailableAt, now)
 	}
-	if offer.Requires != "" {
+	if terms.Requires != "" {
 		return record{}, fsm.Errorf(HintNotAvailable,
-			"the hint is not available until hint %s is taken", offer.Requires)
+			"the hint is not available until hint %s is taken", terms.Requires)
 	}
 
 	e := &hintTaken{
@@ -140,11 +141,11 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		free:        free,
 		earlier:     taken,
 		whileClosed: h.Rules.State == rules.Closed,
-		queued:      queued{tm.Queued},
+		queued:      queued{timing.Queued},
 	}
-	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
-		e.cost = offer.Cost
-		e.penalty = time.Duration(offer.Penalty)
+	if h.RankedByClaim(t, timing.GraceClaim, timing.Counted()) {
+		e.cost = terms.Cost
+		e.penalty = time.Duration(terms.Penalty)
 	}
 	return newRecord(now, e), nil
 }
@@ -193,9 +194,9 @@ func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
 	}, !e.free
 }
 
-func (e *hintTaken) rescore(l *ledger, at fsm.Time) {
+func (e *hintTaken) rescore(l *scoreLedger, at fsm.Time) {
 	if c, due := e.charge(l.seq, at); due {
-		l.expect(e.queued)
+		l.addQueued(e.queued)
 		if e.earlier {
 			l.dropHint(&c)
 		}
@@ -245,7 +246,7 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 
 	if c, due := e.charge(uint32(t.Journal.Len()), at); due {
 		if e.earlier {
-			t.AddWork(int(t.Progress(e.clue).Attempts) + len(t.Charges)) // see ledger.reprice
+			t.AddWork(int(t.Progress(e.clue).Attempts) + len(t.Charges)) // see scoreLedger.reprice
 			t.Charges = c.Replace(t.Charges)
 		}
 		t.Charges = append(t.Charges, c)

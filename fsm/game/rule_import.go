@@ -24,7 +24,8 @@ func init() {
 // the command needs no key, and it is a Conflict if the journal has others in their place.
 //
 // The records are untrusted. They are Invalid unless their fields are in range, commands could have
-// produced them (see checkImported), and a scratch copy of the hunt can fold the whole journal.
+// produced them (see checkImported), and a scratch copy of the hunt can fold the whole journal. The few events
+// that are costly to fold have the same limit as in play; see state.MaxWork.
 type ImportTeam struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`

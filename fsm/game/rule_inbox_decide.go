@@ -155,7 +155,7 @@ func (cmd *Decide) checkReopen(h *hunt, t *state.Team, it *state.Item, e *decide
 // photoEffects returns the change of the solve, if any, that follows from a photo's new outcome.
 func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemState, now fsm.Time) []event {
 	before := t.Progress(it.Clue)
-	after := withOutcome(t, before, it, outcome)
+	after := progressAfterDecision(t, before, it, outcome)
 
 	var solver uint32 // the position of the guess that solves the clue afterwards, or 0
 	if it.Counted {
@@ -175,8 +175,8 @@ func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemStat
 	return nil
 }
 
-// withOutcome returns the progress of a photo's clue once the photo has the given outcome.
-func withOutcome(t *state.Team, p state.Progress, it *state.Item, outcome view.ItemState) state.Progress {
+// progressAfterDecision returns the progress of a photo's clue once the photo has the given outcome.
+func progressAfterDecision(t *state.Team, p state.Progress, it *state.Item, outcome view.ItemState) state.Progress {
 	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.Counted
 	accepted := p.Accepted.List()
 	i, listed := slices.BinarySearchFunc(accepted, it.Seq, func(a state.Acceptance, seq uint32) int {
@@ -262,7 +262,7 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 
 	if it.Kind == view.KindPhoto {
-		h.SetProgress(t, withOutcome(t, t.Progress(it.Clue), it, e.outcome))
+		h.SetProgress(t, progressAfterDecision(t, t.Progress(it.Clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
 		t.Charges = append(t.Charges, e.charge(t))
@@ -357,7 +357,7 @@ func (e *decided) detach(*hunt, *state.Team) { e.judge.Token = "" }
 
 func (*decided) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
-func (e *decided) rescore(l *ledger, _ fsm.Time) {
+func (e *decided) rescore(l *scoreLedger, _ fsm.Time) {
 	if e.bonus != 0 {
 		l.charge(e.charge(&l.t))
 	}

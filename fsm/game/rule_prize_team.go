@@ -136,7 +136,7 @@ func (h *hunt) recordMisses(tx *partition.Tx, t *state.Team, pendingBefore uint3
 	for i, p := range h.Rules.Prizes {
 		if missed&(1<<i) != 0 {
 			rec := newRecord(now, &prizeRecorded{prize: p.ID})
-			h.settle(t, &rec)
+			h.setScoreAfter(t, &rec)
 			_ = tx.AppendUnkeyed(kindRecordPrize, h.scratch.encode(&rec), TagProgress) // or it remains pending
 		}
 	}

@@ -30,6 +30,7 @@ func init() {
 // A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
 // closing time, or is a code without a clue that was sent while the clue was locked or before the team arrived.
 //
+// Only a difference from the clue's state is recorded, so PreviewRejudges runs the same code without the commit.
 // The command fails with PreconditionFailed if the scan is outdated.
 type Rejudge struct {
 	partition.Envelope `cbor:"-"`
@@ -114,7 +115,7 @@ func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 		if g.Seq > cmd.Mark.Seq || !t.IsSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.isJudged() || e.clue != h.Numbers[i] && !e.implicit {
+		if e, _ := d.decode(t, g.Seq); e.isForStaff() || e.clue != h.Numbers[i] && !e.implicit {
 			return nil, errOutdatedScan()
 		}
 	}
@@ -239,7 +240,7 @@ func (r *review) solveTime(seq uint32) fsm.Time {
 
 func (r *review) isPhoto(a state.Acceptance) bool {
 	e, _ := new(guessDecoder).decode(r.t, a.Seq)
-	return e.isJudged()
+	return e.isForStaff()
 }
 
 func (r *review) isErased(a state.Acceptance) bool {
@@ -296,7 +297,7 @@ func (r *review) events(now fsm.Time) []event {
 	case solvedBy != 0:
 		granted := find[*solved](recordAt(r.t, r.t.Adjustment(solvedBy).Seq))
 		granted.age = now - solvedAt
-		effects = append(revocation(r.was), r.h.solve(r.t, *granted, now, now))
+		effects = append(revocation(r.was), r.h.completeSolve(r.t, *granted, now, now))
 	case complete:
 		effects = solveAtGuess(r.h, r.t, e.clue, e.guess, now)
 		if keeps && r.was.Ranked && !find[*solved](&record{events: effects}).ranked {
@@ -317,7 +318,7 @@ func (r *review) events(now fsm.Time) []event {
 
 	// Whatever the score changes by besides the solve's points comes from the clue's charges.
 	rec := newRecord(now, append([]event{e}, effects...)...)
-	e.refund = r.h.project(r.t, &rec).score - r.t.Score - rec.points()
+	e.refund = r.h.ledgerAfter(r.t, &rec).score - r.t.Score - rec.points()
 	return rec.events
 }
 
@@ -366,7 +367,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 
 	t.Excuse(e.clue, e.accepted)
-	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
+	t.AddWork(int(p.Attempts) + len(t.Charges)) // see scoreLedger.reprice
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
 
@@ -412,7 +413,7 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 		switch guess, _ := d.decode(t, a.Seq); {
 		case guess.clue != e.clue && !guess.implicit:
 			return impossible("an accepted guess is for another clue")
-		case !guess.isJudged():
+		case !guess.isForStaff():
 			answers++
 		case !p.HasAccepted(a.Seq):
 			return impossible("a rejudge cannot accept a photo")
@@ -425,7 +426,7 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 	return c.require(e.clue, p.Solved, e.after == view.CompletionSolved)
 }
 
-func (e *rejudged) rescore(l *ledger, _ fsm.Time) {
+func (e *rejudged) rescore(l *scoreLedger, _ fsm.Time) {
 	l.excuse(e.clue, e.accepted)
 	l.reprice(e.clue)
 }

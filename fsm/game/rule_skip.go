@@ -65,10 +65,10 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
-	tm := claim.timingOfOffer(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
+	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
 		return h.Estimate(h.UnlockedAt(t, i), deref(h.Rules.Clues[i].Skip).After, now)
 	})
-	if err := h.CheckTiming(t, tm, now); err != nil {
+	if err := h.CheckTiming(t, timing, now); err != nil {
 		return record{}, err
 	}
 
@@ -79,11 +79,11 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
 	// A queued skip that was played before a teammate's solve still takes effect.
-	if p.Skipped || h.AsPlayed(t, p, tm).Solved {
+	if p.Skipped || h.AsPlayed(t, p, timing).Solved {
 		return newRecord(now), nil
 	}
 
-	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, timing); err != nil {
 		return record{}, err
 	}
 	if err := t.CheckQuota(cmd.Generation); err != nil {
@@ -97,15 +97,15 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 
 	p.Skipped = true // in this copy, to find what the skip unlocks
-	p.SkippedAt = tm.Played()
+	p.SkippedAt = timing.Played()
 	e := &skipped{
 		clue:     p.Clue,
 		unlocked: h.UnlockedBy(t, p, now),
 		player:   cmd.Player,
 		free:     t.Kind == view.Test,
-		queued:   queued{tm.Queued},
+		queued:   queued{timing.Queued},
 	}
-	if h.RankedByClaim(t, tm.GraceClaim, tm.Counted()) {
+	if h.RankedByClaim(t, timing.GraceClaim, timing.Counted()) {
 		e.cost = rule.Skip.Cost
 		e.penalty = rule.Skip.Penalty
 	}
@@ -147,9 +147,9 @@ func (e *skipped) charge(seq uint32, at fsm.Time) state.Charge {
 	}
 }
 
-func (e *skipped) rescore(l *ledger, at fsm.Time) {
+func (e *skipped) rescore(l *scoreLedger, at fsm.Time) {
 	if !e.free {
-		l.expect(e.queued)
+		l.addQueued(e.queued)
 		l.charge(e.charge(l.seq, at))
 	}
 }

@@ -37,9 +37,9 @@ type solved struct {
 	unlocked []uint32
 }
 
-// solve completes e, a solve of t in a record of time at, with its outcome. now is the log
+// completeSolve completes e, a solve of t in a record of time at, with its outcome. now is the log
 // time, which differs from at for an import.
-func (h *hunt) solve(t *state.Team, e solved, at, now fsm.Time) *solved {
+func (h *hunt) completeSolve(t *state.Team, e solved, at, now fsm.Time) *solved {
 	p := e.apply(&h.Scoring, t, t.Progress(e.clue), at)
 	e.ranked = p.Ranked
 	e.award = p.Award
@@ -54,7 +54,7 @@ func (h *hunt) solve(t *state.Team, e solved, at, now fsm.Time) *solved {
 func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) []event {
 	rec := mustDecode(t.Journal.At(int(seq - 1)))
 	e := find[*submitted](rec).solve(clue, rec.at, now)
-	return append(revocation(t.Progress(clue)), h.solve(t, e, now, now))
+	return append(revocation(t.Progress(clue)), h.completeSolve(t, e, now, now))
 }
 
 // solve returns the solve of a clue by a guess that was received at the given time, for a record of time now.
@@ -93,9 +93,9 @@ func revocation(p state.Progress) []event {
 	return []event{&unsolved{clue: p.Clue, award: p.Award}}
 }
 
-// restore returns the event that gives t a solve that it had, in a record of time now.
-func (h *hunt) restore(t *state.Team, was state.Progress, now fsm.Time) *solved {
-	return h.solve(t, solved{
+// restoreSolve returns the event that gives t a solve that it had, in a record of time now.
+func (h *hunt) restoreSolve(t *state.Team, was state.Progress, now fsm.Time) *solved {
+	return h.completeSolve(t, solved{
 		clue:        was.Clue,
 		practice:    was.Practice,
 		adjustment:  was.SolvedBy,
@@ -117,7 +117,7 @@ func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm
 	p.ClaimedAt = e.claimedAt
 	p.Offline = e.offline
 	p.AfterFinish = e.afterFinish
-	p.Ranked, p.Award = s.Value(t, &p)
+	p.Ranked, p.Award = s.ScoreSolve(t, &p)
 	return p
 }
 
@@ -184,7 +184,7 @@ func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 	}
 }
 
-func (e *solved) rescore(l *ledger, at fsm.Time) {
+func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
 	p := e.apply(&l.h.Scoring, &l.t, state.Progress{Clue: e.clue}, at)
 	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {
 		p.Award = l.valuer.Award(l.t.ID, &p)
@@ -231,7 +231,7 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.Grant = state.GrantPlay
 	h.SetProgress(t, p)
 
-	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
+	t.AddWork(int(p.Attempts) + len(t.Charges)) // see scoreLedger.reprice
 	t.Corrections = append(t.Corrections, c)
 	return nil
 }
@@ -243,7 +243,7 @@ func (e *unsolved) fields(f *field.Walker) {
 	f.Points("points", &e.award)
 }
 
-func (e *unsolved) rescore(l *ledger, _ fsm.Time) {
+func (e *unsolved) rescore(l *scoreLedger, _ fsm.Time) {
 	l.score -= l.solves.Get(e.clue).Award
 	l.solves.Set(state.Progress{Clue: e.clue})
 	l.reprice(e.clue)

@@ -14,13 +14,14 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Submit is the largest rule, and has five files:
+// Submit is the largest rule, and has six files:
 //
 //	rule_submit.go           the command, and decide, which calls everything else
 //	rule_submit_code.go      codes that are sent without a clue
 //	rule_submit_verdict.go   verdicts: duplicates, parts, strikes, and guesses that were played before a solve
 //	rule_submit_arrival.go   scans and check-ins that reveal a clue's task
-//	rule_submit_event.go     the event submitted; rule_submit_result.go builds the response from it
+//	rule_submit_event.go     the event submitted
+//	rule_submit_result.go    the response, also to a retry
 
 func init() {
 	registerCommand[Submit](commandKind{number: kindSubmit, player: true})
@@ -163,8 +164,8 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 // starts one.
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
-// claim returns what the phone says about when the guess was made.
-func (cmd *Submit) claim() timeClaim {
+// timeClaim returns what the phone says about when the guess was made.
+func (cmd *Submit) timeClaim() timeClaim {
 	if cmd.At != 0 {
 		return timeClaim{at: cmd.ClaimedAt}
 	}
@@ -182,17 +183,17 @@ func (cmd *Submit) claim() timeClaim {
 // A retry never gets here: the partition recognizes its idempotency key, and calls Replay.
 func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
-	clue := cmd.resolve(h, t, now) // "" for a code of no unlocked clue
+	clue := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue
 
 	// A phone without a signal queues a guess, and later sends it with the time at which it claims to have been
 	// made. The timing says how far that claim is believed. For any other guess, all of its times are at.
-	claim := cmd.claim()
-	tm := claim.timing(h, t, clue, at, now)
-	if err := cmd.admit(h, t, clue, tm, now); err != nil {
+	claim := cmd.timeClaim()
+	timing := claim.timing(h, t, clue, at, now)
+	if err := cmd.checkTeam(h, t, clue, timing, now); err != nil {
 		return record{}, err
 	}
 
-	e := cmd.newEvent(h, t, clue, tm)
+	e := cmd.newEvent(h, t, clue, timing)
 	if clue == "" {
 		if err := cmd.decideUnknownCode(h, t, e, now); err != nil {
 			return record{}, err
@@ -208,14 +209,14 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i]) // before this guess
-	if err := h.CheckClueOpen(rule, t, p, tm); err != nil {
+	if err := h.CheckClueOpen(rule, t, p, timing); err != nil {
 		return record{}, err
 	}
-	if err := cmd.admitAtClue(h, t, rule, &p, now); err != nil {
+	if err := cmd.checkClue(h, t, rule, &p, now); err != nil {
 		return record{}, err
 	}
 
-	cmd.judge(h, t, rule, p, tm, e)
+	cmd.setVerdict(h, t, rule, p, timing, e)
 
 	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
 	// later edits.
@@ -224,7 +225,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		if p.Solved {
 			// The mistake was played before the solve, but received after it; see earlierMistake. What follows
 			// a solve is free, so it is priced at its time of play.
-			charge.At = tm.Played()
+			charge.At = timing.Played()
 		}
 		e.cost = h.Scoring.Due(t, &charge, &t.Clues).Cost
 	}
@@ -240,28 +241,28 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 		solve := e.solve(p.Clue, at, at)
 		solve.followParts(t, p, at)
-		rec := newRecord(at, e, h.solve(t, solve, at, now))
-		return cmd.withArrivals(h, t, rec, tm, now), nil
+		rec := newRecord(at, e, h.completeSolve(t, solve, at, now))
+		return cmd.withArrivals(h, t, rec, timing, now), nil
 	}
 
 	rec := newRecord(at, e)
 	if p.Solved {
 		// A teammate's solve was received first, but this guess may have been played before it.
-		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, tm)...)
+		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)
 	}
-	return cmd.withArrivals(h, t, rec, tm, now), nil
+	return cmd.withArrivals(h, t, rec, timing, now), nil
 }
 
 // newEvent returns the guess's event, still without a clue and a verdict. It is in the hunt's scratch memory.
-func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timing) *submitted {
+func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing state.Timing) *submitted {
 	// A phone without a signal may have solved this clue before a teammate finished. Such a guess still counts
 	// during the grace period, and moves the finish, so that no team can stop its clock and go on scoring.
-	afterFinish := tm.AfterFinish && clue != h.Rules.Finish
+	afterFinish := timing.AfterFinish && clue != h.Rules.Finish
 
 	e := &h.scratch.decided
 	*e = submitted{
 		number:    uint32(t.Submissions() + 1),
-		ranked:    h.RankedByClaim(t, tm.GraceClaim, tm.Counted()),
+		ranked:    h.RankedByClaim(t, timing.GraceClaim, timing.Counted()),
 		practice:  t.Kind == view.Test,
 		version:   h.Version,
 		digest:    cmd.Digest,
@@ -273,18 +274,18 @@ func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Ti
 			position:   cmd.Position,
 			media:      cmd.Media,
 			implicit:   cmd.Clue == "",
-			graceClaim: tm.GraceClaim,
+			graceClaim: timing.GraceClaim,
 		},
 		form:        cmd.Form,
-		queued:      queued{tm.Queued},
+		queued:      queued{timing.Queued},
 		afterFinish: afterFinish,
 	}
 	return e
 }
 
-// admitAtClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
+// checkClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
 // the error, which would otherwise reveal it.
-func (cmd *Submit) admitAtClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time) *fsm.Error {
+func (cmd *Submit) checkClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time) *fsm.Error {
 	// Some clues withhold their task until the team has arrived. A guess at the task before then is rejected
 	// rather than recorded, so that no rejudge can count it.
 	if !cmd.isArrival(rule) {
@@ -302,23 +303,23 @@ func (cmd *Submit) admitAtClue(h *hunt, t *state.Team, rule *rules.Clue, p *stat
 	if p.Solved { // any guess is then recorded, even a malformed one
 		return nil
 	}
-	return cmd.rejection()
+	return cmd.checkJudgeable()
 }
 
-// admit checks that the team may submit at all. No check depends on Match, so a
+// checkTeam checks that the team may submit at all. No check depends on Match, so a
 // rejection reveals nothing about the answer.
-func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timing, now fsm.Time) *fsm.Error {
+func (cmd *Submit) checkTeam(h *hunt, t *state.Team, clue fsm.ClueID, timing state.Timing, now fsm.Time) *fsm.Error {
 	if cmd.Version == 0 {
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
-	if err := cmd.claim().checkReset(t); err != nil {
+	if err := cmd.timeClaim().checkReset(t); err != nil {
 		return err
 	}
 
 	// The hunt must be open and the team's clock running. After the hunt's end, the team's time limit or its
 	// finish, a guess passes if it claims to precede that, and is received within the grace period. Some hunts
 	// also allow late or unranked play.
-	if err := h.CheckAnswerTime(t, clue, tm, now); err != nil {
+	if err := h.CheckAnswerTime(t, clue, timing, now); err != nil {
 		return err
 	}
 
@@ -331,10 +332,10 @@ func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, tm state.Timin
 	return cmd.checkCodeCooldown(h, t, now)
 }
 
-// rejection returns the error for a guess that could not be judged. It
+// checkJudgeable returns the error for a guess that could not be judged. It
 // describes the clue, so the caller must have checked that the team has unlocked it. The node that matched the
 // guess cannot check that, or recognize a retry, which is why even a malformed guess goes through the log.
-func (cmd *Submit) rejection() *fsm.Error {
+func (cmd *Submit) checkJudgeable() *fsm.Error {
 	switch cmd.Match {
 	case Malformed:
 		return fsm.Errorf(fsm.Invalid, "%s", cmd.Reply)

@@ -35,7 +35,7 @@ func (cmd *Submit) isArrival(rule *rules.Clue) bool {
 
 // withArrivals adds to rec the clues whose tasks the submission reveals. One scan serves all open clues of its
 // station, including those that it has just unlocked by a solve.
-func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, tm state.Timing, now fsm.Time) record {
+func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, timing state.Timing, now fsm.Time) record {
 	var clues []uint32
 	for n := range 1 + len(cmd.Others) {
 		target := cmd.target(n)
@@ -52,7 +52,7 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, tm state.Tim
 		p := t.Progress(h.Numbers[i])
 		solve := find[*solved](&rec)
 		unlocked := h.UnlockedAt(t, i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
-		open := h.CheckClueOpen(rule, t, p, tm) == nil
+		open := h.CheckClueOpen(rule, t, p, timing) == nil
 		if unlocked && open && t.Away(rule, &p) && !slices.Contains(clues, p.Clue) {
 			clues = append(clues, p.Clue)
 		}

@@ -9,12 +9,12 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// resolve returns the clue that the submission is for, or "" for a code that belongs to no unlocked clue.
+// resolveClue returns the clue that the submission is for, or "" for a code that belongs to no unlocked clue.
 //
 // A scanned code names no clue, and one station may serve several. The node that matched the code does not know
 // what the team has unlocked, so it lists them all as targets. resolve selects the first of those for which the code
 // is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
-func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
+func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
 		return cmd.Clue
 	}
@@ -42,7 +42,7 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 
 		var claimed fsm.Time
 		if cmd.ClaimedAt > 0 {
-			claimed = max(cmd.ClaimedAt, unlockedAt) // as in AcceptClaim
+			claimed = max(cmd.ClaimedAt, unlockedAt) // as in Ruleset.GraceClaim
 		}
 		p := t.Progress(h.Numbers[i])
 		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, cmd.time(now))
@@ -91,10 +91,10 @@ func (cmd *Submit) target(n int) Target {
 // clue cannot be told from one that does not exist, except by checkTimedUnlock.
 func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now fsm.Time) *fsm.Error {
 	if cmd.Target == "" && cmd.Match == Malformed {
-		return cmd.rejection()
+		return cmd.checkJudgeable()
 	}
 	for n := range 1 + len(cmd.Others) {
-		if err := cmd.claim().checkTimedUnlock(h, t, cmd.target(n).Clue, now); err != nil {
+		if err := cmd.timeClaim().checkTimedUnlock(h, t, cmd.target(n).Clue, now); err != nil {
 			return err
 		}
 	}

@@ -59,12 +59,14 @@ type details struct {
 	photoErased bool // that part includes media
 }
 
-// isJudged reports whether the guess is a photo, a video or an open answer, which only staff can judge.
-func (e *submitted) isJudged() bool { return e.media != "" || e.photoErased || e.form == view.FormText }
+// isForStaff reports whether the guess is a photo, a video or an open answer, which only staff can judge.
+func (e *submitted) isForStaff() bool {
+	return e.media != "" || e.photoErased || e.form == view.FormText
+}
 
 // needsReview reports whether the submission is a photo for the inbox.
 func (e *submitted) needsReview() bool {
-	return e.isJudged() &&
+	return e.isForStaff() &&
 		(e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial)
 }
 
@@ -73,7 +75,7 @@ func (e *submitted) isWrong() bool {
 	return e.verdict == view.VerdictIncorrect && e.clue != state.NoClue && !e.practice
 }
 
-func (e *submitted) missedPlace() bool {
+func (e *submitted) missedLocation() bool {
 	return e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere
 }
 
@@ -86,9 +88,9 @@ func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
 
 func (e *submitted) points() int64 { return -e.cost }
 
-func (e *submitted) rescore(l *ledger, at fsm.Time) {
+func (e *submitted) rescore(l *scoreLedger, at fsm.Time) {
 	if e.isPriced(&l.h.Scoring) {
-		l.expect(e.queued)
+		l.addQueued(e.queued)
 		l.charge(e.charge(l.seq, at))
 	}
 }
@@ -307,8 +309,8 @@ func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
 	cmd.eraseNickname(&e.player)
 }
 
-// eraseGuess removes the digest with what it was computed from, because there are few enough places
-// near a hunt to try them all.
+// eraseGuess removes the digest with what it was computed from, because there are few enough
+// locations near a hunt to try them all.
 func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	before := *e
 
@@ -322,7 +324,7 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	if cmd.Positions {
 		e.position = view.Position{}
 		e.distance = 0
-		if e.missedPlace() { // it may state a distance
+		if e.missedLocation() { // it may state a distance
 			e.reply = ""
 		}
 		if typed && e.form != view.FormText {

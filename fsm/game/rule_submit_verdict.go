@@ -10,11 +10,13 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// judge sets the verdict of e, and its effect on the clue. p is the progress before the guess.
+// setVerdict sets the verdict of e, and its effect on the clue. p is the progress before the guess.
 //
 // A guess can have two costs besides points. Only the verdict incorrect spends one of the clue's limited
 // attempts. A strike counts toward the clue's cooldown, which slows down guessing.
-func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing, e *submitted) {
+func (cmd *Submit) setVerdict(
+	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, timing state.Timing, e *submitted,
+) {
 	canStrike := rule.Cooldown.Enabled() && !cmd.imported() && !p.Solved
 
 	e.clue = p.Clue
@@ -24,7 +26,7 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 	e.needed = rule.Parts.Needed
 
 	switch {
-	case p.Solved && !cmd.earlierMistake(h, t, rule, p, tm):
+	case p.Solved && !cmd.earlierMistake(h, t, rule, p, timing):
 		e.verdict = view.VerdictAlreadySolved
 
 	case cmd.Match == Arrived, cmd.isArrival(rule) && !t.Away(rule, &p):
@@ -50,7 +52,7 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 
 	case cmd.Match == Correct || cmd.Match == Pending:
 		// This precedes the search for duplicates: an answer that was incorrect may be right after an edit.
-		e.verdict = cmd.accept(h, t, rule, p, e)
+		e.verdict = cmd.verdictOfMatch(h, t, rule, p, e)
 
 	default: // Wrong
 		// Teammates often try the same wrong answer, which spends only one attempt. Another spelling of it is
@@ -72,11 +74,13 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 	}
 }
 
-// accept returns the verdict of a guess that matched an answer of an unsolved clue.
-// The verdict is correct, partial, pending or duplicate. e.found counts the parts that were found before it.
-func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) view.Verdict {
+// verdictOfMatch returns the verdict of a guess that matched an answer of an unsolved clue:
+// correct, partial, pending or duplicate. e.found counts the parts that were found before it.
+func (cmd *Submit) verdictOfMatch(
+	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted,
+) view.Verdict {
 	// Without this check, a revoked photo could be sent again.
-	if e.isJudged() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
+	if e.isForStaff() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
 		return view.VerdictDuplicate
 	}
 	if cmd.Match == Pending {
@@ -114,7 +118,7 @@ func sentPhoto(t *state.Team, d *guessDecoder, clue uint32, digest uint64) bool 
 }
 
 // repeats reports whether t has had an incorrect answer with cmd's digest for a clue. If so, it also reports
-// whether it has sent the very same text.
+// whether it has sent the very same text. Each digest is that of the version that judged its guess.
 func (cmd *Submit) repeats(h *hunt, t *state.Team, clue uint32) (incorrect, verbatim bool) {
 	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest, "") {
 		if incorrect = e.verdict == view.VerdictIncorrect; incorrect {
@@ -164,36 +168,38 @@ func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p st
 // earlierMistake reports whether cmd is a wrong answer that was played before its clue's solve, but received after
 // it. It costs what it would have cost if its phone had reconnected first. That requires Rules.OfflineAll; see
 // AsPlayed.
-func (cmd *Submit) earlierMistake(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, tm state.Timing) bool {
-	if cmd.Match != Wrong || cmd.isArrival(rule) || h.AsPlayed(t, p, tm).Solved {
+func (cmd *Submit) earlierMistake(
+	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, timing state.Timing,
+) bool {
+	if cmd.Match != Wrong || cmd.isArrival(rule) || h.AsPlayed(t, p, timing).Solved {
 		return false
 	}
 
 	// The earlier checks waive the attempt limit at a solved clue, and the clock for a repeated finish.
 	limit := state.AttemptLimit(rule, p)
-	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, tm, tm.Arrival) == nil
+	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, timing, timing.Received) == nil
 }
 
 // earlierSolve returns the events that move a solve back to e, a right answer that was played before it but
 // received later. The result then does not depend on which of two phones reconnects first. The verdict of e remains
 // already_solved. It returns nil for any other guess.
-func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, tm state.Timing) []event {
-	solvesAlone := cmd.Match == Correct && e.needed == 0 && !e.isJudged()
-	playedEarlier := e.queued.Phone != 0 && tm.Played() < p.PlayedAt()
+func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, timing state.Timing) []event {
+	solvesAlone := cmd.Match == Correct && e.needed == 0 && !e.isForStaff()
+	playedEarlier := e.queued.Phone != 0 && timing.Played() < p.PlayedAt()
 	grantedByStaff := p.SolvedBy != 0
 	if !solvesAlone || !playedEarlier || grantedByStaff {
 		return nil
 	}
 	// The finish may be repeated at any time, so the team's clock has not been checked for it.
-	if h.CheckTiming(t, tm, tm.Arrival) != nil {
+	if h.CheckTiming(t, timing, timing.Received) != nil {
 		return nil
 	}
 
-	solve := e.solve(p.Clue, tm.Arrival, tm.Arrival)
+	solve := e.solve(p.Clue, timing.Received, timing.Received)
 	// If the hunt ranks by the time received, this guess counts later than the solve. Only the time of play
 	// then moves.
-	solve.age = max(solve.age, tm.Arrival-p.SolvedAt)
+	solve.age = max(solve.age, timing.Received-p.SolvedAt)
 	solve.practice = p.Practice
 	solve.afterFinish = p.AfterFinish
-	return append(revocation(p), h.solve(t, solve, tm.Arrival, tm.Arrival))
+	return append(revocation(p), h.completeSolve(t, solve, timing.Received, timing.Received))
 }

@@ -108,7 +108,7 @@ func (*CreateTeam) matches(*hunt, *record) bool { return true }
 // result reports the first generation even to a retry after a rotation: the key
 // of the registration must not yield a valid token once that one is revoked.
 func (*CreateTeam) result(h *hunt, t *state.Team, rec *record) any {
-	view := h.issued(t, find[*registered](rec).joinCode, rec.at)
+	view := h.viewWithCode(t, find[*registered](rec).joinCode, rec.at)
 	view.Generation = t.FirstGeneration
 	return view
 }

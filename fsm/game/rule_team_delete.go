@@ -53,6 +53,8 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 }
 
 // deleted is the tombstone of a team: the only event of its journal. Fold keeps it in hunt.deleted.
+// It also rejects new references to files, so that an upload in progress cannot leave a photo that no erasure
+// would find.
 type deleted struct {
 	generation uint32 // of the team's last token
 	state.Lineage

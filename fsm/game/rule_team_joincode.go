@@ -17,9 +17,9 @@ func init() {
 	})
 }
 
-// issued returns the view of t in the result of a command that issued code. A
+// viewWithCode returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *hunt) issued(t *state.Team, code joincode.Sealed, at fsm.Time) *view.Team {
+func (h *hunt) viewWithCode(t *state.Team, code joincode.Sealed, at fsm.Time) *view.Team {
 	shown := h.ViewAt(t, at)
 	if shown.SealedCode != code {
 		shown.SealedCode = ""
@@ -43,7 +43,7 @@ func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *state.Team, now fsm.Time) (record
 func (*ReplaceJoinCode) matches(*hunt, *record) bool { return true }
 
 func (*ReplaceJoinCode) result(h *hunt, t *state.Team, rec *record) any {
-	return h.issued(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
+	return h.viewWithCode(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
 }
 
 type joinCodeReplaced struct{ joinCode joincode.Sealed }

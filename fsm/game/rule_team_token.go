@@ -38,7 +38,7 @@ func (*RotateToken) matches(*hunt, *record) bool { return true }
 
 func (*RotateToken) result(h *hunt, t *state.Team, rec *record) any {
 	e := find[*tokenRotated](rec)
-	view := h.issued(t, e.joinCode, rec.at)
+	view := h.viewWithCode(t, e.joinCode, rec.at)
 	view.Generation = e.generation
 	return view
 }

@@ -58,7 +58,7 @@ func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Erro
 		events = append(events, revocation(t.Progress(a.Clue))...)
 	}
 	if replacedSolve(a) {
-		events = append(events, h.restore(t, a.Before[0], now))
+		events = append(events, h.restoreSolve(t, a.Before[0], now))
 	}
 	return newRecord(now, events...), nil
 }
@@ -153,7 +153,7 @@ func (e *undone) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Value = a.Value
 }
 
-func (e *undone) rescore(l *ledger, _ fsm.Time) { l.adjust(l.t.Adjustment(e.id).Change, -1) }
+func (e *undone) rescore(l *scoreLedger, _ fsm.Time) { l.adjust(l.t.Adjustment(e.id).Change, -1) }
 
 func (e *undone) fields(f *field.Walker) {
 	f.Count("id", &e.id)

@@ -61,7 +61,7 @@ type RecordedGuess struct {
 	// AcceptedFor lists the clues that it solves, or is a part of. Removed clues are left out:
 	// their solves remain as they are.
 	AcceptedFor []fsm.ClueID `cbor:"5,keyasint,omitempty"`
-	// Free marks an answer that missed its place, and so escaped the clue's limit or price of attempts.
+	// Free marks an answer that missed its location, and so escaped the clue's limit or price of attempts.
 	Free bool `cbor:"6,keyasint,omitempty"`
 	// At is set only for ScanWrong.
 	At fsm.Time `cbor:"7,keyasint,omitempty"`

@@ -36,7 +36,7 @@ type Submission struct {
 	Distance uint64   `cbor:"22,keyasint,omitempty"` // see Submit.Distance
 	Found    uint32   `cbor:"23,keyasint,omitempty"` // parts of the clue afterwards; zero if it has none
 	Needed   uint32   `cbor:"24,keyasint,omitempty"` // likewise
-	InGrace  bool     `cbor:"25,keyasint,omitempty"` // it arrived after a deadline, and met it by ClaimedAt
+	InGrace  bool     `cbor:"25,keyasint,omitempty"` // it was received after a deadline, and met it by ClaimedAt
 	PlayedAt fsm.Time `cbor:"26,keyasint,omitempty"` // the bounded claim, if the guess counts at that time
 
 	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // of a solved clue, as they are now; only in a command's result
@@ -53,7 +53,7 @@ const (
 	VerdictAlreadySolved
 	VerdictPartial  // found a part of a clue that needs more
 	VerdictPending  // a photo awaits a judge
-	VerdictPoorFix  // the position missed the place by less than its accuracy
+	VerdictPoorFix  // the position missed the location by less than its accuracy
 	VerdictNotThere // the position is missing, or too far from the clue's location
 	VerdictArrived  // the team is at the clue, and has its task
 	verdictEnd

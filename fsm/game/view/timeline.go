@@ -43,7 +43,7 @@ type Entry struct {
 	InGrace  bool     `cbor:"19,keyasint,omitempty"` // see Submission
 	PlayedAt fsm.Time `cbor:"20,keyasint,omitempty"` // see Adjustment and Submission
 
-	AfterFinish bool `cbor:"21,keyasint,omitempty"` // a guess that arrived in the grace period of the finish
+	AfterFinish bool `cbor:"21,keyasint,omitempty"` // a guess that was received in the grace period of the finish
 }
 
 // EntryType says what an Entry records. The OpenAPI document lists the constants below.

@@ -86,7 +86,7 @@ func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
 
 // RescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
 func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
-	h.Scoring.ValueSolves(t)
+	h.Scoring.ScoreSolves(t)
 	t.Totals = h.Total(t, fsm.Never)
 	h.count(t)
 	h.Move(was, h.Standing(t))
@@ -237,13 +237,13 @@ func (h *Hunt) RescoreSolves(t *state.Team) {
 		return
 	}
 	if !t.Competes() {
-		h.Scoring.ValueSolves(t)
+		h.Scoring.ScoreSolves(t)
 		return
 	}
 	t.Unindexed = true // so that the search for the first solves skips it
 	h.CountTeam(t, -1)
 	t.Unindexed = false
-	h.Scoring.ValueSolves(t)
+	h.Scoring.ScoreSolves(t)
 	h.CountTeam(t, 1)
 }
 

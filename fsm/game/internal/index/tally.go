@@ -39,7 +39,7 @@ func (c *clueTally) add(t *state.Team, p *state.ProgressRow, attempts uint32, si
 	if sign < 0 {
 		return c.first.remove(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
 	}
-	c.first.offer(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
+	c.first.add(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
 	return false
 }
 
@@ -60,7 +60,7 @@ type firstSolves struct {
 	limit  int
 }
 
-func (f *firstSolves) offer(s view.FirstSolve) {
+func (f *firstSolves) add(s view.FirstSolve) {
 	if len(f.solves) == f.limit && s.Compare(f.solves[f.limit-1]) >= 0 {
 		return
 	}
@@ -137,7 +137,7 @@ func (h *Hunt) findFirstSolves(clues ...uint32) {
 		end, _ := t.Clues.Search(clues[len(clues)-1] + 1)
 		for _, row := range t.Clues.Rows[first:end] {
 			if _, wanted := slices.BinarySearch(clues, uint32(row.Clue)); wanted && row.Ranked {
-				h.Tally.clues[row.Clue].first.offer(view.FirstSolve{At: row.SolvedAt, Team: t.ID})
+				h.Tally.clues[row.Clue].first.add(view.FirstSolve{At: row.SolvedAt, Team: t.ID})
 			}
 		}
 	}

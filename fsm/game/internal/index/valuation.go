@@ -68,9 +68,9 @@ func (v *Valuer) Award(id fsm.TeamID, p *state.Progress) int64 {
 	return v.values[p.Clue] + v.bonuses[id][p.Clue]
 }
 
-// Value returns a copy of t that has only its solves and charges before a cutoff, at their
+// TeamBefore returns a copy of t that has only its solves and charges before a cutoff, at their
 // values. The next call overwrites it.
-func (v *Valuer) Value(t *state.Team, cutoff fsm.Time) *state.Team {
+func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	solves := v.scratch.Clues.Rows[:0]
 	bonuses := v.bonuses[t.ID]
 	for _, row := range t.Clues.Rows {
@@ -97,15 +97,15 @@ func (v *Valuer) Value(t *state.Team, cutoff fsm.Time) *state.Team {
 }
 
 // Public returns t as others see it.
-func (v *Valuer) Public(t *state.Team) *state.Team { return v.Value(t, v.cutoff) }
+func (v *Valuer) Public(t *state.Team) *state.Team { return v.TeamBefore(t, v.cutoff) }
 
-// Revise changes the view of t to the valuation. The team's own totals include its events
+// ApplyTo changes the view of t to the valuation. The team's own totals include its events
 // after the cutoff, but its position is the one on the leaderboard.
-func (v *Valuer) Revise(shown *view.Team, t *state.Team) {
+func (v *Valuer) ApplyTo(shown *view.Team, t *state.Team) {
 	if v == nil {
 		return
 	}
-	own := v.Value(t, fsm.Never)
+	own := v.TeamBefore(t, fsm.Never)
 	shown.Score = v.h.Score(own)
 	shown.LatePoints = own.Score - shown.Score
 	s := v.h.StandingIf(v.Public(t), v.ended)

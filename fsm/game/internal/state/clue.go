@@ -96,9 +96,9 @@ func Completion(r *rules.Clue, p Progress) view.Completion {
 	return view.CompletionNone
 }
 
-// OfferHint returns when a hint is available and what it costs, as of the given time. Its timer starts when the team
+// HintTerms returns when a hint is available and what it costs, as of the given time. Its timer starts when the team
 // unlocked the clue. It is free once no answer to the clue can count.
-func (h *Ruleset) OfferHint(
+func (h *Ruleset) HintTerms(
 	t *Team, clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time,
 ) view.Hint {
 	r := h.Rules
@@ -106,22 +106,22 @@ func (h *Ruleset) OfferHint(
 		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
 
-	offer := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(unlockedAt, rule.After, now), rule.At)}
+	terms := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(unlockedAt, rule.After, now), rule.At)}
 	if !r.Ended(now) {
 		if rule.Requires != "" && !t.HasHint(p.Clue, rule.Requires) {
-			offer.Requires = rule.Requires
+			terms.Requires = rule.Requires
 		}
-		offer.Cost = rule.Cost
-		offer.Penalty = fsm.Duration(rule.Penalty)
-		return offer
+		terms.Cost = rule.Cost
+		terms.Penalty = fsm.Duration(rule.Penalty)
+		return terms
 	}
 
 	// After the end hints are free, so they are withheld while a queued answer can still count.
 	if !r.Unranked {
-		offer.AvailableAt = min(unlockedAt, now)
+		terms.AvailableAt = min(unlockedAt, now)
 	}
 	if graceEnd := h.Estimate(r.Ends, r.Clock.Grace, now); now < graceEnd {
-		offer.AvailableAt = max(offer.AvailableAt, graceEnd)
+		terms.AvailableAt = max(terms.AvailableAt, graceEnd)
 	}
-	return offer
+	return terms
 }

@@ -30,6 +30,9 @@ func (t *Team) AddPurchase(clue uint32, p Purchase) {
 // Balance returns t's keys under the installed rules. A purchase costs the lower of what was paid and the current
 // price, and a removed clue neither costs nor gives any. The result is negative if keys that t has spent were
 // taken back.
+//
+// It is derived so that a submission does no work for it. The cost is that each read of a team in a hunt with keys
+// visits its clues and adjustments once more.
 func (h *Ruleset) Balance(t *Team) int64 {
 	keys := int64(h.Rules.StartKeys)
 	for i, n := range h.Numbers {

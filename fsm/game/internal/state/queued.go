@@ -11,7 +11,7 @@ import (
 // An action that a phone made offline has up to three times:
 //
 //   - Its time received is the time of its record, so journals, feeds and webhooks stay in order.
-//   - Its time of play is the phone's claim, bounded by BoundClaim. Unlocks and timers run from it, so a queue
+//   - Its time of play is the phone's claim, bounded by BoundTimeClaim. Unlocks and timers run from it, so a queue
 //     that is sent at once is judged as it was played.
 //   - Its counted time is what ranks: the time of play under Clock.ClaimedTimes, and otherwise the time received.
 //
@@ -98,10 +98,10 @@ func (h *Ruleset) StrikeTime(r *rules.Clue, t *Team, p Progress, played fsm.Time
 	return max(played, t.lastStrike(p), NextAttempt(r, t, p, h.Rules.Pauses))
 }
 
-// BoundClaim returns the times of a phone's action on a clue, which may be unknown or locked. The caller has
+// BoundTimeClaim returns the times of a phone's action on a clue, which may be unknown or locked. The caller has
 // moved claimed forward to the phone's last contact. A claim that is not believed is no error: the action then
 // counts as played now.
-func (h *Ruleset) BoundClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
+func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
 	// Move the claim forward to the first time at which the action was possible: after the team's start, the
 	// phone's previous action and the clue's unlock, and outside a pause.
 	at := max(claimed, h.firstPlay(t), t.lastAction(phone))
@@ -143,7 +143,7 @@ func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
 			return true
 		}
 	}
-	if h.finishedPlay(t) && h.inGrace(h.finishArrival(t), claimed, now) {
+	if h.finishedPlay(t) && h.inGrace(h.finishReceived(t), claimed, now) {
 		return true
 	}
 	return h.inGrace(h.limitAt(t), claimed, now) || h.inGrace(h.Rules.Ends, claimed, now)
@@ -175,29 +175,29 @@ func (h *Ruleset) lastServerCharge(t *Team, clue uint32) (at fsm.Time) {
 
 // AsPlayed returns p without a solve that followed a queued action, and without a skip that its phone did not
 // know of. It returns p itself unless the phone could play the clue without the server.
-func (h *Ruleset) AsPlayed(t *Team, p Progress, tm Timing) Progress {
-	if tm.Queued.Phone != 0 && h.Rules.OfflineAll {
-		p.Solved = p.Solved && p.PlayedAt() <= tm.Played()
-		p.Skipped = p.Skipped && p.SkippedAt <= tm.Played() && !t.missedSkip(p.Clue, tm)
+func (h *Ruleset) AsPlayed(t *Team, p Progress, timing Timing) Progress {
+	if timing.Queued.Phone != 0 && h.Rules.OfflineAll {
+		p.Solved = p.Solved && p.PlayedAt() <= timing.Played()
+		p.Skipped = p.Skipped && p.SkippedAt <= timing.Played() && !t.missedSkip(p.Clue, timing)
 	}
 	return p
 }
 
 // missedSkip reports whether another phone's skip of a clue was received after an action's contact.
-func (t *Team) missedSkip(clue uint32, tm Timing) bool {
+func (t *Team) missedSkip(clue uint32, timing Timing) bool {
 	return slices.ContainsFunc(t.Charges, func(c Charge) bool {
 		return c.Kind == ChargeSkip && c.Clue == clue &&
-			t.queuedAt(c.Seq).Phone != tm.Queued.Phone && t.RecordTime(c.Seq) > tm.Contact
+			t.queuedAt(c.Seq).Phone != timing.Queued.Phone && t.RecordTime(c.Seq) > timing.Contact
 	})
 }
 
 // PrecedesHint reports whether a phone took a hint offline before the team paid for it, if it ever did.
-func (h *Ruleset) PrecedesHint(t *Team, clue uint32, hint string, tm Timing) bool {
-	if !h.Rules.OfflineAll || tm.Played() == tm.Arrival {
+func (h *Ruleset) PrecedesHint(t *Team, clue uint32, hint string, timing Timing) bool {
+	if !h.Rules.OfflineAll || timing.Played() == timing.Received {
 		return false
 	}
 	i := findHint(t.Charges, clue, hint)
-	return i < 0 || tm.Played() < t.Charges[i].playTime(t)
+	return i < 0 || timing.Played() < t.Charges[i].playTime(t)
 }
 
 func findHint(charges []Charge, clue uint32, hint string) int {
@@ -270,9 +270,9 @@ func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
 	return at
 }
 
-// finishArrival returns when the server learned of the finish of t, which has one. Unlike finishTime it does
+// finishReceived returns when the server learned of the finish of t, which has one. Unlike finishTime it does
 // not move, so late guesses cannot extend their own grace period.
-func (h *Ruleset) finishArrival(t *Team) fsm.Time {
+func (h *Ruleset) finishReceived(t *Team) fsm.Time {
 	p := h.finish(t)
 	if p.Offline && p.Accepted.Len() > 0 {
 		return t.RecordTime(p.Accepted.Last())
@@ -285,7 +285,7 @@ func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
 	if !h.finishedPlay(t) || h.Rules.Clock.Grace == 0 || h.Rules.State == rules.Closed {
 		return 0
 	}
-	return h.after(h.finishArrival(t), h.Rules.Clock.Grace)
+	return h.after(h.finishReceived(t), h.Rules.Clock.Grace)
 }
 
 // InFinishGrace reports whether an action that is received after t's finish still counts: it claims to precede the
@@ -299,5 +299,5 @@ func (h *Ruleset) InFinishGrace(t *Team, clue fsm.ClueID, claimed, at, now fsm.T
 			claimed = max(claimed, unlocked)
 		}
 	}
-	return h.inGrace(h.finishArrival(t), claimed, at)
+	return h.inGrace(h.finishReceived(t), claimed, at)
 }

@@ -87,9 +87,9 @@ func (h *Ruleset) indexDivisions() {
 	}
 }
 
-// Offers reports whether t's division has a clue. A team that an edit has left in no declared division has only
+// DivisionHas reports whether t's division has a clue. A team that an edit has left in no declared division has only
 // the clues that all have.
-func (h *Ruleset) Offers(t *Team, clue uint16) bool {
+func (h *Ruleset) DivisionHas(t *Team, clue uint16) bool {
 	if h.divisions == nil {
 		return true
 	}

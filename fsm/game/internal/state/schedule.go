@@ -25,30 +25,30 @@ func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
 // CheckPlay returns the reason why t may not play at the given time, which is now
 // except for an import.
 func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
-	return h.CheckTiming(t, Timing{Arrival: at}, now)
+	return h.CheckTiming(t, Timing{Received: at}, now)
 }
 
 // Timing holds the times of an action that is being decided. Only the first is set unless a phone queued it.
 type Timing struct {
-	Arrival     fsm.Time // the time of its record: the log time, or the time that an import gives
+	Received    fsm.Time // the time of its record: the log time, or the time that an import gives
 	Contact     fsm.Time // when the phone that queued it was last connected
 	Queued      Queued   // its time of play; zero without a contact
-	GraceClaim  fsm.Time // the claimed time, if that makes it meet a deadline; see AcceptClaim
+	GraceClaim  fsm.Time // the claimed time, if that makes it meet a deadline; see Ruleset.GraceClaim
 	AfterFinish bool     // it counts although the team has finished; see InFinishGrace
 }
 
 // Played returns the time of play; see Queued.
-func (tm Timing) Played() fsm.Time { return tm.Queued.PlayTime(tm.Arrival) }
+func (timing Timing) Played() fsm.Time { return timing.Queued.PlayTime(timing.Received) }
 
 // Counted returns the time that ranks; see Queued.
-func (tm Timing) Counted() fsm.Time { return tm.Queued.CountedTime(tm.Arrival) }
+func (timing Timing) Counted() fsm.Time { return timing.Queued.CountedTime(timing.Received) }
 
 // CheckTiming is CheckPlay for an action that may have been queued.
-func (h *Ruleset) CheckTiming(t *Team, tm Timing, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, tm.Arrival, now); err != nil {
+func (h *Ruleset) CheckTiming(t *Team, timing Timing, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, timing.Received, now); err != nil {
 		return err
 	}
-	return h.checkClock(t, tm)
+	return h.checkClock(t, timing)
 }
 
 // CheckOpen is the part of CheckPlay that also applies to starting the team's clock.
@@ -93,15 +93,15 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 
 // checkClock returns an error unless t's clock has started and its play has not ended. A hunt with Unranked allows
 // play after its end, without points, and one with LatePer allows it past the team's limit, for a penalty.
-func (h *Ruleset) checkClock(t *Team, tm Timing) *fsm.Error {
+func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 	switch r := h.Rules; {
-	case !r.Unranked && h.Missed(r.Ends, tm.GraceClaim, tm.Counted()):
+	case !r.Unranked && h.Missed(r.Ends, timing.GraceClaim, timing.Counted()):
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
-	case h.finishedPlay(t) && !tm.AfterFinish:
+	case h.finishedPlay(t) && !timing.AfterFinish:
 		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
-	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), tm.GraceClaim, tm.Counted()):
+	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), timing.GraceClaim, timing.Counted()):
 		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
 	}
 	return nil
@@ -131,10 +131,10 @@ func (h *Ruleset) Missed(deadline, claimed, at fsm.Time) bool {
 	return deadline != 0 && at >= deadline && !h.inGrace(deadline, claimed, at)
 }
 
-// AcceptClaim returns the claimed time of an answer to a clue if it makes the answer
+// GraceClaim returns the claimed time of an answer to a clue if it makes the answer
 // meet the team's limit, the hunt's end or the clue's closing, and otherwise 0. A claim is
 // moved forward to the clue's unlock, so a team cannot work through new clues during the grace period.
-func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
+func (h *Ruleset) GraceClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
 	if claimed <= 0 || h.Rules.Clock.Grace == 0 {
 		return 0
 	}
@@ -155,11 +155,11 @@ func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Tim
 
 // CheckAnswerTime is CheckTiming for an answer. A team
 // that has finished may repeat the finish clue, as each teammate does on reaching it.
-func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, tm Timing, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, tm.Arrival, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
+func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, timing Timing, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, timing.Received, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
 		return err
 	}
-	return h.checkClock(t, tm)
+	return h.checkClock(t, timing)
 }
 
 // LastAnswer returns the end of the grace period that follows a clue's closing, or never.
@@ -168,12 +168,12 @@ func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
 }
 
 // CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed.
-func (h *Ruleset) CheckClueOpen(r *rules.Clue, t *Team, p Progress, tm Timing) *fsm.Error {
+func (h *Ruleset) CheckClueOpen(r *rules.Clue, t *Team, p Progress, timing Timing) *fsm.Error {
 	switch {
 	case p.Solved: // guesses are still recorded, as already solved
-	case h.AsPlayed(t, p, tm).Skipped:
+	case h.AsPlayed(t, p, timing).Skipped:
 		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
-	case h.Missed(r.Closes, tm.GraceClaim, tm.Counted()):
+	case h.Missed(r.Closes, timing.GraceClaim, timing.Counted()):
 		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 type Scoring struct {
 	Starts fsm.Time `cbor:"1,keyasint,omitempty"` // zero means unbounded
 	Ends   fsm.Time `cbor:"2,keyasint,omitempty"` // likewise
-	// An answer that claims to precede Ends counts if it arrives before GraceEnds.
+	// An answer that claims to precede Ends counts if it is received before GraceEnds.
 	GraceEnds   fsm.Time     `cbor:"3,keyasint,omitempty"`
 	Points      []int64      `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
 	Prices      []cluePrices `cbor:"5,keyasint,omitempty"` // likewise, but a removed clue has none
@@ -47,20 +47,20 @@ func (h *Ruleset) newScoring() Scoring {
 	return s
 }
 
-// During reports whether what t did at the given time lies within the hunt. inGrace means that it claims to
+// DuringHunt reports whether what t did at the given time lies within the hunt. inGrace means that it claims to
 // precede the end. A team's own start overrides the hunt's only if it is earlier, so that letting a team start
 // again does not revoke its solves.
-func (s *Scoring) During(t *Team, inGrace bool, at fsm.Time) bool {
+func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
 	if at < min(s.Starts, cmp.Or(t.StartsAt, fsm.Never)) {
 		return false
 	}
 	return s.Ends == 0 || at < s.Ends || inGrace && at < s.GraceEnds
 }
 
-// Value returns whether a solve is ranked, and its points.
-func (s *Scoring) Value(t *Team, p *Progress) (ranked bool, award int64) {
+// ScoreSolve returns whether a solve is ranked, and its points.
+func (s *Scoring) ScoreSolve(t *Team, p *Progress) (ranked bool, award int64) {
 	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
-	outside := p.Grant == GrantPlay && !s.During(t, inGrace, p.SolvedAt)
+	outside := p.Grant == GrantPlay && !s.DuringHunt(t, inGrace, p.SolvedAt)
 	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || outside {
 		return false, 0
 	}
@@ -139,12 +139,12 @@ func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
 	return sum
 }
 
-// ValueSolves sets whether each of t's solves is ranked, and its points.
-func (s *Scoring) ValueSolves(t *Team) {
+// ScoreSolves sets whether each of t's solves is ranked, and its points.
+func (s *Scoring) ScoreSolves(t *Team) {
 	for i := range t.Clues.Rows {
 		if row := &t.Clues.Rows[i]; row.Solved {
 			p := t.Clues.expand(row)
-			ranked, award := s.Value(t, &p)
+			ranked, award := s.ScoreSolve(t, &p)
 			row.Ranked = ranked
 			row.Award = int32(award)
 		}

@@ -152,7 +152,8 @@ func (t *Team) Adjustment(id uint32) *Adjustment {
 	return &t.Adjustments[id-1]
 }
 
-// Lineage is what remains of a team's discarded records.
+// Lineage is what remains of a team's discarded records. Streams compare the epoch to detect that positions in the
+// journal are used again.
 type Lineage struct {
 	Epoch   uint32    // counts deletions and resets; journal positions are unique within one epoch
 	Retired []Request // oldest first

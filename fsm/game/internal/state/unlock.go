@@ -46,7 +46,7 @@ func (u *Unlocks) earliest(clue uint16) fsm.Time {
 
 // firstOpen returns the first time at which one of a clue's free or priced gates was open while it applied, or never.
 func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
-	if !u.H.Offers(u.T, clue) {
+	if !u.H.DivisionHas(u.T, clue) {
 		return fsm.Never
 	}
 	var from fsm.Time
