@@ -186,7 +186,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	clue := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue
 
 	// A phone without a signal queues a guess, and later sends it with the time at which it claims to have been
-	// made. The timing says how far that claim is believed. For any other guess, all of its times are at.
+	// made. The timing says how far that claim is believed. Any other guess has only the time of its record.
 	claim := cmd.timeClaim()
 	timing := claim.timing(h, t, clue, at, now)
 	if err := cmd.checkTeam(h, t, clue, timing, now); err != nil {

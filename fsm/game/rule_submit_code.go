@@ -12,7 +12,7 @@ import (
 // resolveClue returns the clue that the submission is for, or "" for a code that belongs to no unlocked clue.
 //
 // A scanned code names no clue, and one station may serve several. The node that matched the code does not know
-// what the team has unlocked, so it lists them all as targets. resolve selects the first of those for which the code
+// what the team has unlocked, so it lists them all as targets. This selects the first of those for which the code
 // is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
 func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
