@@ -32,12 +32,16 @@ const (
 func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 	var failing time.Time // since when no read has succeeded
 	for ctx.Err() == nil {
+		// The interrupt is installed under the same lock under which the streams are counted, so a stream that joins
+		// or leaves afterwards always ends this round's wait.
 		wait, interrupt := context.WithCancel(ctx)
 		h.mu.Lock()
 		w.interrupt = interrupt
-		staff := len(w.staff) > 0
-		needed := len(w.boards) > 0
+		organizers := len(w.organizers) > 0
+		needed := len(w.boardStreams) > 0
 		h.mu.Unlock()
+
+		// The boards are not kept current while no stream needs them, so a later stream must not find them.
 		if !needed {
 			w.public.Store(nil)
 			w.live.Store(nil)
@@ -48,15 +52,17 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 			interrupt()
 			continue
 		}
+
 		if failing.IsZero() {
 			failing = time.Now()
 		}
-		r, err := h.readBoardsInTime(ctx, w, staff, failing)
+		read, err := h.readBoardsInTime(ctx, w, organizers, failing)
 		if err != nil {
 			delay.Sleep(wait, cache.MaxAge)
 		} else {
 			failing = time.Time{}
-			h.awaitNext(wait, r, h.publish(ctx, w, r))
+			changing := h.publish(ctx, w, read)
+			h.awaitNext(wait, read, changing)
 		}
 		interrupt()
 	}
@@ -66,11 +72,12 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 type boards struct {
 	hunt         *catalog.Hunt
 	public, live standings.Head // live is zero during a freeze that no organizer watches
-	next         fsm.Time       // when the freeze next begins or ends, or places become final
+	next         fsm.Time       // when the freeze next begins or ends, or ranks become final
 }
 
 // readBoardsInTime is readBoards, and marks the boards as outdated if no read has succeeded for too long.
-func (h *Hub) readBoardsInTime(ctx context.Context, w *watchedHunt, staff bool, since time.Time) (boards, error) {
+func (h *Hub) readBoardsInTime(ctx context.Context, w *watchedHunt, organizers bool, since time.Time) (boards, error) {
+	// A read can block for longer than outdatedAfter, so a timer does the marking.
 	late := make(chan struct{})
 	timer := time.AfterFunc(outdatedAfter-time.Since(since), func() {
 		defer close(late)
@@ -78,8 +85,9 @@ func (h *Hub) readBoardsInTime(ctx context.Context, w *watchedHunt, staff bool, 
 			h.wake(ctx, w, true)
 		}
 	})
-	r, err := h.readBoards(ctx, w, staff)
-	if !timer.Stop() {
+
+	r, err := h.readBoards(ctx, w, organizers)
+	if !timer.Stop() { // it must not set the mark after publish has cleared it
 		<-late
 	}
 	return r, err
@@ -87,9 +95,11 @@ func (h *Hub) readBoardsInTime(ctx context.Context, w *watchedHunt, staff bool, 
 
 var errFreezeChanged = errors.New("the leaderboard was computed for an earlier freeze")
 
-func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boards, err error) {
+// readBoards reads the public leaderboard and, if organizers have streams, the one without the freeze.
+func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (r boards, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
+
 	if r.hunt, err = h.catalog.Load(ctx, w.ref); err != nil {
 		return r, err
 	}
@@ -97,7 +107,9 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boa
 	if r.public, err = h.standings.Head(ctx, r.hunt, r.hunt.FreezeInterval().At(now)); err != nil {
 		return r, err
 	}
-	if r.public.Version > r.hunt.Version { // this node's catalog may lack a freeze
+
+	// If the partitions have a later version of the hunt than this node, it may set a freeze that the read ignored.
+	if r.public.Version > r.hunt.Version {
 		if r.hunt, err = h.catalog.LoadVersion(ctx, w.ref, r.public.Version); err != nil {
 			return r, err
 		}
@@ -105,15 +117,19 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boa
 			return r, errFreezeChanged
 		}
 	}
+
+	// Ranks can become final by the passage of time, without any play. A cached board from before that moment is still
+	// served for cache.MaxAge, so the read that shows them must be later.
 	r.next = r.hunt.FreezeInterval().Next(now)
-	if final := r.hunt.PlacesFinalAt(); final != fsm.Never { // a cached board from before it lasts for MaxAge
+	if final := r.hunt.PlacesFinalAt(); final != fsm.Never {
 		if expired := final + fsm.Time(2*cache.MaxAge.Microseconds()); now < expired {
 			r.next = min(r.next, expired)
 		}
 	}
+
 	if r.public.Visibility.Cutoff == 0 {
 		r.live = r.public
-	} else if staff {
+	} else if organizers {
 		r.live, err = h.standings.Head(ctx, r.hunt, catalog.Visibility{})
 	}
 	return r, err
@@ -122,19 +138,24 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boa
 // publish wakes the streams whose leaderboard has changed, and reports whether an earlier one was replaced.
 func (h *Hub) publish(ctx context.Context, w *watchedHunt, r boards) (replaced bool) {
 	recovered := w.outdated.Swap(0) != 0
+
+	// During a freeze, hidden play yields new boards with the same rows. Sending one would show that a team has scored.
 	last := w.public.Load()
 	public := r.public.Leaderboard
 	if last != nil && public.Visibility.Cutoff != 0 && public.Equal(last.Board) {
-		public = last.Board // an event would show that a team has scored
+		public = last.Board
 	}
-	all := replace(&w.public, public)
-	staff := replace(&w.live, r.live.Leaderboard)
+	publicChanged := replace(&w.public, public)
+	liveChanged := replace(&w.live, r.live.Leaderboard)
+
 	// Rows beyond the head may have changed even during a freeze, as when a team is renamed.
 	previous := w.head.Swap(&r.public)
-	if rows := previous == nil || previous.Leaderboard != r.public.Leaderboard; rows || all || staff || recovered {
-		h.wake(ctx, w, rows || all || recovered)
+	rowsChanged := previous == nil || previous.Leaderboard != r.public.Leaderboard
+
+	if wakeAll := rowsChanged || publicChanged || recovered; wakeAll || liveChanged {
+		h.wake(ctx, w, wakeAll)
 	}
-	return last != nil && (all || staff)
+	return last != nil && (publicChanged || liveChanged)
 }
 
 // replace stores the head of b, which may be nil, and reports whether that is a change.
@@ -150,13 +171,15 @@ func replace(page *atomic.Pointer[standings.LeaderboardPage], b *standings.Leade
 	return true
 }
 
-// awaitNext blocks until it is worth reading the boards again.
+// awaitNext blocks until it is worth reading the boards again: once the cached ones have expired and, unless they are
+// changing anyway, the aggregator has reported play. It waits no longer than until r.next.
 func (h *Hub) awaitNext(ctx context.Context, r boards, changing bool) {
 	if r.next != fsm.Never {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, r.next.Std().Sub(h.meta.Now().Std()))
 		defer cancel()
 	}
+
 	oldest := r.public
 	if r.live.Leaderboard != nil && r.live.Expires.Before(oldest.Expires) {
 		oldest = r.live
@@ -170,12 +193,13 @@ func (h *Hub) awaitNext(ctx context.Context, r boards, changing bool) {
 // wake wakes all streams that need the standings of a hunt, or only those of organizers.
 func (h *Hub) wake(ctx context.Context, w *watchedHunt, all bool) {
 	h.mu.Lock()
-	set := w.staff
+	set := w.organizers
 	if all {
-		set = w.boards
+		set = w.boardStreams
 	}
 	streams := slices.AppendSeq(make([]*subscriber, 0, len(set)), maps.Keys(set))
 	h.mu.Unlock()
+
 	next := time.Now()
 	for batch := range slices.Chunk(streams, fanOutBatch) {
 		if !delay.Sleep(ctx, time.Until(next)) {

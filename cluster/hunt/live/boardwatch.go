@@ -41,9 +41,9 @@ type boardWatch struct {
 
 	watch    Watch
 	needed   bool                   // see Hub.needBoards
-	source   *standings.Leaderboard // of the last head examined
-	sent     *BoardChanges          // the last ones
-	outdated bool                   // Outdated was sent after them
+	source   *standings.Leaderboard // the standings that were last compared
+	sent     *BoardChanges          // the result of that comparison
+	outdated bool                   // StateSink.Outdated was called after it
 }
 
 // Watch replaces the leaderboard that the stream follows. Any goroutine may call it.
@@ -52,6 +52,7 @@ func (s *StateStream) Watch(w Watch) {
 	s.mailbox.wake()
 }
 
+// pollBoard sends the changes of the watched leaderboard, or reports that it is outdated.
 func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 	b := &s.board
 	if w := b.request.Swap(nil); w != nil {
@@ -60,6 +61,8 @@ func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 		b.sent = nil
 		b.outdated = false
 	}
+
+	// In a dynamic hunt the stream needs the standings even without a watch, to learn of other teams' solves.
 	watching := b.watch.Size > 0 && s.session.SeesRanks()
 	if needed := watching || s.state.view.Dynamic; needed != b.needed {
 		b.needed = needed
@@ -68,18 +71,21 @@ func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 	if !watching {
 		return nil
 	}
+
 	since := fsm.Time(s.hunt.outdated.Load())
 	recovered := b.outdated && since == 0
 	head := s.hunt.head.Load()
-	// An organizer can set a freeze in the past, which the last standings do not obey.
+	// An organizer can set a freeze in the past. Standings that were read before that edit show hidden play.
 	allowed := head != nil && (!s.session.Frozen() || head.Visibility == s.session.Visibility())
 	if allowed && (head.Leaderboard != b.source || recovered) {
 		b.source = head.Leaderboard
 		c := &BoardChanges{Watch: b.watch, Ranks: head.Ranks(s.session.Team())}
 		c.Page = head.Page(s.session, standings.BoardQuery{Division: c.Division, Limit: c.Size, Unlisted: true})
 		changed := c.diff(b.sent)
-		s.pause(len(c.Page.Rows))
+
+		s.throttle(len(c.Page.Rows))
 		admission.Spend(ctx, watchedRowWork*admission.Work(len(c.Page.Rows)))
+
 		b.sent = c
 		if changed || recovered {
 			b.outdated = false
@@ -88,6 +94,7 @@ func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 			}
 		}
 	}
+
 	if since == 0 || b.outdated {
 		return nil
 	}
@@ -102,6 +109,7 @@ func (c *BoardChanges) diff(old *BoardChanges) bool {
 		c.Reordered = true
 		return true
 	}
+
 	known := make(map[fsm.TeamID]*view.Row, len(old.Page.Rows))
 	for _, row := range old.Page.Rows {
 		known[row.Team] = row.Row
@@ -114,6 +122,10 @@ func (c *BoardChanges) diff(old *BoardChanges) bool {
 	c.Reordered = !slices.EqualFunc(old.Page.Rows, c.Page.Rows, func(a, b standings.RankedRow) bool {
 		return a.Team == b.Team && a.Rank == b.Rank
 	})
-	return c.Reordered || c.Changed != nil || c.Ranks != old.Ranks || c.Page.More != old.Page.More ||
-		c.Page.Board.Frozen != old.Page.Board.Frozen || !slices.Equal(c.Page.Board.Divisions, old.Page.Board.Divisions)
+
+	board := c.Page.Board
+	oldBoard := old.Page.Board
+	rowsDiffer := c.Reordered || c.Changed != nil || c.Page.More != old.Page.More
+	return rowsDiffer || c.Ranks != old.Ranks ||
+		board.Frozen != oldBoard.Frozen || !slices.Equal(board.Divisions, oldBoard.Divisions)
 }

@@ -17,8 +17,10 @@ import (
 // maxTailReads bounds the concurrent queries for one batch of changes.
 const maxTailReads = 16
 
-// dispatch passes one partition's changes to the streams that they concern. It
-// makes one query per hunt, however many teams and streams there are.
+// dispatch passes one partition's changes to the streams that they concern.
+//
+// A change only names a team and a position in its timeline. So dispatch first plans which entries the streams
+// need, and then reads them, with one query for up to view.MaxTails teams of a hunt, however many streams they have.
 func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 	var requests map[*watchedHunt][]view.TailRange
 	h.mu.Lock()
@@ -28,6 +30,7 @@ func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 		requests = h.planChanges(c)
 	}
 	h.mu.Unlock()
+
 	var reads errgroup.Group
 	reads.SetLimit(maxTailReads)
 	for w, list := range requests {
@@ -40,48 +43,59 @@ func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 	return reads.Wait()
 }
 
-// planChanges returns the ranges of the timelines that streams need. It requires h.mu.
+// planChanges returns the ranges of the timelines that streams need. Changes that add no entry go to the mailboxes
+// at once. It requires h.mu.
 func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 	type key struct {
 		hunt *watchedHunt
 		team fsm.TeamID
 	}
 	requests := map[*watchedHunt][]view.TailRange{}
-	index := map[key]int{}
+	index := map[key]int{} // of a team's range in requests
+
 	for _, change := range c.List {
 		w := h.hunts[change.Hunt]
 		if w == nil {
 			continue
 		}
+
 		if change.Tags&game.TagInbox != 0 {
 			for s := range w.judges {
 				s.mailbox.addInbox(change.Team)
 			}
-			if change.Tags == game.TagInbox { // a claim, which is in no timeline
+			if change.Tags == game.TagInbox { // a judge has claimed an item, which adds no entry
 				continue
 			}
 		}
-		team := w.teams[change.Team]
-		if change.Tags == game.TagPage { // it is in no timeline
+
+		team := w.teams[change.Team]     // nil unless the team has a stream on this node
+		if change.Tags == game.TagPage { // the state of an interactive clue, which adds no entry
 			team.invalidateStates()
 			continue
 		}
 		if change.Tags&game.TagProgress != 0 && team != nil {
 			team.clues.invalidate()
 		}
+
+		// The team's journal was replaced, so any entry that was sent may now be wrong or gone. A tail without
+		// entries makes the team's streams check their timelines. Later changes of the team start a new range.
 		if change.Tags&game.TagRewritten != 0 {
 			for s := range w.judges {
 				s.mailbox.omit()
 			}
-			if team != nil { // a request for no entries, from which its streams learn what they lack
+			if team != nil {
 				requests[w] = append(requests[w], view.TailRange{Team: change.Team})
 			}
 			delete(index, key{w, change.Team})
 			continue
 		}
-		if team == nil && (len(w.staff) == 0 || change.Tags&game.TagSubmission == 0) {
+
+		forOrganizers := len(w.organizers) > 0 && change.Tags&game.TagSubmission != 0
+		if team == nil && !forOrganizers {
 			continue
 		}
+
+		// Changes are in commit order, so one range covers all of a team's.
 		i, ok := index[key{w, change.Team}]
 		if !ok {
 			i = len(requests[w])
@@ -89,12 +103,12 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 			requests[w] = append(requests[w], view.TailRange{Team: change.Team, After: change.Seq - 1})
 		}
 		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
-		requests[w][i].WithTeam = team != nil && team.states.Load() > 0
+		requests[w][i].WithTeam = team != nil && team.stateStreams.Load() > 0
 	}
 	return requests
 }
 
-// invalidateStates makes the state streams of t, which may be nil, read the team. It requires Hub.mu.
+// invalidateStates makes the state streams of t, which may be nil, read the team again. It requires Hub.mu.
 func (t *watchedTeam) invalidateStates() {
 	if t == nil {
 		return
@@ -116,8 +130,9 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
 		if w == nil {
 			continue
 		}
+
 		switch team := w.teams[topic.Team]; {
-		case topic.Team == "" && c.Err == nil:
+		case topic.Team == "" && c.Err == nil: // the topic of all teams, whose events cannot be read again
 			for s := range w.judges {
 				s.mailbox.omit()
 			}
@@ -125,7 +140,7 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
 		case c.Err == nil:
 			team.clues.invalidate()
 			requests[w] = append(requests[w], view.TailRange{Team: topic.Team})
-		default:
+		default: // the partition is unreachable from this node, and the client may resume on another
 			for s := range team.streams {
 				s.mailbox.fail(c.Err)
 			}
@@ -143,17 +158,20 @@ func (h *Hub) deliver(ctx context.Context, w *watchedHunt, requests []view.TailR
 	} else if err != nil {
 		return err
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
+	afterGap := len(c.Gaps) > 0 // then c.Read includes every acknowledged write
 	for i := range tails {
 		tail := &tails[i]
 		id := requests[i].Team
 		if team := w.teams[id]; team != nil {
 			for s := range team.streams {
-				s.mailbox.addTail(tail, now, len(c.Gaps) > 0)
+				s.mailbox.addTail(tail, now, afterGap)
 			}
 		}
-		for s := range w.staff {
+		for s := range w.organizers {
 			s.mailbox.addSubmissions(id, live[i].Entries)
 		}
 	}
@@ -166,10 +184,13 @@ func (h *Hub) readTails(
 ) (public, live []view.Tail, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
+
 	hunt, err := h.catalog.Load(ctx, w.ref)
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// In a dynamic hunt, the points of an entry depend on the solves of all teams up to a cutoff.
 	readAt := func(cutoff fsm.Time) ([]view.Tail, error) {
 		scope := view.Scope{Hunt: w.ref}
 		if hunt.Summary.Dynamic {
@@ -180,12 +201,15 @@ func (h *Hub) readTails(
 			scope = v.Scope(w.ref)
 		}
 		scope.Now = now
+
 		tails, _, err := call.Read(read, scope, view.ListTails{Ranges: requests})
 		if err == nil && len(tails) != len(requests) {
 			err = wire.ErrMalformed
 		}
 		return tails, err
 	}
+
+	// A second read is needed only if a freeze hides some of those solves from teams.
 	cutoff := hunt.FreezeInterval().At(now).Cutoff
 	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.Summary.Dynamic {
 		return public, public, err

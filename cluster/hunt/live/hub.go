@@ -1,5 +1,3 @@
-// Package live streams a hunt's events to the phones, consoles and screens that are connected to this
-// node.
 package live
 
 import (
@@ -22,10 +20,9 @@ import (
 // watched team. They wait here, in fair order, where the scheduler would reject them after a second.
 const maxTeamReads = 64
 
-// Hub connects the streams of a node to their sources. It subscribes to the teams
-// that have a stream, and to the hunts whose staff have one. It also follows the catalog, and
-// has one goroutine per watched hunt that follows its leaderboard if a stream needs it. It never blocks on a
-// stream: it leaves what is new in a bounded mailbox, and wakes the stream.
+// Hub connects the streams of a node to their sources. It subscribes to the teams that have a stream, and to all
+// teams of a hunt while a judge or an organizer has one. While any stream is open, one goroutine follows the
+// catalog, and one for each watched hunt follows its leaderboard. It is safe for concurrent use.
 type Hub struct {
 	engine    engine.Engine
 	meta      engine.Metadata
@@ -35,9 +32,9 @@ type Hub struct {
 	standings *standings.Service
 	teams     *teams.Service
 	views     *hunts.Service
-	teamReads *admission.Pool
+	teamReads *admission.Pool // see maxTeamReads
 	versions  *versions
-	sub       engine.Subscription
+	sub       engine.Subscription // reports to dispatch
 
 	mu    sync.Mutex
 	hunts map[fsm.HuntRef]*watchedHunt
@@ -50,8 +47,14 @@ func NewHub(
 	standings *standings.Service, teams *teams.Service, views *hunts.Service,
 ) *Hub {
 	h := &Hub{
-		engine: e, meta: e.Metadata(), catalog: catalog, access: access, values: values,
-		standings: standings, teams: teams, views: views,
+		engine:    e,
+		meta:      e.Metadata(),
+		catalog:   catalog,
+		access:    access,
+		values:    values,
+		standings: standings,
+		teams:     teams,
+		views:     views,
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
@@ -69,14 +72,15 @@ type subscriber struct {
 	hunt    *watchedHunt
 	team    *watchedTeam // nil unless the caller is a team of the hunt
 	mailbox mailbox
-	uses    []versionUse // see keep
+	uses    []versionUse // see reserveHunts
 	end     func()       // ends the stream's request, even while it is blocked
 }
 
 // Ready receives a value when Poll may have something to send.
 func (s *subscriber) Ready() <-chan struct{} { return s.mailbox.ready }
 
-// followHunt binds the session to this node's current version of the hunt.
+// followHunt binds the session to this node's current version of the hunt. It returns NotFound if the hunt has been
+// deleted, or an edit has hidden it from the caller.
 func (s *subscriber) followHunt() error {
 	st := s.hub.meta.State()
 	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
@@ -86,6 +90,7 @@ func (s *subscriber) followHunt() error {
 	case entry.Version == s.session.Version():
 		return nil
 	}
+
 	h, err := s.hub.catalog.Compile(st, entry)
 	if err != nil {
 		return err
@@ -99,83 +104,99 @@ func (s *subscriber) followHunt() error {
 
 type streamSet map[*subscriber]struct{}
 
-// watchedHunt is a hunt with open streams. Hub.mu guards all but the boards.
+// watchedHunt is a hunt with open streams. Hub.mu guards all but the atomic fields.
 type watchedHunt struct {
-	ref        fsm.HuntRef
-	all, staff streamSet // staff are organizers
-	judges     streamSet // including staff
-	boards     streamSet // those that need the standings
-	teams      map[fsm.TeamID]*watchedTeam
-	stop       context.CancelFunc
+	ref  fsm.HuntRef
+	stop context.CancelFunc // ends followBoard
+
+	all          streamSet
+	organizers   streamSet // those of organizers
+	judges       streamSet // those of judges and organizers
+	boardStreams streamSet // those that need the standings
+	teams        map[fsm.TeamID]*watchedTeam
 
 	version uint64 // of the hunt, when its streams were last woken
-	notices int    // likewise
+	notices int    // the number of notices at that time
 
 	interrupt context.CancelFunc // makes followBoard read again; never nil
 
-	// The boards are the same page, except during a freeze. Then live is nil without an organizer.
+	// followBoard publishes the leaderboard here. public and live hold its first rows, for everyone and for organizers.
+	// They differ only during a freeze, and then live is nil unless an organizer has a stream.
 	public, live atomic.Pointer[standings.LeaderboardPage]
-	head         atomic.Pointer[standings.Head] // of public
-	outdated     atomic.Int64                   // the fsm.Time since which they cannot be read, or 0
+	head         atomic.Pointer[standings.Head] // the standings that public was taken from
+	outdated     atomic.Int64                   // the fsm.Time since which reads have failed, or 0
 }
 
 // watchedTeam is a team with open streams.
 type watchedTeam struct {
-	streams streamSet    // guarded by Hub.mu
-	states  atomic.Int32 // how many of them are a StateStream
-	clues   unlockedClues
-	reads   sharedReads
+	streams      streamSet    // guarded by Hub.mu
+	stateStreams atomic.Int32 // how many of them are a StateStream
+	clues        unlockedClues
+	reads        sharedReads
 }
 
-// join registers a stream.
+// join registers a stream, and starts to follow the sources that it is the first to need.
 func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) {
 	s.hub = h
 	s.end = admission.Displacer(ctx)
 	s.session = session
 	s.mailbox.ready = make(chan struct{}, 1)
 	s.mailbox.generation = session.Generation()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if len(h.hunts) == 0 {
 		ctx, stop := context.WithCancel(context.Background())
 		h.stop = stop
 		h.engine.Go(ctx, h.followCatalog)
 	}
+
 	w := h.hunts[s.session.Ref()]
 	if w == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		w = &watchedHunt{
-			ref: s.session.Ref(), all: streamSet{}, staff: streamSet{}, judges: streamSet{}, boards: streamSet{},
-			teams: map[fsm.TeamID]*watchedTeam{},
-			stop:  stop, version: s.session.Version(), interrupt: func() {},
+			ref:          s.session.Ref(),
+			stop:         stop,
+			all:          streamSet{},
+			organizers:   streamSet{},
+			judges:       streamSet{},
+			boardStreams: streamSet{},
+			teams:        map[fsm.TeamID]*watchedTeam{},
+			version:      s.session.Version(),
+			interrupt:    func() {},
 		}
 		h.hunts[w.ref] = w
 		h.engine.Go(ctx, func(ctx context.Context) { h.followBoard(ctx, w) })
 	}
 	s.hunt = w
 	w.all[s] = struct{}{}
+
 	if s.session.Organizes() {
-		w.staff[s] = struct{}{}
+		w.organizers[s] = struct{}{}
+		// During a freeze, followBoard reads the organizers' leaderboard only if one of them has a stream.
 		if w.live.Load() == nil {
 			w.interrupt()
 		}
 	}
 	if s.session.Judges() {
 		w.judges[s] = struct{}{}
-		h.sub.Add(engine.Topic{Hunt: w.ref})
+		h.sub.Add(engine.Topic{Hunt: w.ref}) // all teams
 	}
+
 	if id := s.session.OwnTeam(); id != "" {
 		if w.teams[id] == nil {
 			w.teams[id] = &watchedTeam{
-				streams: streamSet{}, clues: unlockedClues{lock: make(chan struct{}, 1)},
-				reads: sharedReads{lock: make(chan struct{}, 1)},
+				streams: streamSet{},
+				clues:   unlockedClues{lock: make(chan struct{}, 1)},
+				reads:   sharedReads{lock: make(chan struct{}, 1)},
 			}
 			h.sub.Add(engine.Topic{Hunt: w.ref, Team: id})
 		}
 		s.team = w.teams[id]
 		s.team.streams[s] = struct{}{}
 		if s.mailbox.wantsTeam {
-			s.team.states.Add(1)
+			s.team.stateStreams.Add(1)
 		}
 	}
 }
@@ -184,39 +205,47 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 func (h *Hub) needBoards(s *subscriber, need bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	w := s.hunt
-	followed := len(w.boards) > 0
-	delete(w.boards, s)
+	followed := len(w.boardStreams) > 0
+	delete(w.boardStreams, s)
 	if need {
-		w.boards[s] = struct{}{}
+		w.boardStreams[s] = struct{}{}
 	}
-	if followed != (len(w.boards) > 0) {
+
+	// The first such stream starts the reads of followBoard, and the last one stops them.
+	if followed != (len(w.boardStreams) > 0) {
 		w.interrupt()
 	}
 }
 
+// leave undoes join, and stops following the sources that no other stream needs.
 func (h *Hub) leave(s *subscriber) {
-	_ = s.keep() // releasing cannot fail
+	_ = s.reserveHunts() // releasing cannot fail
 	h.needBoards(s, false)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	w := s.hunt
 	delete(w.all, s)
-	delete(w.staff, s)
+	delete(w.organizers, s)
 	delete(w.judges, s)
 	if len(w.judges) == 0 {
 		h.sub.Remove(engine.Topic{Hunt: w.ref})
 	}
+
 	if s.team != nil {
 		delete(s.team.streams, s)
 		if s.mailbox.wantsTeam {
-			s.team.states.Add(-1)
+			s.team.stateStreams.Add(-1)
 		}
 		if len(s.team.streams) == 0 {
 			delete(w.teams, s.session.OwnTeam())
 			h.sub.Remove(engine.Topic{Hunt: w.ref, Team: s.session.OwnTeam()})
 		}
 	}
+
 	if len(w.all) > 0 {
 		return
 	}
@@ -241,17 +270,20 @@ func (h *Hub) EndStreams(err error) {
 // followCatalog wakes the streams of each hunt that was changed, deleted or given
 // a notice. It wakes organizers and judges at any change, which may have revoked a token.
 func (h *Hub) followCatalog(ctx context.Context) {
-	for meta := h.meta; ctx.Err() == nil; {
-		st := meta.State()
+	for ctx.Err() == nil {
+		st := h.meta.State()
+
 		h.mu.Lock()
 		for _, w := range h.hunts {
-			entry, _ := st.HuntByIncarnation(w.ref.Incarnation)
+			entry, _ := st.HuntByIncarnation(w.ref.Incarnation) // a deleted hunt has version 0
 			notices := len(st.Notices(w.ref.Incarnation))
-			wake := w.judges
-			if entry.Version != w.version {
+			edited := entry.Version != w.version
+			if edited { // the scoring or the freeze may have changed
 				w.interrupt()
 			}
-			if entry.Version != w.version || notices != w.notices {
+
+			wake := w.judges
+			if edited || notices != w.notices {
 				w.version = entry.Version
 				w.notices = notices
 				wake = w.all
@@ -261,6 +293,7 @@ func (h *Hub) followCatalog(ctx context.Context) {
 			}
 		}
 		h.mu.Unlock()
-		meta.AwaitChange(ctx, st)
+
+		h.meta.AwaitChange(ctx, st)
 	}
 }

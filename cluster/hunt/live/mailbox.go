@@ -19,23 +19,27 @@ const (
 type mailbox struct {
 	ready      chan struct{} // capacity 1
 	generation uint32        // of a team's token; 0 matches any
-	wantsTeam  bool          // it is that of a StateStream
+	wantsTeam  bool          // it belongs to a StateStream, which needs the team along with its entries
 
 	mu      sync.Mutex
 	pending delivery
 }
 
-// delivery is the content of a mailbox.
+// delivery is the content of a mailbox: everything that the hub has left since the stream last took it.
 type delivery struct {
+	// entries are those of the stream's own team or, for an organizer, the submissions of all teams.
 	entries []teamEntry
-	inbox   []fsm.TeamID // whose items have changed
-	length  uint32       // the team's timeline has at least this many entries
-	epoch   uint32       // of length and of a team's entries
-	exact   bool         // length comes from a linearizable read
-	team    *view.Team   // after the last of entries, if the hub has read it; not redacted
-	teamAt  fsm.Time     // as of when
-	changed bool         // there was a tail
-	verify  bool         // past entries may have changed
+
+	// These describe the last tail of the stream's own team.
+	hasTail bool       // a tail has arrived; otherwise the next five fields are zero
+	length  uint32     // the team's timeline has at least this many entries
+	epoch   uint32     // of the timeline that length and entries refer to; see view.Tail
+	exact   bool       // length comes from a linearizable read
+	team    *view.Team // the team after the tail's last entry, or nil; it has more than the caller may see
+	teamAt  fsm.Time   // team includes the changes by time up to this
+
+	verify  bool         // the team or its past entries may have changed without a new entry
+	inbox   []fsm.TeamID // the teams whose inbox items have changed
 	omitted bool         // submissions or changes of the inbox are missing
 	err     error        // the stream must end
 }
@@ -45,6 +49,7 @@ type teamEntry struct {
 	entry *view.Entry
 }
 
+// wake signals Ready without blocking. Signals that the stream has not yet received merge into one.
 func (m *mailbox) wake() {
 	select {
 	case m.ready <- struct{}{}:
@@ -52,6 +57,7 @@ func (m *mailbox) wake() {
 	}
 }
 
+// update changes the pending delivery and wakes the stream.
 func (m *mailbox) update(f func(*delivery)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -59,6 +65,7 @@ func (m *mailbox) update(f func(*delivery)) {
 	m.wake()
 }
 
+// take empties the mailbox, except for its error, which is permanent.
 func (m *mailbox) take() delivery {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -74,28 +81,39 @@ func (m *mailbox) failure() error {
 	return m.pending.err
 }
 
+// fail makes the stream's next Poll return err.
 func (m *mailbox) fail(err error) { m.update(func(d *delivery) { d.err = err }) }
 
+// omit records that a stream of staff has missed events.
 func (m *mailbox) omit() { m.update(func(d *delivery) { d.omitted = true }) }
 
-// addTail accepts a tail of the stream's own team. Unless it is exact, it may be
-// older than the stream's token. One without entries follows a gap or a rewrite of the journal.
+// addTail accepts a tail of the stream's own team, which was read at a time. A tail without entries follows a gap or
+// a rewrite of the journal. It is exact if its read included every acknowledged write.
 func (m *mailbox) addTail(t *view.Tail, at fsm.Time, exact bool) {
 	m.update(func(d *delivery) {
+		// A tail that is not exact may be older than the stream's token, so only a later generation proves that the
+		// token was revoked.
 		if m.generation != 0 && t.Generation > m.generation {
 			d.err = teams.ErrRevoked
 		}
-		d.changed = true
+
+		d.hasTail = true
 		d.verify = d.verify || len(t.Entries) == 0
+
+		// The tail has the team as it is at the end of the timeline, which suits the entries only if they reach it.
 		d.team = nil
 		if n := len(t.Entries); n > 0 && t.Entries[n-1].Seq == t.Len {
 			d.team = t.Team
 			d.teamAt = at
 		}
+
+		// A reset of the team starts a new timeline, to which the waiting entries do not belong.
 		if t.Epoch != d.epoch {
 			d.entries = nil
 			d.epoch = t.Epoch
 		}
+
+		// Entries beyond the backlog are dropped. They still count in length, so the stream will read them.
 		d.length = t.Len
 		d.exact = exact
 		for i := 0; i < len(t.Entries) && len(d.entries) < maxTeamBacklog; i++ {
@@ -107,6 +125,7 @@ func (m *mailbox) addTail(t *view.Tail, at fsm.Time, exact bool) {
 	})
 }
 
+// addSubmissions accepts the submissions among any team's entries, for an organizer.
 func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 	m.update(func(d *delivery) {
 		for i := range entries {
@@ -121,10 +140,11 @@ func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 	})
 }
 
+// addInbox records that a team's inbox items may have changed, for a judge or an organizer.
 func (m *mailbox) addInbox(team fsm.TeamID) {
 	m.update(func(d *delivery) {
 		switch n := len(d.inbox); {
-		case n > 0 && d.inbox[n-1] == team:
+		case n > 0 && d.inbox[n-1] == team: // already recorded
 		case n == maxStaffBacklog:
 			d.omitted = true
 		default:

@@ -25,6 +25,7 @@ type noticeCursor struct {
 	timer    *time.Timer // wakes the stream when a clue may unlock by time
 }
 
+// withheld is a notice about a clue that the team does not have yet.
 type withheld struct {
 	index int
 	clue  fsm.ClueID
@@ -40,15 +41,16 @@ func (c *noticeCursor) stop() {
 func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) error {
 	c := &s.notices
 	stored := s.hub.meta.State().Notices(s.session.Ref().Incarnation)
-	if len(stored) < c.examined {
+	if len(stored) < c.examined { // notices are only appended while their hunt exists
 		return catalog.Deleted(s.session.Ref().ID)
 	}
 	deliver := func(n *notices.Notice) {
 		c.sent.SetBit(&c.sent, n.ID-1, 1)
 		send(notices.Redact(s.session, n))
 	}
+
 	for ; c.examined < len(stored); c.examined++ {
-		if c.sent.Bit(c.examined) == 1 {
+		if c.sent.Bit(c.examined) == 1 { // before the stream was resumed
 			continue
 		}
 		n, err := notices.Decode(ctx, stored, c.examined)
@@ -62,6 +64,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 			deliver(n)
 		}
 	}
+
 	if len(c.withheld) == 0 {
 		return nil
 	}
@@ -90,13 +93,15 @@ func (s *Stream) unlockedClues(ctx context.Context) ([]fsm.ClueID, error) {
 	case next == 0:
 		return clues, nil
 	}
+
 	s.notices.stop()
-	s.notices.timer = time.AfterFunc(min(max(wait, minClueWait), time.Hour), s.mailbox.wake)
+	s.notices.timer = time.AfterFunc(min(max(wait, minTimerWait), time.Hour), s.mailbox.wake)
 	return clues, nil
 }
 
-// minClueWait keeps a stream from spinning while this node's clock is ahead of the leader's.
-const minClueWait = 250 * time.Millisecond
+// minTimerWait keeps a stream from spinning while this node's clock is ahead of the leader's: a change by time is then
+// due here, but a read does not show it yet.
+const minTimerWait = 250 * time.Millisecond
 
 // unlockedClues caches the clues of a watched team for all of its streams.
 type unlockedClues struct {
@@ -110,17 +115,24 @@ type unlockedClues struct {
 
 func (u *unlockedClues) invalidate() { u.valid.Store(false) }
 
+// get returns the clues whose tasks the team has, and when they may next change by time. It reads them unless they are
+// cached.
 func (u *unlockedClues) get(
 	ctx context.Context, h *Hub, session *access.Session,
 ) (ids []fsm.ClueID, next fsm.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
-	u.lock <- struct{}{} // the read that is waited for began earlier, and times out first
+
+	// This wait needs no timeout: the read that holds the lock began earlier, and times out first.
+	u.lock <- struct{}{}
 	defer func() { <-u.lock }()
+
 	// Valid is set before the read, so that a change during the read invalidates its result.
-	if u.valid.Swap(true) && u.version >= session.Version() && (u.next == 0 || h.meta.Now() < u.next) {
+	wasValid := u.valid.Swap(true)
+	if wasValid && u.version >= session.Version() && (u.next == 0 || h.meta.Now() < u.next) {
 		return u.ids, u.next, nil
 	}
+
 	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
 	if err != nil {
 		u.invalidate()
@@ -132,6 +144,7 @@ func (u *unlockedClues) get(
 		u.invalidate()
 		return nil, 0, err
 	}
+
 	u.ids = make([]fsm.ClueID, 0, len(shown.Team.Clues))
 	u.version = session.Version()
 	u.next = shown.NextChange

@@ -24,9 +24,17 @@ type teamRead struct {
 	tail   *view.Tail // with the team, from teams.Service
 	at     fsm.Time   // it includes the changes by time up to this
 
+	// These decide whether another stream may use the result; see serves.
 	began      time.Time
 	want       view.TailRange
-	generation uint32
+	generation uint32 // of the token that the read has checked
+}
+
+// serves reports whether r can take the place of a read that a session asked for at a time. Only a read that began
+// later is sure to include every write that was acknowledged by then.
+func (r *teamRead) serves(session *access.Session, want view.TailRange, asked time.Time) bool {
+	return r.began.After(asked) && r.want == want && r.generation == session.Generation() &&
+		r.hunt.Version >= session.Version()
 }
 
 // sharedReads makes the reads of one team's streams, one at a time. The streams usually need the same at the
@@ -59,10 +67,10 @@ func (s *sharedReads) get(
 		<-s.lock
 	}()
 
-	if r := s.last; r != nil && r.began.After(called) && r.want == want && r.generation == session.Generation() &&
-		r.hunt.Version >= session.Version() {
-		return r, nil
+	if s.last != nil && s.last.serves(session, want, called) {
+		return s.last, nil
 	}
+
 	// The reads ahead of this one may have used up the team's quota.
 	if !delay.Sleep(ctx, admission.Debt(ctx)) {
 		return nil, ctx.Err()
@@ -72,12 +80,16 @@ func (s *sharedReads) get(
 		return nil, err
 	}
 	defer lease.Release()
+
 	r := &teamRead{at: h.meta.Now(), began: time.Now(), want: want, generation: session.Generation()}
 	if r.tail, r.values, err = h.teams.GetTail(ctx, session, want); err != nil {
 		return nil, err
 	}
+
+	// Until the partition has installed an edit, its team still has clues that the edit locks. They would be shown
+	// with their new texts. The error makes the stream read again.
 	r.hunt = session.Hunt()
-	if r.tail.Team.Version != r.hunt.Version { // a clue that is now locked would be shown with its new text
+	if r.tail.Team.Version != r.hunt.Version {
 		return nil, errNotInstalled
 	}
 	s.last = r

@@ -46,21 +46,21 @@ type Changes struct {
 	Timeline []view.Entry
 }
 
-// version is what a client's copy of a state tells a node that has not sent it. It is not trusted: a forged
-// one only affects what its sender gets.
+// version identifies a client's copy of a state. The client presents it when it reconnects, so that any node can tell
+// what the client lacks. It is not trusted: a forged one only affects what its sender gets.
 type version struct {
 	incarnation fsm.Incarnation
-	hunt        uint64 // the hunt's version
-	notice      int    // the highest id
-	length      uint32 // of the timeline
-	digest      view.Digest
-	rest        uint64 // a hash of all but the timeline; 0 while that is incomplete
+	huntVersion uint64      // the hunt's version
+	lastNotice  int         // the highest id of a visible notice
+	length      uint32      // of the timeline
+	digest      view.Digest // of the timeline
+	stateHash   uint64      // of everything but the timeline; 0 until the client has all pages of the timeline
 }
 
 func (v version) String() string {
 	b := make([]byte, 0, 48)
 	for _, n := range []uint64{
-		uint64(v.incarnation), v.hunt, uint64(v.notice), uint64(v.length), uint64(v.digest), v.rest,
+		uint64(v.incarnation), v.huntVersion, uint64(v.lastNotice), uint64(v.length), uint64(v.digest), v.stateHash,
 	} {
 		b = append(strconv.AppendUint(b, n, 36), '.')
 	}
@@ -77,7 +77,15 @@ func parseVersion(text string, hunt fsm.Incarnation) version {
 	if len(fields) < len(n) || fsm.Incarnation(n[0]) != hunt {
 		return version{}
 	}
-	return version{hunt, n[1], int(uint16(n[2])), uint32(n[3]), view.Digest(n[4]), n[5]}
+
+	return version{
+		incarnation: hunt,
+		huntVersion: n[1],
+		lastNotice:  int(uint16(n[2])),
+		length:      uint32(n[3]),
+		digest:      view.Digest(n[4]),
+		stateHash:   n[5],
+	}
 }
 
 // state is what a stream remembers of the copy that its client has, apart from the timeline. It has no texts, so it
@@ -108,7 +116,7 @@ func (s *state) hash(build string) uint64 {
 	return max(xxhash.Sum64(b), 1)
 }
 
-// findNextChange returns the value of s.nextChange.
+// findNextChange returns the first moment at which the passage of time alone may change the state.
 func (s *state) findNextChange(shown *show.State) fsm.Time {
 	next := s.hunt.FreezeInterval().Next(s.at)
 	if shown.NextChange != 0 { // it is in the past if the partition's log time could not be advanced

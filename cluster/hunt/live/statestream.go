@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// valuesInterval is the least time between two reads of a team for the solves of other teams.
+	// valuesInterval is the least time between two reads of a team because of the solves of other teams. In a dynamic
+	// hunt each of them changes the values of clues, and so the state of every team.
 	valuesInterval = 10 * time.Second
 	// maxSleep bounds a stream's timer, which does not follow corrections of the cluster's time.
 	maxSleep = 10 * time.Minute
@@ -49,6 +50,10 @@ type StateSink interface {
 // StateStream keeps a client's copy of a team's state current. It has no goroutine: the caller waits for
 // Ready and calls Poll. Only Watch may be called concurrently.
 //
+// The copy has two parts. The timeline normally only grows, so the stream remembers its length and a digest, and
+// sends the entries that follow. Everything else (the team, its clues, the hunt, the notices) is computed anew
+// after each change, and compared with the hashes of what was last sent.
+//
 // Invariants:
 //
 //  1. Each state is one that a default read could have returned: the team and its timeline come from one
@@ -61,21 +66,28 @@ type StateStream struct {
 	subscriber
 	board boardWatch
 
-	sent       version // of the client's copy
-	state      *state  // likewise; nil until it has been read
-	epoch      uint32  // of its timeline
-	subscribed bool
-	examined   int          // the hunt's notices before this index are in addressed, or for other teams
-	addressed  []noticeRule // by id
+	subscribed bool // Poll has waited for the hub's subscription to the team
 
-	dirty    bool // a read is due
-	failures int  // of consecutive reads
-	retryAt  time.Time
-	resumeAt time.Time              // see pausePerItem
-	readAt   time.Time              // when the last read that succeeded began
-	valued   *standings.Leaderboard // the last standings seen in a dynamic hunt
-	revalued time.Time              // and when
-	timer    *time.Timer            // see schedule
+	// What the client has.
+	sent  version
+	state *state // nil until the first read has succeeded, even if the client came with a copy
+	epoch uint32 // of the timeline; see view.Tail
+
+	// The hunt's notices before index examined have been decoded. addressed has those for this team, by id.
+	examined  int
+	addressed []noticeRule
+
+	// When to read.
+	needsRead bool        // the client's copy may be out of date, and only a read of the partition can tell
+	failures  int         // the number of consecutive reads without a result
+	retryAt   time.Time   // no read begins before this, after a failure
+	resumeAt  time.Time   // Poll does nothing before this; see pausePerItem
+	readAt    time.Time   // when the last read that succeeded began
+	timer     *time.Timer // signals Ready when one of these times has come; see schedule
+
+	// In a dynamic hunt, new standings mean that clues may have new values; see valuesDue.
+	lastStandings   *standings.Leaderboard
+	standingsSeenAt time.Time // when the stream first saw lastStandings
 }
 
 // noticeRule is a notice for the team, which is visible while the team has the clue, if any.
@@ -93,32 +105,37 @@ func (h *Hub) OpenState(ctx context.Context, session *access.Session, known stri
 	if err := session.Load(ctx); err != nil {
 		return nil, err
 	}
-	s := &StateStream{sent: parseVersion(known, session.Ref().Incarnation), dirty: true}
-	if s.sent.hunt > session.Version() || s.sent.notice > len(h.meta.State().Notices(s.sent.incarnation)) {
-		// After a restore from a backup, the client's copy is still ahead, and is replaced.
+
+	// The client's copy may come from a node that has seen a later edit or notice than this one. Sending this node's
+	// state would then move the client backwards (invariant 2), so the catalog catches up first. If the copy is
+	// still ahead after that, the cluster was restored from a backup, and the copy is replaced.
+	s := &StateStream{sent: parseVersion(known, session.Ref().Incarnation), needsRead: true}
+	if s.sent.huntVersion > session.Version() || s.sent.lastNotice > len(h.meta.State().Notices(s.sent.incarnation)) {
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
 		}
 	}
+
 	if session.IsStaff() {
 		session = session.AsPlayer(session.Team(), "")
 	}
 	s.mailbox.wantsTeam = true
 	h.join(ctx, &s.subscriber, session)
-	s.timer = time.AfterFunc(0, s.mailbox.wake)
-	if err := s.keepHunts(); err != nil {
+	s.timer = time.AfterFunc(0, s.mailbox.wake) // causes the first Poll
+	if err := s.updateReservations(); err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
 }
 
-// keepHunts keeps the hunt of the session, and that of the client's copy. They differ until an edit has been sent.
-func (s *StateStream) keepHunts() error {
+// updateReservations reserves the memory of the compiled hunts that the stream refers to, and releases any other:
+// the session's version, and that of the client's copy. They differ until an edit has been sent.
+func (s *StateStream) updateReservations() error {
 	if s.state == nil {
-		return s.keep(s.session.Hunt())
+		return s.reserveHunts(s.session.Hunt())
 	}
-	return s.keep(s.session.Hunt(), s.state.hunt)
+	return s.reserveHunts(s.session.Hunt(), s.state.hunt)
 }
 
 // Close releases the stream.
@@ -140,109 +157,158 @@ func (s *StateStream) Size() int {
 	return size
 }
 
-// Poll sends the pending changes to sink. It repeats a read that has no result later, by itself. It charges
-// its work to the account of ctx, and reserves the memory of the changes there, which the caller must release
-// once they are sent. Its errors are those of Stream.Poll and of the sink, and Overloaded.
+// Poll sends to sink whatever has changed since the last call: first the team's state, then the watched leaderboard.
+// It may send nothing. If it must wait or repeat a read, it returns nil and signals Ready again later.
+//
+// It charges its work to the account of ctx, and reserves the memory of the changes there, which the caller must
+// release once they are sent. An error ends the stream. It is one of Stream.Poll or of the sink, or Overloaded.
 func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
+	// A new subscription begins with a gap, which makes the team's streams read. If the first read came before that
+	// gap, it would be repeated at once.
 	if !s.subscribed {
-		// The first gap of the topic would otherwise cause a second read.
 		short, cancel := context.WithTimeout(ctx, subscribeWait)
 		defer cancel()
 		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref, Team: s.session.Team()})
 		s.subscribed = true
 	}
-	// A team that has used up its quota gets its changes later, and several at once.
+
+	// The stream is throttled after costly comparisons, and while its team has used up its rate limit. Changes collect
+	// in the mailbox meanwhile, and are then sent together. Only an error, such as a revoked token, does not wait.
 	if wait := max(time.Until(s.resumeAt), admission.Debt(ctx)); wait > 0 {
 		s.timer.Reset(wait)
 		return s.mailbox.failure()
 	}
+
 	d := s.mailbox.take()
 	if d.err != nil {
 		return d.err
 	}
+
+	// The session moves to the hunt's latest version first, so that pollState notices an edit.
 	if err := s.followHunt(); err != nil {
 		return err
 	}
 	if err := s.pollState(ctx, &d, sink); err != nil {
 		return err
 	}
-	if err := s.keepHunts(); err != nil {
+
+	// The session or the client's copy may now refer to another version of the hunt.
+	if err := s.updateReservations(); err != nil {
 		return err
 	}
 	s.schedule()
-	if s.state == nil { // the token may not have been checked
+
+	// The read of the team is also the check of its token. Until one has succeeded, the caller must not see the
+	// leaderboard.
+	if s.state == nil {
 		return nil
 	}
 	return s.pollBoard(ctx, sink)
 }
 
+// pollState sends the team's next state, if there is one. It takes that from the cheapest source that is sure to be
+// complete: the entries and the team that the hub has pushed, the last state if only notices are new, or else a read
+// of the partition.
 func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink) error {
-	s.dirty = s.isOutdated() || s.dirty || d.verify
-	if !s.dirty {
+	// isOutdated comes first, because it must note new standings even if a read is due anyway.
+	s.needsRead = s.isOutdated() || s.needsRead || d.verify
+
+	if !s.needsRead {
 		entries, complete := s.continuation(d)
 		switch {
 		case !complete:
-			s.dirty = true
+			s.needsRead = true
 		case len(entries) > 0:
-			tail := &view.Tail{Team: s.hub.teams.Complete(s.session, d.team), Entries: entries}
-			tail.Digest = s.sent.digest.Append(entries)
-			return s.send(ctx, &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}, sink)
-		case s.examined < len(s.hub.meta.State().Notices(s.hunt.ref.Incarnation)):
-			tail := &view.Tail{Team: s.state.team, Digest: s.sent.digest}
-			return s.send(ctx, &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: s.state.at}, sink)
+			return s.send(ctx, s.pushedAsRead(d, entries), sink)
+		case s.hasNewNotices():
+			return s.send(ctx, s.lastAsRead(), sink)
 		}
 	}
-	if !s.dirty || time.Now().Before(s.retryAt) {
+	if !s.needsRead || time.Now().Before(s.retryAt) {
 		return nil
 	}
+
 	r, err := s.read(ctx)
-	if call.Unconfirmed(err) && ctx.Err() == nil { // ending the stream would add a reconnection to the load
+	if call.Unconfirmed(err) && ctx.Err() == nil {
+		// The partition is overloaded or has no leader. Ending the stream would add a reconnection to the load, so
+		// the stream stays open, and schedule sets its timer for the retry.
 		s.retryAt = time.Now().Add(delay.Exponential(minRetry, maxRetry, s.failures))
 		s.failures++
 		return nil
 	} else if err != nil {
 		return err
 	}
+
 	s.failures = 0
 	s.readAt = r.began
 	s.retryAt = time.Time{}
 	return s.send(ctx, r, sink)
 }
 
-// isOutdated reports whether the state may have changed without an entry in the timeline.
+// pushedAsRead returns the team and the entries that the hub has pushed, in the form that send takes.
+func (s *StateStream) pushedAsRead(d *delivery, entries []view.Entry) *teamRead {
+	tail := &view.Tail{
+		Team:    s.hub.teams.Complete(s.session, d.team),
+		Entries: entries,
+		Digest:  s.sent.digest.Append(entries),
+	}
+	return &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}
+}
+
+// lastAsRead returns the team that was last sent, without new entries, in the form that send takes.
+func (s *StateStream) lastAsRead() *teamRead {
+	tail := &view.Tail{Team: s.state.team, Digest: s.sent.digest}
+	return &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: s.state.at}
+}
+
+func (s *StateStream) hasNewNotices() bool {
+	return s.examined < len(s.hub.meta.State().Notices(s.hunt.ref.Incarnation))
+}
+
+// isOutdated reports whether the state may have changed without an entry in the timeline: by an edit of the hunt, by
+// the solves of other teams, or by the passage of time.
 func (s *StateStream) isOutdated() bool {
 	if s.state == nil || s.state.hunt.Version != s.session.Version() {
 		return true
 	}
+
 	now := time.Now()
-	if head := s.hunt.head.Load(); s.state.view.Dynamic && head != nil && head.Leaderboard != s.valued {
-		s.valued = head.Leaderboard
-		s.revalued = now
+	if head := s.hunt.head.Load(); s.state.view.Dynamic && head != nil && head.Leaderboard != s.lastStandings {
+		s.lastStandings = head.Leaderboard
+		s.standingsSeenAt = now
 	}
 	return !now.Before(s.valuesDue()) || s.state.nextChange <= s.hub.meta.Now()
 }
 
-// valuesDue returns when the team must be read for the solves of other teams. The cached values of the last read
-// were up to cache.MaxAge old, unless they were outdated.
+// valuesDue returns when the team must be read again because other teams' solves may have changed the values of its
+// clues. If they cannot have, that is far in the future.
 func (s *StateStream) valuesDue() time.Time {
+	// The last read took its values from a cache. That may have lacked the solves of the preceding cache.MaxAge, or
+	// any number of them if it was outdated because a partition was unavailable.
 	outdated := s.state.view.Dynamic && s.state.values.Outdated
-	if !outdated && s.revalued.Before(s.readAt.Add(-cache.MaxAge)) {
+	includesStandings := s.standingsSeenAt.Before(s.readAt.Add(-cache.MaxAge))
+	if !outdated && includesStandings {
 		return time.Now().Add(maxSleep)
 	}
 	return s.readAt.Add(valuesInterval)
 }
 
-// continuation returns the pushed entries that extend the client's timeline. If it is complete, nothing has
-// changed without them, and d.team is the team after them.
+// continuation returns the pushed entries that extend the client's timeline. If complete is true, they are all that
+// has changed and, unless there are none, d.team is the team after them. Otherwise the stream must read.
 func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete bool) {
 	switch {
-	case !d.changed || d.epoch == s.epoch && d.length <= s.sent.length:
+	case !d.hasTail || d.epoch == s.epoch && d.length <= s.sent.length:
+		// Nothing was pushed, or the stream's own read has already returned it.
 		return nil, true
 	case d.team == nil || d.epoch != s.epoch || d.teamAt < s.state.at:
+		// The push lacks the team, belongs to another timeline, or would undo a change by time that was sent.
 		return nil, false
-	case d.team.Version != s.state.hunt.Version || s.state.view.Dynamic: // the hub may have had other values
+	case d.team.Version != s.state.hunt.Version || s.state.view.Dynamic:
+		// The hub has read under another version of the hunt, or perhaps with other values of clues.
 		return nil, false
 	}
+
+	// The client may have the first entries already, and later ones may be missing if the mailbox was full.
 	length := s.sent.length
 	for _, e := range d.entries {
 		if e.entry.Type == view.EntryUpdated { // another start, limit or division changes past entries
@@ -256,16 +322,20 @@ func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete 
 	return entries, length == d.length
 }
 
-// read returns the team and the next page of its timeline.
+// read returns the team and the next page of its timeline. If the client's entries no longer have the digest with
+// which they were sent, as after a reset or an erasure, the page starts again at the first entry.
 func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
-	if s.state == nil && s.sent.rest != 0 && s.session.Hunt().Summary.Dynamic {
-		// The node that sent the client's copy may have had newer values than this one's cache.
+	// The node that sent a resumed client's copy may have had newer values of clues than this node's cache. The cache
+	// is refreshed, so that the client does not move backwards (invariant 2).
+	resuming := s.state == nil && s.sent.stateHash != 0
+	if resuming && s.session.Hunt().Summary.Dynamic {
 		short, cancel := context.WithTimeout(ctx, 2*cache.MaxAge)
 		defer cancel()
 		_, _ = s.hub.values.WithCounts(short, s.session, engine.Strong) // the team can play without other partitions
 	}
-	return s.team.reads.get(ctx, s.hub, s.session,
-		view.TailRange{After: s.sent.length, Limit: catchUpPage, Verify: true, Digest: s.sent.digest})
+
+	page := view.TailRange{After: s.sent.length, Limit: catchUpPage, Verify: true, Digest: s.sent.digest}
+	return s.team.reads.get(ctx, s.hub, s.session, page)
 }
 
 // entrySize is about the bytes of an entry of a timeline, as it was read and as it is sent.
@@ -279,24 +349,25 @@ const hashWork admission.Work = 5 * time.Microsecond
 
 // send passes the differences between r and the client's copy to sink, and updates s.sent to match.
 //
-// The timeline is append-only, so its part of the changes is simply the entries of r. Everything else is shown
-// anew, and compared with what the client has.
+// The partition has returned only the entries that the client lacks, so the timeline's part of the changes is simply
+// the entries of r. Everything else is shown anew, and compared with what the client has.
 func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) error {
 	// The texts must come from the version of the hunt under which the team was read (invariant 1).
 	s.session.SetHunt(r.hunt)
-	if err := s.keepHunts(); err != nil {
+	if err := s.updateReservations(); err != nil {
 		return err
 	}
 
 	before := s.sent
-	c := &Changes{Timeline: r.tail.Entries, Notices: func(func(*notices.Notice) bool) {}}
+	noNotices := func(func(*notices.Notice) bool) {} // an empty iterator
+	c := &Changes{Timeline: r.tail.Entries, Notices: noNotices}
 	s.advanceTimeline(r)
 
 	// A long timeline is read in pages. Until the last one, r's team is ahead of the entries that the client has,
-	// so only entries are sent, and dirty makes the next poll read on.
-	s.dirty = s.sent.length < r.tail.Len
-	if s.dirty {
-		s.sent.rest = 0 // a client that reconnects with this version still needs the rest
+	// so only entries are sent, and needsRead makes the next Poll read on. After the last page, no read is due.
+	s.needsRead = s.sent.length < r.tail.Len
+	if s.needsRead {
+		s.sent.stateHash = 0 // a client that reconnects with this version still needs the rest
 		c.More = true
 		c.Version = s.sent.String()
 		if err := admission.Reserve(ctx, entrySize*len(c.Timeline)); err != nil {
@@ -305,15 +376,16 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 		return sink.State(c)
 	}
 
+	// The timeline is complete. Compute everything else that the team may see, and the version that identifies it.
 	old := s.state // nil until the stream has sent its first changes
 	next, shown, err := s.show(ctx, r)
 	if err != nil {
 		return err
 	}
 	s.state = next
-	s.sent.hunt = next.hunt.Version
-	s.sent.notice = slices.Max(append([]int{0}, next.notices...))
-	s.sent.rest = next.hash(s.hub.meta.Version())
+	s.sent.huntVersion = next.hunt.Version
+	s.sent.lastNotice = slices.Max(append([]int{0}, next.notices...))
+	s.sent.stateHash = next.hash(s.hub.meta.Version())
 
 	// Many reads find nothing new. The first is reported even then, so that a client which has reconnected learns
 	// that its copy is current.
@@ -324,7 +396,7 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 	// If the hashes are equal, the client has this state, perhaps from another node. If they differ and old is
 	// nil, the stream cannot know which parts the client has, and sends all of them.
 	c.Version = s.sent.String()
-	if s.sent.rest != before.rest {
+	if s.sent.stateHash != before.stateHash {
 		next.diff(c, old, shown)
 	}
 	if err := s.addNotices(ctx, c, old); err != nil {
@@ -347,13 +419,13 @@ func (s *StateStream) advanceTimeline(r *teamRead) {
 		s.sent.length = r.tail.Entries[n-1].Seq
 	}
 
-	// A tail that pollState has made up continues the current timeline, and has neither a length nor an epoch.
+	// A tail of pushedAsRead or lastAsRead continues the current timeline, and has neither a length nor an epoch.
 	if fromPartition := r.tail.Len > 0; fromPartition {
 		s.epoch = r.tail.Epoch
 	}
 }
 
-// show returns what the team may see of r, and what the stream must remember of that. It charges for the work.
+// show returns what the stream must remember of r, and what the team may see of it. It charges for the work.
 func (s *StateStream) show(ctx context.Context, r *teamRead) (*state, *show.State, error) {
 	hunt := s.session.Hunt() // r may have been read for a phone with another language
 	shown, err := s.hub.teams.ShowClues(ctx, s.session, hunt, r.tail.Team, r.values)
@@ -370,13 +442,13 @@ func (s *StateStream) show(ctx context.Context, r *teamRead) (*state, *show.Stat
 	var hashed int
 	next.digests, hashed = digestsOf(shown)
 	admission.Spend(ctx, hashWork*admission.Work(hashed/bytesPerItem))
-	s.pause(len(shown.Clues) + hashed/bytesPerItem)
+	s.throttle(len(shown.Clues) + hashed/bytesPerItem)
 	return next, shown, nil
 }
 
-// pause postpones the next changes after a comparison of that many clues or rows.
-func (s *StateStream) pause(items int) {
-	wait := pausePerItem * time.Duration(fixedItems+items) * time.Duration(s.team.states.Load())
+// throttle postpones the next Poll after a comparison of that many clues or rows; see pausePerItem.
+func (s *StateStream) throttle(items int) {
+	wait := pausePerItem * time.Duration(fixedItems+items) * time.Duration(s.team.stateStreams.Load())
 	s.resumeAt = time.Now().Add(max(0, time.Until(s.resumeAt)) + wait)
 }
 
@@ -401,12 +473,13 @@ func (s *StateStream) findNotices(ctx context.Context, shown *show.State) (ids [
 	return ids, nil
 }
 
-// addNotices adds those of c.NoticeIDs that old lacks.
+// addNotices sets c.Notices to those of c.NoticeIDs that old lacks. If old is nil, that is all of them.
 func (s *StateStream) addNotices(ctx context.Context, c *Changes, old *state) error {
 	stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation)
-	if len(stored) < s.examined {
+	if len(stored) < s.examined { // notices are only appended while their hunt exists
 		return catalog.Deleted(s.hunt.ref.ID)
 	}
+
 	c.Notices = func(yield func(*notices.Notice) bool) {
 		for _, id := range c.NoticeIDs {
 			if old != nil {
@@ -423,15 +496,16 @@ func (s *StateStream) addNotices(ctx context.Context, c *Changes, old *state) er
 	return nil
 }
 
-// schedule arranges for the stream to be woken when a read may be due.
+// schedule sets the timer to signal Ready when a read may be due although the hub has reported nothing.
 func (s *StateStream) schedule() {
-	if s.dirty {
+	if s.needsRead { // a read has failed, or the timeline has another page, for which retryAt has passed
 		s.timer.Reset(time.Until(s.retryAt))
 		return
 	}
+
 	wait := time.Until(s.valuesDue())
 	if next := s.state.nextChange; next != fsm.Never {
 		wait = min(wait, next.Std().Sub(s.hub.meta.Now().Std()))
 	}
-	s.timer.Reset(max(wait, minClueWait-time.Since(s.readAt)))
+	s.timer.Reset(max(wait, minTimerWait-time.Since(s.readAt)))
 }

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// subscribeWait is how long an organizer's new stream waits for the node's
-	// subscription. A partition that it reaches later causes a reset.
+	// subscribeWait is how long a new stream waits for the node's subscription. A partition that the subscription
+	// reaches later causes a reset for staff, and another read for a StateStream.
 	subscribeWait = 2 * time.Second
 	// catchUpPage is how many entries a StateStream that is behind reads at a time. A Stream reserves no memory
 	// for them, and reads fewer.
@@ -61,17 +61,21 @@ type Sink interface {
 type Stream struct {
 	subscriber
 
-	epoch    uint32    // of the timeline; see game.Tail
-	seq      uint32    // of the last timeline entry sent
-	length   uint32    // of the timeline, as far as is known
-	verify   bool      // the timeline may be shorter than seq, so it must be read
-	retryAt  time.Time // of a read that was shed
-	notices  noticeCursor
-	reset    bool                       // a reset is due
-	version  uint64                     // the last one sent
-	frozen   bool                       // likewise
-	board    *standings.LeaderboardPage // likewise
-	outdated bool                       // Outdated was sent after board
+	// The timeline of the caller's team.
+	epoch   uint32    // see view.Tail
+	seq     uint32    // of the last entry sent
+	length  uint32    // as far as is known
+	verify  bool      // it may be shorter than seq, so it must be read
+	retryAt time.Time // of a read that was postponed
+
+	notices noticeCursor
+	reset   bool // a call of Sink.Reset is due
+
+	// What the sink was last given.
+	version  uint64 // of the hunt
+	frozen   bool
+	board    *standings.LeaderboardPage
+	outdated bool // Outdated was called after Leaderboard
 }
 
 // Position returns an opaque text from which a stream can be resumed on any node.
@@ -103,9 +107,11 @@ func (s *Stream) seek(position string) bool {
 	if len(parts) == 1 {
 		parts = []string{s.timeline(), position, "0"}
 	}
-	if len(parts) != 3 || parts[0] != s.timeline() || len(parts[2]) > controller.MaxNotices/5 {
+	const maxMaskDigits = controller.MaxNotices / 5 // a digit in base 36 holds more than 5 bits
+	if len(parts) != 3 || parts[0] != s.timeline() || len(parts[2]) > maxMaskDigits {
 		return false
 	}
+
 	seq, err := strconv.ParseUint(parts[1], 10, 32)
 	sent, ok := new(big.Int).SetString(parts[2], 36)
 	if err != nil || !ok || sent.Sign() < 0 || uint32(seq) > s.length {
@@ -123,22 +129,25 @@ func (h *Hub) Open(ctx context.Context, session *access.Session, position string
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
+
 	stream := new(Stream)
 	// Joining first ensures that every change is either read by start or pushed.
 	h.join(ctx, &stream.subscriber, session)
 	h.needBoards(&stream.subscriber, true)
 	err := stream.start(ctx, position)
 	if err == nil {
-		err = stream.keep(session.Hunt())
+		err = stream.reserveHunts(session.Hunt())
 	}
 	if err != nil {
 		stream.Close()
 		return nil, err
 	}
+
 	stream.mailbox.wake()
 	return stream, nil
 }
 
+// start moves a new stream to a position or, if that is not usable, to the present.
 func (s *Stream) start(ctx context.Context, position string) error {
 	if s.team != nil {
 		tail, err := s.readTail(ctx, 0)
@@ -148,26 +157,32 @@ func (s *Stream) start(ctx context.Context, position string) error {
 		s.epoch = tail.Epoch
 		s.length = tail.Len
 	}
-	staff := s.session.Judges()
-	if staff {
+
+	// A new subscription begins with a gap, which would cause a reset although the client has missed nothing.
+	judges := s.session.Judges()
+	if judges {
 		short, cancel := context.WithTimeout(ctx, subscribeWait)
 		defer cancel()
 		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref})
 		s.mailbox.take()
 	}
+
 	resumed := s.seek(position)
-	s.reset = position != "" && (staff || !resumed) // submissions and the inbox cannot be resumed
+	s.reset = position != "" && (judges || !resumed) // submissions and the inbox cannot be resumed
 	if resumed {
 		return nil
 	}
+
+	// The entries and notices that exist already count as sent.
 	s.seq = s.length
 	return s.pollNotices(ctx, func(*notices.Notice) {})
 }
 
-// readTail reads the next entries of the team's timeline, linearizably.
+// readTail reads up to count next entries of the team's timeline, linearizably. It also checks the team's token.
 func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
+
 	team := s.session.OwnTeam()
 	scope, err := s.hub.values.Scope(ctx, s.session, engine.Default)
 	if err != nil {
@@ -214,6 +229,7 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		return d.err
 	}
 	defer sink.Flush()
+
 	if s.reset || d.omitted { // first, so that no event's position skips it
 		s.reset = false
 		sink.Reset()
@@ -221,6 +237,7 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 	if err := s.pollHunt(sink); err != nil {
 		return err
 	}
+
 	if s.team != nil {
 		if err := s.pollTeam(ctx, &d, sink); err != nil {
 			return err
@@ -234,10 +251,13 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		sink.Inbox(team)
 	}
 	s.pollBoard(sink)
+
+	// Notices about clues may need a read of the team, for which the other events must not wait.
 	sink.Flush()
 	return s.pollNotices(ctx, sink.Notice)
 }
 
+// pollBoard sends the leaderboard if it has changed or is available again, or reports that it is outdated.
 func (s *Stream) pollBoard(sink Sink) {
 	if !s.session.SeesRanks() {
 		return
@@ -246,8 +266,10 @@ func (s *Stream) pollBoard(sink Sink) {
 	if s.session.SeesLive() {
 		board = &s.hunt.live
 	}
+
 	since := fsm.Time(s.hunt.outdated.Load())
-	if page := board.Load(); page != nil && (page != s.board || s.outdated && since == 0) {
+	recovered := s.outdated && since == 0
+	if page := board.Load(); page != nil && (page != s.board || recovered) {
 		s.board = page
 		s.outdated = false
 		sink.Leaderboard(page)
@@ -258,14 +280,16 @@ func (s *Stream) pollBoard(sink Sink) {
 	}
 }
 
+// pollHunt reports an edit of the hunt, and the beginning or end of a freeze.
 func (s *Stream) pollHunt(sink Sink) error {
 	if err := s.followHunt(); err != nil {
 		return err
 	}
 	h := s.session.Hunt()
-	if err := s.keep(h); err != nil {
+	if err := s.reserveHunts(h); err != nil {
 		return err
 	}
+
 	if frozen := s.session.Frozen(); h.Version != s.version || frozen != s.frozen {
 		s.version = h.Version
 		s.frozen = frozen
@@ -277,29 +301,37 @@ func (s *Stream) pollHunt(sink Sink) error {
 // pollTeam sends the pushed entries that continue the timeline, and reads the
 // journal only if some are missing.
 func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
+	// An entry may arrive both by a push and by a read, and pushed ones may be missing. Only the next one is sent.
 	send := func(e *view.Entry) {
 		if e.Seq == s.seq+1 {
 			s.seq++
 			sink.Team(e)
 		}
 	}
-	if d.length > 0 && d.epoch != s.epoch { // the team was reset, or the delivery is older than the stream
+
+	// A delivery from another epoch means that the team was reset, or that the delivery is older than the stream. Only
+	// a read can tell which. It is also needed if the timeline is shorter than what the client has.
+	if d.length > 0 && d.epoch != s.epoch {
 		s.verify = true
 		d = &delivery{}
 	}
 	s.verify = s.verify || d.exact && d.length < s.seq
+
 	for _, e := range d.entries {
 		send(e.entry)
 	}
 	s.length = max(s.length, d.length)
-	if s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
+
+	caughtUp := s.seq >= s.length && !s.verify
+	if caughtUp || time.Now().Before(s.retryAt) {
 		return nil
 	}
-	if debt := admission.Debt(ctx); debt > 0 {
+	if debt := admission.Debt(ctx); debt > 0 { // the team has used up its rate limit
 		s.retryAt = time.Now().Add(debt)
 		time.AfterFunc(debt, s.mailbox.wake)
 		return nil
 	}
+
 	tail, err := s.readTail(ctx, streamPage)
 	if fsm.KindOf(err) == fsm.Overloaded { // ending the stream would add a reconnection to the load
 		wait := time.Second + rand.N(time.Second)
@@ -309,6 +341,7 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 	} else if err != nil {
 		return err
 	}
+
 	s.verify = false
 	s.length = tail.Len
 	if tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
@@ -319,7 +352,7 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 	for i := range tail.Entries {
 		send(&tail.Entries[i])
 	}
-	if s.seq < s.length {
+	if s.seq < s.length { // there is another page
 		s.mailbox.wake()
 	}
 	return nil

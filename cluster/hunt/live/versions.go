@@ -89,9 +89,9 @@ func (v *versions) release(use versionUse) {
 	}
 }
 
-// keep declares all hunts that the stream refers to. It must be called before the stream can block with another one.
-// The error is Overloaded.
-func (s *subscriber) keep(hunts ...*catalog.Hunt) error {
+// reserveHunts reserves the memory of all hunts that the stream refers to, and releases that of any other. It must be
+// called before the stream can block while it refers to a new one. The error is Overloaded.
+func (s *subscriber) reserveHunts(hunts ...*catalog.Hunt) error {
 	s.uses = slices.DeleteFunc(s.uses, func(use versionUse) bool {
 		isKept := slices.ContainsFunc(hunts, func(h *catalog.Hunt) bool { return keyOf(h) == use.key })
 		if !isKept {

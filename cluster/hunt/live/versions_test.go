@@ -20,7 +20,7 @@ func TestOldVersionsAreDisplaced(t *testing.T) {
 			s := &subscriber{hub: hub}
 			done := make(chan struct{})
 			s.end = func() { close(done) }
-			if err := s.keep(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
+			if err := s.reserveHunts(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() {
@@ -29,7 +29,7 @@ func TestOldVersionsAreDisplaced(t *testing.T) {
 					ended[version]++
 				default:
 				}
-				_ = s.keep()
+				_ = s.reserveHunts()
 			})
 		}
 		t.Cleanup(func() {

@@ -1,0 +1,37 @@
+// Package live pushes a hunt's changes to the phones, consoles and screens that are connected to this node.
+//
+// # Hub, mailboxes and streams
+//
+//	partitions: teams' changes ──> dispatch ───────┐             ┌─> mailbox ─> Stream.Poll ──────> Sink
+//	controller: edits, notices ──> followCatalog ──┼─> the Hub ──┤
+//	aggregator: leaderboards ────> followBoard ────┘             └─> mailbox ─> StateStream.Poll ─> StateSink
+//
+// A node has one [Hub]. It follows the three sources on the left once, however many clients are connected.
+//
+// Each connection has a stream. The part of a stream that the hub knows is its subscriber, which holds the caller's
+// session and a mailbox. The hub must never wait for a slow client, so it only leaves what is new in the
+// mailbox, which is bounded, and signals the stream's Ready channel. Edits, notices and leaderboards are the same
+// for all streams. For them the hub only signals, and the stream looks at the shared value.
+//
+// A stream has no goroutine. The connection's goroutine waits for Ready and calls Poll, which empties the mailbox
+// and writes to a sink. There are two kinds:
+//
+//   - A [Stream] reports events one by one, to any reader of a hunt. It serves server-sent events.
+//   - A [StateStream] keeps a client's copy of one team's whole state current, by sending what differs. It
+//     serves the player app's WebSocket and long poll.
+//
+// # Missed changes
+//
+// A team's timeline is the list of its events as the team sees them, numbered from 1. A tail is a range of that list.
+// When a team changes, the hub reads the new tail and pushes it to the team's mailboxes.
+//
+// A push is only an optimization: the partitions and the catalog are the source of truth. If a mailbox overflows,
+// or the subscription reports a gap (after a leader change, for example), the stream notices that the pushed entries
+// do not continue its client's timeline, and reads the partition itself. For the same reason a client can resume on any
+// node. Only the submissions and inbox changes of all teams, which staff receive, cannot be read again from a
+// position. If some are lost, the client is told to reload.
+//
+// # Locks
+//
+// Hub.mu is taken before mailbox.mu. Neither is held during a read of a partition or a call of a sink.
+package live
