@@ -26,10 +26,19 @@ type hooks struct {
 // Hooks returns the hooks that the engine must be given.
 func (s *Service) Hooks() engine.Hooks {
 	return &hooks{
-		meta: s.meta, catalog: s.Catalog, aggregates: s.aggregates, snapshots: s.snapshots,
+		meta:       s.meta,
+		catalog:    s.Catalog,
+		aggregates: s.aggregates,
+		snapshots:  s.snapshots,
 		maintenance: []func(context.Context){
-			s.Webhooks.Maintain, s.Catalog.Maintain, s.Media.Maintain, s.Hunts.Maintain, s.Privacy.Maintain,
-			s.snapshots.Maintain, s.Offline.Maintain, s.Prizes.Maintain,
+			s.Webhooks.Maintain,
+			s.Catalog.Maintain,
+			s.Media.Maintain,
+			s.Hunts.Maintain,
+			s.Privacy.Maintain,
+			s.snapshots.Maintain,
+			s.Offline.Maintain,
+			s.Prizes.Maintain,
 		},
 	}
 }
@@ -45,11 +54,16 @@ func (*hooks) AddsData(cmd *partition.Command) bool { return game.AddsData(cmd.K
 
 var kindSubmit = game.Encode(&game.Submit{}).Kind
 
-// Prepare installs the current version of the command's hunt, and ensures that a
-// submission's answer has been matched against that version.
+// Prepare implements engine.Hooks. It runs on a partition's leader, before a command is proposed.
+//
+// A hunt's rules live in the catalog, and a partition gets its copy only when a command needs it. Prepare installs
+// the current version of the command's hunt, and ensures that a submission's answer has been matched against
+// that version. If an edit is installed between Prepare and the command, the state machine rejects the command as
+// Stale, and the engine calls Prepare again.
 func (k *hooks) Prepare(
 	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
 ) (*partition.Command, error) {
+	// The broadcast of an edit names only the version, and each leader adds the rules.
 	ref := cmd.Ref()
 	if cmd.Kind == partition.KindInstallHunt {
 		return k.catalog.PrepareInstall(p.Lookup, ref, cmd.Version)
@@ -57,35 +71,55 @@ func (k *hooks) Prepare(
 	if !cmd.NeedsHunt() {
 		return cmd, nil
 	}
+
 	h, err := k.catalog.Load(p.Lookup, ref)
 	if err != nil {
 		return nil, err
 	}
-	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) {
+	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) { // the common case
 		return cmd, nil
 	}
+
+	// Install the hunt, unless it belongs in another partition or this one has the version already.
 	if h, err = k.catalog.LoadFor(p.Lookup, r, h); err != nil {
 		return nil, err
 	}
-	if err := k.catalog.Install(ctx, r, h); err != nil || !cmd.ForTeam() {
+	if err := k.catalog.Install(ctx, r, h); err != nil {
 		return cmd, err
 	}
+	if !cmd.ForTeam() {
+		return cmd, nil
+	}
+
 	decoded, err := game.Decode(cmd)
 	if err != nil {
 		// A retry would not help: no node sends what the cluster's feature level does not allow.
 		return nil, fsm.Errorf(fsm.Internal, "cannot decode the command: %v", err)
 	}
-	if _, ok := decoded.(*game.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
-		return nil, game.ErrEdited
+
+	switch c := decoded.(type) {
+	case *game.Submit:
+		return k.prepareSubmit(r, h, c, p)
+	case *game.Rejudge:
+		// Its sender has matched the guesses against an older version, which the leader cannot repeat. The command
+		// would be rejected as Stale and prepared again until its deadline.
+		if cmd.Version < h.Version {
+			return nil, game.ErrEdited
+		}
 	}
-	s, ok := decoded.(*game.Submit)
-	if !ok {
-		return cmd, nil
-	}
-	if err := k.catalog.MatchOnLeader(h, s); err != nil {
+	return cmd, nil
+}
+
+// prepareSubmit matches a submission against h, which is installed, and encodes it again.
+func (k *hooks) prepareSubmit(
+	r engine.Replica, h *catalog.Hunt, s *game.Submit, p engine.Preparation,
+) (*partition.Command, error) {
+	err := k.catalog.MatchOnLeader(h, s)
+	if err != nil {
 		return nil, err
 	}
-	if s.At == 0 {
+
+	if s.At == 0 { // an imported submission with a time of its own may be a repeat
 		err = rejectRepeat(r, s, p.Barrier)
 	}
 	return game.Encode(s), err
@@ -103,18 +137,20 @@ func isPrepared(r engine.Replica, h *catalog.Hunt, cmd *partition.Command) (ok b
 	return ok
 }
 
-// rejectRepeat stops a client that resends one answer under new keys from
-// exhausting its team's submissions; see Reader.CheckRepeat. The replica may
-// lag behind an earlier attempt with this key, so a rejection is confirmed
-// after a read barrier.
+// rejectRepeat stops a client that resends one answer under new idempotency keys from exhausting its team's
+// submissions; see game.Reader.CheckRepeat.
 func rejectRepeat(r engine.Replica, c *game.Submit, barrier func() error) (err error) {
 	check := func(m *partition.Machine) {
 		err = game.NewReader(m, c.Ref()).CheckRepeat(c)
 	}
+
 	r.View(check)
 	if err == nil {
 		return nil
 	}
+
+	// A retry with a known idempotency key must get its stored result, and not a rejection. This replica may not have
+	// applied the earlier attempt yet, so the check is repeated once it has applied every acknowledged command.
 	if err := barrier(); err != nil {
 		return err
 	}
@@ -129,6 +165,7 @@ func (k *hooks) Rules(ref fsm.HuntRef) []byte {
 	if !ok || entry.Incarnation != ref.Incarnation {
 		return nil
 	}
+
 	h, err := k.catalog.Compile(st, entry)
 	if err != nil {
 		return nil
@@ -151,6 +188,7 @@ func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (
 	}
 	defer func() { admission.Spend(ctx, call.Work(q.Steps(), resp)) }()
 
+	// Package standings evaluates the query for a leaderboard's rows, because it keeps state between calls.
 	if q.Number == uint16(standings.RowsQuery{}.Number()) {
 		return k.snapshots.Evaluate(ctx, view, q)
 	}

@@ -37,27 +37,26 @@ type Config struct {
 	SpreadHunts bool
 }
 
-// Service holds the game's services on one node. Each depends only on those above it.
+// Service holds the game's services on one node. Each depends only on those above it. It is safe for concurrent use.
 type Service struct {
-	Catalog   *catalog.Catalog // authorizes nothing, so adapters use Hunts
-	Access    *access.Authorizer
-	Standings *standings.Service
-	Hunts     *hunts.Service
-	Prizes    *prizes.Service
-	Teams     *teams.Service
-	Play      *play.Service
-	Notices   *notices.Service
-	Live      *live.Hub
-	Media     *media.Service
-	Pages     *media.Pages
-	Offline   *offline.Service
-	Inbox     *organize.Inbox
-	Privacy   *organize.Privacy
-	Guesses   *organize.Guesses
-	Archives  *archive.Service
-	Webhooks  *webhook.Service
-
+	Catalog    *catalog.Catalog // authorizes nothing, so adapters use Hunts
+	Access     *access.Authorizer
+	Standings  *standings.Service
+	Hunts      *hunts.Service
+	Prizes     *prizes.Service
+	Teams      *teams.Service
+	Play       *play.Service
+	Notices    *notices.Service
+	Live       *live.Hub
+	Media      *media.Service
+	Pages      *media.Pages
 	Highlights *media.Highlights
+	Offline    *offline.Service
+	Inbox      *organize.Inbox
+	Privacy    *organize.Privacy
+	Guesses    *organize.Guesses
+	Archives   *archive.Service
+	Webhooks   *webhook.Service
 
 	meta       engine.Metadata
 	aggregates *aggregate.Server
@@ -73,24 +72,29 @@ func New(e engine.Engine, conf Config) *Service {
 	if conf.Rejected == nil {
 		conf.Rejected = func(string) {}
 	}
+
 	s := &Service{meta: e.Metadata()}
 	s.Catalog = catalog.New(e, conf.Logger, conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
+
 	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)
 	s.snapshots = standings.NewSnapshots(e, s.Catalog, s.aggregates, conf.Rejected)
 	values := standings.NewValueCache(e, s.snapshots)
 	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
+
 	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
 	s.Prizes = prizes.New(e, s.Catalog, s.aggregates, conf.Logger)
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
 	s.Notices = notices.New(e, s.Teams)
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
+
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
 	s.Pages = media.NewPages(e, s.Teams, s.Media)
-	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
-	s.Inbox = organize.NewInbox(e, s.Teams)
 	s.Highlights = media.NewHighlights(e, s.Teams, s.aggregates)
+	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
+
+	s.Inbox = organize.NewInbox(e, s.Teams)
 	s.Privacy = organize.NewPrivacy(e, s.Catalog, s.Access, s.Teams, conf.Logger)
 	s.Guesses = organize.NewGuesses(e, s.Catalog, conf.Rejected)
 	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media)

@@ -17,12 +17,16 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Envelope returns the envelope of a command for the request's team. If the caller is staff, the
-// command is recorded in the audit log as action, unless that is empty. The detail may hold only ids,
+// Envelope returns the envelope of a command for the request's team, with an idempotency key. If the caller is staff,
+// the command is recorded in the audit log as action, unless that is empty. The detail may hold only ids,
 // numbers and names of fields; see audit.Act.
 func (s *Session) Envelope(key, action, detail string) partition.Envelope {
 	e := partition.Envelope{
-		Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.Generation(), Key: key,
+		Hunt:        s.ref.ID,
+		Incarnation: s.ref.Incarnation,
+		Team:        s.req.Team,
+		Generation:  s.Generation(),
+		Key:         key,
 	}
 	if s.IsStaff() && action != "" {
 		e.Act = new(s.Act().Describe(action, "team/"+string(e.Team), detail))
@@ -40,7 +44,9 @@ func (s *Session) Act() audit.Act {
 		return audit.Act{}
 	}
 	return audit.Act{
-		Key: audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()}, Actor: s.req.Who.actor(), Hunt: s.ref,
+		Key:   audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()},
+		Actor: s.req.Who.actor(),
+		Hunt:  s.ref,
 	}
 }
 
@@ -69,7 +75,7 @@ const (
 // bulkActs lets the commands and requests of one import, erasure or rejudge share an act, and so one record.
 type bulkActs struct {
 	mu     sync.Mutex
-	recent map[audit.Act]bulkAct // by the act without its key
+	recent map[audit.Act]bulkAct // by the act with a zero Key
 }
 
 type bulkAct struct {
@@ -81,13 +87,17 @@ type bulkAct struct {
 func (s *Session) BulkAct(action, detail string) *audit.Act {
 	work := audit.Act{Actor: s.req.Who.actor(), Action: action, Hunt: s.ref, Detail: detail}
 	now := s.authorizer.meta.Now()
+
 	b := &s.authorizer.bulk
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	entry, ok := b.recent[work]
-	if !ok || entry.used-now > bulkPause || now-entry.used > bulkPause || now-entry.act.At > bulkSpan {
+	paused := now-entry.used > bulkPause || entry.used-now > bulkPause // the clock may have been set back
+	if !ok || paused || now-entry.act.At > bulkSpan {
 		entry.act = new(s.Act().Describe(action, "", detail))
 	}
+
 	if b.recent == nil || !ok && len(b.recent) >= maxBulkActs {
 		b.recent = map[audit.Act]bulkAct{}
 	}
@@ -104,6 +114,7 @@ func (a *Authorizer) AuditLog(
 	if err := s.Require(permission.Create); err != nil {
 		return page, err
 	}
+
 	who := s.req.Who
 	q.HuntsOnly = who.Role != RoleAdmin
 	if who.Hunt.ID != "" {
@@ -112,12 +123,16 @@ func (a *Authorizer) AuditLog(
 		}
 		q.Hunt = who.Hunt
 	}
+
+	// The controller's records are taken from this node's copy, which must be current unless the read is stale.
 	if c != engine.Stale {
 		if err := a.meta.ReadIndex(ctx); err != nil {
 			return page, err
 		}
 	}
-	// Without an incarnation all partitions are read: a split leaves the records in the parent.
+
+	// A split leaves the records in the parent partition, which may no longer have the hunt. A scope without an
+	// incarnation reaches all partitions.
 	scope := view.Scope{Hunt: fsm.HuntRef{ID: who.Hunt.ID}}
 	pages, age, err := call.ReadAll(ctx, a.engine, scope, c, view.ListAudit{Query: q})
 	if err != nil {

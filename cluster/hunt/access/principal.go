@@ -1,6 +1,11 @@
-// Package access decides who may do what. [Authorizer.Authorize] turns a request into a [Session], which
-// every operation of the game's services takes and checks. The package also issues teams' tokens, and
-// starts and reads the audit records of staff.
+// Package access decides who may do what.
+//
+// A token authenticates a [Principal], whose method Can is the table of roles. [Authorizer.Authorize] turns a
+// request of a principal into a [Session], which every operation of the game's services takes and checks again.
+//
+// The package also issues teams' tokens. They are signed, so any node verifies them without a read. To revoke them, a
+// team's partition counts up a generation, which each token contains. Finally, the package starts and reads the audit
+// records of staff, who are all callers with a token other than a team's.
 package access
 
 import (
@@ -33,7 +38,8 @@ type Principal struct {
 	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
 }
 
-// Can is the table of roles. It is false for an anonymous caller.
+// Can is the table of roles: it reports whether p has a permission for a hunt and a team. It is false for an
+// anonymous caller.
 func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID) bool {
 	if p == nil {
 		return false
@@ -41,8 +47,13 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	if p.Role == RoleAdmin {
 		return true
 	}
-	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || p.Hunt.ID == hunt)
-	judge := p.Role == RoleJudge && p.Hunt.ID == hunt
+
+	ofHunt := p.Hunt.ID == hunt
+	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || ofHunt)
+	judge := p.Role == RoleJudge && ofHunt
+	player := p.Role == RoleTeam && ofHunt
+	display := p.Role == RoleDisplay && ofHunt
+
 	switch need {
 	case permission.Token:
 		return true
@@ -51,13 +62,13 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	case permission.Organize:
 		return organizer
 	case permission.Team, permission.Play:
-		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt && p.Team == team
+		return organizer || player && p.Team == team
 	case permission.Judge:
 		return organizer || judge
 	case permission.Read:
-		return organizer || judge || (p.Role == RoleTeam || p.Role == RoleDisplay) && p.Hunt.ID == hunt
+		return organizer || judge || player || display
 	case permission.Member:
-		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
+		return organizer || player
 	}
 	return false
 }

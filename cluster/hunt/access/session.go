@@ -81,12 +81,14 @@ func (a *Authorizer) Authorize(ctx context.Context, req Request) (*Session, erro
 }
 
 func (s *Session) authorize(ctx context.Context) error {
+	// A display token is left on a public screen, so it allows only that screen's calls, and only for its own hunt.
 	who := s.req.Who
 	if who.IsDisplay() && (!s.req.BigScreen || s.ref.ID != "" && s.ref.ID != who.Hunt.ID) {
 		return errForbidden
 	}
+
 	switch s.req.Level {
-	case permission.Open, permission.List, permission.Register:
+	case permission.Open, permission.List, permission.Register: // the operation decides what its caller gets
 		return nil
 	case permission.Read, permission.Preview:
 		return s.AuthorizeReader(ctx)
@@ -94,15 +96,22 @@ func (s *Session) authorize(ctx context.Context) error {
 	if err := s.Require(s.req.Level); err != nil {
 		return err
 	}
+
+	// The operations of staff expect the hunt to be loaded.
 	if !who.IsTeam() {
 		if s.ref.ID == "" {
 			return nil
 		}
 		return s.Load(ctx)
 	}
+
+	// A team's token names the hunt's incarnation, so the catalog is not needed.
 	if s.ref.ID != "" {
 		s.ref = who.Hunt
 	}
+
+	// Whether the token was revoked is known only to the team's partition. With Play, the operation's own command or
+	// query checks that, so a submission needs no read.
 	if s.req.Level == permission.Play {
 		return nil
 	}
@@ -168,12 +177,13 @@ func (s *Session) CheckToken(ctx context.Context, c engine.Consistency) error {
 	return CheckGeneration(ctx, s.authorizer.engine, who.Hunt, who.Team, who.Generation, c)
 }
 
-// AuthorizeReader implements Read. A team's token is checked only for a
+// AuthorizeReader implements permission.Read and Preview. A team's token is checked only for a
 // private hunt, because a public one could be read without it.
 func (s *Session) AuthorizeReader(ctx context.Context) error {
 	if err := s.Load(ctx); err != nil {
 		return err
 	}
+
 	// A hunt is reported missing only after the controller has been consulted. Doing
 	// the same for a hidden one gives both the same latency, and the same error
 	// without a quorum.
@@ -182,6 +192,7 @@ func (s *Session) AuthorizeReader(ctx context.Context) error {
 			return err
 		}
 	}
+
 	switch {
 	case s.Previews():
 		return nil
@@ -193,6 +204,7 @@ func (s *Session) AuthorizeReader(ctx context.Context) error {
 	return nil
 }
 
+// fresh reports whether Request.Fresh applies, which it does only for an authenticated caller.
 func (s *Session) fresh() bool { return s.req.Fresh && s.req.Who != nil }
 
 // Load reads the hunt from the catalog unless the session has it already.
@@ -213,14 +225,19 @@ func (s *Session) Unload() { s.hunt = nil }
 // Refresh loads a version of the hunt that includes every acknowledged change.
 func (s *Session) Refresh(ctx context.Context) error { return s.bind(ctx, s.authorizer.catalog.Fresh) }
 
+// bind looks the hunt up and makes it the session's. Only its organizers learn why that fails.
 func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.HuntID) (*catalog.Hunt, error)) error {
 	if !fsm.ValidID(string(s.ref.ID)) {
 		return HiddenHunt(s.ref.ID)
 	}
+
+	// This node's catalog may lag: a restore may have finished, or the hunt may be a newer one than it knows. The
+	// request must not be rejected for that.
 	h, err := lookup(ctx, s.ref.ID)
-	if err == nil && (h.Restoring || h.Incarnation < s.ref.Incarnation) { // a rejection must not be stale
+	if err == nil && (h.Restoring || h.Incarnation < s.ref.Incarnation) {
 		h, err = s.authorizer.catalog.Fresh(ctx, s.ref.ID)
 	}
+
 	switch missing := fsm.KindOf(err) == fsm.NotFound; {
 	case missing && s.Organizes():
 		return fsm.Errorf(fsm.NotFound, "there is no hunt %s", s.ref.ID)
@@ -234,8 +251,10 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 		return fsm.Errorf(fsm.NotFound, "hunt %s is being restored from backup %s; if that was interrupted, "+
 			`repeat "cairn backup restore-hunt", or delete the hunt`, h.ID, h.Backup)
 	}
+
+	// Roles are checked by the hunt's id, so a token of a deleted hunt would otherwise open a new one with that id.
 	if who := s.req.Who; who != nil && who.Hunt.Incarnation != 0 && who.Hunt.ID == h.ID && who.Hunt != h.Ref() {
-		return errForbidden // the token belongs to a deleted hunt with the same id
+		return errForbidden
 	}
 	s.SetHunt(h)
 	return nil
@@ -386,13 +405,14 @@ func (s *Session) Holder() admission.Holder {
 	case who.Role == RoleAdmin:
 		return admission.Holder{Tenant: adminTenant, Hunt: s.ref.ID, Owner: who.Token}
 	}
+
 	h, exists := s.authorizer.meta.State().Hunt(who.Hunt.ID)
 	switch {
-	case who.IsTeam() && h.Incarnation != who.Hunt.Incarnation:
+	case who.IsTeam() && h.Incarnation != who.Hunt.Incarnation: // its hunt was deleted
 		return admission.Holder{}
 	case who.IsTeam():
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: string(who.Team)}
-	case exists:
+	case exists: // staff of one hunt
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: who.Token}
 	}
 	return admission.Holder{Tenant: catalog.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}

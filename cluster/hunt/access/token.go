@@ -34,8 +34,11 @@ var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated,
 // RestoredAt returns when this cluster was restored from a backup, in Unix seconds, or 0.
 func (a *Authorizer) RestoredAt() int64 { return int64(a.meta.State().Backups().Origin.Restored) / 1e6 }
 
-// MinGeneration returns the lowest generation for a new token. It grows with the time of a restore
-// faster than organizers rotate a team's token, and stays below 2^31 until the year 2242.
+// MinGeneration returns the lowest generation for a new token.
+//
+// A cluster that was restored from a backup has forgotten the generations that were issued after it. Using one of them
+// again would make an old token valid. So the minimum grows with the time of the restore, faster than organizers
+// rotate a team's token. It stays below 2^31 until the year 2242.
 func (a *Authorizer) MinGeneration() uint32 { return uint32(a.RestoredAt() / 4) }
 
 // VisitorGeneration is MinGeneration for a new visitor. It grows with the current time, because a deleted
@@ -79,7 +82,7 @@ func (a *Authorizer) verifyToken(ctx context.Context, token string) ([]byte, err
 	return payload, err
 }
 
-// CheckTeamSignature returns Unauthenticated once a rotation has retired the key of a team's token.
+// CheckTeamSignature returns Unauthenticated once a rotation has retired the cluster key that signed a team's token.
 func (a *Authorizer) CheckTeamSignature(ctx context.Context, token string) error {
 	_, err := a.verifyToken(ctx, token)
 	return err
@@ -92,8 +95,11 @@ func (a *Authorizer) AuthenticateTeam(ctx context.Context, token string) (*Princ
 	if err != nil {
 		return nil, err
 	}
+
+	// The signature is valid, so an unknown version comes from a newer node. Unauthenticated would make the client
+	// discard a good token.
 	r := wire.NewReader(payload)
-	if version := r.U8(); version != tokenVersion { // the signature is valid, so the client must keep the token
+	if version := r.U8(); version != tokenVersion {
 		return nil, fsm.Errorf(fsm.Unavailable, "this node is too old for team tokens of version %d", version)
 	}
 	incarnation := fsm.Incarnation(r.Uvarint())
@@ -106,11 +112,16 @@ func (a *Authorizer) AuthenticateTeam(ctx context.Context, token string) (*Princ
 	if r.Done() != nil {
 		return nil, errInvalidTeamToken
 	}
+
+	// A hunt that this node does not know may be new, so the catalog catches up once before the token is rejected.
 	for synced := false; ; synced = true {
 		if h, ok := a.meta.State().HuntByIncarnation(incarnation); ok {
 			return &Principal{
-				Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team,
-				Generation: generation, Player: player,
+				Role:       RoleTeam,
+				Hunt:       fsm.HuntRef{ID: h.ID, Incarnation: incarnation},
+				Team:       team,
+				Generation: generation,
+				Player:     player,
 			}, nil
 		}
 		if synced {
@@ -132,9 +143,13 @@ func CheckGeneration(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency,
 ) error {
 	check := view.CheckToken{Team: team, Generation: generation}
+
+	// A replica may accept the token if its state is recent. Its rejection is not final, because it may not know a new
+	// team or token yet. But a request that was shed is not repeated.
 	if c == engine.Stale {
 		_, age, err := call.Read(call.Owner(ctx, e, engine.Key{Hunt: h, Team: team}, c), view.Scope{Hunt: h}, check)
-		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
+		recentlyValid := err == nil && time.Duration(age) < maxTokenStaleness
+		if recentlyValid || fsm.KindOf(err) == fsm.Overloaded {
 			return err
 		}
 	}

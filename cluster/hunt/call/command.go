@@ -16,17 +16,20 @@ import (
 	"cairn/fsm/partition"
 )
 
-// proposalWork is for a command that is proposed on its own.
+// proposalWork is the fixed work of a command that is proposed on its own, and not in a batch.
 const proposalWork admission.Work = 25 * time.Microsecond
 
-// Work returns the work of a command or a query that has taken some of game.Query.Steps, and has this result.
+// Work returns what a caller is charged for a command or a query, from the steps that the state machine has counted
+// (see game.Query.Steps) and the size of the result.
 func Work(steps int, result []byte) admission.Work {
 	const perStep = 50 * time.Nanosecond
 	const perByte = 40 * time.Nanosecond // to build, encode and decode the result, and to convert it for the client
 	return perStep*admission.Work(steps) + perByte*admission.Work(len(result))
 }
 
-// Propose commits a command and decodes its result.
+// Propose commits a command and decodes its result, and charges the work to the account of ctx. replayed is true if an
+// earlier command with the same idempotency key has produced the result. After OutcomeUnknown the command may or may
+// not have been applied.
 func Propose[T any](
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (result *T, replayed bool, err error) {
@@ -70,6 +73,7 @@ func Result[T any](ctx context.Context, res *partition.Result) (*T, error) {
 	return result, nil
 }
 
+// decode reports a failure as OutcomeUnknown, because the command was applied although the caller has no result.
 func decode(body []byte, result any) error {
 	if err := game.DecodeResultInto(body, result); err != nil {
 		return fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)

@@ -17,20 +17,24 @@ func Read[R any](partition engine.ReadFunc, scope view.Scope, q view.Query[R]) (
 	return send[R](partition, game.EncodeQuery(scope, q))
 }
 
-// ReadTeam runs a query on the partition of a team. NotFound is never stale, because an error reports no age.
+// ReadTeam runs a query on the partition of a team.
 func ReadTeam[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency, q view.Query[R],
 ) (R, engine.Staleness, error) {
 	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
-	if fsm.KindOf(err) == fsm.NotFound {
-		if c == engine.Stale {
-			return ReadTeam(ctx, e, scope, team, engine.Default, q)
-		}
-		// Hunts are installed lazily, so the partition may report the hunt as
-		// missing although the caller has found it in the catalog.
-		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", scope.Hunt.ID, team)
+	if fsm.KindOf(err) != fsm.NotFound {
+		return result, age, err
 	}
-	return result, age, err
+
+	// A lagging replica may not know a new team yet. An error carries no age that would tell the caller so, and
+	// NotFound is therefore confirmed by a linearizable read.
+	if c == engine.Stale {
+		return ReadTeam(ctx, e, scope, team, engine.Default, q)
+	}
+
+	// Hunts are installed lazily, so the partition may report the hunt as missing although the caller has found it in
+	// the catalog.
+	return result, age, fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", scope.Hunt.ID, team)
 }
 
 // ReadAll runs a query on each of the hunt's partitions; see engine.Gather. A feature.Leveled query is Conflict
@@ -43,6 +47,7 @@ func ReadAll[R any](
 			return nil, 0, err
 		}
 	}
+
 	encoded := game.EncodeQuery(scope, q)
 	return engine.Gather(ctx, e, scope.Hunt, c, func(partition engine.ReadFunc) (R, error) {
 		result, _, err := send[R](partition, encoded)
@@ -50,7 +55,7 @@ func ReadAll[R any](
 	})
 }
 
-// Owner returns the partition that owns a key, for Read.
+// Owner returns the partition that owns a routing key, for Read.
 func Owner(ctx context.Context, e engine.Engine, key engine.Key, c engine.Consistency) engine.ReadFunc {
 	return func(query []byte) ([]byte, engine.Staleness, error) { return e.Read(ctx, key, c, query) }
 }
@@ -72,19 +77,20 @@ func Paginate[T any](
 	limit int, next func(last *T, limit int) ([]T, engine.Staleness, error),
 ) (all []T, oldest engine.Staleness, err error) {
 	var last *T
-	for step := min(limit, view.MaxPage); len(all) < limit; {
-		n := min(step, limit-len(all))
+	for pageSize := min(limit, view.MaxPage); len(all) < limit; {
+		n := min(pageSize, limit-len(all))
 		rows, age, err := next(last, n)
 		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {
-			step = n / 2
+			pageSize = n / 2
 			continue
 		}
 		if err != nil {
 			return nil, 0, err
 		}
+
 		all = append(all, rows...)
 		oldest = max(oldest, age)
-		if len(rows) < n {
+		if len(rows) < n { // the end
 			break
 		}
 		last = &rows[n-1]

@@ -48,7 +48,8 @@ func PositionOf(p view.Position) *Position {
 		return nil
 	}
 	return &Position{
-		Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree,
+		Lat:       float64(p.Lat) / view.Degree,
+		Lon:       float64(p.Lon) / view.Degree,
 		AccuracyM: float64(p.Accuracy) / 1000,
 	}
 }
@@ -59,12 +60,14 @@ func (p *Position) Stored() view.Position {
 		return view.Position{}
 	}
 	return view.Position{
-		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
+		Valid:    true,
+		Lat:      int64(math.Round(p.Lat * view.Degree)),
+		Lon:      int64(math.Round(p.Lon * view.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
 	}.Rounded()
 }
 
-// check negates its comparisons so that NaN fails them.
+// check validates a position, which may be nil. It negates its comparisons so that NaN fails them.
 func (p *Position) check() error {
 	switch {
 	case p == nil:
@@ -84,6 +87,8 @@ func (g *Guess) Check() error {
 	if err := CheckClaim(g.Claim()); err != nil {
 		return err
 	}
+
+	// A station's code identifies its clue, so only an answer may come without one.
 	if mayBeCode := g.Clue == "" && g.Answer != ""; !mayBeCode {
 		if err := CheckClue(g.Clue); err != nil {
 			return err
@@ -112,7 +117,7 @@ func (g *Guess) Claim() game.Offline {
 	return game.Offline{ClaimedAt: g.ClaimedAt, Contact: g.Contact, Phone: g.Phone}
 }
 
-// Command returns the command for a checked guess. It has yet to be matched, and has no verified contact.
+// Command returns the command for a guess that has passed Check. It has yet to be matched, and has no verified contact.
 func (g *Guess) Command(e partition.Envelope) game.Submit {
 	cmd := game.Submit{
 		Envelope: e,

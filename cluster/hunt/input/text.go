@@ -49,6 +49,7 @@ func LineProblem(s string, least, most int, allowed string) string {
 	if !utf8.ValidString(s) {
 		return "is not valid UTF-8"
 	}
+
 	n := utf8.RuneCountInString(s)
 	switch {
 	case n == 0 && least > 0:
@@ -56,6 +57,7 @@ func LineProblem(s string, least, most int, allowed string) string {
 	case n > most:
 		return fmt.Sprintf("has %d characters; at most %d are allowed", n, most)
 	}
+
 	for _, c := range s {
 		if unicode.IsControl(c) && !strings.ContainsRune(allowed, c) {
 			return fmt.Sprintf("contains the control character %U", c)
@@ -81,6 +83,7 @@ func StoredName(name string) (string, error) {
 			return r
 		}, name)
 	}
+
 	if name != "" && !strings.ContainsFunc(clean, visible) {
 		return "", invalidText("the name", "has no visible character")
 	}

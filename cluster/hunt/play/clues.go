@@ -36,6 +36,7 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 	if err != nil {
 		return false, err
 	}
+
 	h := session.Hunt()
 	chargeSearch(ctx, h)
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
@@ -67,7 +68,9 @@ func (s *Service) readTeam(
 	if teams.Barred(session, t) {
 		return nil, nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
-	if !session.Hunt().Summary.Dynamic { // otherwise Get has read the counts
+
+	// The list shows how many teams have solved each clue. Get reads those counts only if scores depend on them.
+	if !session.Hunt().Summary.Dynamic {
 		if values, err = s.values.WithCounts(ctx, session, c); err != nil {
 			return nil, nil, err
 		}

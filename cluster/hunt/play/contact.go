@@ -17,8 +17,11 @@ import (
 	"cairn/fsm/game"
 )
 
-// Contact returns a stamp which proves that the team was connected at this time. Nothing can prove that a phone
-// was not connected later, so a client may present any stamp of its team. It needs permission.Team.
+// Contact returns a stamp which proves that the team was connected at this time. It needs permission.Team.
+//
+// A phone that plays offline claims the time of each queued move, and may lie. It sends its latest stamp along, and
+// the claim then counts from no earlier than the stamp. Nothing can prove that a phone was not connected later, so a
+// client may present any stamp of its team.
 func (s *Service) Contact(session *access.Session) (string, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return "", err
@@ -26,8 +29,8 @@ func (s *Service) Contact(session *access.Session) (string, error) {
 	return s.stamp(session, s.meta.Now()), nil
 }
 
-// stamp returns the time in decimal, a period, and a MAC of the hunt, the team and the time. Its key survives
-// rotations, which may happen while a phone is away.
+// stamp returns the time in decimal, a period, and a MAC of the hunt, the team and the time. The key of the MAC
+// survives rotations of the cluster key, which may happen while a phone is offline.
 func (s *Service) stamp(session *access.Session, at fsm.Time) string {
 	ref := session.Ref()
 	message := fmt.Appendf(nil, "\x00contact\x00%s %d %s %d", ref.ID, ref.Incarnation, session.Team(), int64(at))
@@ -35,20 +38,24 @@ func (s *Service) stamp(session *access.Session, at fsm.Time) string {
 	return fmt.Sprintf("%d.%s", int64(at), base64.RawURLEncoding.EncodeToString(mac))
 }
 
-// verifyContact returns zero unless q has a time and a valid stamp. An invalid stamp is not an error: the action
-// then counts at its arrival, instead of being lost.
-func (s *Service) verifyContact(session *access.Session, q game.Offline) game.Contact {
-	if q.ClaimedAt == nil || q.Contact == "" {
+// verifyContact returns the time of a claim's stamp and a nonzero number for its phone. It returns zero unless the
+// claim has a time and a valid stamp. An invalid stamp is not an error: the move then counts at its arrival, instead
+// of being lost.
+func (s *Service) verifyContact(session *access.Session, claim game.Offline) game.Contact {
+	if claim.ClaimedAt == nil || claim.Contact == "" {
 		return game.Contact{}
 	}
-	digits, _, _ := strings.Cut(q.Contact, ".")
+
+	digits, _, _ := strings.Cut(claim.Contact, ".")
 	at, _ := strconv.ParseInt(digits, 10, 64) // a malformed time fails the comparison
 	want := s.stamp(session, fsm.Time(at))
-	if subtle.ConstantTimeCompare([]byte(want), []byte(q.Contact)) != 1 {
+	if subtle.ConstantTimeCompare([]byte(want), []byte(claim.Contact)) != 1 {
 		return game.Contact{}
 	}
+
 	// With the hunt and the team in the hash, journals do not show that two teams used the same phone.
-	phone := xxhash.Sum64(fmt.Appendf(nil, "%s %s %s", session.Ref().ID, session.Team(), cmp.Or(q.Phone, q.Contact)))
+	id := cmp.Or(claim.Phone, claim.Contact)
+	phone := xxhash.Sum64(fmt.Appendf(nil, "%s %s %s", session.Ref().ID, session.Team(), id))
 	return game.Contact{At: fsm.Time(at), Phone: max(uint32(phone), 1)}
 }
 

@@ -30,9 +30,15 @@ const (
 )
 
 var trialVerdicts = map[game.Match]string{
-	game.Wrong: "incorrect", game.Correct: "correct", game.Nudged: "nudge", game.Pending: "pending",
-	game.Malformed: "invalid", game.PoorFix: "poor_fix", game.NotThere: "not_there",
-	game.NearMiss: "poor_fix", game.Arrived: "arrived",
+	game.Wrong:     "incorrect",
+	game.Correct:   "correct",
+	game.Nudged:    "nudge",
+	game.Pending:   "pending",
+	game.Malformed: "invalid",
+	game.PoorFix:   "poor_fix",
+	game.NotThere:  "not_there",
+	game.NearMiss:  "poor_fix",
+	game.Arrived:   "arrived",
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
@@ -51,22 +57,25 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (Trial, error) 
 	if !fsm.ValidID(string(team)) {
 		return Trial{}, input.Invalid("team", "must be the id of a team")
 	}
+
 	clue := *doc.Clue(g.Clue)
 	clue.Secret = cmp.Or(clue.Secret, exampleSecret)
 	hunt, clues := doc.Matchable()
 	for _, c := range clues {
 		c.Secret = cmp.Or(c.Secret, exampleSecret)
 	}
-	s := g.Command(partition.Envelope{Team: team})
-	match.New(hunt, clues).Match(&s)
-	t := Trial{Verdict: trialVerdicts[s.Match], Reply: s.Reply, DistanceM: float64(s.Distance) / 1000}
-	if s.Part != 0 {
-		t.Verdict = "partial"
+
+	cmd := g.Command(partition.Envelope{Team: team})
+	match.New(hunt, clues).Match(&cmd)
+
+	trial := Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
+	if cmd.Part != 0 {
+		trial.Verdict = "partial"
 	}
-	if a := clue.PerTeam(); a != nil {
-		t.TeamAnswer = a.ForTeam(clue.Secret, string(team))
+	if perTeam := clue.PerTeam(); perTeam != nil {
+		trial.TeamAnswer = perTeam.ForTeam(clue.Secret, string(team))
 	}
-	return t, nil
+	return trial, nil
 }
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue now. With away, the
@@ -76,24 +85,33 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*sho
 	if err != nil {
 		return nil, err
 	}
+
+	// No partition has the draft, so the progress that one would report for the clue is built here.
 	limit, parts := doc.Allowance(clue)
 	now := s.meta.Now()
 	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
-	for _, h := range clue.Hints {
+	for _, hint := range clue.Hints {
 		progress.Hints = append(progress.Hints, view.Hint{
-			ID: h.ID, Cost: h.Cost, Penalty: fsm.Duration(h.Penalty), Requires: h.Requires,
-			AvailableAt: max(now+fsm.Time(h.After.Microseconds()), h.At),
+			ID:          hint.ID,
+			Cost:        hint.Cost,
+			Penalty:     fsm.Duration(hint.Penalty),
+			Requires:    hint.Requires,
+			AvailableAt: max(now+fsm.Time(hint.After.Microseconds()), hint.At),
 		})
 	}
 	if away && clue.Arrive != nil {
 		progress = view.Clue{ID: id, UnlockedAt: now, ClosesAt: clue.ClosesAt, Away: true}
 	}
 	progress.GivesKeys = uint32(max(clue.GivesKeys, 0))
-	if s := clue.Skip; s != nil {
+	if skip := clue.Skip; skip != nil {
 		progress.Skip = &view.SkipOffer{
-			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty), AvailableAt: now + fsm.Time(s.After.Microseconds()),
+			Cost:        skip.Cost,
+			Penalty:     fsm.Duration(skip.Penalty),
+			AvailableAt: now + fsm.Time(skip.After.Microseconds()),
 		}
 	}
+
+	// It is shown by the same function as a real team's clue.
 	clue.Secret = cmp.Or(clue.Secret, exampleSecret)
 	texts := doc.TeamContent(clue, exampleTeam)
 	hunt := &show.Hunt{

@@ -32,7 +32,7 @@ type Import struct {
 	session *access.Session
 	// recreated memoizes Catalog.CheckRecreated.
 	recreated func() error
-	// pending holds the key of each team's first line without a definite result.
+	// pending holds the idempotency key of each team's first line without a definite result.
 	pending map[fsm.TeamID]string
 }
 
@@ -61,7 +61,7 @@ type ImportedSubmission struct {
 	Err    error
 }
 
-// Validate checks everything but the key.
+// Validate checks everything but the idempotency key.
 func (l *ImportedSubmission) Validate() error {
 	switch {
 	case l.At != nil && *l.At <= 0:
@@ -75,16 +75,19 @@ func (l *ImportedSubmission) Validate() error {
 // Submit records validated lines, which must belong to different teams, and returns their number. If
 // matching is slow, that is only the first few, and the caller must pass the others again.
 func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done int) {
-	all := im.match(ctx, lines)
-	lines = lines[:len(all)]
+	matched := im.match(ctx, lines)
+	lines = lines[:len(matched)]
 	im.checkLines(ctx, lines)
-	cmds := all[:0]
+
+	cmds := matched[:0]
 	for i, l := range lines {
 		if l.Err == nil {
-			cmds = append(cmds, all[i])
+			cmds = append(cmds, matched[i])
 		}
 	}
 	results := im.service.engine.ProposeAll(ctx, cmds)
+
+	// There is one result, in order, for each line that has passed checkLines.
 	for _, l := range lines {
 		if l.Err == nil {
 			l.Result, l.Err = call.Result[view.Submission](ctx, &results[0])
@@ -93,6 +96,8 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 		if l.Err == nil { // pending prizes are settled in the background, in the order of time
 			l.Err = im.service.prizes.Complete(ctx, "", im.session.Ref(), l.Team, l.Result)
 		}
+
+		// If the hunt was deleted and created again, the import has addressed the old one, and can be retried.
 		if l.Err != nil && fsm.KindOf(l.Err) == fsm.NotFound {
 			if recreated := im.recreated(); recreated != nil {
 				l.Err = recreated
@@ -107,11 +112,13 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 // milliseconds for one answer, so it stops early enough to leave most of ctx's time for the commit.
 func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*partition.Command {
 	h, _ := im.service.catalog.Load(ctx, im.session.Ref()) // without it, the leader matches or reports the error
+
 	began := time.Now()
 	limit := maxMatchTime
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, deadline.Sub(began)/4)
 	}
+
 	act := im.session.BulkAct("import.submissions", "")
 	cmd := new(game.Submit)
 	cmds := make([]*partition.Command, 0, len(lines))
@@ -142,13 +149,14 @@ func (im *Import) command(l *ImportedSubmission) game.Submit {
 }
 
 // checkLines sets the error of each line that must not be proposed, and clears that of the others.
-// A team's time never runs backwards, so a line with a timestamp fails with Unavailable while an
-// earlier line of its team awaits a retry.
 func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
 	var reads errgroup.Group
 	reads.SetLimit(maxImportReads)
 	for _, l := range lines {
 		l.Err = nil
+
+		// A team's time never runs backwards. If a line with a timestamp were applied while an earlier line of its team
+		// awaits a retry, that one could no longer be recorded at its own time.
 		if earlier := im.pending[l.Team]; l.At != nil && earlier != "" && earlier != l.Key {
 			l.Err = fsm.Errorf(fsm.Unavailable,
 				"the team's line with key %s has no result yet; this line was not applied: retry that one first",

@@ -23,8 +23,10 @@ func (s *Service) FileReplacements(
 	if err != nil {
 		return nil, err
 	}
+
 	h := session.Hunt()
 	chargeSearch(ctx, h)
+
 	var selected *document.Clue
 	selectedUnsolved := false
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
@@ -32,10 +34,11 @@ func (s *Service) FileReplacements(
 		if err != nil {
 			return nil, err
 		}
+
 		for _, shown := range list.Clues {
 			clue := h.Document.Clue(shown.ID)
 			switch {
-			case clue.PerTeam() == nil || !shown.RefersTo(id):
+			case clue.PerTeam() == nil || !shown.RefersTo(id): // it has no values for this file
 			case clue.ID == preferred:
 				return clue.Replacements(t.ID), nil
 			case !selectedUnsolved:

@@ -18,10 +18,15 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Submit judges and records the team's guess, once per idempotency key; see Propose. It needs permission.Play.
+// Submit judges and records the team's guess, once per idempotency key. It needs permission.Play.
+//
+// A wrong answer is a result and not an error. A guess may be recorded although there is an error, and the result is
+// then not nil: see Propose for a missed location, and prizes.Service.Settle.
 func (s *Service) Submit(
 	ctx context.Context, session *access.Session, key string, g input.Guess,
 ) (*view.Submission, error) {
+	// Only the role is checked here. The command carries the generation of the team's token, and the partition
+	// rejects it if that was revoked, which saves a read for each guess.
 	if err := session.RequireTeam(permission.Play); err != nil {
 		return nil, err
 	}
@@ -31,18 +36,26 @@ func (s *Service) Submit(
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
+
+	// A guess that a phone has queued offline comes with a stamp, which proves when the phone was last connected.
 	contact := s.verifyContact(session, g.Claim())
+
+	// Only guesses that staff make for a team are audited, so those of players need no detail and save its allocation.
 	var detail string
-	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
+	if session.IsStaff() {
 		detail = audit.Labeled("clue", g.Clue)
 	}
 	cmd := g.Command(session.Envelope(key, "team.submit", detail))
 	cmd.Contact = contact
+
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
-	if err == nil {
-		s.translateReply(ctx, session, result)
-		err = s.prizes.Settle(ctx, session.Language(), session.Ref(), session.Team(), result)
+	if err != nil {
+		return result, err
 	}
+
+	// Teams of all partitions compete for a prize, so the team's own partition can only report it as pending.
+	s.translateReply(ctx, session, result)
+	err = s.prizes.Settle(ctx, session.Language(), session.Ref(), session.Team(), result)
 	return result, err
 }
 
@@ -54,9 +67,11 @@ func (s *Service) translateReply(ctx context.Context, session *access.Session, r
 	}
 }
 
-// Propose judges and records an answer. It is recorded once per key, however
-// often and through whichever node it is retried. A guess that missed its place without being wrong is
-// recorded too, so that it can be rejudged, but its result comes with the error PoorFix or NotThere.
+// Propose matches a submission and commits it. It is recorded once per idempotency key, however often and through
+// whichever node it is retried. It authorizes nothing.
+//
+// A guess that missed its location without being wrong is recorded too, so that it can be rejudged, but its result
+// comes with the error PoorFix or NotThere.
 func Propose(
 	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, class admission.Class, cmd *game.Submit,
 ) (*view.Submission, error) {
@@ -66,7 +81,9 @@ func Propose(
 		}
 	}
 
-	// If this node has not compiled the hunt, the partition's leader matches the guess.
+	// Matching here spares the leader, through which all of a partition's guesses pass. But compiling a hunt takes
+	// milliseconds, so a node that does not have it ready leaves the matching to the leader. A pattern can be costly,
+	// and is paid for before it runs.
 	if h := hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
 		if err := admission.Pay(ctx, h.Matcher.Cost(cmd.Answer)); err != nil {
 			return nil, err
@@ -89,8 +106,8 @@ func FormOf(upload partition.Blob) view.Form {
 	return view.FormPhoto
 }
 
-// checkPicture returns Invalid unless a submission names a picture that its team has uploaded. The
-// upload is then durable. A retry needs none, because the picture may have been erased since. It sets the Form.
+// checkPicture returns Invalid unless a submission names a picture that its team has uploaded, which is then
+// durable. It sets cmd.Form.
 func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
 	if hash, ok := catalog.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
@@ -102,9 +119,11 @@ func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error 
 			cmd.Form = FormOf(found[0])
 			return nil
 		}
-		retry, _, err := call.ReadTeam(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
+
+		// The picture may have been erased since an earlier attempt was recorded. A retry must still get its result.
+		isRetry, _, err := call.ReadTeam(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
 			view.WasSubmitted{Team: cmd.Team, Generation: cmd.Generation, Key: cmd.Key})
-		if retry || err != nil {
+		if isRetry || err != nil {
 			return err
 		}
 	}
@@ -118,6 +137,7 @@ func (s *Service) Submissions(
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
 	}
+
 	list, age, err := ReadSubmissions(ctx, s.engine, session.Ref(), session.Team(), below, limit, c)
 	session.Observe(age)
 	for i := range list {
