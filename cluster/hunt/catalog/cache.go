@@ -49,8 +49,8 @@ type huntCache struct {
 	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
 	public    *publicIndex
 
-	compiled sync.Map // the last version that was compiled, by fsm.Incarnation
-	tenants  *admission.RateLimiter
+	compiled sync.Map               // the last version that was compiled, by fsm.Incarnation; it outlasts an eviction
+	tenants  *admission.RateLimiter // see tenantQuota
 }
 
 func newHuntCache(cipher *atrest.Cipher) *huntCache {
@@ -77,10 +77,13 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 	if h := c.cached(entry); h != nil {
 		return h, nil
 	}
-	v, err, _ := c.compiling.Do(fmt.Sprint(entry.Incarnation, entry.Version, entry.Layout.Small), func() (any, error) {
-		if h := c.cached(entry); h != nil {
+
+	flight := fmt.Sprint(entry.Incarnation, entry.Version, entry.Layout.Small)
+	v, err, _ := c.compiling.Do(flight, func() (any, error) {
+		if h := c.cached(entry); h != nil { // another call has just finished
 			return h, nil
 		}
+
 		raw, err := document()
 		if err != nil {
 			return nil, err
@@ -90,7 +93,9 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 			return nil, err
 		}
 		c.put(h)
-		// The first compilation of a version is paid for by the request that has made it.
+
+		// The first compilation of a version is paid for by the request that has made the version. A later one follows
+		// an eviction, and is charged to the tenant.
 		if last, _ := c.compiled.Swap(entry.Incarnation, entry.Version); last == entry.Version {
 			c.tenants.Quota(entry.Tenant()).Spend(h.work)
 		}
@@ -118,6 +123,7 @@ func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
 	return nil
 }
 
+// cached returns the compiled form of exactly this entry, or nil.
 func (c *huntCache) cached(entry controller.Hunt) *Hunt {
 	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version && !spreadSince(h, entry) {
 		return h
@@ -128,6 +134,7 @@ func (c *huntCache) cached(entry controller.Hunt) *Hunt {
 // spreadSince reports whether entry has a later layout than h. A hunt keeps its version when it spreads.
 func spreadSince(h *Hunt, entry controller.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
 
+// put caches h, unless the cache has a later form of its hunt.
 func (c *huntCache) put(h *Hunt) {
 	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
 }
@@ -153,15 +160,17 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 	if h := c.cache.cached(entry); h != nil {
 		return h.Summary, nil
 	}
+
 	select {
 	case c.cache.parsing <- struct{}{}:
 		defer func() { <-c.cache.parsing }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+	if s, ok := c.cache.summaries.Get(entry.Hash); ok { // another call has parsed it meanwhile
 		return s, nil
 	}
+
 	raw, err := c.cache.document(st, entry)
 	if err != nil {
 		return nil, err
@@ -172,6 +181,7 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 		return nil, err
 	}
 	admission.Spend(ctx, document.RegexWork(doc.RegexSize()))
+
 	s := summarizeAll(doc)
 	c.cache.summaries.Put(entry.Hash, s, func(*Summary) bool { return true })
 	return s, nil

@@ -1,5 +1,16 @@
 // Package catalog stores hunts in the controller, compiles them, and installs their rules in the
 // partitions. It authorizes nothing.
+//
+// A hunt exists in three forms:
+//
+//   - The controller holds its entry (id, state, version) and its document, which is encrypted. These entries are the
+//     catalog. Every node has a copy of it, which may lag.
+//   - A node compiles an entry and its document into a [Hunt], with a matcher for answers, and caches that.
+//   - A partition holds only the rules, without texts or answers. Its leader installs them when a command first needs
+//     them, and again after each change.
+//
+// Each change of a hunt gives it a new version. A hunt that is deleted and created again under the same id is a new
+// incarnation, to which no token or command of the old one applies.
 package catalog
 
 import (
@@ -43,7 +54,14 @@ type Catalog struct {
 // New returns the catalog of a node. If spread is set, the hunts that it creates are never small.
 func New(e engine.Engine, log *slog.Logger, spread bool) *Catalog {
 	cipher := e.Keyring().Cipher()
-	c := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, log: log, cache: newHuntCache(cipher), spread: spread}
+	c := &Catalog{
+		engine: e,
+		meta:   e.Metadata(),
+		cipher: cipher,
+		log:    log,
+		cache:  newHuntCache(cipher),
+		spread: spread,
+	}
 	c.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
 	return c
 }
@@ -63,8 +81,8 @@ func (c *Catalog) Fresh(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 	return c.Get(ctx, id)
 }
 
-// Load returns the current version of a hunt. An incarnation of 0 matches any. It is Overloaded
-// beyond recompileQuota.
+// Load returns the version of a hunt that this node's catalog has. An incarnation of 0 matches any. It is Overloaded
+// if the hunt must be compiled again and its tenant has used up tenantQuota.
 func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	for synced := false; ; synced = true {
 		st := c.meta.State()
@@ -78,6 +96,9 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 			}
 			return c.Compile(st, entry)
 		}
+
+		// The hunt may be newer than this node's catalog, which therefore catches up once. That is pointless if the id
+		// already belongs to a later incarnation.
 		if synced || ok && entry.Incarnation > ref.Incarnation {
 			return nil, fsm.Errorf(fsm.NotFound, "no hunt %s", ref.ID)
 		}

@@ -28,6 +28,7 @@ func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *
 	if err := c.meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
 	}
+
 	h, created, err = c.create(ctx, act, source, runOf{})
 	if fsm.KindOf(err) == fsm.Conflict {
 		// A concurrent attempt may have stored the same document with another salt.
@@ -36,6 +37,7 @@ func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *
 	return h, created, err
 }
 
+// create makes one attempt to add a hunt, or a run of one.
 func (c *Catalog) create(
 	ctx context.Context, act audit.Act, source []byte, run runOf,
 ) (h *Hunt, created bool, err error) {
@@ -47,15 +49,25 @@ func (c *Catalog) create(
 	if err != nil {
 		return nil, false, err
 	}
+
 	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
 		return &controller.CreateHunt{
-			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: creator(act),
-			Spread: c.spread, RunOf: run.hunt, RunKey: run.key, HasPrizes: len(doc.Prizes) > 0,
+			Now:       c.meta.Now(),
+			Hunt:      doc.ID,
+			Hash:      hash,
+			Salt:      salt,
+			State:     doc.State,
+			Creator:   creator(act),
+			Spread:    c.spread,
+			RunOf:     run.hunt,
+			RunKey:    run.key,
+			HasPrizes: len(doc.Prizes) > 0,
 		}
 	})
 	if err != nil {
 		return nil, false, err
 	}
+
 	if run.hunt != 0 && !res.Created { // an earlier attempt may have stored another document
 		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
 		return h, false, err
@@ -83,14 +95,20 @@ func (c *Catalog) Put(
 	if err := c.fencePrizes(ctx, ifVersion, doc); err != nil {
 		return nil, err
 	}
+
 	res, err := c.store(ctx, act, id, stored, func(hash [32]byte) controller.Command {
 		return &controller.PutHunt{
-			Now: c.meta.Now(), Hunt: id, IfVersion: ifVersion, Hash: hash, HasPrizes: len(doc.Prizes) > 0,
+			Now:       c.meta.Now(),
+			Hunt:      id,
+			IfVersion: ifVersion,
+			Hash:      hash,
+			HasPrizes: len(doc.Prizes) > 0,
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	h, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
 	if err != nil {
 		return nil, err
@@ -98,12 +116,13 @@ func (c *Catalog) Put(
 	return c.Publish(ctx, h)
 }
 
-// prepare completes a posted document and returns its stored form. It keeps the salt and the
-// generated values of the existing hunt with that id, so posting the same document again changes
-// nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
+// prepare completes a posted document with generated values such as codes, checks that the cluster can run it, and
+// returns its stored form.
 func (c *Catalog) prepare(
 	ctx context.Context, act audit.Act, doc *document.Document,
 ) (stored []byte, salt [32]byte, err error) {
+	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
+	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
 	var previous *document.Document
 	st := c.meta.State()
 	if entry, exists := st.Hunt(doc.ID); exists {
@@ -114,6 +133,7 @@ func (c *Catalog) prepare(
 	} else {
 		rand.Read(salt[:])
 	}
+
 	secret := c.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), salt[:]...))
 	if err := doc.Generate(ctx, previous, secret, st.Level()); err != nil {
 		return nil, salt, err
@@ -122,6 +142,7 @@ func (c *Catalog) prepare(
 	if err != nil {
 		return nil, salt, err
 	}
+
 	compiled, err := doc.Rules(rules.Open)
 	if err != nil {
 		return nil, salt, err
@@ -131,7 +152,7 @@ func (c *Catalog) prepare(
 		return nil, salt, err
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
-	if err == nil && creator(act) != "" {
+	if err == nil && creator(act) != "" { // an admin's document is exempt
 		err = c.checkDocumentBudget(doc.ID, len(stored)+winnersMemory(compiled), memory)
 	}
 	return stored, salt, err
@@ -148,6 +169,7 @@ func (c *Catalog) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
 	if !exists {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	ref := fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}
@@ -249,9 +271,9 @@ func (c *Catalog) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) erro
 
 // store uploads a document and proposes the command that refers to it by hash.
 //
-// The hash depends on the deflated bytes, which differ between Go releases. To keep
-// a retry through another node idempotent, a rejected command is proposed again
-// with the hunt's current hash if that denotes the same document.
+// The hash depends on the deflated bytes, which differ between Go releases. A retry through another node may thus
+// have another hash for the same document, and be rejected. To keep it idempotent, the command is then proposed again
+// with the hunt's current hash.
 func (c *Catalog) store(
 	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command,
 ) (controller.Result, error) {
@@ -259,14 +281,19 @@ func (c *Catalog) store(
 	if err != nil {
 		return controller.Result{}, err
 	}
+
 	res, rejection := c.commit(ctx, act, id, command(hash))
-	k := fsm.KindOf(rejection)
-	if rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
+	kind := fsm.KindOf(rejection)
+	mayBeRetry := rejection != nil && (kind == fsm.Conflict || kind == fsm.PreconditionFailed)
+	if !mayBeRetry || c.meta.ReadIndex(ctx) != nil {
 		return res, rejection
 	}
+
 	st := c.meta.State()
 	entry, _ := st.Hunt(id)
-	if current, err := c.cache.document(st, entry); err != nil || entry.Hash == hash || !bytes.Equal(current, doc) {
+	current, err := c.cache.document(st, entry)
+	onlyHashDiffers := err == nil && entry.Hash != hash && bytes.Equal(current, doc)
+	if !onlyHashDiffers {
 		return res, rejection
 	}
 	return c.commit(ctx, act, id, command(entry.Hash))
@@ -282,6 +309,7 @@ func (c *Catalog) upload(ctx context.Context, raw []byte) ([32]byte, error) {
 	if _, ok := c.meta.State().Document(hash); ok {
 		return hash, nil
 	}
+
 	for off := 0; off < len(stored); off += controller.MaxChunk {
 		data := stored[off:min(off+controller.MaxChunk, len(stored))]
 		_, err := c.meta.Propose(ctx, &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data})
@@ -330,6 +358,7 @@ func (c *Catalog) commit(
 	case *controller.DeleteHunt:
 		act.Action = "hunt.delete"
 	}
+
 	return c.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
 }
 

@@ -10,8 +10,8 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// freezeLead is how long before a freeze its cutoff applies. Until the freeze that changes no
-// result, but neither a slow read nor a clock that is behind can then show later play.
+// freezeLead is how long before a freeze reads begin to ignore the play after its start. Until the freeze that changes
+// no result, but neither a slow read nor a clock that is behind can then show later play.
 const freezeLead = fsm.Time((cache.FetchTimeout + 5*time.Second) / time.Microsecond)
 
 // Freeze is the interval in which only organizers see the effect of play. It is zero if there is none.
@@ -24,6 +24,7 @@ func FreezeOf(entry *controller.Hunt, doc *Summary) Freeze {
 	if entry.Freeze.Set && entry.Freeze.Replaces == doc.freezeAt {
 		f.From = entry.Freeze.At
 	}
+
 	state, _ := document.ParseState(entry.State)
 	switch {
 	case f.From == 0 || doc.revealAtEnd && state == rules.Closed:

@@ -45,26 +45,30 @@ func (h *Hunt) Memory() int { return h.memory }
 // Work estimates the work of parsing and compiling h again.
 func (h *Hunt) Work() admission.Work { return h.work }
 
-// PlacesFinalAt returns when teams without a finish lose their places by the passage of time, or fsm.Never.
-func (h *Hunt) PlacesFinalAt() fsm.Time {
+// RanksFinalAt returns when teams without a finish lose their ranks by the passage of time, or fsm.Never.
+func (h *Hunt) RanksFinalAt() fsm.Time {
 	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {
 		return h.Pauses.Add(d.EndsAt, d.Grace())
 	}
 	return fsm.Never
 }
 
-// Match compares a submission with this version's answers. It leaves that to the partition's leader if
-// the position would be dropped, because the leader's version may use it.
+// Match compares a submission with this version's answers, and writes the outcome into it. It also sets its Version,
+// which tells the partition's leader that the answer need not be matched again.
 func (h *Hunt) Match(s *game.Submit) {
 	h.Matcher.Match(s)
+
+	// A position that the clue does not use must stay out of the log. But the leader's version of the hunt may use it,
+	// so this node cannot drop it. Without a Version, the submission goes through MatchOnLeader.
 	if !h.Matcher.IgnoresPosition(s) {
 		s.Version = h.Version
 	}
 }
 
-// MatchOnLeader always matches, and keeps a position that the clue does not use out of the log. The sender's account
-// may be on another node, so the hunt's tenant pays for an expensive guess. The error is Overloaded.
+// MatchOnLeader is Match on the partition's leader. It always sets the Version, and drops a position that the clue does
+// not use. The error is Overloaded.
 func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
+	// The sender's account may be on another node, so the hunt's tenant pays for an expensive guess.
 	if cost := h.Matcher.Cost(s.Answer); cost > admission.RequestWork {
 		quota := c.cache.tenants.Quota(h.Tenant())
 		if debt := quota.Debt(); debt > 0 {
@@ -109,12 +113,15 @@ func Started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
+// compile parses a stored document, and derives what requests and partitions need of it.
 func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err
 	}
 	doc.Series = entry.Run.Series
+
+	// The rules come from the document, and from what the controller has recorded about the hunt since.
 	state, ok := document.ParseState(entry.State)
 	if !ok {
 		return nil, fmt.Errorf("unknown state %q", entry.State)
@@ -134,12 +141,18 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		rules.Retain = 0
 		rules.Prizes = nil
 	}
-	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
+
 	instructions := doc.RegexSize()
 	h := &Hunt{
-		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,
-		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw, instructions),
-		work: document.ReadWork(raw) + document.RegexWork(instructions),
+		Hunt:     entry,
+		JSON:     raw,
+		Document: doc,
+		Summary:  summarizeAll(doc),
+		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
+		Matcher:  document.NewMatcher(doc),
+		Rules:    rules.Encode(),
+		memory:   compiledMemory(doc, raw, instructions),
+		work:     document.ReadWork(raw) + document.RegexWork(instructions),
 	}
 	h.variants = newVariants(doc.Languages, h, h.translate)
 	return h, nil

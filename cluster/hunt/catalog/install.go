@@ -20,13 +20,15 @@ func (c *Catalog) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version u
 	return h.installCommand(), nil
 }
 
-// LoadFor returns h or a later version that the replica can install. It returns Moved if the hunt is small
-// and lives in another partition.
+// LoadFor returns h or a later version that the replica can install. A small hunt lives in one partition (see
+// fsm.Layout); if that is another one, the error is Moved.
 func (c *Catalog) LoadFor(ctx context.Context, r engine.Replica, h *Hunt) (*Hunt, error) {
 	if belongs(r, h) {
 		return h, nil
 	}
-	if err := c.meta.ReadIndex(ctx); err != nil { // the caller may know that it has spread
+
+	// The node that has routed the command here may know that the hunt has spread, while this one does not yet.
+	if err := c.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	h, err := c.Load(ctx, h.Ref())
@@ -36,6 +38,7 @@ func (c *Catalog) LoadFor(ctx context.Context, r engine.Replica, h *Hunt) (*Hunt
 	return h, err
 }
 
+// belongs reports whether the replica's partition may hold teams of h.
 func belongs(r engine.Replica, h *Hunt) (ok bool) {
 	r.View(func(m *partition.Machine) {
 		_, installed := m.Layout(h.Ref())
@@ -49,6 +52,8 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
+
+	// After an edit, every waiting command finds the version missing. The first proposes it, and the others wait here.
 	entry, _ := c.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
 	sem := entry.(chan struct{})
 	select {
@@ -64,6 +69,7 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
+
 	res, err := r.Propose(ctx, h.installCommand())
 	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
 		return res.Err
@@ -117,11 +123,14 @@ func (c *Catalog) Maintain(ctx context.Context) {
 	}
 }
 
+// reconcile applies to a partition that this node leads the edits and deletions that it has missed.
 func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
+
 	for _, entry := range st.Hunts() {
 		c.logLowBudget(r, &entry)
+		// A hunt that the partition has never had is installed by the first command that needs it.
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
@@ -134,6 +143,7 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 				"partition", r.ID(), "err", err)
 		}
 	}
+
 	for _, entry := range st.Deleted() {
 		if installedVersion(r, entry) == 0 {
 			continue

@@ -27,6 +27,7 @@ func newVariants[T any](codes []string, first T, derive func(code string) T) *va
 	if len(codes) < 2 {
 		return nil
 	}
+
 	v := &variants[T]{codes: codes}
 	var tags []language.Tag
 	for _, code := range codes {
@@ -43,6 +44,7 @@ func (v *variants[T]) choose(preference string) T {
 	if i := slices.Index(v.codes, preference); i >= 0 {
 		return v.values[i]()
 	}
+
 	if len(preference) > maxPreference {
 		preference = preference[:max(0, strings.LastIndexByte(preference[:maxPreference], ','))]
 	}

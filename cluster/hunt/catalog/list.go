@@ -33,8 +33,8 @@ func newPublicIndex() *publicIndex {
 	return &publicIndex{updating: make(chan struct{}, 1), settings: map[[32]byte]bool{}}
 }
 
-// PublicHunts yields the public hunts of st with ids greater than after, in order, and the hunt named also if
-// it is not empty. If ctx ends first, it returns that error, and the next call continues.
+// PublicHunts yields, in order, the public hunts of st with ids greater than after. Unless also is empty, it names one
+// more hunt to yield, which may be private. If ctx ends first, it returns that error, and the next call continues.
 func (c *Catalog) PublicHunts(
 	ctx context.Context, st *controller.State, after, also fsm.HuntID,
 ) (iter.Seq[controller.Hunt], error) {
@@ -48,6 +48,8 @@ func (c *Catalog) PublicHunts(
 			entry, exists := st.Hunt(id) // the list may be of a later state
 			return !exists || id <= after || yield(entry)
 		}
+
+		// also is merged into the sorted list, and yielded only once if the list has it too.
 		first, _ := slices.BinarySearch(list.ids, after)
 		pending := also != ""
 		for _, id := range list.ids[first:] {
@@ -69,45 +71,46 @@ func (c *Catalog) PublicHunts(
 
 // publicList returns the list of st or of a later state.
 func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*publicList, error) {
-	x := c.cache.public
-	if list := x.list.Load(); list != nil && list.version == st.CatalogVersion() {
+	index := c.cache.public
+	if list := index.list.Load(); list != nil && list.version == st.CatalogVersion() {
 		return list, nil
 	}
 	select {
-	case x.updating <- struct{}{}:
-		defer func() { <-x.updating }()
+	case index.updating <- struct{}{}:
+		defer func() { <-index.updating }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 
 	// The requests that have waited share the result of the first.
 	st = c.meta.State()
-	if list := x.list.Load(); list != nil && list.version == st.CatalogVersion() {
+	if list := index.list.Load(); list != nil && list.version == st.CatalogVersion() {
 		return list, nil
 	}
+
 	list := &publicList{version: st.CatalogVersion()}
 	for entry := range st.HuntsAfter("") {
-		public, known := x.settings[entry.Hash]
+		public, known := index.settings[entry.Hash]
 		if !known {
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
 			public = c.readPublic(st, entry)
-			x.settings[entry.Hash] = public
+			index.settings[entry.Hash] = public
 		}
 		if public && mayBePublic(&entry) {
 			list.ids = append(list.ids, entry.ID)
 		}
 	}
 
-	if len(x.settings) > 2*st.HuntCount() { // edits and deletions have left many behind
-		for hash := range x.settings {
+	if len(index.settings) > 2*st.HuntCount() { // edits and deletions have left many behind
+		for hash := range index.settings {
 			if _, stored := st.Document(hash); !stored {
-				delete(x.settings, hash)
+				delete(index.settings, hash)
 			}
 		}
 	}
-	x.list.Store(list)
+	index.list.Store(list)
 	return list, nil
 }
 

@@ -42,15 +42,16 @@ type MediaUse struct {
 func indexMedia(d *document.Document) map[string]MediaUse {
 	index := map[string]MediaUse{}
 	for ref := range d.Media() {
-		use := index[ref.ID]
-		a := AudienceSome
-		field, _, _ := strings.Cut(ref.Path, ".")
-		if field == "description" || field == "privacy" || field == "brand" {
-			a = AudienceReaders
-		} else if field == "map" {
-			a = AudienceTeams
+		audience := AudienceSome
+		switch field, _, _ := strings.Cut(ref.Path, "."); field {
+		case "description", "privacy", "brand":
+			audience = AudienceReaders
+		case "map":
+			audience = AudienceTeams
 		}
-		index[ref.ID] = MediaUse{Audience: max(use.Audience, a), Name: cmp.Or(use.Name, ref.Name)}
+
+		use := index[ref.ID]
+		index[ref.ID] = MediaUse{Audience: max(use.Audience, audience), Name: cmp.Or(use.Name, ref.Name)}
 	}
 	for _, id := range d.PersonalizedMedia() {
 		use := index[id]

@@ -38,6 +38,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 			"hunt %s is at version %d, not %d: read it again and repeat your change",
 			next.ID, entry.Version, version)
 	}
+
 	h, err := c.Compile(st, entry)
 	if err != nil {
 		return err
@@ -51,37 +52,44 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 	return nil
 }
 
+// fencePrize is fencePrizes for one prize. next is the zero prize if the edit removes it.
 func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
+	// An edit that would be valid even if all of the prize had been won needs no look at its ledger.
 	moved := old.Rule().Count > 0 && next.Clue != old.Clue
-	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil { // however many have won
+	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil {
 		return nil
 	}
-	// The first check spares players the fence of an edit that is rejected.
+
+	// A fence suspends the awarding of the prize until the hunt's next version. Players should not wait for an edit
+	// that is rejected anyway, so the ledger is first checked without one.
 	owner := rules.PrizeOwner(old.ID)
-	l, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
+	ledger, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
 		view.GetLedger{Prize: old.ID})
 	if err != nil {
 		return err
 	}
-	if err := checkPrizeEdit(old, next, l.Used(old.Rule())); err != nil {
+	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule())); err != nil {
 		return err
 	}
-	l, _, err = call.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
-		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Through: h.Version,
+
+	// The fence returns a ledger that no longer grows, and that one decides.
+	ledger, _, err = call.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Through:  h.Version,
 	})
 	if err != nil {
 		return err
 	}
-	if l.Reconciled < h.Recovered {
+	if ledger.Reconciled < h.Recovered {
 		return game.ErrUnreconciled
 	}
-	if moved && l.Undelivered > 0 { // such a winner could be told that it has missed the prize for the new clue
+	if moved && ledger.Undelivered > 0 { // such a winner could be told that it has missed the prize for the new clue
 		return &fsm.Error{
 			Kind: fsm.Unavailable, After: 2 * time.Second,
 			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
 		}
 	}
-	return checkPrizeEdit(old, next, l.Used(old.Rule()))
+	return checkPrizeEdit(old, next, ledger.Used(old.Rule()))
 }
 
 // checkPrizeEdit returns Conflict unless next keeps the part of old that is used.

@@ -39,10 +39,12 @@ func (c *Catalog) CreateRun(
 	doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
 	doc.State = "draft"
 	doc.RemovePrizeCodes()
+
+	// All times of the document move by as much as the start does.
 	const minute = fsm.Time(time.Minute / time.Microsecond)
-	began := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
-	begins := cmp.Or(run.StartsAt, max(began, c.meta.Now()/minute*minute))
-	doc.Shift(begins - began)
+	oldStart := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
+	newStart := cmp.Or(run.StartsAt, max(oldStart, c.meta.Now()/minute*minute))
+	doc.Shift(newStart - oldStart)
 	doc.StartsAt = cmp.Or(run.StartsAt, doc.StartsAt)
 
 	key := sha256.Sum256([]byte(run.Key))

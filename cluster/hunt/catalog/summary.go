@@ -69,23 +69,37 @@ type Summary struct {
 }
 
 func summarize(d *document.Document) *Summary {
-	s := &Summary{InitialRounds: roundsOf(d.InitialRounds()), FinishClue: d.FinishClue, Overview: Overview{
-		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
-		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
-		Registration: registrationOf(d), Clock: d.ClockRule(), Privacy: privacyOf(d),
-		TimeZone: d.TimeZone, TimePrecision: d.TimePrecision, FinishRequired: d.FinishRequired(),
-	}}
+	s := &Summary{
+		Overview: Overview{
+			Title:          d.DisplayTitle(),
+			Description:    d.Description,
+			Public:         d.Public,
+			StartsAt:       d.StartsAt,
+			EndsAt:         d.EndsAt,
+			Ranking:        d.Ranking,
+			Rounds:         roundsOf(d.Rounds),
+			Registration:   registrationOf(d),
+			Clock:          d.ClockRule(),
+			Privacy:        privacyOf(d),
+			TimeZone:       d.TimeZone,
+			TimePrecision:  d.TimePrecision,
+			FinishRequired: d.FinishRequired(),
+			NoLeaderboard:  d.NoLeaderboard,
+			HasPrizes:      len(d.Prizes) > 0,
+			Offline:        d.Offline,
+			Languages:      d.Languages,
+			Language:       d.Language(),
+		},
+		InitialRounds: roundsOf(d.InitialRounds()),
+		FinishClue:    d.FinishClue,
+		freezeAt:      d.FreezeAt,
+		revealAtEnd:   d.RevealAtEnd,
+		brand:         d.Brand,
+	}
+
 	for _, division := range d.Divisions {
 		s.Divisions = append(s.Divisions, Division{division.ID, division.DisplayTitle(), division.Limit})
 	}
-	s.Languages = d.Languages
-	s.Language = d.Language()
-	s.brand = d.Brand
-	s.NoLeaderboard = d.NoLeaderboard
-	s.HasPrizes = len(d.Prizes) > 0
-	s.Offline = d.Offline
-	s.freezeAt = d.FreezeAt
-	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {
 		s.Dynamic = s.Dynamic || d.Clues[i].Dynamic()
 	}

@@ -41,8 +41,9 @@ func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.
 		return nil, err
 	}
 	session.Observe(age)
-	b := &Budget{Bytes: session.Hunt().Budget, Used: int64(len(session.Hunt().JSON))}
-	b.visitors = session.Hunt().Document.HasVisitors()
+
+	h := session.Hunt()
+	b := &Budget{Bytes: h.Budget, Used: int64(len(h.JSON)), visitors: h.Document.HasVisitors()}
 	for _, n := range s.meta.State().Notices(session.Ref().Incarnation) {
 		b.Used += int64(len(n.Body))
 	}
@@ -73,6 +74,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 	if !session.Who().Can(permission.Admin, session.Ref().ID, "") {
 		return nil
 	}
+
 	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Stale)
 	if err != nil {
 		return err
@@ -82,6 +84,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 	if need <= max(entry.Budget, controller.DefaultBudget) {
 		return nil
 	}
+
 	cmd := &controller.SetBudget{Hunt: session.Ref(), Bytes: 1 << bits.Len64(uint64(need)), AtLeast: true}
 	_, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	return err

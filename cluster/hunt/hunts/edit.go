@@ -24,6 +24,8 @@ func (s *Service) Create(
 	if err := session.Require(permission.Create); err != nil {
 		return nil, false, err
 	}
+
+	// The hunt's id is in the document, so only now can the token of one hunt's organizer be checked against it.
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
@@ -31,10 +33,12 @@ func (s *Service) Create(
 	if !session.Who().Can(permission.Organize, doc.ID, "") {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", session.Who().Hunt.ID)
 	}
+
 	h, created, err := s.catalog.Create(ctx, session.Act(), slices.Clone(source))
 	if err != nil {
 		return nil, false, err
 	}
+
 	view = s.fullView(session, h)
 	view.Warnings = warningsOf(ctx, doc)
 	view.Warnings = append(view.Warnings, warnBudget(h)...)
@@ -47,6 +51,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, err
@@ -55,7 +60,9 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, input.Invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed",
 			doc.ID, session.Ref().ID))
 	}
-	// The upload may have been slow, and ifVersion refers to the session's incarnation.
+
+	// The upload may have been slow. If the hunt was deleted and created again meanwhile, ifVersion is a version of the
+	// old one, and could match the new one by accident.
 	current, err := s.catalog.Fresh(ctx, session.Ref().ID)
 	if err != nil {
 		return nil, err
@@ -63,10 +70,12 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request",
 			session.Ref().ID)
 	}
+
 	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, ifVersion, slices.Clone(source))
 	if err != nil {
 		return nil, err
 	}
+
 	view := s.fullView(session, h)
 	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, session, current, h)...)
 	view.Warnings = append(view.Warnings, s.warnMovedStart(ctx, session, current, h)...)
@@ -92,10 +101,12 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	if err := input.CheckReason(reason); err != nil {
 		return nil, err
 	}
+
 	h, err := s.catalog.SetState(ctx, session.Act(), session.Ref().ID, state, reason)
 	if err != nil {
 		return nil, err
 	}
+
 	view := s.fullView(session, h)
 	if state == "open" && h.Opened == h.Transitioned { // it has left draft, and has been open since
 		view.Warnings = s.warnPastStarts(ctx, session, h)
@@ -126,12 +137,15 @@ func (s *Service) warnKeptUnlocks(
 	if len(ids) == 0 {
 		return nil
 	}
+
+	// A hunt without teams needs no warning. If their number cannot be read, the warning is given.
 	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
 	defer cancel()
 	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Default)
 	if err == nil && stats.Teams == 0 {
 		return nil
 	}
+
 	clues := "clue " + string(ids[0])
 	if len(ids) > 1 {
 		clues += fmt.Sprintf(" and %d more", len(ids)-1)

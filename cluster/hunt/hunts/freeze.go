@@ -39,13 +39,17 @@ func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, e
 	return s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return 0, false })
 }
 
-// SetFreeze commits the controller.Freeze whose At and Immediate choose returns.
+// SetFreeze changes the hunt's freeze. choose is given the current one, and returns the At and Immediate of the new
+// controller.Freeze. It may be called several times. It needs permission.Organize.
 func (s *Service) SetFreeze(
 	ctx context.Context, session *access.Session, choose func(current catalog.Freeze) (fsm.Time, bool),
 ) (*View, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
+
+	// The new freeze depends on the current version, so the command is conditional, and is repeated if another change
+	// came first.
 	for attempt := 0; ; attempt++ {
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
@@ -53,14 +57,16 @@ func (s *Service) SetFreeze(
 		h := session.Hunt()
 		set := controller.Freeze{Set: true, Replaces: h.Document.FreezeAt}
 		set.At, set.Immediate = choose(h.FreezeInterval())
+
 		action := "hunt.reveal"
 		detail := audit.Labeled("at", set.At)
 		if set.At != 0 {
 			action = "hunt.freeze"
 		}
-		if set.At == set.Replaces {
+		if set.At == set.Replaces { // the document says the same, so there is nothing to override
 			set = controller.Freeze{}
 		}
+
 		h, err := s.catalog.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
 		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
 			if delay.Backoff(ctx, attempt) {

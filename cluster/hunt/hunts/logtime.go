@@ -26,6 +26,9 @@ import (
 const surveyMargin = fsm.Time(2 * time.Second / time.Microsecond)
 
 // Time compares a hunt's log time with the cluster's clock.
+//
+// Log time is the time that a partition's leader stamps on commands, and it never runs backwards by itself. So after a
+// leader's clock was in the future, the hunt's time stands still until real time has caught up, or until a repair.
 type Time struct {
 	Now fsm.Time
 	Log fsm.Time // the latest of any partition; 0 if none has the hunt
@@ -50,6 +53,7 @@ func (s *Service) RepairTime(ctx context.Context, session *access.Session) (Time
 	if err := session.Require(permission.Organize); err != nil {
 		return Time{}, err
 	}
+
 	repair := timeRepair{service: s, hunt: session.Ref(), act: session.Act(), moveEvents: true}
 	for attempt := 0; ; attempt++ {
 		t, err := repair.run(ctx)
@@ -79,13 +83,14 @@ func (r timeRepair) read(ctx context.Context) (Time, error) {
 	return t, err
 }
 
-// run returns PreconditionFailed if the hunt is changed concurrently.
+// run repairs the hunt if it is ahead. It returns PreconditionFailed if the hunt is changed concurrently.
 func (r timeRepair) run(ctx context.Context) (Time, error) {
 	// A version carries only the last rewind, so every partition must have applied the previous one.
 	h, err := r.publish(ctx)
 	if err != nil {
 		return Time{}, err
 	}
+
 	t, err := r.read(ctx)
 	if err != nil || !t.Ahead() {
 		return t, err
@@ -94,6 +99,7 @@ func (r timeRepair) run(ctx context.Context) (Time, error) {
 	if err != nil || len(moves) == 0 {
 		return t, err
 	}
+
 	last := moves[len(moves)-1]
 	_, err = r.service.meta.Propose(ctx, &controller.Audited{
 		Act:     r.act.Describe("hunt.repair_time", "", fmt.Sprintf("from %v to %v", last.From, last.To)),
@@ -102,6 +108,7 @@ func (r timeRepair) run(ctx context.Context) (Time, error) {
 	if err != nil {
 		return Time{}, err
 	}
+
 	if _, err := r.publish(ctx); err != nil {
 		return Time{}, err
 	}
@@ -130,6 +137,7 @@ func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	var all view.TimeSurvey
 	all.AddScheduled(h.FreezeInterval().From, horizon)
 	for _, at := range controller.Timestamps(r.service.meta.State(), h.Hunt) {
@@ -139,6 +147,9 @@ func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]
 		all.Floor = max(all.Floor, part.Floor)
 		all.Future = append(all.Future, part.Future...)
 	}
+
+	// So far, Future has only recorded times. The partitions' log times are added after this test, because moving them
+	// alone changes no event.
 	if len(all.Future) > 0 && !r.moveEvents {
 		return nil, nil
 	}
@@ -153,20 +164,24 @@ func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]
 	return fsm.PlanMoves(all.Future, all.Floor, now), nil
 }
 
-// Maintain repairs the hunts of the led partitions that only a read or a rejected request
-// has put ahead. Events are moved only on request, because the clock may be wrong now instead.
+// Maintain repairs the hunts that are ahead in the partitions that this node leads, if they have recorded no event at a
+// future time: then only a read or a rejected request has advanced their time. Events are moved only by RepairTime,
+// because it may be the present clock that is wrong.
 func (s *Service) Maintain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
 	defer cancel()
+
 	surveyed := map[fsm.HuntRef]bool{}
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
 		}
+
 		var ahead []fsm.HuntRef
 		now := s.meta.Now()
 		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
 		for _, h := range ahead {
+			// A hunt that is known to await RepairTime is not surveyed again.
 			surveyed[h] = surveyed[h] || s.surveyed[h] || s.repairUnrecordedTime(ctx, r, h)
 		}
 	}
@@ -175,6 +190,7 @@ func (s *Service) Maintain(ctx context.Context) {
 
 // repairUnrecordedTime reports whether the hunt has events in the future, and so was left as it is.
 func (s *Service) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
+	// This replica alone may show that the hunt has such events, which saves a survey of all partitions.
 	now := s.meta.Now()
 	var local view.TimeSurvey
 	r.View(func(m *partition.Machine) {
@@ -183,8 +199,11 @@ func (s *Service) repairUnrecordedTime(ctx context.Context, r engine.Replica, h 
 	if len(local.Future) > 0 {
 		return true
 	}
+
 	act := audit.Act{
-		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode}, Hunt: h,
+		Key:   audit.Key{At: now, ID: ulid.Make().String()},
+		Actor: audit.Actor{Role: audit.RoleNode},
+		Hunt:  h,
 	}
 	t, err := timeRepair{service: s, hunt: h, act: act}.run(ctx)
 	if err != nil {

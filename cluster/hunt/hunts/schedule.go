@@ -60,8 +60,9 @@ func (s *Service) warnMovedStart(
 	if from == to || to == 0 {
 		return nil
 	}
+
 	starts := s.startsForWarning(ctx, session)
-	if from == 0 {
+	if from == 0 { // the hunt had no start, so the first team's takes its place
 		from = min(starts.First, to)
 	}
 	if starts.Teams == 0 || from == to {

@@ -31,11 +31,13 @@ func (s *Service) ImportTexts(
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, 0, err
 	}
+
 	admission.Spend(ctx, session.Hunt().Work()+textByteWork*admission.Work(len(file)))
 	result, err = session.Hunt().Document.ImportTexts(ctx, file)
 	if err != nil || result.Changed == 0 {
 		return result, session.Version(), err
 	}
+
 	view, err := s.Put(ctx, session, session.Version(), result.JSON)
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return nil, 0, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time; import the file again")

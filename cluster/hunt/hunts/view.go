@@ -49,14 +49,24 @@ func (s *Service) Get(session *access.Session) *View {
 	if !session.Previews() {
 		return s.fullView(session, h)
 	}
+
+	// The caller has no token for this private hunt, and gets only what the registration form needs.
 	return &View{
-		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true, Brand: catalog.BrandOf(&h.Hunt, h.Summary),
-		Run: h.Run,
+		HuntRef: h.Ref(),
+		Version: h.Version,
+		State:   h.State,
+		Run:     h.Run,
+		Brand:   catalog.BrandOf(&h.Hunt, h.Summary),
+		Preview: true,
 		Overview: catalog.Overview{
+			Title:         h.Summary.Title,
+			Ranking:       []string{},
+			Registration:  h.Summary.Registration,
+			Privacy:       h.Summary.Privacy,
 			NoLeaderboard: h.Summary.NoLeaderboard,
-			Title:         h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
-			Ranking: []string{}, Divisions: h.Summary.Divisions,
-			Languages: h.Summary.Languages, Language: h.Summary.Language,
+			Divisions:     h.Summary.Divisions,
+			Languages:     h.Summary.Languages,
+			Language:      h.Summary.Language,
 		},
 	}
 }
@@ -92,12 +102,15 @@ func (s *Service) List(
 	if err != nil {
 		return nil, false, errListTimeout
 	}
+
 	size := 0
 	for entry := range candidates {
 		// Parsing large documents can use up the caller's quota, and the page then ends early too.
-		if len(page) == limit || size > maxListBytes || len(page) > 0 && admission.Debt(ctx) > 0 {
+		full := len(page) == limit || size > maxListBytes
+		if full || len(page) > 0 && admission.Debt(ctx) > 0 {
 			return page, true, nil
 		}
+
 		sum, err := s.catalog.Summary(ctx, st, entry)
 		if ctx.Err() != nil {
 			return nil, false, errListTimeout
@@ -106,6 +119,7 @@ func (s *Service) List(
 			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
 			continue
 		}
+
 		if catalog.IsPublic(&entry, sum) || session.Who().Can(permission.Read, entry.ID, "") {
 			sum = sum.In(session.Language())
 			page = append(page, s.view(session, &entry, sum))
@@ -132,16 +146,20 @@ func (s *Service) candidates(
 
 // view hides what the caller may not see: the reason, and rounds that are locked at the start.
 func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *catalog.Summary) View {
+	freeze := catalog.FreezeOf(entry, sum)
 	v := View{
-		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
-		Version: entry.Version, State: entry.State, Overview: sum.Overview, Stable: true,
+		HuntRef:  fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
+		Version:  entry.Version,
+		State:    entry.State,
+		Run:      entry.Run,
+		Overview: sum.Overview,
+		Brand:    catalog.BrandOf(entry, sum),
+		Stable:   true,
+		FreezeAt: freeze.From,
+		Frozen:   freeze.At(s.meta.Now()).Frozen,
 	}
-	v.Brand = catalog.BrandOf(entry, sum)
-	v.Run = entry.Run
-	v.Public = catalog.IsPublic(entry, sum)
-	f := catalog.FreezeOf(entry, sum)
-	v.FreezeAt = f.From
-	v.Frozen = f.At(s.meta.Now()).Frozen
+	v.Public = catalog.IsPublic(entry, sum) // Overview has the document's setting, which a draft does not apply
+
 	switch {
 	case session.Who().Can(permission.Organize, entry.ID, ""):
 		v.Reason = entry.Reason
@@ -149,14 +167,14 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 		v.Pauses = entry.Pauses
 	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
 		v.Rounds = sum.InitialRounds
-	default:
+	default: // the rounds appear when the hunt starts
 		v.Rounds = nil
 		v.Stable = false
 	}
 	return v
 }
 
-// fullView is view plus the document, for organizers.
+// fullView is view plus the map, for teams and organizers, and the document, for organizers.
 func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
 	if session.Who().Can(permission.Member, h.ID, "") {

@@ -121,7 +121,7 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 	// Ranks can become final by the passage of time, without any play. A cached board from before that moment is still
 	// served for cache.MaxAge, so the read that shows them must be later.
 	r.next = r.hunt.FreezeInterval().Next(now)
-	if final := r.hunt.PlacesFinalAt(); final != fsm.Never {
+	if final := r.hunt.RanksFinalAt(); final != fsm.Never {
 		if expired := final + fsm.Time(2*cache.MaxAge.Microseconds()); now < expired {
 			r.next = min(r.next, expired)
 		}

@@ -118,20 +118,25 @@ func (s *Service) Send(
 	if err := s.meta.CheckLevel(ctx, n); err != nil {
 		return nil, false, err
 	}
+
+	// The audience is checked only the first time. A retry must succeed even if the clue has been removed since.
 	hasKey := func(n controller.Notice) bool { return n.Key == key }
-	// A retry succeeds even if the clue is gone.
 	if !slices.ContainsFunc(s.meta.State().Notices(session.Ref().Incarnation), hasKey) {
 		if err := s.checkAudience(ctx, session, &n); err != nil {
 			return nil, false, err
 		}
 	}
+
 	detail := audit.Details(audit.Labeled("clue", n.Clue), audit.Labeled("teams", len(n.Teams)))
 	res, err := session.Commit(ctx, "notice.send", "", detail, &controller.AddNotice{
-		Hunt: session.Ref(), Notice: controller.Notice{At: s.meta.Now(), Key: key, Body: wire.Marshal(n)},
+		Hunt:   session.Ref(),
+		Notice: controller.Notice{At: s.meta.Now(), Key: key, Body: wire.Marshal(n)},
 	})
 	if err != nil {
 		return nil, false, err
 	}
+
+	// A notice's id is its position, and a retry returns the time of the first attempt, so the stored one is returned.
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
 	i := slices.IndexFunc(stored, hasKey)
 	if i < 0 {
@@ -146,17 +151,19 @@ func (s *Service) checkAudience(ctx context.Context, session *access.Session, n 
 	if n.Clue != "" && session.Hunt().Document.Clue(n.Clue) == nil {
 		return input.Invalid("clue", fmt.Sprintf("the hunt has no clue %.64q", n.Clue))
 	}
+
 	for _, team := range n.Teams {
-		var err error
 		if fsm.ValidID(string(team)) {
-			if err = access.CheckGeneration(ctx, s.engine, session.Ref(), team, 0, engine.Stale); err == nil {
+			// Generation 0 matches any token, so this only checks that the team exists.
+			err := access.CheckGeneration(ctx, s.engine, session.Ref(), team, 0, engine.Stale)
+			if err == nil {
 				continue
 			}
+			if fsm.KindOf(err) != fsm.NotFound {
+				return err
+			}
 		}
-		if err == nil || fsm.KindOf(err) == fsm.NotFound {
-			return input.Invalid("teams", fmt.Sprintf("the hunt has no team %.64q", team))
-		}
-		return err
+		return input.Invalid("teams", fmt.Sprintf("the hunt has no team %.64q", team))
 	}
 	return nil
 }
@@ -171,17 +178,20 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 			return nil, err
 		}
 	}
+
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
 	if err := admission.Reserve(ctx, Size(stored)); err != nil {
 		return nil, err
 	}
+
 	var list []Notice
-	var team *show.State
+	var team *show.State // read only if a notice depends on one of the team's clues
 	for i := range stored {
 		n, err := Decode(ctx, stored, i)
 		if err != nil {
 			return nil, err
 		}
+
 		addressed, locked := Audience(session, n)
 		if locked && team == nil {
 			if team, err = s.teams.GetShown(ctx, session.ForTeam(session.OwnTeam())); err != nil {

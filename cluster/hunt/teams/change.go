@@ -30,6 +30,7 @@ func (s *Service) Patch(ctx context.Context, session *access.Session, patch game
 	if err := cleanPatch(&patch); err != nil {
 		return nil, err
 	}
+
 	patch.Envelope = session.Envelope("", "team.update", describePatch(&patch))
 	t, _, err := Propose(ctx, s.engine, admission.Operator, &patch)
 	if err == nil {
@@ -38,6 +39,7 @@ func (s *Service) Patch(ctx context.Context, session *access.Session, patch game
 	return t, err
 }
 
+// cleanPatch validates the fields that are set, and replaces them with their stored forms.
 func cleanPatch(p *game.PatchTeam) error {
 	if p.Name != nil {
 		if err := input.CleanName("name", p.Name); err != nil {
@@ -70,6 +72,7 @@ func compactMeta(meta *string) error {
 	return nil
 }
 
+// describePatch returns the detail of an audit record. It has no values that may be personal data.
 func describePatch(p *game.PatchTeam) string {
 	var kind, status string
 	if p.Kind != nil {
@@ -78,9 +81,16 @@ func describePatch(p *game.PatchTeam) string {
 	if p.Status != nil {
 		status = "status " + p.Status.Name()
 	}
-	return audit.Details(status, kind, audit.Flag(p.Name != nil, "name"), audit.Flag(p.Division != nil, "division"),
+
+	return audit.Details(
+		status,
+		kind,
+		audit.Flag(p.Name != nil, "name"),
+		audit.Flag(p.Division != nil, "division"),
 		audit.Flag(p.Meta != nil, "meta"),
-		audit.Flag(p.StartsAt != nil, "starts_at"), audit.Flag(p.TimeLimit != nil, "time_limit"))
+		audit.Flag(p.StartsAt != nil, "starts_at"),
+		audit.Flag(p.TimeLimit != nil, "time_limit"),
+	)
 }
 
 // RotateToken revokes the team's tokens and join code, and returns new ones. A retry
@@ -89,24 +99,28 @@ func (s *Service) RotateToken(ctx context.Context, session *access.Session, key 
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	cmd := &game.RotateToken{
-		Envelope: session.Envelope(key, "team.rotate_token", ""), MinGeneration: s.access.MinGeneration(),
+		Envelope:      session.Envelope(key, "team.rotate_token", ""),
+		MinGeneration: s.access.MinGeneration(),
 	}
 	cmd.JoinCode = NewJoinCode(s.engine, "rotate", cmd.Envelope)
 	t, _, err := Propose(ctx, s.engine, admission.Operator, cmd)
 	if err != nil {
 		return nil, err
 	}
+
 	s.updateScore(ctx, session, t)
 	return s.withToken(session.Ref(), t, false), nil
 }
 
-// updateScore applies dynamic values to the score in a command's result. The command has taken
-// effect, so if that fails the score remains provisional.
+// updateScore corrects the score in a command's result. In a dynamic hunt it depends on the solves of all teams, which
+// one partition does not know. The command has taken effect, so if a read fails the score remains provisional.
 func (s *Service) updateScore(ctx context.Context, session *access.Session, t *view.Team) {
 	if t.Solves == 0 || session.Load(ctx) != nil || !session.Hunt().Summary.Dynamic {
 		return
 	}
+
 	scope, err := s.values.Scope(ctx, session, engine.Default)
 	if err != nil {
 		return
@@ -134,6 +148,7 @@ func (s *Service) Adjust(
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
+
 	if cmd.Reason == "" {
 		return nil, input.Invalid("reason", "must not be empty: the team sees it in its timeline")
 	}
@@ -145,6 +160,7 @@ func (s *Service) Adjust(
 			return nil, err
 		}
 	}
+
 	cmd.Envelope = session.Envelope(key, "team.adjust", describeAdjustment(&cmd))
 	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &cmd)
 	return result, err
@@ -172,8 +188,11 @@ func (s *Service) Undo(
 	if err := input.CheckReason(reason); err != nil {
 		return nil, err
 	}
+
 	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &game.Undo{
-		Envelope: session.Envelope(key, "team.undo", fmt.Sprint("adjustment ", id)), ID: id, Reason: reason,
+		Envelope: session.Envelope(key, "team.undo", fmt.Sprint("adjustment ", id)),
+		ID:       id,
+		Reason:   reason,
 	})
 	return result, err
 }
@@ -193,16 +212,19 @@ func (s *Service) Reset(ctx context.Context, session *access.Session, key string
 	return t, err
 }
 
+// discard commits a deletion or a reset, and then deletes the content of the photos that it has removed.
 func (s *Service) discard(ctx context.Context, session *access.Session, cmd game.Command) error {
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return err
 	}
+
 	result, _, err := call.Propose[view.Rewritten](ctx, s.engine, admission.Operator, cmd)
 	if fsm.KindOf(err) == fsm.Conflict { // ErrRetired: this very request was applied earlier
 		return nil
 	} else if err != nil {
 		return err
 	}
+
 	s.Purge(ctx, session.Ref(), result.Files)
 	return nil
 }

@@ -52,8 +52,8 @@ type ImportedTeam struct {
 // ID returns the team's id, which may have been generated.
 func (t *ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
 
-// PrepareTeam validates a team. Its idempotency key is derived from its id, so
-// that a later import finds it again; key identifies this import of it.
+// PrepareTeam validates a team. If the team has an id, its idempotency key is derived from that, so that a later import
+// finds it again. key identifies this import of it.
 func (im *Import) PrepareTeam(t NewTeam, key string) (*ImportedTeam, error) {
 	if err := t.clean(); err != nil {
 		return nil, err
@@ -71,6 +71,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		t.cmd.Act = act
 		cmds[i] = call.Encode(admission.Bulk, t.cmd)
 	}
+
 	var reads errgroup.Group
 	reads.SetLimit(maxImportReads)
 	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
@@ -79,7 +80,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		switch {
 		case err != nil:
 			t.Err = err
-		case res.Replayed:
+		case res.Replayed: // the stored result is that of the earlier import
 			reads.Go(func() error {
 				t.Result, t.Err = im.existingTeam(ctx, t.ID())
 				return nil
@@ -90,6 +91,8 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		}
 	}
 	_ = reads.Wait() // the errors are in the teams
+
+	// A large import would run into the default storage budget, which is therefore raised on the way.
 	im.unchecked += len(teams)
 	if im.unchecked < budgetCheckTeams {
 		return

@@ -80,6 +80,8 @@ func (s *Service) Join(
 	if !fsm.ValidID(string(session.Ref().ID)) {
 		return nil, errJoinCode
 	}
+
+	// If the hunt is missing, the lookup of the code still takes place, and only its result is ignored.
 	if err := session.Refresh(ctx); err != nil && fsm.KindOf(err) != fsm.NotFound {
 		return nil, err
 	}
@@ -90,10 +92,12 @@ func (s *Service) Join(
 	} else if err != nil {
 		return nil, err
 	}
+
 	if codesLapsed(session.Hunt(), s.meta.Now()) {
 		return nil, fsm.Errorf(fsm.HuntOver,
 			"the hunt ended long ago, and its join codes no longer work; ask the organizers")
 	}
+
 	joined := session.AsPlayer(id, player)
 	t, _, err := s.Get(ctx, joined, engine.Default)
 	if err != nil {
@@ -102,6 +106,7 @@ func (s *Service) Join(
 	if t.JoinCode != code { // it was replaced between the two reads
 		return nil, errJoinCode
 	}
+
 	who := joined.Who()
 	who.Generation = t.Generation
 	return &TeamWithToken{Team: t, Token: s.access.SignToken(who)}, nil
@@ -133,6 +138,8 @@ func codesLapsed(h *catalog.Hunt, now fsm.Time) bool {
 	if doc.Privacy.Retain.Period != 0 {
 		return false
 	}
+
+	// A hunt is over once it is closed, or once its end has passed, unless play goes on after that.
 	over := h.Transitioned
 	if state, _ := document.ParseState(h.State); state != rules.Closed {
 		if state == rules.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {

@@ -35,7 +35,7 @@ func (s *Service) Get(
 	return s.readCurrent(ctx, session, c, Read)
 }
 
-// GetCheckpoint is a default Get with the team's state for offline play.
+// GetCheckpoint is a linearizable Get that also returns the team's state for offline play.
 func (s *Service) GetCheckpoint(
 	ctx context.Context, session *access.Session,
 ) (checkpoint *game.Checkpoint, values *standings.Values, err error) {
@@ -53,13 +53,14 @@ func (s *Service) GetCheckpoint(
 	return checkpoint, values, err
 }
 
-// GetTail is a default Get that also reads a range of the timeline, from the same state. It sets the Team of
+// GetTail is a linearizable Get that also reads a range of the timeline, from the same state. It sets the Team of
 // the range and of the result. It returns Unauthenticated for a revoked token.
 func (s *Service) GetTail(
 	ctx context.Context, session *access.Session, want view.TailRange,
 ) (tail *view.Tail, values *standings.Values, err error) {
 	want.Team = session.Team()
 	want.WithTeam = true
+
 	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
@@ -73,6 +74,7 @@ func (s *Service) GetTail(
 		case tails[0].Team == nil:
 			return nil, 0, session.NoTeam()
 		}
+
 		tail = &tails[0]
 		decryptJoinCode(e, tail.Team)
 		return tail.Team, 0, nil
@@ -97,19 +99,25 @@ type readFunc func(
 	context.Context, engine.Engine, view.Scope, fsm.TeamID, engine.Consistency,
 ) (*view.Team, engine.Staleness, error)
 
-// readCurrent returns the result of the last call of read that succeeded.
+// readCurrent reads the request's team, and brings it and the session's hunt to the same version if it can. The
+// partition or this node's catalog may lag, and a change by time may be due, so it may call read several times. It
+// returns the result of the last call that succeeded.
 func (s *Service) readCurrent(
 	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
 ) (*view.Team, *standings.Values, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, nil, err
 	}
+
 	t, values, err := s.readInstalled(ctx, session, c, read)
 	if err != nil {
 		return nil, nil, err
 	}
 	t = s.applyDueChanges(ctx, session, t, values, read)
-	if t.Version > session.Version() && c != engine.Stale { // this node's catalog lags behind the partition
+
+	// If the partition has a later version of the hunt than this node, the team may have clues whose texts the
+	// session lacks.
+	if t.Version > session.Version() && c != engine.Stale {
 		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
 		if err != nil {
 			return nil, nil, err
@@ -118,8 +126,10 @@ func (s *Service) readCurrent(
 			return nil, nil, session.NoTeam()
 		}
 		session.SetHunt(h)
+
+		// The score was read under the clue values and the freeze of the old version. If either version has any, they
+		// may differ now.
 		if h.Summary.Dynamic || session.Visibility().Cutoff != 0 || values.Valuation != nil {
-			// The valuation may have changed.
 			if t, values, err = s.readInstalled(ctx, session, c, read); err != nil {
 				return nil, nil, err
 			}
@@ -144,6 +154,8 @@ func (s *Service) readInstalled(
 		return nil, nil, err
 	}
 	session.Observe(age)
+
+	// Wait for a partition that has yet to install the session's version; see installBackoff.
 	for n := 0; n < installRetries && c != engine.Stale && t.Version < session.Version(); n++ {
 		if !delay.Sleep(ctx, installBackoff<<n) {
 			break
@@ -171,12 +183,14 @@ func (s *Service) applyDueChanges(
 	if t.NextChange == 0 || t.NextChange > s.meta.Now() {
 		return t
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
 	defer cancel()
-	if _, _, err := call.Propose[game.Tick](ctx, s.engine, admission.Player,
-		&game.Tick{Envelope: session.Envelope("", "", "")}); err != nil {
+	tick := &game.Tick{Envelope: session.Envelope("", "", "")}
+	if _, _, err := call.Propose[game.Tick](ctx, s.engine, admission.Player, tick); err != nil {
 		return t
 	}
+
 	// The tick has reached a quorum, so a linearizable read costs a stale reader no availability.
 	if later, _, err := read(ctx, s.engine, values.Scope(session.Ref()), session.Team(), engine.Default); err == nil {
 		return later
@@ -222,6 +236,7 @@ func (s *Service) List(
 	if len(text) > MaxSearch {
 		return nil, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
 	}
+
 	scope, err := s.values.Scope(ctx, session, c)
 	if err != nil {
 		return nil, err
@@ -245,12 +260,14 @@ func ReadAll(
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := call.ReadAll(ctx, e, scope, c,
-			view.ListTeams{Search: search, After: after, Limit: limit})
+
+		// Any partition may have all teams of the page, so each is asked for a whole page, and the first are kept.
+		lists, age, err := call.ReadAll(ctx, e, scope, c, view.ListTeams{Search: search, After: after, Limit: limit})
 		teams := slices.Concat(lists...)
 		admission.Spend(ctx, listedTeamWork*admission.Work(len(teams)))
 		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
 		teams = teams[:min(limit, len(teams))]
+
 		for i := range teams {
 			decryptJoinCode(e, &teams[i])
 		}

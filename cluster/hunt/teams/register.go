@@ -30,7 +30,7 @@ const (
 	// token, so the key must not be guessable.
 	minRegistrationKey = 22
 	// tokenReplayWindow is how long after a self-registration its replay returns
-	// the token and the join code. Keys end up in the logs of proxies and clients.
+	// the token and the join code. Idempotency keys end up in the logs of proxies and clients.
 	tokenReplayWindow = 10 * time.Minute
 	// An address may send maxWrongCodes in wrongCodeWindow for a registration code that an organizer
 	// chose. Four digits then take 100 days on average through one node.
@@ -89,8 +89,8 @@ type TeamWithToken struct {
 // registration settings. In a hunt with visitors they create a visitor, and so does an
 // organizer who describes no team. It needs permission.Register.
 func (s *Service) Register(ctx context.Context, session *access.Session, r Registration) (*TeamWithToken, error) {
-	// A player needs the current settings. The hunt is loaded after validation, so
-	// that a validation error does not reveal a private hunt.
+	// Only an organizer may set more than a name and a division. A player is subject to the hunt's current
+	// settings, so the hunt is refreshed.
 	by := byPlayer
 	load := session.Refresh
 	switch {
@@ -110,10 +110,16 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}
+
+	// The team is validated before the hunt is loaded, so that the error does not reveal whether a private hunt
+	// exists. An empty team is the exception: it is how a visitor registers, which only the hunt can tell.
 	invalid := r.clean()
-	if invalid != nil && r.NewTeam != (NewTeam{}) { // a visitor sends no fields
+	empty := r.NewTeam == (NewTeam{})
+	if invalid != nil && !empty {
 		return nil, invalid
 	}
+
+	// An empty team gets the same error from a missing hunt as from one without visitors.
 	err := load(ctx)
 	switch {
 	case err != nil && (invalid == nil || fsm.KindOf(err) != fsm.NotFound):
@@ -123,6 +129,7 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	case invalid != nil:
 		return nil, invalid
 	}
+
 	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if by == byOrganizer {
 		cmd.Act = new(session.Act().Describe("team.create", "team/"+string(cmd.Team), ""))
@@ -165,21 +172,28 @@ const (
 	idDigestLength  = 16
 )
 
-// createCommand returns the command for a validated team. A missing id is derived
-// from the creator, key and name, so that a retry reaches the same partition and
-// team. The hashes are keyed, because ids are public and must not allow offline
-// guessing of the key. request identifies the request if the key does not; a team that
-// is deleted and imported again thus gets another join code.
+// createCommand returns the command for a validated team. by is its creator, and key the idempotency key. request
+// identifies the request if the key does not; a team that is deleted and imported again thus gets another join code.
 func (s *Service) createCommand(h fsm.HuntRef, by, key, request string, t NewTeam) *game.CreateTeam {
-	stored := s.digest(keyDigestLength, "key", by, key)
+	storedKey := s.digest(keyDigestLength, "key", by, key)
+
+	// The id selects the partition, so a retry must generate the same one. The hash is keyed, because ids are public
+	// and must not allow offline guessing of the idempotency key.
 	if t.ID == "" {
 		id := s.digest(idDigestLength, "id", by, strconv.FormatUint(uint64(h.Incarnation), 10), key, t.Name)
 		t.ID = fsm.TeamID("t-" + id)
 	}
+
 	cmd := &game.CreateTeam{
-		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
-		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
-		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, MinGeneration: s.access.MinGeneration(),
+		Envelope:      partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: storedKey},
+		Public:        by == byPlayer,
+		Name:          t.Name,
+		Kind:          t.Kind,
+		Division:      t.Division,
+		Position:      t.Position,
+		StartsAt:      t.StartsAt,
+		TimeLimit:     t.TimeLimit,
+		MinGeneration: s.access.MinGeneration(),
 	}
 	cmd.JoinCode = NewJoinCode(s.engine, "create "+request, cmd.Envelope)
 	return cmd
@@ -221,13 +235,15 @@ type selfRegistration struct {
 	cmd     *game.CreateTeam
 }
 
+// run creates the team, or finds the one that an earlier attempt has created.
 func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err error) {
-	refund, rejection := r.invite()
+	refund, rejection := r.checkAndCharge()
 	if rejection != nil {
 		out, err = r.replay(ctx, rejection)
-	} else if out, err = r.admit(ctx); createdNothing(out, err) {
+	} else if out, err = r.createIfRoom(ctx); createdNothing(out, err) {
 		refund()
 	}
+
 	switch {
 	case err == nil:
 		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
@@ -236,6 +252,7 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 		}
 		return out, nil
 	case rejection != nil && !r.session.Hunt().Document.OpenRegistration() && !r.session.Visible():
+		// "Registration is closed" would reveal that the private hunt exists.
 		return nil, access.HiddenHunt(r.session.Ref().ID)
 	}
 	return nil, err
@@ -249,9 +266,8 @@ func createdNothing(out *TeamWithToken, err error) bool {
 	return !out.New
 }
 
-// invite decides whether the request may create a team, and charges it to the
-// rate limit.
-func (r *selfRegistration) invite() (refund func(), rejection error) {
+// checkAndCharge decides whether the request may create a team, and charges it to the rate limit.
+func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 	const closed = "registration is closed: only an organizer can add teams"
 	doc := r.session.Hunt().Document
 	switch {
@@ -260,6 +276,7 @@ func (r *selfRegistration) invite() (refund func(), rejection error) {
 	case !doc.OpenRegistration():
 		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
 	}
+
 	if err := r.checkCode(); err != nil {
 		return nil, err
 	}
@@ -272,6 +289,7 @@ func (r *selfRegistration) invite() (refund func(), rejection error) {
 func (r *selfRegistration) checkCode() error {
 	doc := r.session.Hunt().Document
 	correct := doc.AcceptsCode(r.in.Code)
+	// Every attempt is counted first, and a correct one is refunded. Beyond the limit even a correct code is rejected.
 	if doc.RegistrationCode != "" && r.in.Code != "" && !doc.HasGeneratedCode() {
 		key := fmt.Sprintf("%d %q %s", r.session.Ref().Incarnation, r.in.Address, doc.RegistrationCode)
 		if d := r.service.wrongCodes.Take(key); !d.Allowed {
@@ -289,14 +307,16 @@ func (r *selfRegistration) checkCode() error {
 	return nil
 }
 
-// admit creates the team unless the hunt is closed or full.
-func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err error) {
+// createIfRoom creates the team unless the hunt is closed or full.
+func (r *selfRegistration) createIfRoom(ctx context.Context) (out *TeamWithToken, err error) {
 	if state, _ := document.ParseState(r.session.Hunt().State); state == rules.Closed {
 		return r.replay(ctx, game.ErrRegistrationOver)
 	}
-	if r.cmd.VisitDay != 0 {
+	if r.cmd.VisitDay != 0 { // this count does not limit visitors
 		return r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}
+
+	// The team is counted before it is created, so that concurrent registrations on this node see each other.
 	count, err := r.service.teamCounts.Get(ctx, r.session.Hunt(), struct{}{})
 	if err != nil {
 		return nil, err
@@ -318,6 +338,9 @@ func (r *selfRegistration) replay(ctx context.Context, rejection error) (out *Te
 	if !r.in.Replayable {
 		return nil, rejection
 	}
+
+	// The command may be proposed only if its team exists, or it would create what was just rejected. It then returns
+	// its stored result, or Conflict if another request has created that team.
 	if _, _, err = Read(ctx, r.service.engine, r.session.Scope(), r.cmd.Team, engine.Default); err == nil {
 		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}

@@ -24,9 +24,10 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
 	runs := runsOf(ctx, st, id)
-	if len(runs) == 1 && runs[0].ID == id {
+	if len(runs) == 1 && runs[0].ID == id { // it has no other runs
 		return id, nil
 	}
+
 	open, err := s.newestOpen(ctx, st, runs)
 	if err != nil || open == nil {
 		return id, err
@@ -35,6 +36,7 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	if err != nil {
 		return "", err
 	}
+
 	if h.Public() || h.Document.OpenRegistration() || h.Document.HasGeneratedStationCode(code) {
 		return h.ID, nil
 	}
@@ -59,11 +61,12 @@ func (s *Service) newestOpen(
 		if catalog.IsDraft(&run) || isClosed(run) || run.Restoring {
 			continue
 		}
+
 		sum, err := s.catalog.Summary(ctx, st, run)
 		switch {
 		case err != nil:
 			return nil, err
-		case sum.EndsAt != 0 && sum.EndsAt <= now:
+		case sum.EndsAt != 0 && sum.EndsAt <= now: // it is over
 		case sum.StartsAt <= now:
 			return &runs[i], nil
 		case sum.StartsAt < nextStart:
@@ -84,10 +87,12 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 	if err != nil || !fsm.ValidID(string(id)) {
 		return id, err
 	}
+
 	runs := slices.DeleteFunc(runsOf(ctx, s.meta.State(), id), isClosed)
 	if len(runs) == 0 {
 		runs = []controller.Hunt{{ID: id}}
 	}
+
 	found := make([]bool, min(len(runs), maxJoinRuns))
 	var reads errgroup.Group
 	for i := range found {
@@ -98,6 +103,8 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		})
 	}
 	err = reads.Wait()
+
+	// A run that has the code is the result, even if the partition of another could not be read.
 	if i := slices.Index(found, true); i >= 0 {
 		return runs[i].ID, nil
 	}

@@ -1,5 +1,8 @@
-// Package teams registers, reads, corrects and deletes teams, and lets players join them. A team that a
-// partition returns must pass through this package, which decrypts its join code.
+// Package teams registers, reads, corrects and deletes teams, and lets players join them.
+//
+// A partition stores a team's join code encrypted, and returns more of a team than its players may see. So every team
+// that a partition returns passes through this package: [Service.Get] and [Read] decrypt the code, and [Service.Show]
+// and [Service.ShowClues] reduce the team to what the caller may see.
 package teams
 
 import (
@@ -34,7 +37,13 @@ func New(
 	hunts *hunts.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
 	s := &Service{
-		engine: e, meta: e.Metadata(), catalog: catalog, access: access, values: values, hunts: hunts, log: log,
+		engine:     e,
+		meta:       e.Metadata(),
+		catalog:    catalog,
+		access:     access,
+		values:     values,
+		hunts:      hunts,
+		log:        log,
 		wrongCodes: admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
 	}
 	s.teamCounts = aggregate.NewShared(aggregates, aggregate.IDTeamCount, s.countTeams)

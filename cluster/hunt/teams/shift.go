@@ -34,25 +34,28 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 	if by == 0 || by.Abs() > game.MaxShift {
 		return 0, input.Invalid("by", "must be a duration such as 30m or -1h, of at most a year and not zero")
 	}
+
 	var moved atomic.Int64
 	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by))) // one record counts all teams
 	for after := fsm.TeamID(""); ; {
 		page, _, err := ReadAll(ctx, s.engine, session.Scope(), "", after, shiftPage, engine.Default)
-		if err != nil && after == "" {
+		if err != nil && after == "" { // no team has moved yet
 			return 0, err
 		} else if err != nil {
 			return 0, shiftError(err, moved.Load())
 		}
+
 		var group errgroup.Group
 		group.SetLimit(maxShifts)
 		for _, t := range page {
-			if t.StartsAt == 0 {
+			if t.StartsAt == 0 { // it has no start of its own
 				continue
 			}
 			cmd := &game.ShiftStart{Envelope: session.ForTeam(t.ID).Envelope(key, "", ""), By: by}
 			cmd.Act = act
 			group.Go(func() error { return s.shiftTeam(ctx, cmd, &moved) })
 		}
+
 		if err := group.Wait(); err != nil || len(page) < shiftPage {
 			return int(moved.Load()), shiftError(err, moved.Load())
 		}

@@ -32,7 +32,7 @@ func (s *Service) Show(session *access.Session, t *view.Team) *show.State {
 	return show.Show(shownHunt(session.Hunt(), t, now), t, viewer(session), show.Progress, now)
 }
 
-// GetShown is a default Get followed by Show.
+// GetShown is a linearizable Get followed by Show.
 func (s *Service) GetShown(ctx context.Context, session *access.Session) (*show.State, error) {
 	t, _, err := s.Get(ctx, session, engine.Default)
 	if err != nil {
@@ -114,15 +114,16 @@ func Closed(h *catalog.Hunt, t *view.Team) bool {
 	return state == rules.Closed && t.Version >= h.Version
 }
 
-// begun reports whether clues may be shown to a team. Test teams play before the
-// hunt's start, but not in a draft.
+// begun reports whether clues may be shown to a team.
 func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
 	switch {
-	case t.StartsAt == 0 && h.Document.Clock.TeamStart:
+	case t.StartsAt == 0 && h.Document.Clock.TeamStart: // the team must start its own clock first
 		return false
 	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
 		return t.Clock.State == view.ClockRunning
 	}
+
+	// Test teams play before the hunt's start, but not in a draft.
 	state, _ := document.ParseState(h.State)
 	if t.Kind == view.Test {
 		return state != rules.Draft
@@ -141,6 +142,8 @@ func (s *Service) RequireBegun(ctx context.Context, session *access.Session) err
 	if catalog.Started(&session.Hunt().Hunt, session.Hunt().Document.StartsAt, s.meta.Now(), false) {
 		return nil
 	}
+
+	// The hunt as a whole has not begun, but this team may have: it may be a test team, or have a start of its own.
 	t, _, err := s.Get(ctx, session, engine.Default)
 	if err == nil && !begun(session.Hunt(), t, s.meta.Now()) {
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt has not started")
