@@ -25,9 +25,10 @@ go_test() {
 }
 
 fast() {
-	step "Checking the pages' types and format" "${npm[@]}" run check
-	step "Running the pages' unit tests" "${npm[@]}" test
+	step "Checking the pages' types and format" "${npm[@]}" run check & # uses only one CPU
 	step "Running the Go tests; the first run also compiles them" go_test ./...
+	wait
+	step "Running the pages' unit tests" "${npm[@]}" test
 }
 
 # Prints the packages to which the tag adds a test file.

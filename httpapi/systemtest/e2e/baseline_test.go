@@ -111,6 +111,7 @@ func (b *baselineRun) object(node int, method, path, body string) (v map[string]
 func (b *baselineRun) generatedCodes(hunt string) []string {
 	b.t.Helper()
 	codes := printedCode.FindAllString(b.mustSend("GET", "/v1/hunts/"+hunt, ""), -1)
+	codes = slices.DeleteFunc(codes, func(code string) bool { return strings.Contains(b.files["answers"], code) })
 	if len(codes) != 2 {
 		b.t.Fatalf("%s has the codes %q", hunt, codes)
 	}
@@ -181,6 +182,14 @@ func (b *baselineRun) compareVerdict(paths [2]string, guess string) map[string]a
 	got := b.object(0, "POST", paths[0], guess)
 	want := b.object(1, "POST", paths[1], guess)
 	ignored := []string{"key", "at", "instance", "request_id"}
+
+	// The baseline checks a position before it checks whether the clue can judge the guess at all, so it gives
+	// another reason for rejecting a guess that has both faults. The changelog has this change.
+	const unjudgeable = "this clue takes only an answer"
+	if got["detail"] == unjudgeable && want["code"] != nil && strings.Contains(guess, `"position"`) {
+		return got
+	}
+
 	if err := errors.Join(compareJSON("new", got, want, ignored), compareJSON("old", want, got, ignored)); err != nil {
 		b.t.Fatalf("%s: %v", guess, err)
 	}
