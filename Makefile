@@ -19,7 +19,7 @@ TEST = $(GO) test -tags full
 .DEFAULT_GOAL := help
 .PHONY: fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
-.PHONY: dependencies lint-go release test-upgrade test-deploy toolchain vulncheck
+.PHONY: dependencies lint-go lint-api release test-upgrade test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -114,13 +114,16 @@ race: ## run both tiers with the race detector
 	$(TEST) -race -timeout 2h $(OTHERS)
 	$(TEST) -race -count 1 -timeout 2h -p 1 $(PROCESSES)
 
-lint: lint-go web ## run golangci-lint and the pages' checks, and build for Windows and macOS
+lint: lint-go lint-api web ## run golangci-lint, oasdiff and the pages' checks, and build for Windows and macOS
 	$(NPM) run check
 	for os in windows/amd64 darwin/arm64; do CGO_ENABLED=0 GOOS=$${os%/*} GOARCH=$${os#*/} .ci/build.sh -o /dev/null . || exit; done
 
 lint-go: ## run only golangci-lint (ARGS=./fsm/... or ARGS=--fix)
 	@echo "==> Running golangci-lint"
 	@.ci/lint.sh run $(ARGS)
+
+lint-api: ## check with oasdiff that the API is compatible with that of each release
+	@GO=$(GO) .ci/api-compat.sh
 
 release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
 	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
@@ -150,11 +153,13 @@ jepsen-short: ## one short run with mixed faults, as in "make test-full"
 fixtures: ## write this version's directory in testdata/compat, once for each release
 	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions
 	$(TEST) -count 1 -timeout 30m -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
+	cp httpapi/internal/openapi/openapi.json "testdata/compat/$(VERSION)"
 
-docs: ## regenerate the schema, OpenAPI and docs/reference, and check the links and commands of all documents
+docs: ## regenerate the schema, OpenAPI, formats and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document
 	$(GO) test ./httpapi -run '^TestExamples$$' -update
 	$(GO) generate ./httpapi/internal/openapi
+	$(GO) test ./httpapi/systemtest/conventions -run '^TestFormats$$' -update
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/systemtest/doctest -update
 

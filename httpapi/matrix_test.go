@@ -9,6 +9,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"cairn/httpapi"
+	"cairn/httpapi/rest"
 )
 
 // row is a line of the matrix.
@@ -64,6 +65,11 @@ func TestEveryRouteHasARow(t *testing.T) {
 		covered[method+" "+pattern] = true
 		if pattern == "" {
 			t.Errorf("%s matches no route", r)
+		}
+	}
+	for _, op := range rest.Operations() {
+		if op.Move { // all moves have the same access, which TestMovesNeedTheirTeam checks for each
+			covered[op.Method+" "+op.Path] = true
 		}
 	}
 	_ = chi.Walk(router, func(method, pattern string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {

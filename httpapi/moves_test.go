@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -34,6 +35,25 @@ func TestMovesRejectTrustedFields(t *testing.T) {
 				if a.status != 400 || !strings.Contains(a.body, "is not a field of this request") {
 					t.Errorf("%s with %q: %d %s", op.ID, name, a.status, a.body)
 				}
+			}
+		}
+	}
+}
+
+// TestMovesNeedTheirTeam is the row of the matrix of roles for every move.
+func TestMovesNeedTheirTeam(t *testing.T) {
+	w := newWorld(t)
+	rejected := map[string]int{"none": 401, "other": 403, "peer": 403, "otherorg": 403, "judge": 403}
+
+	for _, op := range rest.Operations() {
+		if !op.Move {
+			continue
+		}
+		for caller, token := range w.tokens {
+			a := w.do(t, op.Method, rest.URL(op, rest.TeamPath{Hunt: "maze", Team: "red"}), token, `{"x":1}`)
+			// An authorized caller gets as far as the error in its body.
+			if want := cmp.Or(rejected[caller], 400); a.status != want {
+				t.Errorf("%s as %s: status %d, want %d", op.ID, caller, a.status, want)
 			}
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
-	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -20,7 +19,7 @@ var playRoutes = []route{
 
 // handleMove serves any endpoint whose request is a game.Move, and whose response is the result of that command.
 func handleMove(c *call) error {
-	move := reflect.New(c.Route.In).Interface().(game.Move)
+	move := newMove(c.Route.Operation)
 	if err := c.parse(new(rest.TeamPath), move); err != nil {
 		return err
 	}

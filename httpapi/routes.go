@@ -2,8 +2,10 @@ package httpapi
 
 import (
 	"io"
+	"reflect"
 	"slices"
 
+	"cairn/fsm/game"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -35,9 +37,10 @@ func routes(a *api) []route {
 		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, pageRoutes(a),
 	)
 
-	// A move has a handler of its own only if its response is more than the command's result.
+	// A move needs a handler of its own only if its response is more than the command's result.
 	for _, op := range rest.Operations() {
-		if op.Move && !slices.ContainsFunc(table, func(rt route) bool { return rt.Operation == op }) {
+		hasHandler := slices.ContainsFunc(table, func(rt route) bool { return rt.Operation == op })
+		if op.Move && !hasHandler && op.Out == game.ResultType(newMove(op)) {
 			table = append(table, route{Operation: op, handle: handleMove})
 		}
 	}
@@ -115,3 +118,5 @@ func (rt route) after(check func(*call) error) route {
 	}
 	return rt
 }
+
+func newMove(op *rest.Operation) game.Move { return reflect.New(op.In).Interface().(game.Move) }

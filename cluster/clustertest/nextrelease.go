@@ -40,8 +40,9 @@ func NextRelease() []Change {
 
 		// A command and its event.
 		insert("cluster/hunt/play/moves.go", "import (", `lanternstrings "strings"`),
-		insert("cluster/hunt/play/moves.go", "&game.Start{", `Lanterns: lanternstrings.Count(player, "*"),`),
-		insert("fsm/game/rule_start.go", "type Start struct {", "Lanterns int `"+key+" "+level+"`"),
+		insert("cluster/hunt/play/moves.go", "started := new(view.Team)",
+			`move.Lanterns = lanternstrings.Count(move.Player, "*")`),
+		insert("fsm/game/rule_start.go", "type Start struct {", "Lanterns int `"+key+` json:"-" `+level+"`"),
 		insert("fsm/game/rule_start.go", "type started struct{", "lanterns int `"+level+"`"),
 		insert("fsm/game/rule_start.go", "&started{", "lanterns: h.Rules.Lanterns + cmd.Lanterns,"),
 		insert("fsm/game/rule_start.go", "*started) code(c *wire.Codec) {", added),
@@ -67,7 +68,7 @@ func NextRelease() []Change {
 		insert("fsm/game/internal/state/team.go", "type Team struct {", "Lanterns int"),
 		insert("fsm/game/internal/state/team.go", "return &view.Team{", "Lanterns: 100 + t.Lanterns,"),
 		insert("fsm/game/view/team.go", "type Team struct {", "Lanterns int `"+key+"`"),
-		insert("httpapi/rest/teams.go", "type Team struct {", "Lanterns int `json:\"lanterns\"` // how many it has"),
-		insert("httpapi/internal/present/team.go", "out := rest.Team{", "Lanterns: t.Lanterns,"),
+		insert("cluster/hunt/show/team.go", "type Team struct {", "Lanterns int `json:\"lanterns\"`"),
+		insert("cluster/hunt/show/team.go", "out := Team{", "Lanterns: t.Lanterns,"),
 	}
 }

@@ -2,12 +2,14 @@ package game
 
 import (
 	"bytes"
+	"reflect"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
@@ -136,7 +138,7 @@ func TestNoCommandStops(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range rapid.SliceOfN(rapid.OneOf(arbitraryCommands...), 1, 20).Draw(t, "commands") {
+		for _, c := range rapid.SliceOfN(rapid.OneOf(arbitraryCommands()...), 1, 20).Draw(t, "commands") {
 			var b batch
 			if !b.Add(fsm.Time(rapid.Int64().Draw(t, "now")), c) {
 				t.Skip("too long")
@@ -151,7 +153,64 @@ func TestNoCommandStops(t *testing.T) {
 	})
 }
 
-var arbitraryCommands = []*rapid.Generator[Command]{
+// arbitraryCommands has a generator for each command. It is a function, because commands register in init.
+func arbitraryCommands() (all []*rapid.Generator[Command]) {
+	for _, kind := range allKinds(commands[:]) {
+		if _, isMove := kind.new().(Move); isMove {
+			all = append(all, arbitraryMove(kind))
+		}
+	}
+	return append(all, arbitraryOthers...)
+}
+
+// arbitraryMove is like arbitrary, and aims at the clue and the hint that exist.
+func arbitraryMove(kind *commandKind) *rapid.Generator[Command] {
+	return rapid.Custom(func(t *rapid.T) Command {
+		move := kind.new().(Move)
+		for _, field := range reflect.ValueOf(move).Elem().Fields() {
+			drawField(t, field)
+		}
+		if !rapid.Bool().Draw(t, "aimed") {
+			return move
+		}
+
+		aimAtTeam(t, move.Header())
+		in := move.Inputs()
+		if in.Clue != nil {
+			*in.Clue = "clue-1"
+		}
+		if in.Hint != nil {
+			*in.Hint = "h"
+		}
+		return move
+	})
+}
+
+// drawField sets a field of a move to any value. rapid.Make would need the type at compile time.
+func drawField(t *rapid.T, field reflect.Value) {
+	switch v := field.Addr().Interface().(type) {
+	case *partition.Envelope:
+		*v = rapid.Make[partition.Envelope]().Draw(t, "envelope")
+	case *Contact:
+		*v = rapid.Make[Contact]().Draw(t, "contact")
+	case *Offline: // it is not encoded
+	case *bool:
+		*v = rapid.Bool().Draw(t, "flag")
+	default:
+		if field.Kind() == reflect.String {
+			field.SetString(rapid.String().Draw(t, "text"))
+		} else {
+			field.Set(reflect.ValueOf(rapid.Int64().Draw(t, "number")).Convert(field.Type()))
+		}
+	}
+}
+
+func aimAtTeam(t *rapid.T, e *partition.Envelope) {
+	*e = to(benchTeam(rapid.IntRange(0, 2).Draw(t, "team")), e.Key)
+	e.Version = 1
+}
+
+var arbitraryOthers = []*rapid.Generator[Command]{
 	arbitrary(func(c *CreateTeam) {
 		c.Team = c.Team + "x"
 		c.VisitDay = 0
@@ -168,16 +227,10 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*ConfirmPack) {}),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
-	arbitrary(func(c *TakeHint) {
-		c.Clue = "clue-1"
-		c.Hint = "h"
-	}),
 	arbitrary(func(c *Adjust) {
 		c.Clue = "clue-1"
 		c.Kind = c.Kind % (view.AdjustUnsolve + 1)
 	}),
-	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
-	arbitrary(func(c *BuyClue) { c.Clue = "clue-1" }),
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *RecordPrize) { c.Prize = "mug" }),
 	arbitrary(func(c *ClaimPrize) { c.Team = mugOwner.Team }),
@@ -187,7 +240,6 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(c *ReconcilePrize) { c.Team = mugOwner.Team }),
 	arbitrary(func(c *ResumePrize) { c.Team = mugOwner.Team }),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
-	arbitrary(func(*Start) {}),
 	arbitrary(func(c *ShiftStart) { c.By %= MaxShift }),
 	arbitrary(func(*DeleteTeam) {}),
 	arbitrary(func(*ResetTeam) {}),
@@ -217,10 +269,8 @@ func arbitrary[T any, P interface {
 }](aim func(P)) *rapid.Generator[Command] {
 	return rapid.Custom(func(t *rapid.T) Command {
 		c := P(new(rapid.Make[T]().Draw(t, "command")))
-		e := c.Header()
 		if rapid.Bool().Draw(t, "aimed") {
-			*e = to(benchTeam(rapid.IntRange(0, 2).Draw(t, "team")), e.Key)
-			e.Version = 1
+			aimAtTeam(t, c.Header())
 			aim(c)
 		}
 		return c
@@ -256,12 +306,22 @@ func TestRegistriesAreCovered(t *testing.T) {
 			kinds[encode(c.Command).Kind] = true
 		}
 	}
-	if len(kinds) != len(commandsByType) || len(tags) != len(eventsByType) {
-		t.Errorf("goldenCommands covers %d of %d commands and %d of %d events",
-			len(kinds), len(commandsByType), len(tags), len(eventsByType))
+
+	// The golden files belong to a release. What a later level adds is pinned by the fixtures of its own release,
+	// which Unused checks.
+	for _, kind := range allKinds(commands[:]) {
+		if cmd := kind.new(); !kinds[kind.number] && feature.Check(cmd, goldenLevel) == nil {
+			t.Errorf("goldenCommands lacks %T; a new command needs a FeatureLevel", cmd)
+		}
 	}
-	if len(arbitraryCommands) != len(commandsByType) {
-		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commandsByType))
+	for _, kind := range allKinds(events[:]) {
+		if e := kind.new(); !tags[kind.number] && feature.Check(e, goldenLevel) == nil {
+			t.Errorf("goldenCommands causes no %T; a new event needs a FeatureLevel", e)
+		}
+	}
+	if len(arbitraryCommands()) != len(commandsByType) {
+		t.Errorf("arbitraryOthers lacks a command: there are generators for %d of %d",
+			len(arbitraryCommands()), len(commandsByType))
 	}
 }
 

@@ -1,6 +1,10 @@
 package game
 
-import "cairn/fsm"
+import (
+	"reflect"
+
+	"cairn/fsm"
+)
 
 // Move is a command that a team sends, and also the body of that request. A field that the client may set has a
 // name in JSON. Every other field is tagged json:"-", because the partition trusts it.
@@ -41,6 +45,9 @@ func (o *Offline) Claim() Offline { return *o }
 
 // AuditAction returns the name under which the audit log records a move that staff make for a team.
 func AuditAction(m Move) string { return kindOf(m).action }
+
+// ResultType returns the type into which the result of a move is decoded.
+func ResultType(m Move) reflect.Type { return reflect.TypeOf(kindOf(m).result).Elem() }
 
 // Rejections returns the kinds of error with which the rules can reject a move.
 func Rejections(m Move) []fsm.Kind {

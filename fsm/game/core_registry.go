@@ -49,6 +49,7 @@ type commandKind struct {
 
 	// A Move also declares these.
 	action     string     // its name in the audit log
+	result     any        // a pointer of the type that its method result returns
 	rejections []fsm.Kind // its errors, besides those that any move can get; see Rejections
 
 	new func() Command // set by registerCommand

@@ -3,6 +3,7 @@ package game
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"strings"
 	"time"
 
@@ -26,8 +27,9 @@ func describe(r *outcome) string {
 		return created + describeTeam(r.Team) + "\n"
 	case r.Hint != nil:
 		return describeHint(r.Hint)
-	case r.Purchase != nil:
-		return fmt.Sprintf("purchase %+v\n", *r.Purchase)
+	case r.Move != nil:
+		result := reflect.ValueOf(r.Move).Elem()
+		return fmt.Sprintf("%s %+v\n", strings.ToLower(result.Type().Name()), result)
 	case r.Skip != nil:
 		return describeSkip(r.Skip)
 	case r.Adjustment != nil:

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"reflect"
 	"testing"
 
 	"cairn/fsm"
@@ -79,7 +80,7 @@ type outcome struct {
 	Team             *view.Team
 	Hint             *view.HintResult
 	Skip             *view.SkipResult
-	Purchase         *view.Purchase
+	Move             any // the result of any other Move, as a pointer
 	Adjustment       *view.Adjustment
 	Item             *view.Item
 	Change           *view.ClueChange
@@ -107,8 +108,6 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Submission, err = DecodeResult[view.Submission](res.Body)
 		case *TakeHint:
 			o.Hint, err = DecodeResult[view.HintResult](res.Body)
-		case *BuyClue:
-			o.Purchase, err = DecodeResult[view.Purchase](res.Body)
 		case *SkipClue:
 			o.Skip, err = DecodeResult[view.SkipResult](res.Body)
 		case *Ask, *Claim, *Decide:
@@ -122,6 +121,11 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 		case *Adjust, *Undo:
 			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)
 		default:
+			if move, ok := op.(Move); ok && ResultType(move) != reflect.TypeFor[view.Team]() {
+				o.Move = reflect.New(ResultType(move)).Interface()
+				err = DecodeResultInto(res.Body, o.Move)
+				break
+			}
 			_, creates := op.(*CreateTeam)
 			o.Created = creates && !res.Replayed
 			o.Team, err = DecodeResult[view.Team](res.Body)

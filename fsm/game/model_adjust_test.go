@@ -3,6 +3,7 @@ package game
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -196,10 +197,11 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 			again.Replayed = true
 			return outcome{Skip: &again}
 		}
-		if r := earlier.result.Purchase; r != nil {
-			again := *r
-			again.Replayed = true
-			return outcome{Purchase: &again}
+		if r := earlier.result.Move; r != nil {
+			again := reflect.New(reflect.TypeOf(r).Elem())
+			again.Elem().Set(reflect.ValueOf(r).Elem())
+			again.Elem().FieldByName("Replayed").SetBool(true)
+			return outcome{Move: again.Interface()}
 		}
 		if earlier.result.Shifted != nil {
 			return earlier.result

@@ -2,7 +2,11 @@
 
 package game
 
-import "testing"
+import (
+	"testing"
+
+	"cairn/fsm/game/view"
+)
 
 // TestModelKeys compares histories with many purchases and edits of prices after every command.
 func TestModelKeys(t *testing.T) {
@@ -23,7 +27,7 @@ func TestModelKeys(t *testing.T) {
 			if want := naive.apply(now, op); !same(got, want) {
 				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
 			}
-			if deref(got.Purchase).KeyCost > 0 {
+			if purchase, _ := got.Move.(*view.Purchase); deref(purchase).KeyCost > 0 {
 				bought++
 			} else if deref(got.Err).Kind == NotEnoughKeys {
 				unaffordable++

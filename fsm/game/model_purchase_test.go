@@ -76,7 +76,7 @@ func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
 		t.record(entry)
 	}
 	result.Keys = h.balance(t)
-	return outcome{Purchase: &result}
+	return outcome{Move: &result}
 }
 
 func (g *generator) purchase(e partition.Envelope) Command {

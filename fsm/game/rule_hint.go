@@ -19,6 +19,7 @@ func init() {
 		number:     20,
 		player:     true,
 		action:     "team.take_hint",
+		result:     new(view.HintResult),
 		rejections: []fsm.Kind{fsm.ClueLocked, HintNotAvailable, fsm.NotArrived, fsm.AttemptsExhausted},
 	})
 	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint)})

@@ -18,6 +18,7 @@ func init() {
 		number:     95,
 		player:     true,
 		action:     "team.buy",
+		result:     new(view.Purchase),
 		rejections: []fsm.Kind{fsm.ClueLocked, fsm.ClueClosed, NotEnoughKeys, fsm.AttemptsExhausted},
 	})
 	registerEvent[purchased](eventKind{number: 95, name: "purchased", command: new(BuyClue)})

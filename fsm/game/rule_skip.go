@@ -18,6 +18,7 @@ func init() {
 		number:     25,
 		player:     true,
 		action:     "team.skip",
+		result:     new(view.SkipResult),
 		rejections: []fsm.Kind{fsm.ClueLocked, fsm.ClueClosed, SkipNotAvailable, fsm.AttemptsExhausted},
 	})
 	registerEvent[skipped](eventKind{number: 9, name: "skipped", command: new(SkipClue)})

@@ -18,6 +18,7 @@ func init() {
 		number: 24,
 		player: true,
 		action: "team.start",
+		result: new(view.Team),
 	})
 	registerEvent[started](eventKind{number: 6, name: "started", command: new(Start)})
 }

@@ -181,7 +181,7 @@ func (s *script) run(w words, below []string) string {
 		})
 	case "submit":
 		return s.apply(s.submit(w, inc, version))
-	case "hint", "skip", "buy", "adjust", "undo":
+	case "hint", "skip", "adjust", "undo":
 		return s.apply(s.hintOrAdjustment(w, inc))
 	case "ask", "claim", "release", "answer", "accept", "reject", "reopen":
 		return s.apply(s.inboxCommand(w, inc))
@@ -191,8 +191,34 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(&Tick{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team}})
 	case "consistency":
 		return s.apply(partition.ConsistencyCheck())
-	default:
-		return s.query(w, inc, team)
+	}
+	if move := s.move(w, inc); move != nil {
+		return s.apply(move)
+	}
+	return s.query(w, inc, team)
+}
+
+// move reads "VERB TEAM [CLUE] KEY" for the Move whose action is team.VERB. It returns nil if there is none.
+func (s *script) move(w words, inc fsm.Incarnation) Move {
+	for _, kind := range allKinds(commands[:]) {
+		if kind.action != "team."+w.at[0] {
+			continue
+		}
+		move := kind.new().(Move)
+		*move.Header() = s.envelope(w, inc)
+		if clue := move.Inputs().Clue; clue != nil {
+			*clue = fsm.ClueID(w.get(2))
+		}
+		return move
+	}
+	return nil
+}
+
+// envelope reads "VERB TEAM ... KEY [gen=N]".
+func (s *script) envelope(w words, inc fsm.Incarnation) partition.Envelope {
+	return partition.Envelope{
+		Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1)), Key: w.get(len(w.at) - 1),
+		Generation: uint32(s.number("0" + w.opt["gen"])),
 	}
 }
 
@@ -244,14 +270,10 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 //
 //	hint TEAM CLUE HINT KEY
 //	skip TEAM CLUE KEY
-//	buy TEAM CLUE KEY
 //	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION] [at=TIME]
 //	undo TEAM ID KEY
 func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
-	e := partition.Envelope{
-		Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1)), Key: w.get(len(w.at) - 1),
-		Generation: uint32(s.number("0" + w.opt["gen"])),
-	}
+	e := s.envelope(w, inc)
 	switch w.at[0] {
 	case "hint":
 		return &TakeHint{
@@ -263,8 +285,6 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 			Envelope: e, Clue: fsm.ClueID(w.get(2)), VerifiedAt: s.instant(w.opt["claimed"]),
 			VerifiedContact: s.contact(w),
 		}
-	case "buy":
-		return &BuyClue{Envelope: e, Clue: fsm.ClueID(w.get(2))}
 	case "undo":
 		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
 	}

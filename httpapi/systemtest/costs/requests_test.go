@@ -224,6 +224,9 @@ func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 // bodyOf returns the body with which an operation is called.
 func (n *node) bodyOf(op *rest.Operation) string {
 	body, listed := bodies[op]
+	if !listed && op.Move {
+		return `{"clue":"text"}`
+	}
 	if !listed && op.In != nil && !op.OptionalBody {
 		n.t.Errorf("%s: add its most expensive body to bodies", op.ID)
 	}

@@ -225,6 +225,7 @@ func TestEndpointsAreCovered(t *testing.T) {
 		switch excepted := exceptions[op] != ""; {
 		case measured[op] && excepted:
 			t.Errorf("%s is measured, so remove it from the exceptions", op.ID)
+		case op.Move && measured[rest.BuyClue.Operation]: // each is one proposal, by the same code
 		case forPlayers(op) && !measured[op] && !excepted:
 			t.Errorf("players can use %s: add it to writes, reads or general, or to exceptions with a reason", op.ID)
 		}

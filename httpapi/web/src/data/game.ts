@@ -9,10 +9,26 @@ import { deletePack, hasWorker, keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
 import { rememberRun } from './runs';
+import type { paths } from './schema';
 import { teamIdentity } from './snapshot';
 import { GameStore, lastErasure } from './store';
 import { backoff } from './task';
 import { serverClock } from './time';
+
+const TEAM_PATH = '/v1/hunts/{hunt}/teams/{team}';
+
+/** The last segment of the path of a request about the team. */
+type MoveName = keyof paths extends infer Path
+  ? Path extends `${typeof TEAM_PATH}/${infer Name}`
+    ? Name
+    : never
+  : never;
+
+type MoveBody<Name extends MoveName> = paths[`${typeof TEAM_PATH}/${Name}`] extends {
+  post: { requestBody?: { content: { 'application/json': infer Body } } };
+}
+  ? Body & object
+  : never;
 
 /** How often an action that the player waits for is tried before its error is shown. */
 const ACTION_ATTEMPTS = 3;
@@ -134,30 +150,23 @@ export class Game {
 
   // Commands resolve once the state includes their effect. Their price may change, so only offline play queues them.
 
-  start = async () => {
-    await this.act((params, player) =>
-      body(api.POST('/v1/hunts/{hunt}/teams/{team}/start', { params, body: { player } })),
-    );
-  };
+  /** Makes a move of the team, such as `move('purchases', { clue })`. It adds the player's name. */
+  move = <Name extends MoveName>(name: Name, fields: MoveBody<Name>) =>
+    this.act((params, player) => {
+      // The client cannot relate a path to a body if both are generic, so they pass as those of one move.
+      const path = `${TEAM_PATH}/${name}` as `${typeof TEAM_PATH}/start`;
+      return body<unknown>(api.POST(path, { params, body: { ...fields, player } }));
+    });
 
   takeHint = async (clue: string, hint: string) => {
     if (await this.offline.get()?.buy({ clue, hint })) return;
-    await this.act((params, player) =>
-      body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { clue, hint, player } })),
-    );
+    await this.move('hints', { clue, hint });
   };
 
   skip = async (clue: string) => {
     if (await this.offline.get()?.buy({ clue, skip: true })) return;
-    await this.act((params, player) =>
-      body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
-    );
+    await this.move('skips', { clue });
   };
-
-  buy = (clue: string) =>
-    this.act((params, player) =>
-      body(api.POST('/v1/hunts/{hunt}/teams/{team}/purchases', { params, body: { clue, player } })),
-    );
 
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {

@@ -97,7 +97,7 @@ function StartButton() {
         <Confirm
           title={t.lobby.confirmTitle}
           action={t.lobby.confirm}
-          onConfirm={() => action.run(() => game.start())}
+          onConfirm={() => action.run(() => game.move('start', {}))}
           onClose={() => setAsking(false)}
         >
           <p>{t.lobby.confirmHelp}</p>
