@@ -14,5 +14,41 @@
 //	how a partition splits                 internal/replica/split.go
 //	how replicas follow the table          internal/replica/doc.go
 //
+// # Subpackages
+//
+// Those marked with * are in the directory internal. The game is package hunt, with its own list.
+//
+// The path of a request:
+//
+//	engine       the two interfaces between the engine and the game
+//	admission    rate limits, the scheduler and fair pools
+//	replica*     this node's replicas of partitions; routing and subscriptions
+//	meta*        this node's replica of the controller
+//	raftgroup*   connects the state machines to hashicorp/raft; the proposal queue
+//	rpc*         typed calls to a node or a leader, forwarding and circuit breakers
+//	transport*   mutual TLS and framing, for rpc and raftgroup
+//	blobs*       uploaded files, on the replicas or in S3
+//
+// Members and their failures:
+//
+//	bootstrap*    elects the initial node among identical nodes
+//	membership*   joining and leaving
+//	identity*     a node's keys, and the list of members
+//	heartbeat*    carries each node's load and state to the controller's leader
+//	health*       the failure detector
+//	placement*    decides where replicas and leaders belong
+//	coordinator*  the control loops that act on health and placement
+//
+// Operation and security:
+//
+//	admin            drain, views of the cluster, the consistency check and unsafe recovery
+//	backup, restore  taking and restoring backups, in the format of package store/backup
+//	upgrade          finalizes an upgrade
+//	auth             tokens
+//	rotation*        renews certificates, and rotates the cluster's keys
+//	atrest*          encrypts documents, webhooks and join codes in replicated state
+//
+// Packages clock*, delay and tracing give all of these the cluster's time, backoff and spans.
+//
 // Package clustertest/simulation tests whole clusters in virtual time.
 package cluster

@@ -46,4 +46,16 @@
 //
 // Where possible, a service returns the body of the response itself, and package rest has an alias of that type. A
 // function named restX converts a result that cannot be the body, because it has a secret or another shape.
+//
+// # Subpackages
+//
+//	rest               each endpoint with its parameters and bodies; the server, the client and OpenAPI derive from it
+//	server             wires a process
+//	client, cli        the Go client, and the command line on top of it
+//	web                the console, the player app, the big screen and the API viewer
+//	internal/pipeline  what surrounds a handler: connections, routing, rate limits, pools, decoding and batches
+//	internal/openapi   the OpenAPI document, which is generated from package rest and committed
+//	systemtest         tests of whole clusters and real processes
+//
+// The other packages in internal each serve one feature, such as sheets to print or the client port's certificate.
 package httpapi

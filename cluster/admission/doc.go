@@ -1,5 +1,5 @@
 // Package admission protects a node from overload. It has four mechanisms, and every
-// other queue or buffer in the system has only a plain bound.
+// other queue or buffer in the system has only a plain bound. DESIGN.md explains why.
 //
 //  1. RateLimiter limits the request rate of each principal, and the work that its requests cause.
 //  2. Scheduler limits the requests in flight and orders those that wait.

@@ -109,6 +109,9 @@ type Engine interface {
 	// must then return that error and keep nothing that it has read. It is called again for each of
 	// the new partitions, so the calls that succeed cover every team exactly once. [Gather] follows
 	// this rule; prefer it.
+	//
+	// Partitions can also split between two pages of a list. A cursor must therefore consist of team
+	// ids, times or slots, and never of partition numbers.
 	Scatter(ctx context.Context, hunt fsm.HuntRef, c Consistency, each func(fsm.Range, ReadFunc) error) error
 	// Aggregate calls Hooks.Aggregate on the hunt's aggregator, which is the leader of its home
 	// partition, and returns the result. It bypasses admission control. The request must be

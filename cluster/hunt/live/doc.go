@@ -1,4 +1,5 @@
-// Package live pushes a hunt's changes to the phones, consoles and screens that are connected to this node.
+// Package live pushes a hunt's changes to the phones, consoles and screens that are connected to this node. DESIGN.md
+// explains the decisions and their costs.
 //
 // # Hub, mailboxes and streams
 //

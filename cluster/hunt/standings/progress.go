@@ -53,8 +53,9 @@ type CheckIn struct {
 
 // Progress returns at most limit teams, the longest stuck first. It needs permission.Organize.
 //
-// The partitions are read twice: a scan in bounded steps finds the first teams, and only their
-// rows are then built. A team that advances in between keeps its position until the next report.
+// No index has that order, because unlock times are derived and not stored. So the partitions are read twice. A scan
+// finds the first teams, in bounded steps between which a partition applies entries, and only the rows of those teams
+// are then built. A team that advances in between keeps its position until the next report.
 func (s *Service) Progress(
 	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {

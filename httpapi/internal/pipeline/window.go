@@ -11,6 +11,8 @@ import (
 // from the oldest one whose result has not been written. A round passes the first unfinished line of
 // every team to the handler in one call, so those lines share one check of the token, one deadline
 // and few log entries.
+//
+// The cost is that a round ends with its slowest partition, and that each line of one team takes a round of its own.
 type window[In, T any] struct {
 	lines Lines[In, T]
 	size  int
