@@ -51,6 +51,6 @@ func (a *api) restBrand(v *hunts.View) rest.Brand {
 		}
 		return a.site.Prefix + rest.GetBrandPicture.URL(rest.BrandPictureParams{Hunt: v.ID, Picture: key})
 	}
-	b := v.Brand
+	b := v.BrandKeys
 	return rest.Brand{Logo: b.Logo, Cover: b.Cover, Color: b.Color, LogoURL: url(b.LogoKey), CoverURL: url(b.CoverKey)}
 }

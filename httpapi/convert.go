@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -12,10 +11,6 @@ import (
 )
 
 // This file converts between the service's types and those of package rest.
-
-func restProblem(p *document.Problem) rest.FieldError {
-	return rest.FieldError{Path: p.Path, Detail: p.Detail}
-}
 
 // timeOrZero returns 0 for an absent parameter.
 func timeOrZero(t time.Time) fsm.Time {

@@ -109,7 +109,7 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(rest.Trial(trial)), nil
+	return &trial, nil
 }
 
 func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
@@ -118,6 +118,10 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 		return nil, err
 	}
 	return c.game.Play.Preview(draft, in.Clue, in.Away)
+}
+
+func searchAddresses(c *call, p rest.AddressQuery, _ rest.None) (*rest.Addresses, error) {
+	return c.api.geocoder.Search(c.Ctx, p.Query)
 }
 
 // loadTemplates reads each directory of dir, which may be nil, as a template.

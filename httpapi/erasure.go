@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/organize"
-	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -54,11 +53,6 @@ func erasureOf(in *rest.NewErasure) organize.Erasure {
 }
 
 func getRetention(c *call, _ rest.HuntPath, _ rest.None) (*rest.Retention, error) {
-	x, err := c.game.Privacy.Expiries(c.Ctx, c.session)
-	if err != nil {
-		return nil, err
-	}
-	return &rest.Retention{
-		Scheduled: x.Scheduled, Expired: x.Expired, FirstAt: show.Time(x.First), LastAt: show.Time(x.Last),
-	}, nil
+	expiries, err := c.game.Privacy.Expiries(c.Ctx, c.session)
+	return &expiries, err
 }

@@ -6,12 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/httpapi/rest"
 )
 
@@ -199,61 +197,10 @@ func restHuntTime(t hunts.Time) rest.HuntTime {
 	}
 }
 
+// restHunt completes a view with the URLs, which depend on how the node is reached.
 func (a *api) restHunt(v *hunts.View) rest.Hunt {
-	out := rest.Hunt{
-		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
-		StartsAt: show.Time(v.StartsAt), EndsAt: show.Time(v.EndsAt), Ranking: v.Ranking,
-		Rounds: show.List(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
-		Registration: v.Registration, URL: a.site.HuntURL(v.ID), Preview: v.Preview, Privacy: rest.Privacy(v.Privacy),
-		Map:        restMap(v.Map),
-		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
-		FreezeAt: show.Time(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
-		TimeZone: v.TimeZone, TimePrecision: show.Duration(v.TimePrecision),
-		Divisions: show.List(v.Divisions, restDivision), Pauses: show.List(v.Pauses, restPause),
-		Languages: v.Languages, Language: v.Language, Brand: a.restBrand(v),
-	}
-	out.Offline = v.Offline
-	out.Series = v.Run.Series
-	out.Run = v.Run.Number
-	out.HasPrizes = v.HasPrizes
-	if v.NoLeaderboard {
-		out.Leaderboard = "none"
-	}
-	if v.FinishRequired {
-		out.PlaceRequires = "finish"
-	}
-	if v.Warnings != nil {
-		out.Warnings = show.List(v.Warnings, restProblem)
-	}
-	return out
-}
-
-func restRound(r *catalog.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
-
-func restDivision(d *catalog.Division) rest.Division {
-	return rest.Division{ID: d.ID, Title: d.Title, Limit: show.Duration(d.Limit)}
-}
-
-func restPause(p *fsm.Pause) rest.Pause {
-	if p.Until == fsm.Never {
-		return rest.Pause{From: p.From}
-	}
-	return rest.Pause(*p)
-}
-
-// restClock returns nil for a hunt without a clock.
-func restClock(r *rules.Clock) *rest.Clock {
-	if !r.Enabled {
-		return nil
-	}
-	out := &rest.Clock{Start: "hunt", Limit: show.Duration(r.Limit), Grace: show.Duration(r.Grace)}
-	if r.TeamStart {
-		out.Start = "team"
-	}
-	if r.LatePer != 0 {
-		out.LatePenalty = &rest.LatePenalty{
-			Points: r.LatePoints, Per: r.LatePer.String(), Max: show.Duration(r.LateMax),
-		}
-	}
+	out := v.Overview
+	out.URL = a.site.HuntURL(v.ID)
+	out.Brand = a.restBrand(v)
 	return out
 }

@@ -127,7 +127,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 			h.Title = view.Title
 			h.Languages = view.Languages
 			h.Language = view.Language
-			h.Color = view.Brand.Color
+			h.Color = view.BrandKeys.Color
 			h.Logo = p.api.restBrand(view).LogoURL
 			h.Tiles = p.api.game.Hunts.Tiles(session)
 			if !view.Preview { // otherwise another cookie may show more

@@ -173,7 +173,7 @@ func TestRetention(t *testing.T) {
 		h.post(&last, "/teams/red/submissions", h.tokens["red"], `{"clue":"pier",`+positionAt(47.2, 8.5, 5)+`}`)
 		var r rest.Retention
 		h.get(&r, "/retention", apitest.Organizer)
-		if r.Scheduled != 1 || r.FirstAt.Std().Sub(last.At.Std()) != 10*day {
+		if r.Scheduled != 1 || r.First.Std().Sub(last.At.Std()) != 10*day {
 			t.Errorf("the retention is %+v after play at %v", r, last.At)
 		}
 		h.wait(9 * day)

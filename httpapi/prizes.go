@@ -23,19 +23,12 @@ func listPrizes(c *call, _ rest.HuntPath, _ rest.None) (*rest.Prizes, error) {
 	return &rest.Prizes{Prizes: show.List(list, c.restPrize)}, nil
 }
 
+// restPrize completes a prize with the page token of its further winners.
 func (c *call) restPrize(p *prizes.Prize) rest.Prize {
-	out := rest.Prize{
-		ID: p.ID, Title: p.Title, Clue: p.Clue, Count: p.Count, HasCodes: p.HasCodes, Suspended: p.Suspended,
-		Won: p.Won, Collected: p.Collected,
-	}
-	if !p.Hidden {
-		out.Left = &p.Left
-	}
-	if p.Winners != nil {
-		out.Winners = show.List(p.Winners, restWinner)
-	}
+	out := p.Prize
 	if p.More {
-		out.NextPageToken = c.winnersListing(p.ID).numberToken(p.Winners[len(p.Winners)-1].Number)
+		last := p.Winners[len(p.Winners)-1]
+		out.NextPageToken = c.winnersListing(p.ID).numberToken(uint32(last.Number))
 	}
 	return out
 }
@@ -45,13 +38,6 @@ func (c *call) winnersListing(prize string) listing {
 	l := c.listing(prize)
 	l.route = rest.ListPrizeWinners.Path
 	return l
-}
-
-func restWinner(w *prizes.Winner) rest.Winner {
-	return rest.Winner{
-		Number: int(w.Number), Team: w.Team, TeamName: w.Name, At: w.At, Code: w.Code,
-		CollectedAt: show.Time(w.CollectedAt), Revoked: w.Revoked,
-	}
 }
 
 func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners, error) {
@@ -64,36 +50,23 @@ func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners
 	if err != nil {
 		return nil, err
 	}
-	out := rest.Winners{Winners: show.List(list[:min(len(list), p.PageSize)], restWinner)}
+	out := rest.Winners{Winners: list[:min(len(list), p.PageSize)]}
 	if len(list) > p.PageSize {
-		out.NextPageToken = l.numberToken(list[p.PageSize-1].Number)
+		out.NextPageToken = l.numberToken(uint32(list[p.PageSize-1].Number))
 	}
 	return &out, nil
 }
 
 func redeemPrizeTicket(c *call, _ rest.HuntPath, in rest.Ticket) (*rest.Collection, error) {
-	return restCollection(c.game.Prizes.Redeem(c.Ctx, c.session, c.key, in.Ticket))
+	return c.game.Prizes.Redeem(c.Ctx, c.session, c.key, in.Ticket)
 }
 
 func collectPrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Collection, error) {
-	return restCollection(c.game.Prizes.Collect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number)))
-}
-
-func restCollection(v *prizes.Collection, err error) (*rest.Collection, error) {
-	if err != nil {
-		return nil, err
-	}
-	return &rest.Collection{
-		Prize: v.Prize, Title: v.Title, Winner: restWinner(&v.Winner), AlreadyCollected: v.Repeated,
-	}, nil
+	return c.game.Prizes.Collect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number))
 }
 
 func revokePrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) {
-	w, err := c.game.Prizes.Revoke(c.Ctx, c.session, p.Prize, uint32(p.Number))
-	if err != nil {
-		return nil, err
-	}
-	return new(restWinner(w)), nil
+	return c.game.Prizes.Revoke(c.Ctx, c.session, p.Prize, uint32(p.Number))
 }
 
 func resumePrize(c *call, p rest.PrizePath, in rest.Resumption) (*rest.Prize, error) {

@@ -79,12 +79,12 @@ func getVisits(c *call, _ rest.HuntRead, _ rest.None) (*rest.Visits, error) {
 	// The document's clues come first, in its order. Clues that an edit has removed follow.
 	doc := c.session.Hunt().Document
 	for i := range doc.Clues {
-		out.Clues = append(out.Clues, rest.ClueVisits(v.Clue(doc.Clues[i].ID)))
+		out.Clues = append(out.Clues, v.Clue(doc.Clues[i].ID))
 	}
 	for _, clue := range v.Clues {
 		out.NoSolve -= clue.Stopped
 		if doc.Clue(clue.ID) == nil {
-			out.Clues = append(out.Clues, rest.ClueVisits(clue))
+			out.Clues = append(out.Clues, clue)
 		}
 	}
 	return out, nil

@@ -40,7 +40,7 @@ func TestRunShiftsTimesAndKeepsFiles(t *testing.T) {
 	}
 	for range 2 {
 		run = s.runAgain(t, "yard", "", rest.KeyHeader, "k")
-		if age := s.cluster.Now() - *run.StartsAt; run.ID != "yard-3" || age < 0 || age > 120e6 {
+		if age := s.cluster.Now() - run.StartsAt; run.ID != "yard-3" || age < 0 || age > 120e6 {
 			t.Errorf("the third run is %s, and starts at %v", run.ID, run.StartsAt)
 		}
 	}

@@ -56,7 +56,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	out := rest.Joined{
 		Team:      c.profile(joined.Team),
 		Title:     view.Title,
-		Privacy:   rest.Privacy(view.Privacy),
+		Privacy:   view.Privacy,
 		Languages: view.Languages,
 		Language:  view.Language,
 		Brand:     c.api.restBrand(view),

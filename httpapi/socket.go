@@ -182,7 +182,7 @@ func (s *socket) handle(message []byte) error {
 	if err := input.CleanDivision(&m.Watch.Division); err != nil {
 		return err
 	}
-	s.stream.Watch(live.Watch(*m.Watch))
+	s.stream.Watch(*m.Watch)
 	return nil
 }
 

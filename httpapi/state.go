@@ -153,7 +153,7 @@ func (a *api) restChanges(c *live.Changes, clues []rest.Clue, notices []rest.Not
 
 func restBoardChanges(c *live.BoardChanges) *rest.LeaderboardChanges {
 	out := &rest.LeaderboardChanges{
-		Watch:        rest.Watch(c.Watch),
+		Watch:        c.Watch,
 		Frozen:       c.Page.Board.Frozen,
 		Divisions:    c.Page.Board.Divisions,
 		Truncated:    c.Page.More,

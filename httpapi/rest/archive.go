@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // Endpoints for archives and erasure.
@@ -106,24 +107,8 @@ type Erasure struct {
 	NextPageToken string `json:"next_page_token,omitempty"`
 }
 
-// Privacy is what a player is told before joining.
-type Privacy struct {
-	Notice   string `json:"notice,omitempty"`    // the organizer's text, in Markdown
-	Retain   string `json:"retain,omitempty"`    // how long personal data is kept, such as 90d or 36h; forever or absent if it does not expire
-	Public   bool   `json:"public,omitempty"`    // anyone can read team names and scores once the hunt is not a draft
-	TileHost string `json:"tile_host,omitempty"` // the server from which phones load the map
-
-	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos are shown on the big screen
-	Feed      bool `json:"feed,omitempty"`      // they are shown to the teams that have solved the same clue
-}
-
 // Retention says when the personal data of a hunt's teams expires. Play and edits move the dates.
-type Retention struct {
-	Scheduled int       `json:"scheduled"`          // the number of teams that have a date
-	Expired   int       `json:"expired"`            // the number of teams whose data has expired
-	FirstAt   *fsm.Time `json:"first_at,omitempty"` // the earliest date; absent if no team has one
-	LastAt    *fsm.Time `json:"last_at,omitempty"`  // the latest date; absent if no team has one
-}
+type Retention = view.Expiries
 
 // ArchiveImport is the result of reading an archive.
 type ArchiveImport struct {

@@ -24,12 +24,3 @@ type BrandPictureParams struct {
 	// at most 4 megapixels and 4 MiB.
 	Icon string `query:"icon" enum:"192,512"`
 }
-
-// Brand replaces Cairn's look.
-type Brand struct {
-	Logo     string `json:"logo,omitempty"`      // a media id
-	Cover    string `json:"cover,omitempty"`     // a media id
-	Color    string `json:"color,omitempty"`     // as in #0057b8
-	LogoURL  string `json:"logo_url,omitempty"`  // the logo's path on this server, which needs no token
-	CoverURL string `json:"cover_url,omitempty"` // the same for the cover
-}

@@ -159,18 +159,6 @@ type NewTrial struct {
 	Position *Position `json:"position,omitempty"`
 }
 
-// Trial is what a team would get for a guess that is its first at the clue.
-type Trial struct {
-	// Verdict is that of a submission, or the code of the error that would reject it.
-	Verdict string `json:"verdict" enum:"correct,partial,incorrect,nudge,pending,invalid,poor_fix,not_there,arrived"`
-	// Reply is the reply of the answer or nudge in Markdown, or the detail of the error.
-	Reply string `json:"reply,omitempty"`
-	// DistanceM is the distance in meters from a missed check-in to a visible pin.
-	DistanceM float64 `json:"distance_m,omitempty"`
-	// TeamAnswer is the team's answer, if the clue has one of kind per_team. It is final once the clue has a secret.
-	TeamAnswer string `json:"team_answer,omitempty"`
-}
-
 // NewPreview selects a clue of a document that need not be stored.
 type NewPreview struct {
 	// Document is the hunt. It need not be valid: values that cannot be read are left out.

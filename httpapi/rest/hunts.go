@@ -1,10 +1,10 @@
 package rest
 
 import (
-	"encoding/json"
 	"time"
 
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 )
 
@@ -90,62 +90,7 @@ var (
 
 // Hunt is a hunt's public view. Rounds are those that every team has from the start,
 // and none before it. Organizers get all rounds, and Document.
-type Hunt struct {
-	ID          fsm.HuntID      `json:"id"`                                       // chosen by the organizer
-	Title       string          `json:"title"`                                    // the hunt's title, or else its id
-	Description string          `json:"description,omitempty"`                    // Markdown
-	State       string          `json:"state"`                                    // set by organizers; while it is open, the schedule decides whether teams can play
-	Reason      string          `json:"reason,omitempty"`                         // for organizers: why the state was last changed
-	Version     uint64          `json:"version"`                                  // increases with every edit and change of state
-	Public      bool            `json:"public"`                                   // anyone may read this view and the leaderboard; false for a draft
-	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`                      // absent if the hunt has no scheduled start
-	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`                        // absent if the hunt has no scheduled end
-	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`                      // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
-	Frozen      bool            `json:"frozen"`                                   // only organizers see the effect of play since freeze_at
-	Dynamic     bool            `json:"dynamic,omitempty"`                        // a clue has a dynamic value or bonuses, so a score can change when another team solves it
-	Ranking     []string        `json:"ranking"`                                  // the criteria that order the leaderboard, most significant first
-	Rounds      []Round         `json:"rounds"`                                   // the rounds that the caller may know of
-	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
-	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create, an update or a change of state: at most 100 things that the author may not expect
-
-	URL          string     `json:"url,omitempty"`                                 // the address of the player app; present if the node has a public URL
-	Registration string     `json:"registration" enum:"closed,open,code,visitors"` // whether teams may register themselves; code means with a registration code
-	Privacy      Privacy    `json:"privacy,omitzero"`                              // what to tell a player before joining
-	Preview      bool       `json:"preview,omitempty"`                             // the hunt is private, and this view has only what its registration form needs
-	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                         // for organizers: the clue whose solve is the finish
-	Clock        *Clock     `json:"clock,omitempty"`                               // absent if teams have no clocks
-	Map          *Map       `json:"map,omitempty"`                                 // for teams and organizers
-
-	Series      fsm.HuntID `json:"series,omitempty"`                    // of a later run: the id of the first, to which all sheets link
-	Run         int        `json:"run,omitempty"`                       // of a later run: its number, from 2
-	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
-	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
-
-	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
-	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact
-	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end
-	Divisions     []Division `json:"divisions,omitempty"`                    // those that a team can be in; absent if it can name any
-	Pauses        []Pause    `json:"pauses,omitempty"`                       // for organizers: when the clocks stood still, oldest first
-
-	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
-	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
-	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
-
-	HasPrizes bool `json:"has_prizes,omitempty"` // see listPrizes
-}
-
-// Division is a declared group of teams.
-type Division struct {
-	ID    string `json:"id"`              // a team's division
-	Title string `json:"title"`           // the division's title, or else its id
-	Limit string `json:"limit,omitempty"` // the time limit of its teams, if it has one of its own
-}
-
-// Pause is an interval that no team's clock counts.
-type Pause struct {
-	From  fsm.Time `json:"from"`            // its start
-	Until fsm.Time `json:"until,omitempty"` // its end; required in a request, and absent while the pause lasts
-}
+type Hunt = show.Overview
 
 // RemovePauseParams are the parameters of RemovePause.
 type RemovePauseParams struct {

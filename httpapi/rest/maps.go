@@ -28,9 +28,3 @@ type Address struct {
 	Lat  float64 `json:"lat"`  // degrees north
 	Lon  float64 `json:"lon"`  // degrees east
 }
-
-// Point is a place on WGS84.
-type Point struct {
-	Lat float64 `json:"lat"` // degrees north
-	Lon float64 `json:"lon"` // degrees east
-}

@@ -104,33 +104,8 @@ type BatchResult struct {
 	Error   *Problem `json:"-"`
 }
 
-// Clock is a hunt's time limit for each team. Durations have Go syntax.
-type Clock struct {
-	Start       string       `json:"start" enum:"hunt,team"` // with team, each team starts its own clock
-	Limit       string       `json:"limit,omitempty"`        // a duration from the team's start
-	Grace       string       `json:"grace,omitempty"`        // how long after a deadline a guess that was queued offline is accepted
-	LatePenalty *LatePenalty `json:"late_penalty,omitempty"` // if present, teams may play on past the limit
-}
-
-// LatePenalty is the cost of each Per, or part of one, that a team plays past its limit.
-type LatePenalty struct {
-	Points int64  `json:"points"`        // deducted for each period
-	Per    string `json:"per"`           // the period, as a duration
-	Max    string `json:"max,omitempty"` // a team that is later than this duration has no place
-}
-
 // NewStart is the optional body of a request to start a team's clock.
 type NewStart = game.Start
-
-// Map is the background of a hunt's map. At most one of Tiles, PMTiles and Image is set.
-type Map struct {
-	Tiles       string    `json:"tiles,omitempty"`       // a URL template with {z}, {x} and {y}
-	PMTiles     string    `json:"pmtiles,omitempty"`     // the id of an uploaded PMTiles archive
-	Image       string    `json:"image,omitempty"`       // the id of an uploaded picture; without Bounds or Corners, a plan
-	Bounds      []float64 `json:"bounds,omitempty"`      // west, south, east and north, in degrees
-	Corners     []Point   `json:"corners,omitempty"`     // of the picture: top left, top right and bottom left
-	Attribution string    `json:"attribution,omitempty"` // the credit that the map's source requires
-}
 
 // SkipOffer is the price of skipping a clue. Penalty is a duration.
 type SkipOffer = view.SkipOffer

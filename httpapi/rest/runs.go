@@ -3,6 +3,7 @@ package rest
 import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // Endpoints for runs and visitors.
@@ -68,9 +69,4 @@ type DayVisits struct {
 }
 
 // ClueVisits counts what visitors did at one clue.
-type ClueVisits struct {
-	ID       fsm.ClueID `json:"id"`       // the clue's id
-	Solved   int        `json:"solved"`   // visitors that solved it
-	Attempts int        `json:"attempts"` // incorrect answers
-	Stopped  int        `json:"stopped"`  // visitors that solved it last and have not finished, or not yet
-}
+type ClueVisits = view.ClueVisits

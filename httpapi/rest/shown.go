@@ -27,3 +27,20 @@ type (
 	TeamPrize        = show.TeamPrize
 	WrongAnswerPrice = show.WrongAnswerPrice
 )
+
+// These bodies are declared in package show too, so that the services can fill them without importing this package.
+type (
+	Brand       = show.Brand
+	Clock       = show.Clock
+	Collection  = show.Collection
+	Division    = show.Division
+	LatePenalty = show.LatePenalty
+	Map         = show.Map
+	Pause       = show.Pause
+	Point       = show.Point
+	Privacy     = show.Privacy
+	Prize       = show.Prize
+	Trial       = show.Trial
+	Watch       = show.Watch
+	Winner      = show.Winner
+)

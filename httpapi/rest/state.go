@@ -94,12 +94,6 @@ type SubmitResult struct {
 	Problem    *Problem    `json:"problem,omitempty"`    // the error
 }
 
-// Watch selects the first rows of the public leaderboard, including teams without a solve.
-type Watch struct {
-	Division string `json:"division,omitempty"` // absent for all teams
-	Size     int    `json:"size"`               // the number of rows, at most 1,000; 0 watches none
-}
-
 // LeaderboardChanges are the changes of a watched leaderboard. The first ones after a Watch have all rows.
 type LeaderboardChanges struct {
 	Watch        Watch        `json:"watch"`                   // which leaderboard this is

@@ -53,9 +53,9 @@ func (f *fair) compare() {
 		}
 		var winners []fairWinner
 		for _, w := range list[0].Winners {
-			winners = append(winners, fairWinner{w.Team, w.Number, w.CollectedAt != 0, w.Revoked})
+			winners = append(winners, fairWinner{w.Team, uint32(w.Number), w.CollectedAt != nil, w.Revoked})
 		}
-		return []any{list[0].Left, winners}, nil
+		return []any{*list[0].Left, winners}, nil
 	})
 }
 
@@ -100,8 +100,8 @@ func (f *fair) collect() {
 	repeated := w.collected
 	f.keyed("collect", as, func(ctx context.Context, s *gameSession, key string) error {
 		got, err := s.game.Prizes.Collect(ctx, s.Session, key, "mug", 0)
-		if err == nil && got.Repeated != repeated {
-			return fmt.Errorf("got %+v, want Repeated %t", got, repeated)
+		if err == nil && got.AlreadyCollected != repeated {
+			return fmt.Errorf("got %+v, want AlreadyCollected %t", got, repeated)
 		}
 		return err
 	})

@@ -187,8 +187,8 @@ func (d *device) call(ctx context.Context, i int, call func(context.Context, *ga
 	})
 }
 
-func (d *device) Follow(ctx context.Context, i int, show func(*clustertest.Screen)) error {
-	d.next, d.show = d.shown, show
+func (d *device) Follow(ctx context.Context, i int, display func(*clustertest.Screen)) error {
+	d.next, d.show = d.shown, display
 	return d.call(ctx, i, func(ctx context.Context, s *gameSession) error {
 		stream, err := s.game.Live.OpenState(ctx, s.Session, d.shown.version)
 		if err != nil {
@@ -196,7 +196,7 @@ func (d *device) Follow(ctx context.Context, i int, show func(*clustertest.Scree
 		}
 		defer stream.Close()
 		if d.hunt == clustertest.TrailID {
-			stream.Watch(live.Watch{Size: watchedRows})
+			stream.Watch(show.Watch{Size: watchedRows})
 		}
 		for err == nil {
 			select {

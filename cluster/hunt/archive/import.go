@@ -52,7 +52,7 @@ func (s *Service) CreateHunt(
 		}
 		// A retry finds the hunt that an earlier attempt has created.
 		created = created || isNew
-		return session.BindCreated(ctx, stored.HuntRef)
+		return session.BindCreated(ctx, stored.Ref())
 	}); err != nil {
 		return false, err
 	}

@@ -31,8 +31,8 @@ func FreezeOf(entry *controller.Hunt, doc *Summary) Freeze {
 		return Freeze{}
 	case doc.revealAtEnd && doc.EndsAt != 0:
 		f.until = doc.EndsAt
-		if doc.Clock.Grace != 0 { // answers can still count
-			f.until = entry.Pauses.Add(doc.EndsAt, doc.Clock.Grace)
+		if doc.grace != 0 { // answers can still count
+			f.until = entry.Pauses.Add(doc.EndsAt, doc.grace)
 		}
 	}
 	return f

@@ -5,63 +5,22 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
 
-// Overview is the part of a hunt's document that readers of the hunt may see.
-type Overview struct {
-	Title        string
-	Description  string
-	Public       bool
-	StartsAt     fsm.Time // 0 if unset
-	EndsAt       fsm.Time // 0 if unset
-	Ranking      []string
-	Rounds       []Round
-	Registration string // closed, open, visitors, or code: open with a registration code
-	Clock        rules.Clock
-	Privacy      Privacy
-	Dynamic      bool // a clue has a dynamic value or bonuses
-
-	TimeZone       string // empty if unset
-	TimePrecision  time.Duration
-	FinishRequired bool
-	NoLeaderboard  bool
-	HasPrizes      bool
-	Offline        string     // see document.Document
-	Divisions      []Division // those that are declared
-
-	Languages []string // the first is the default
-	Language  string   // of these texts; empty without Languages
-}
-
-// Division is the visible part of a division.
-type Division struct {
-	ID, Title string
-	Limit     time.Duration
-}
-
-// Round is the visible part of a round.
-type Round struct{ ID, Title string }
-
-// Privacy is what a player is told before joining a hunt.
-type Privacy struct {
-	Notice   string // Markdown; may be empty
-	Retain   string // see document.Retention.String
-	Public   bool   // the document's setting, which a draft does not apply yet
-	TileHost string // from which phones load the map; may be empty
-
-	Slideshow, Feed bool // see document.Photos
-}
-
-// Summary is what a list of hunts needs of a document: its Overview with all rounds, and the
-// settings that decide how much of it a caller sees.
+// Summary is what a list of hunts needs of a document.
 type Summary struct {
-	Overview
-	InitialRounds []Round // those that are unlocked at the start
-	FinishClue    fsm.ClueID
+	// Overview has the settings that every reader of the hunt may see, except that it has all rounds.
+	show.Overview
+
+	// These decide what a particular caller sees.
+	InitialRounds []show.Round // those that are unlocked at the start
+	Finish        fsm.ClueID   // the clue whose solve is the finish, which only organizers see
 	freezeAt      fsm.Time
 	revealAtEnd   bool
+	grace         time.Duration // after the end, which delays the reveal
 	brand         document.Brand
 
 	variants *variants[*Summary] // see Hunt
@@ -69,41 +28,75 @@ type Summary struct {
 }
 
 func summarize(d *document.Document) *Summary {
-	s := &Summary{
-		Overview: Overview{
-			Title:          d.DisplayTitle(),
-			Description:    d.Description,
-			Public:         d.Public,
-			StartsAt:       d.StartsAt,
-			EndsAt:         d.EndsAt,
-			Ranking:        d.Ranking,
-			Rounds:         roundsOf(d.Rounds),
-			Registration:   registrationOf(d),
-			Clock:          d.ClockRule(),
-			Privacy:        privacyOf(d),
-			TimeZone:       d.TimeZone,
-			TimePrecision:  d.TimePrecision,
-			FinishRequired: d.FinishRequired(),
-			NoLeaderboard:  d.NoLeaderboard,
-			HasPrizes:      len(d.Prizes) > 0,
-			Offline:        d.Offline,
-			Languages:      d.Languages,
-			Language:       d.Language(),
-		},
+	return &Summary{
+		Overview:      overviewOf(d),
 		InitialRounds: roundsOf(d.InitialRounds()),
-		FinishClue:    d.FinishClue,
+		Finish:        d.FinishClue,
 		freezeAt:      d.FreezeAt,
 		revealAtEnd:   d.RevealAtEnd,
+		grace:         d.Grace(),
 		brand:         d.Brand,
 	}
+}
 
+// overviewOf returns the public settings of a document. A setting stays hidden from readers unless it is named here.
+func overviewOf(d *document.Document) show.Overview {
+	o := show.Overview{
+		Title:         d.DisplayTitle(),
+		Description:   d.Description,
+		Public:        d.Public,
+		StartsAt:      d.StartsAt,
+		EndsAt:        d.EndsAt,
+		Ranking:       d.Ranking,
+		Rounds:        roundsOf(d.Rounds),
+		Registration:  registrationOf(d),
+		Privacy:       privacyOf(d),
+		Clock:         clockOf(d.ClockRule()),
+		Offline:       d.Offline,
+		TimeZone:      d.TimeZone,
+		TimePrecision: show.Duration(d.TimePrecision),
+		Languages:     d.Languages,
+		Language:      d.Language(),
+		HasPrizes:     len(d.Prizes) > 0,
+	}
+
+	if d.NoLeaderboard {
+		o.Leaderboard = "none"
+	}
+	if d.FinishRequired() {
+		o.PlaceRequires = "finish"
+	}
 	for _, division := range d.Divisions {
-		s.Divisions = append(s.Divisions, Division{division.ID, division.DisplayTitle(), division.Limit})
+		o.Divisions = append(o.Divisions, show.Division{
+			ID:    division.ID,
+			Title: division.DisplayTitle(),
+			Limit: show.Duration(division.Limit),
+		})
 	}
 	for i := range d.Clues {
-		s.Dynamic = s.Dynamic || d.Clues[i].Dynamic()
+		o.Dynamic = o.Dynamic || d.Clues[i].Dynamic()
 	}
-	return s
+	return o
+}
+
+// clockOf returns nil for a hunt without a clock.
+func clockOf(r rules.Clock) *show.Clock {
+	if !r.Enabled {
+		return nil
+	}
+
+	out := &show.Clock{Start: "hunt", Limit: show.Duration(r.Limit), Grace: show.Duration(r.Grace)}
+	if r.TeamStart {
+		out.Start = "team"
+	}
+	if r.LatePer != 0 {
+		out.LatePenalty = &show.LatePenalty{
+			Points: r.LatePoints,
+			Per:    r.LatePer.String(),
+			Max:    show.Duration(r.LateMax),
+		}
+	}
+	return out
 }
 
 func registrationOf(d *document.Document) string {
@@ -113,10 +106,10 @@ func registrationOf(d *document.Document) string {
 	return string(d.Registration)
 }
 
-func roundsOf(rounds []document.Round) []Round {
-	out := make([]Round, len(rounds))
+func roundsOf(rounds []document.Round) []show.Round {
+	out := make([]show.Round, len(rounds))
 	for i := range rounds {
-		out[i] = Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
+		out[i] = show.Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
 	}
 	return out
 }
@@ -133,8 +126,8 @@ func (s *Summary) Size() int {
 	return n
 }
 
-func privacyOf(d *document.Document) Privacy {
-	p := Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
+func privacyOf(d *document.Document) show.Privacy {
+	p := show.Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
 	p.Slideshow = d.Photos.Slideshow
 	p.Feed = d.Photos.Feed
 	if d.Map != nil {

@@ -40,8 +40,8 @@ func (s *Service) Create(
 	}
 
 	view = s.fullView(session, h)
-	view.Warnings = warningsOf(ctx, doc)
-	view.Warnings = append(view.Warnings, warnBudget(h)...)
+	view.warn(doc.WarningsContext(ctx))
+	view.warn(warnBudget(h))
 	return view, created, nil
 }
 
@@ -77,16 +77,12 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	}
 
 	view := s.fullView(session, h)
-	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, session, current, h)...)
-	view.Warnings = append(view.Warnings, s.warnMovedStart(ctx, session, current, h)...)
-	view.Warnings = append(view.Warnings, h.Document.OldCodeWarnings()...)
-	view.Warnings = append(view.Warnings, warnBudget(h)...)
+	view.warn(doc.WarningsContext(ctx))
+	view.warn(s.warnKeptUnlocks(ctx, session, current, h))
+	view.warn(s.warnMovedStart(ctx, session, current, h))
+	view.warn(h.Document.OldCodeWarnings())
+	view.warn(warnBudget(h))
 	return view, nil
-}
-
-// warningsOf never returns nil, which distinguishes "none" from "not checked".
-func warningsOf(ctx context.Context, doc *document.Document) document.Problems {
-	return append(document.Problems{}, doc.WarningsContext(ctx)...)
 }
 
 // SetState sets the hunt's state to draft, open, paused or closed. The reason
@@ -109,7 +105,9 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 
 	view := s.fullView(session, h)
 	if state == "open" && h.Opened == h.Transitioned { // it has left draft, and has been open since
-		view.Warnings = s.warnPastStarts(ctx, session, h)
+		if warnings := s.warnPastStarts(ctx, session, h); warnings != nil {
+			view.warn(warnings)
+		}
 	}
 	return view, nil
 }

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -16,32 +17,20 @@ import (
 // maxListBytes is the size of text beyond which a page of hunts ends early.
 const maxListBytes = 4 << 20
 
-// View is a hunt as one caller may see it. Its slices must not be modified.
+// View is a hunt as one caller may see it. What it refers to is shared, and must not be modified.
 type View struct {
-	fsm.HuntRef
-	Version uint64
-	State   string
-	Run     controller.Run
-	catalog.Overview
-	Brand catalog.Brand
-	// Stable is false if the view can change without a new version, which happens
-	// when the hunt starts.
+	// Overview lacks URL and Brand, which depend on the address of the node. In a list it also lacks Map and Document.
+	show.Overview
+
+	Incarnation fsm.Incarnation
+	BrandKeys   catalog.Brand // from which the API builds Brand
+	// Stable is false if the view can change without a new version, which happens when the hunt starts. Apart from
+	// that, Frozen can change without one if FreezeAt is set.
 	Stable bool
-	// FreezeAt is zero if no freeze is set. Otherwise Frozen can change without a new version.
-	FreezeAt fsm.Time
-	Frozen   bool
-	// Preview is true if the view has only what a registration form needs; see permission.Preview.
-	Preview bool
-
-	Map *document.Map // for the hunt's teams and organizers; not set in lists
-
-	// The remaining fields are set for organizers only.
-	Reason     string // of the last state change
-	FinishClue fsm.ClueID
-	Pauses     fsm.Pauses
-	Document   []byte            // JSON; not set in lists
-	Warnings   document.Problems // about a document that was just stored
 }
+
+// Ref identifies the hunt's incarnation.
+func (v *View) Ref() fsm.HuntRef { return fsm.HuntRef{ID: v.ID, Incarnation: v.Incarnation} }
 
 // Get returns the session's hunt. It needs permission.Preview.
 func (s *Service) Get(session *access.Session) *View {
@@ -51,24 +40,30 @@ func (s *Service) Get(session *access.Session) *View {
 	}
 
 	// The caller has no token for this private hunt, and gets only what the registration form needs.
-	return &View{
-		HuntRef: h.Ref(),
-		Version: h.Version,
-		State:   h.State,
-		Run:     h.Run,
-		Brand:   catalog.BrandOf(&h.Hunt, h.Summary),
-		Preview: true,
-		Overview: catalog.Overview{
-			Title:         h.Summary.Title,
-			Ranking:       []string{},
-			Registration:  h.Summary.Registration,
-			Privacy:       h.Summary.Privacy,
-			NoLeaderboard: h.Summary.NoLeaderboard,
-			Divisions:     h.Summary.Divisions,
-			Languages:     h.Summary.Languages,
-			Language:      h.Summary.Language,
-		},
-	}
+	v := newView(&h.Hunt, h.Summary, show.Overview{
+		Preview:      true,
+		Title:        h.Summary.Title,
+		Ranking:      []string{},
+		Rounds:       []show.Round{},
+		Registration: h.Summary.Registration,
+		Privacy:      h.Summary.Privacy,
+		Leaderboard:  h.Summary.Leaderboard,
+		Divisions:    h.Summary.Divisions,
+		Languages:    h.Summary.Languages,
+		Language:     h.Summary.Language,
+	})
+	return &v
+}
+
+// newView adds the hunt's identity, state and brand to the settings that a caller may see.
+func newView(entry *controller.Hunt, sum *catalog.Summary, settings show.Overview) View {
+	v := View{Overview: settings, Incarnation: entry.Incarnation, BrandKeys: catalog.BrandOf(entry, sum)}
+	v.ID = entry.ID
+	v.Version = entry.Version
+	v.State = entry.State
+	v.Series = entry.Run.Series
+	v.Run = entry.Run.Number
+	return v
 }
 
 // Tiles returns the URL template of the map's tiles, or "". It needs permission.Preview. The
@@ -144,31 +139,26 @@ func (s *Service) candidates(
 	return st.HuntsAfter(after), nil // an admin, or an organizer of all hunts
 }
 
-// view hides what the caller may not see: the reason, and rounds that are locked at the start.
+// view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the
+// rounds that are locked at the start.
 func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *catalog.Summary) View {
+	v := newView(entry, sum, sum.Overview)
+	v.Stable = true
+	v.Public = catalog.IsPublic(entry, sum) // the summary has the document's setting, which a draft does not apply
+
 	freeze := catalog.FreezeOf(entry, sum)
-	v := View{
-		HuntRef:  fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
-		Version:  entry.Version,
-		State:    entry.State,
-		Run:      entry.Run,
-		Overview: sum.Overview,
-		Brand:    catalog.BrandOf(entry, sum),
-		Stable:   true,
-		FreezeAt: freeze.From,
-		Frozen:   freeze.At(s.meta.Now()).Frozen,
-	}
-	v.Public = catalog.IsPublic(entry, sum) // Overview has the document's setting, which a draft does not apply
+	v.FreezeAt = freeze.From
+	v.Frozen = freeze.At(s.meta.Now()).Frozen
 
 	switch {
 	case session.Who().Can(permission.Organize, entry.ID, ""):
 		v.Reason = entry.Reason
-		v.FinishClue = sum.FinishClue
-		v.Pauses = entry.Pauses
+		v.FinishClue = sum.Finish
+		v.Pauses = show.List(entry.Pauses, showPause)
 	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
 		v.Rounds = sum.InitialRounds
 	default: // the rounds appear when the hunt starts
-		v.Rounds = nil
+		v.Rounds = []show.Round{}
 		v.Stable = false
 	}
 	return v
@@ -178,10 +168,39 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
 	if session.Who().Can(permission.Member, h.ID, "") {
-		v.Map = h.Document.Map
+		v.Map = showMap(h.Document.Map)
 	}
 	if session.Who().Can(permission.Organize, h.ID, "") {
 		v.Document = h.JSON
 	}
 	return &v
+}
+
+func showPause(p *fsm.Pause) show.Pause {
+	if p.Until == fsm.Never {
+		return show.Pause{From: p.From}
+	}
+	return show.Pause(*p)
+}
+
+func showMap(m *document.Map) *show.Map {
+	if m == nil {
+		return nil
+	}
+	out := &show.Map{Tiles: m.Tiles, PMTiles: m.PMTiles, Image: m.Image, Bounds: m.Bounds, Attribution: m.Attribution}
+	for _, corner := range m.Corners {
+		out.Corners = append(out.Corners, show.Point(corner))
+	}
+	return out
+}
+
+// warn adds warnings about a change of the hunt. Afterward v.Warnings is not nil, so that the response
+// distinguishes "none" from "not checked".
+func (v *View) warn(problems document.Problems) {
+	if v.Warnings == nil {
+		v.Warnings = []show.FieldError{}
+	}
+	for _, p := range problems {
+		v.Warnings = append(v.Warnings, show.FieldError{Path: p.Path, Detail: p.Detail})
+	}
 }

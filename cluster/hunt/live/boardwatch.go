@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -18,15 +19,9 @@ const (
 	watchedRowWork admission.Work = 200 * time.Nanosecond
 )
 
-// Watch selects the first rows of a leaderboard, including teams without a solve.
-type Watch struct {
-	Division string // empty for all teams
-	Size     int    // 0 watches none
-}
-
 // BoardChanges are the changes of a watched leaderboard. The first ones after a Watch have all rows.
 type BoardChanges struct {
-	Watch
+	show.Watch
 	Page  *standings.LeaderboardPage
 	Ranks standings.Ranks // of the stream's team
 	// Changed are the rows of Page that are new, or differ in more than their rank.
@@ -37,9 +32,9 @@ type BoardChanges struct {
 
 // boardWatch is a StateStream's view of the leaderboard.
 type boardWatch struct {
-	request atomic.Pointer[Watch] // not yet seen by Poll
+	request atomic.Pointer[show.Watch] // not yet seen by Poll
 
-	watch    Watch
+	watch    show.Watch
 	needed   bool                   // see Hub.needBoards
 	source   *standings.Leaderboard // the standings that were last compared
 	sent     *BoardChanges          // the result of that comparison
@@ -47,7 +42,7 @@ type boardWatch struct {
 }
 
 // Watch replaces the leaderboard that the stream follows. Any goroutine may call it.
-func (s *StateStream) Watch(w Watch) {
+func (s *StateStream) Watch(w show.Watch) {
 	s.board.request.Store(&w)
 	s.mailbox.wake()
 }

@@ -126,7 +126,7 @@ func (s *state) findNextChange(shown *show.State) fsm.Time {
 	t := s.team
 	times := []fsm.Time{s.view.StartsAt, s.view.EndsAt, t.StartsAt, t.Clock.Start, t.Clock.Deadline}
 	if s.view.EndsAt != 0 { // hints become available once the grace period is over
-		times = append(times, s.hunt.Pauses.Add(s.view.EndsAt, s.view.Clock.Grace))
+		times = append(times, s.hunt.Pauses.Add(s.view.EndsAt, s.hunt.Document.Grace()))
 	}
 	for i := range shown.Clues {
 		if cooldownEnd := shown.Clues[i].NextAttemptAt; cooldownEnd != nil {

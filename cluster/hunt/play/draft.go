@@ -14,15 +14,6 @@ import (
 	"cairn/fsm/partition"
 )
 
-// Trial is the outcome of a guess that is not recorded.
-type Trial struct {
-	Verdict   string // correct, partial, incorrect, nudge, pending, invalid, poor_fix, not_there or arrived
-	Reply     string // of the answer or nudge, or why the guess could not be judged
-	DistanceM float64
-
-	TeamAnswer string // what the clue's answer by team accepts, if it has one
-}
-
 // Trials and previews use these if they have no team, or if a clue's secret has yet to be generated.
 const (
 	exampleTeam   = "example"
@@ -43,19 +34,19 @@ var trialVerdicts = map[game.Match]string{
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
 // of real submissions, and needs no cluster. team may be empty.
-func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (Trial, error) {
+func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, error) {
 	if err := input.CheckClue(g.Clue); err != nil {
-		return Trial{}, err
+		return show.Trial{}, err
 	}
 	if err := g.Check(); err != nil {
-		return Trial{}, err
+		return show.Trial{}, err
 	}
 	if doc.Clue(g.Clue) == nil {
-		return Trial{}, fsm.Errorf(fsm.NotFound, "the document has no clue %s", g.Clue)
+		return show.Trial{}, fsm.Errorf(fsm.NotFound, "the document has no clue %s", g.Clue)
 	}
 	team = cmp.Or(team, exampleTeam)
 	if !fsm.ValidID(string(team)) {
-		return Trial{}, input.Invalid("team", "must be the id of a team")
+		return show.Trial{}, input.Invalid("team", "must be the id of a team")
 	}
 
 	clue := *doc.Clue(g.Clue)
@@ -68,7 +59,7 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (Trial, error) 
 	cmd := g.Command(partition.Envelope{Team: team})
 	match.New(hunt, clues).Match(&cmd)
 
-	trial := Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
+	trial := show.Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
 	if cmd.Part != 0 {
 		trial.Verdict = "partial"
 	}

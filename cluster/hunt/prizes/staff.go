@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -22,27 +23,10 @@ import (
 // ListedWinners is the number of winners in a Prize.
 const ListedWinners = 100
 
-// Prize is a prize as the caller may see it.
+// Prize is a prize as the caller may see it. An organizer gets the first ListedWinners winners.
 type Prize struct {
-	ID, Title string
-	Count     int
-	HasCodes  bool
-	Suspended bool
-	Left      int
-	Hidden    bool // by a freeze: Left is not set
-
-	// These are for organizers.
-	Clue           fsm.ClueID
-	Won, Collected int
-	Winners        []Winner // the first ListedWinners
-	More           bool
-}
-
-// Winner is an entry of a ledger as staff see it.
-type Winner struct {
-	view.Winner
-	Name string // empty if the team was deleted, or its partition does not respond
-	Code string // for organizers
+	show.Prize      // without NextPageToken, which the API derives from More
+	More       bool // there are further winners
 }
 
 // List returns the hunt's prizes. Callers other than organizers share a cached read. It needs permission.Read.
@@ -86,16 +70,15 @@ func (s *Service) get(ctx context.Context, session *access.Session, prize string
 	}
 
 	rule := p.Rule()
-	out := &Prize{
+	out := &Prize{Prize: show.Prize{
 		ID:        p.ID,
 		Title:     p.DisplayTitle(),
 		Count:     int(rule.Count),
 		HasCodes:  rule.Codes,
 		Suspended: rule.Count > 0 && ledger.Resumed < session.Hunt().Recovered,
-		Hidden:    session.Frozen() && !session.Organizes(),
-	}
-	if !out.Hidden {
-		out.Left = int(ledger.Left(rule))
+	}}
+	if !session.Frozen() || session.Organizes() { // what is left would reveal solves during a freeze
+		out.Left = new(int(ledger.Left(rule)))
 	}
 
 	if session.Organizes() {
@@ -137,14 +120,20 @@ func (s *Service) authorize(
 	return s.owner(session.Ref(), prize), err
 }
 
-// describe adds the teams' names to ledger entries, and for an organizer the codes.
+// describe returns ledger entries as staff see them: with the teams' names, and for an organizer with the codes.
 func (s *Service) describe(
 	ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner,
-) []Winner {
-	out := make([]Winner, len(list))
+) []show.Winner {
+	out := make([]show.Winner, len(list))
 	var q view.GetTeamNames
 	for i, w := range list {
-		out[i].Winner = w
+		out[i] = show.Winner{
+			Number:      int(w.Number),
+			Team:        w.Team,
+			At:          w.At,
+			CollectedAt: show.Time(w.CollectedAt),
+			Revoked:     w.Revoked,
+		}
 		q.Teams = append(q.Teams, w.Claimant)
 		if session.Organizes() {
 			out[i].Code = p.Code(w.Number)
@@ -165,7 +154,7 @@ func (s *Service) describe(
 	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
 	for _, names := range parts {
 		for i, name := range names {
-			out[i].Name = cmp.Or(out[i].Name, name)
+			out[i].TeamName = cmp.Or(out[i].TeamName, name)
 		}
 	}
 	return out
@@ -174,7 +163,7 @@ func (s *Service) describe(
 // Winners returns up to limit winners with numbers above after. It needs permission.Organize.
 func (s *Service) Winners(
 	ctx context.Context, session *access.Session, prize string, after uint32, limit int,
-) ([]Winner, error) {
+) ([]show.Winner, error) {
 	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
@@ -190,15 +179,8 @@ func (s *Service) Winners(
 	return s.describe(ctx, session, p, l.Winners), nil
 }
 
-// Collection is the result of marking a prize as collected.
-type Collection struct {
-	Prize, Title string
-	Winner       Winner
-	Repeated     bool // a request with another idempotency key was first
-}
-
 // Redeem marks the prize of a team's ticket as collected. It needs permission.Judge.
-func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*Collection, error) {
+func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*show.Collection, error) {
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
@@ -214,7 +196,7 @@ func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text
 // permission.Organize.
 func (s *Service) Collect(
 	ctx context.Context, session *access.Session, key, prize string, number uint32,
-) (*Collection, error) {
+) (*show.Collection, error) {
 	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
@@ -224,7 +206,7 @@ func (s *Service) Collect(
 
 func (s *Service) collect(
 	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
-) (*Collection, error) {
+) (*show.Collection, error) {
 	// The owner keeps the first collector. A retry has the same one and succeeds, while a second desk has another,
 	// and learns that the prize was already handed out.
 	cmd.Collector = xxhash.Sum64String(session.Who().Token + "\x00" + key)
@@ -235,8 +217,12 @@ func (s *Service) collect(
 
 	// The ledger alone decides whether a prize is collected. If the team's copy fails here, Maintain delivers it.
 	_ = s.deliver(ctx, o, l)
-	w := s.describe(ctx, session, p, l.Winners)[0]
-	return &Collection{Prize: p.ID, Title: p.DisplayTitle(), Winner: w, Repeated: w.Collector != cmd.Collector}, nil
+	return &show.Collection{
+		Prize:            p.ID,
+		Title:            p.DisplayTitle(),
+		Winner:           s.describe(ctx, session, p, l.Winners)[0],
+		AlreadyCollected: l.Winners[0].Collector != cmd.Collector,
+	}, nil
 }
 
 // mark commits cmd at the owner, with an entry in the audit log.
@@ -267,7 +253,9 @@ func incomplete(err error) error {
 
 // Revoke takes a prize back from the request's team, and returns once another team can win it. For number, see
 // game.MarkWinner. It needs permission.Organize.
-func (s *Service) Revoke(ctx context.Context, session *access.Session, prize string, number uint32) (*Winner, error) {
+func (s *Service) Revoke(
+	ctx context.Context, session *access.Session, prize string, number uint32,
+) (*show.Winner, error) {
 	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err

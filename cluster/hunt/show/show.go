@@ -8,6 +8,9 @@
 // Reads, sockets, long polls, the editor's preview and the offline engine of phones all call Show. The package is
 // compiled into that engine, so it must not import the services, the document reader or net/http.
 //
+// The package also declares the other bodies that the services fill for teams and the public, such as [Overview]
+// and [Prize], so that the API sends them without a copy.
+//
 // The types with JSON tags are bodies of the API. Their comments are published in the OpenAPI document, so write
 // them for its readers.
 package show

@@ -16,10 +16,10 @@ type Rewritten struct {
 
 // Expiries summarizes when the personal data of a hunt's teams expires.
 type Expiries struct {
-	Scheduled int      `cbor:"1,keyasint,omitempty"` // teams that have a date
-	Expired   int      `cbor:"2,keyasint,omitempty"` // teams that have expired
-	First     fsm.Time `cbor:"3,keyasint,omitempty"` // of the dates; zero if there is none
-	Last      fsm.Time `cbor:"4,keyasint,omitempty"` // likewise
+	Scheduled int      `cbor:"1,keyasint,omitempty" json:"scheduled"`         // the number of teams that have a date
+	Expired   int      `cbor:"2,keyasint,omitempty" json:"expired"`           // the number of teams whose data has expired
+	First     fsm.Time `cbor:"3,keyasint,omitempty" json:"first_at,omitzero"` // the earliest date; absent if no team has one
+	Last      fsm.Time `cbor:"4,keyasint,omitempty" json:"last_at,omitzero"`  // the latest date; absent if no team has one
 }
 
 // Add merges the summary of other teams into x.

@@ -31,10 +31,10 @@ type DayVisits struct {
 
 // ClueVisits counts what visitors did at one clue.
 type ClueVisits struct {
-	ID       fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Solved   int        `cbor:"2,keyasint,omitempty"` // ranked solves
-	Attempts int        `cbor:"3,keyasint,omitempty"`
-	Stopped  int        `cbor:"4,keyasint,omitempty"` // visitors that solved it last, and have not finished
+	ID       fsm.ClueID `cbor:"1,keyasint,omitempty" json:"id"`       // the clue's id
+	Solved   int        `cbor:"2,keyasint,omitempty" json:"solved"`   // visitors that solved it
+	Attempts int        `cbor:"3,keyasint,omitempty" json:"attempts"` // incorrect answers
+	Stopped  int        `cbor:"4,keyasint,omitempty" json:"stopped"`  // visitors that solved it last and have not finished, or not yet
 }
 
 // Add adds the counts of other, which need not be sorted, and shares no memory with it.

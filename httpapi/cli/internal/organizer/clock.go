@@ -101,9 +101,9 @@ func huntClockText(k *rest.Clock) string {
 // machine's clock.
 func scheduleState(h *rest.Hunt) string {
 	switch now := fsm.TimeOf(time.Now()); {
-	case h.State == "open" && h.EndsAt != nil && *h.EndsAt <= now:
+	case h.State == "open" && h.EndsAt != 0 && h.EndsAt <= now:
 		return "ended"
-	case h.State == "open" && h.StartsAt != nil && *h.StartsAt > now:
+	case h.State == "open" && h.StartsAt != 0 && h.StartsAt > now:
 		return "scheduled"
 	}
 	return h.State

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -39,7 +40,8 @@ func huntList(a *command.App) *cobra.Command {
 	return c.Print(func(p *term.Page, hunts *rest.Hunts) {
 		t := term.NewTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 		for _, h := range hunts.Hunts {
-			t.Add(h.ID, h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), h.Public, h.StartsAt, h.EndsAt)
+			t.Add(h.ID, h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), h.Public,
+				show.Time(h.StartsAt), show.Time(h.EndsAt))
 		}
 		p.Table(t)
 	})
@@ -78,12 +80,12 @@ func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {
 		state += " (" + h.Reason + ")"
 	}
 	p.Printf("\nstate    %s\nversion  %d, ETag %s\n", state, h.Version, etag)
-	p.Printf("starts   %s\nends     %s\n", term.Time(h.StartsAt), term.Time(h.EndsAt))
+	p.Printf("starts   %s\nends     %s\n", term.Time(show.Time(h.StartsAt)), term.Time(show.Time(h.EndsAt)))
 	if h.Clock != nil {
 		p.Printf("clock    %s\n", huntClockText(h.Clock))
 	}
 	pausesText(p, h.Pauses)
-	if h.FreezeAt != nil {
+	if h.FreezeAt != 0 {
 		p.Printf("board    %s\n", freezeText(h))
 	}
 	p.Printf("ranking  %s\n", strings.Join(h.Ranking, ", "))
@@ -149,11 +151,11 @@ func describeState(h *rest.Hunt) string {
 	if h.State != "open" {
 		return text
 	}
-	if h.StartsAt != nil {
-		text += " from " + term.Time(h.StartsAt)
+	if h.StartsAt != 0 {
+		text += " from " + term.Time(show.Time(h.StartsAt))
 	}
-	if h.EndsAt != nil {
-		text += " until " + term.Time(h.EndsAt)
+	if h.EndsAt != 0 {
+		text += " until " + term.Time(show.Time(h.EndsAt))
 	}
 	if scheduleState(h) == "ended" {
 		text += ", so it has already ended"

@@ -412,7 +412,7 @@ after "--". A code without a value matches nothing, because the server generates
 				return err
 			}
 
-			return a.Print(rest.Trial(trial), func(p *term.Page) {
+			return a.Print(trial, func(p *term.Page) {
 				p.Printf("%s", strings.ReplaceAll(trial.Verdict, "_", " "))
 				if trial.DistanceM > 0 {
 					p.Printf(": %s m away", term.Thousands(int(math.Round(trial.DistanceM))))

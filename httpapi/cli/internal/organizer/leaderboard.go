@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -196,11 +197,11 @@ func printFreeze(p *term.Page, h *rest.Hunt) {
 func freezeText(h *rest.Hunt) string {
 	switch {
 	case h.Frozen:
-		return "frozen since " + term.Time(h.FreezeAt)
-	case h.FreezeAt == nil:
+		return "frozen since " + term.Time(show.Time(h.FreezeAt))
+	case h.FreezeAt == 0:
 		return "not frozen"
 	case h.FreezeAt.Std().After(time.Now()):
-		return "not frozen until " + term.Time(h.FreezeAt)
+		return "not frozen until " + term.Time(show.Time(h.FreezeAt))
 	}
 	return "not frozen, because the hunt is over and has reveal: at_end"
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -87,7 +88,7 @@ has no date if the hunt keeps everything, or if it has not played and the hunt h
 		p.Printf("Expired:    %s\nScheduled:  %s\n",
 			term.Count(r.Expired, "team"), term.Count(r.Scheduled, "team"))
 		if r.Scheduled > 0 {
-			p.Printf("First:      %s\nLast:       %s\n", term.Time(r.FirstAt), term.Time(r.LastAt))
+			p.Printf("First:      %s\nLast:       %s\n", term.Time(show.Time(r.First)), term.Time(show.Time(r.Last)))
 		}
 	})
 }
