@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -60,6 +61,9 @@ func encode(v any) ([]byte, error) {
 
 // do sends k, retrying until it gets a definite response or cannot retry.
 func (c *Client) do(ctx context.Context, k call) (reply, error) {
+	if err := checkPath(k.path); err != nil {
+		return reply{}, err
+	}
 	if guess, ok := k.body.(rest.NewSubmission); ok && !utf8.ValidString(guess.Answer) {
 		return reply{}, fsm.Errorf(fsm.Invalid, "the answer is not UTF-8; nothing was sent")
 	}
@@ -376,4 +380,23 @@ func ProblemError(p *rest.Problem) *fsm.Error {
 		e.At = *at
 	}
 	return e
+}
+
+// tokenSecret matches the secret of a token, which users can mistake for its id.
+var tokenSecret = regexp.MustCompile(`^cairn_[a-z]_.{20}`)
+
+// checkPath rejects the values of path parameters that would do harm before the server could reject them.
+func checkPath(url string) error {
+	path, _, _ := strings.Cut(url, "?")
+	for segment := range strings.SplitSeq(path, "/") {
+		switch {
+		case segment == "." || segment == "..":
+			// A proxy may resolve it, and so turn the deletion of a team into that of its hunt.
+			return fsm.Errorf(fsm.Invalid, "%q is not an id; nothing was sent", segment)
+		case tokenSecret.MatchString(segment):
+			// Proxies log URLs.
+			return fsm.Errorf(fsm.Invalid, "this is a token's secret, and its id is needed; nothing was sent")
+		}
+	}
+	return nil
 }

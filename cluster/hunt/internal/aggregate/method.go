@@ -90,6 +90,7 @@ func NewMethod[Req, Resp any](s *Server, id ID, handle Method[Req, Resp]) Method
 		}
 		return wire.Marshal(&resp), nil
 	}
+
 	return func(ctx context.Context, h *catalog.Hunt, req Req) (resp Resp, _ error) {
 		encoded := wire.Marshal(request{Method: id, Hunt: h.Ref(), Version: h.Version, Body: wire.Marshal(&req)})
 		body, err := s.engine.Aggregate(ctx, h.Ref(), encoded)

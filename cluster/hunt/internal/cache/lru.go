@@ -105,12 +105,15 @@ func (c *sizedLRU[K, V]) victim() K {
 		return key
 	}
 
+	// Even the oldest entry is in use. Evicting by age would let one owner's many large values push out everyone
+	// else's, so the owner that holds the most loses its oldest.
 	keys := c.lru.Keys() // the oldest first
 	entries := c.lru.Values()
 	sizes := map[string]int{}
 	for _, e := range entries {
 		sizes[c.ownerOf(e.value)] += c.sizeOf(e.value)
 	}
+
 	largest := 0
 	for i, e := range entries[:len(entries)-1] {
 		if size := sizes[c.ownerOf(e.value)]; size > largest {

@@ -136,6 +136,7 @@ func (r *recent[K, V]) Serve(
 		if err != nil {
 			return value, 0, err
 		}
+
 		age = called.Sub(f.Began)
 		if hit && age == 0 { // a coarse clock must not make it look as if it began after the call
 			age = 1
@@ -143,6 +144,7 @@ func (r *recent[K, V]) Serve(
 		if age < MaxAge-minLifetime {
 			return f.Value, age, nil
 		}
+
 		if err := r.wait(ctx, f.holder, f.expired); err != nil {
 			return value, 0, err
 		}
@@ -157,11 +159,13 @@ func (r *recent[K, V]) join(
 	f = r.latest[key]
 	hit = f != nil && time.Since(f.Began) < MaxAge
 	if !hit {
+		// Other requests will share the fetch, so it must outlast this one, and is not charged to it.
 		fetchCtx, release, err := r.fetches.Start(admission.WithoutAccount(context.WithoutCancel(ctx)), holder)
 		if err != nil {
 			r.mu.Unlock()
 			return nil, false, err
 		}
+
 		f = &Fetched[V]{holder: holder, Began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
 		r.latest[key] = f
 		begun := f // the caller's variable is overwritten if its wait fails
@@ -172,6 +176,7 @@ func (r *recent[K, V]) join(
 		})
 	}
 	r.mu.Unlock()
+
 	if err := r.wait(ctx, f.holder, f.done); err != nil {
 		return nil, hit, err
 	}
@@ -184,6 +189,8 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 		return nil
 	default:
 	}
+
+	// Only a request that really has to wait counts against maxWaiters.
 	ctx, release, err := r.waiters.Start(ctx, holder)
 	if err != nil {
 		return &fsm.Error{
@@ -191,6 +198,7 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 		}
 	}
 	defer release()
+
 	select {
 	case <-event:
 		return nil
@@ -200,6 +208,7 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 }
 
 func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {
+	// The entry expires on time even if its fetch is still running, so that a slow fetch does not delay the next.
 	expire := sync.OnceFunc(func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -209,6 +218,7 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 		close(f.expired)
 	})
 	expiry := time.AfterFunc(MaxAge-time.Since(f.Began), expire)
+
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
 	var age time.Duration
@@ -216,6 +226,8 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 		expire()
 		return
 	}
+
+	// A value from another node's cache was already that old, and expires that much sooner.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f.Began = f.Began.Add(-age)

@@ -68,14 +68,18 @@ func (s *states[K, V]) Update(
 		s.lru.Put(k, st, func(state[K, V]) bool { return false })
 	}
 	s.mu.Unlock()
+
 	select {
 	case st.lock <- struct{}{}:
 		defer func() { <-st.lock }()
 	case <-ctx.Done():
 		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 	}
+
 	st.bytes, err = f(st.value)
 	st.used = time.Now()
+
+	// Store the new size, unless another call has meanwhile replaced the value, for example for a new cutoff.
 	s.lru.Put(k, st, func(old state[K, V]) bool { return old.value != st.value })
 	return err
 }
