@@ -58,14 +58,14 @@ full() {
 		esac
 	done <"$results/tagged"
 
-	step "Running the slow tests of single packages" go_test -tags full -timeout 30m "${others[@]}"
-
 	# Process tests leave the CPUs idle about half of the time. Tests that only compute, or run in virtual time,
 	# can use that time at the lowest priority. Their timeout includes the time in which they wait for a CPU.
 	(
 		renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
 		step "Running the simulations in the background" go_test -tags full -timeout 60m "${background[@]}"
 	) &
+
+	step "Running the slow tests of single packages" go_test -tags full -timeout 30m "${others[@]}"
 
 	# Some process tests need the whole machine, so their packages run one at a time. They are never taken from
 	# the cache, because they also depend on the system packages that are installed.

@@ -122,7 +122,8 @@ var readsOfAllPartitions = map[string]func(context.Context, *gameSession) (any, 
 	},
 	"rejudge": func(ctx context.Context, s *gameSession) (any, error) {
 		var changes []view.ClueChange
-		for r := (organize.Rejudge{RejudgeOptions: organize.RejudgeOptions{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
+		options := organize.RejudgeOptions{Clue: "a", DryRun: true}
+		for r := (organize.Rejudge{RejudgeOptions: options, Accept: "maybe"}); ; {
 			step, err := s.game.Guesses.Rejudge(ctx, s.Session, r)
 			if err != nil {
 				return nil, err
