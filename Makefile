@@ -78,7 +78,7 @@ dependencies:
 build: toolchain node ## build ./cairn
 	@$(MAKE) --no-print-directory -j 3 web dependencies
 	@echo "==> Compiling Cairn"
-	@.ci/build.sh -o cairn .
+	@.ci/build.sh -ldflags=-w -o cairn .
 
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)

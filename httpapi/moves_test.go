@@ -43,7 +43,7 @@ func TestMovesRejectTrustedFields(t *testing.T) {
 // TestMovesNeedTheirTeam is the row of the matrix of roles for every move.
 func TestMovesNeedTheirTeam(t *testing.T) {
 	w := newWorld(t)
-	rejected := map[string]int{"none": 401, "other": 403, "peer": 403, "otherorg": 403, "judge": 403}
+	rejected := map[string]int{"none": 401, "other": 403, "peer": 403, "otherorg": 403, "judge": 403, "display": 403}
 
 	for _, op := range rest.Operations() {
 		if !op.Move {

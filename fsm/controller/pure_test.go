@@ -16,7 +16,7 @@ func TestPure(t *testing.T) {
 	allowed := []string{
 		"bufio", "bytes", "cmp", "crypto/sha256", "encoding/binary", "errors", "fmt", "io", "iter", "math", "slices",
 		"reflect", "sync/atomic", "time", "unicode/utf8", "cairn/fsm", "cairn/fsm/audit", "cairn/fsm/wire",
-		"cairn/fsm/feature",
+		"cairn/fsm/feature", "cairn/fsm/controller/internal/sorted",
 	}
 	paths, err := filepath.Glob("*.go")
 	if err != nil || len(paths) == 0 {

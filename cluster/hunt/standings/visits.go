@@ -28,7 +28,6 @@ func (s *Service) Visits(
 func ReadVisits(
 	ctx context.Context, e engine.Engine, ref fsm.HuntRef, c engine.Consistency, q view.GetVisits,
 ) (*view.Visits, engine.Staleness, error) {
-
 	total := new(view.Visits)
 	// Until the cluster's level allows visitors, a hunt has none, and a node may not know the query.
 	if err := e.Metadata().CheckLevel(ctx, &rules.Hunt{Visitors: true}); fsm.KindOf(err) == fsm.Conflict {

@@ -2,7 +2,7 @@ package view
 
 import (
 	"cmp"
-	"encoding/json"
+	"fmt"
 	"time"
 
 	"cairn/fsm"
@@ -219,8 +219,17 @@ type SkipResult struct {
 // ClueIDs is a list of clues in the hunt's order.
 type ClueIDs []fsm.ClueID
 
-// MarshalJSON writes an empty list as [], because the API has no null.
-func (ids ClueIDs) MarshalJSON() ([]byte, error) { return json.Marshal(append([]fsm.ClueID{}, ids...)) }
+// MarshalJSON writes an empty list as [], because the API has no null. An id has no character that JSON escapes.
+func (ids ClueIDs) MarshalJSON() ([]byte, error) {
+	b := []byte{'['}
+	for i, id := range ids {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = fmt.Appendf(b, "%q", id)
+	}
+	return append(b, ']'), nil
+}
 
 // GetTeam returns a team with the clues that it has unlocked by the log time. It has the first clues even
 // before the start; package show hides them.

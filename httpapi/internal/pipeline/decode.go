@@ -176,11 +176,16 @@ type bodyField struct {
 }
 
 // bodyFields returns the fields of a body of type t, including those of the structs that it embeds.
-func bodyFields(t reflect.Type) (fields []bodyField) {
+func bodyFields(t reflect.Type) []bodyField {
 	if cached, ok := fieldsByType.Load(t); ok {
 		return cached.([]bodyField)
 	}
+	fields := findBodyFields(t)
+	fieldsByType.Store(t, fields)
+	return fields
+}
 
+func findBodyFields(t reflect.Type) (fields []bodyField) {
 	for f := range t.Fields() {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
@@ -196,8 +201,6 @@ func bodyFields(t reflect.Type) (fields []bodyField) {
 			fields = append(fields, bodyField{name: name, index: f.Index, required: !optional})
 		}
 	}
-
-	fieldsByType.Store(t, fields)
 	return fields
 }
 

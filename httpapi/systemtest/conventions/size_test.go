@@ -20,7 +20,7 @@ const (
 // The compiler instantiates all methods of a generic type in every package that can reach a field of that type,
 // even an unexported one. One such field in a widely used struct once made each of 38 packages ten times larger.
 func TestCompiledSizes(t *testing.T) {
-	const format = `{{if and .Module .Module.Main}}{{.Dir}}	{{.Export}}	{{join .GoFiles "\t"}}{{end}}`
+	const format = `{{if and .Module .Module.Main}}{{.Export}};{{.Dir}};{{join .GoFiles ","}};{{join .EmbedFiles ","}}{{end}}`
 	list := exec.Command("go", "list", "-deps", "-export", "-f", format, "cairn")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
@@ -29,15 +29,11 @@ func TestCompiledSizes(t *testing.T) {
 	}
 
 	for line := range strings.Lines(string(out)) {
-		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		dir, archive, files := fields[0], fields[1], fields[2:]
-		var source int64
-		for _, file := range files {
-			source += fileSize(t, filepath.Join(dir, file))
-		}
+		fields := strings.Split(strings.TrimSpace(line), ";")
+		archive, dir, goFiles, embedded := fields[0], fields[1], fields[2], fields[3]
+		source := totalSize(t, dir, goFiles)
+		compiled := totalSize(t, "", archive) - totalSize(t, dir, embedded)
 
-		compiled := fileSize(t, archive)
-		t.Logf("%s: %d KiB from %d KiB", dir, compiled>>10, source>>10)
 		if limit := compiledAllowance + compiledPerByteMax*source; compiled > limit {
 			t.Errorf("%s compiles to %d KiB, and its limit is %d. To find the generic type that it repeats, run "+
 				"\"go tool nm -size -sort size %s\". Put that type behind an interface, as package ordered does.",
@@ -46,11 +42,15 @@ func TestCompiledSizes(t *testing.T) {
 	}
 }
 
-func fileSize(t *testing.T, name string) int64 {
+// totalSize returns the bytes of the files in a list with commas.
+func totalSize(t *testing.T, dir, list string) (total int64) {
 	t.Helper()
-	info, err := os.Stat(name)
-	if err != nil {
-		t.Fatal(err)
+	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		info, err := os.Stat(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		total += info.Size()
 	}
-	return info.Size()
+	return total
 }

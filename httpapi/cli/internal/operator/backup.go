@@ -218,6 +218,7 @@ func catalogText(p *term.Page, catalog *rest.Backups, name map[fsm.NodeID]string
 			nameOf(name, f.Node), term.Printable(f.Cause))
 	}
 }
+
 func listDestination(ctx context.Context, a *command.App, stored server.Backups) error {
 	archives, err := stored.List(ctx)
 	if err != nil {

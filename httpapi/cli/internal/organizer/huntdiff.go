@@ -58,6 +58,7 @@ func listDifferences(field string, before, after map[string]map[string]json.RawM
 	}
 	return out
 }
+
 func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
 	for _, k := range slices.Sorted(maps.Keys(union(a, b))) {
 		if !bytes.Equal(a[k], b[k]) {
