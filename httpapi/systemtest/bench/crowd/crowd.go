@@ -48,12 +48,14 @@ const (
 func Document(public bool, startsAt time.Time) ([]byte, error) {
 	const letters = "    eeetttaaooiinnsshrdlu" // these words compress a little worse than prose
 	random := rand.New(rand.NewPCG(1, 1))
+
 	var clues []any
 	for i := range allClues {
 		prompt := make([]byte, promptSize)
 		for j := range prompt {
 			prompt[j] = letters[random.IntN(len(letters))]
 		}
+
 		clue := map[string]any{
 			"id": clueID(i), "title": fmt.Sprint("Clue number ", i), "prompt": string(prompt), "points": 10 + i,
 			"answers": []string{rightAnswer(i)},
@@ -64,6 +66,7 @@ func Document(public bool, startsAt time.Time) ([]byte, error) {
 		}
 		clues = append(clues, clue)
 	}
+
 	doc := map[string]any{"id": Hunt, "public": public, "state": "draft", "clues": clues}
 	if !startsAt.IsZero() {
 		doc["starts_at"] = startsAt

@@ -27,10 +27,12 @@ func ClosedLoop(ctx context.Context, urls []string, hunt load.Hunt, judged *atom
 				return fmt.Errorf("open a socket: %w", err)
 			}
 			defer s.close()
+
 			context.AfterFunc(running, s.close) // cheaper than a context for each message
 			return s.guessInLoop(judged)
 		})
 	}
+
 	err := clients.Wait()
 	if ctx.Err() != nil {
 		return nil
@@ -44,12 +46,15 @@ func (s *socket) guessInLoop(judged *atomic.Int64) error {
 	if _, _, err := s.conn.Read(ctx); err != nil { // the app also waits for its state
 		return err
 	}
+
 	var body bytes.Buffer
 	for n := 0; ; n++ {
 		guess := fmt.Sprintf(`{"clue":%q,"answer":"wrong %d"}`, load.Clue, n)
 		if err := s.sendGuess(ctx, strconv.Itoa(n), guess); err != nil {
 			return err
 		}
+
+		// Changes of the state may precede the result. They are not decoded, to leave the CPU to the nodes.
 		for body.Reset(); !bytes.HasPrefix(body.Bytes(), []byte(`{"result"`)); {
 			_, reader, err := s.conn.Reader(ctx)
 			if err != nil {
@@ -63,6 +68,7 @@ func (s *socket) guessInLoop(judged *atomic.Int64) error {
 				return fmt.Errorf("a node has closed a socket: %s", &body)
 			}
 		}
+
 		if !bytes.Contains(body.Bytes(), []byte(`"verdict":"incorrect"`)) {
 			return fmt.Errorf("a guess was not judged incorrect: %s", &body)
 		}

@@ -134,6 +134,7 @@ func (p *phone) call(r request) error { return p.count(p.roundTrip(r), "no respo
 func (p *phone) roundTrip(r request) error {
 	ctx, cancel := context.WithTimeout(p.crowd.ctx, max(r.timeout, requestTimeout))
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url+r.path, strings.NewReader(r.body))
 	if err != nil {
 		return err
@@ -150,12 +151,14 @@ func (p *phone) roundTrip(r request) error {
 	if r.read != nil {
 		req.Header.Del("Accept-Encoding") // the transport then sends it, and decompresses the response
 	}
+
 	p.crowd.phase.Load().Requests.Add(1)
 	resp, err := p.page.RoundTrip(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode != http.StatusOK {
 		return rejection(resp)
 	}
@@ -176,6 +179,8 @@ func rejection(resp *http.Response) error {
 func (p *phone) join() error {
 	ctx, cancel := context.WithTimeout(p.crowd.ctx, waitLimit)
 	defer cancel()
+
+	// These are the requests of the player app's join screen.
 	saveCookie := func(resp *http.Response) error {
 		p.cookie, _, _ = strings.Cut(resp.Header.Get("Set-Cookie"), ";")
 		return nil
@@ -189,6 +194,7 @@ func (p *phone) join() error {
 			return fmt.Errorf("join team %s: %w", p.team.id, err)
 		}
 	}
+
 	p.crowd.running.Go(p.follow)
 	if !until(ctx, waitLimit, func() bool { return p.socket.Load() != nil }) {
 		return fmt.Errorf("a phone of team %s got no socket", p.team.id)
@@ -221,12 +227,14 @@ func (p *phone) showLeaderboard() {
 	if s := p.socket.Load(); s != nil {
 		s.watch(ctx)
 	}
+
 	history := request{path: fmt.Sprintf("%s/leaderboard/history?top=%d&view=public", huntPath, historyRows)}
 	for announced := false; ; {
 		err := p.call(history)
 		if !delay.Sleep(ctx, historySpacing) {
 			return
 		}
+
 		wait := historyInterval
 		if err != nil {
 			wait = retryAfter(err) + backoff(0)

@@ -127,8 +127,10 @@ func (p *phone) readSocket() error {
 	}
 	defer close(s.results)
 	defer s.close()
+
 	silence := time.AfterFunc(silenceTimeout, s.close)
 	defer silence.Stop()
+
 	for {
 		_, body, err := s.conn.Read(ctx)
 		if err != nil {
@@ -139,9 +141,12 @@ func (p *phone) readSocket() error {
 		if err := json.Unmarshal(body, &m); err != nil {
 			return err
 		}
+
+		// The first message shows that the socket works. A new socket watches nothing until it is asked to.
 		if p.socket.CompareAndSwap(nil, s) && p.watches.Load() {
 			s.watch(ctx)
 		}
+
 		switch {
 		case m.State != nil:
 			p.apply(m.State)
