@@ -12,12 +12,16 @@ import (
 )
 
 // A phone without a signal queues its guesses, hints and skips, and sends each later with the time at which it
-// claims to have been made. A phone can lie, so a claim has limited effects:
+// claims to have been made. A phone can lie, so a claim is first moved forward to the earliest time at which the
+// action was possible, such as the clue's unlock. Even then it has limited effects:
 //
-//   - Any guess that claims to precede a deadline meets it, if it is received during the grace period that follows.
-//     The deadlines are the hunt's end, the team's time limit, the clue's closing and the team's finish.
-//   - With a Contact, the claim may also become the action's time of play, from which unlocks and timers run. It
-//     ranks only if the hunt says so; see state.Queued.
+//   - A guess that claims to precede a deadline meets it, if it is received during the grace period that follows.
+//     The deadlines are the hunt's end, the team's time limit and the clue's closing; see state.Timing.GraceClaim.
+//   - The team's finish has a grace period too, which is tracked separately; see state.Timing.AfterFinish.
+//   - With a Contact, the claim also becomes the action's time of play, from which unlocks and timers run, if the
+//     phone can run those itself (Rules.OfflineAll), the hunt ranks by claimed times, or a grace period is running.
+//     It ranks only in the second case. In the code, "queued" always means such an action with a Contact; see
+//     state.Queued.
 //
 // The record always has the time at which the action was received, so journals stay in order.
 

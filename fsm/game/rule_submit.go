@@ -51,7 +51,9 @@ const (
 	Nudged               // a wrong answer that the organizer has foreseen, with a reply that helps
 	Pending              // a photo, a video or an open answer that a judge must review
 
-	// The guess could not be judged, and Submit.Reply says why. The first two are not recorded.
+	// The guess could not be judged, and Submit.Reply says why. The first two are rejected without a
+	// record, unless the clue is solved or the team has already arrived. The other two are recorded, NearMiss with the
+	// verdict poor_fix.
 	Malformed // the clue takes no guess of this form
 	PoorFix   // the position is not accurate enough
 	NotThere  // the position is missing or too far from the clue's location
@@ -183,7 +185,7 @@ func (cmd *Submit) timeClaim() timeClaim {
 // A retry never gets here: the partition recognizes its idempotency key, and calls Replay.
 func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
-	clue := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue
+	clue := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue; cmd now has this clue's Match
 
 	// A phone without a signal queues a guess, and later sends it with the time at which it claims to have been
 	// made. The timing says how far that claim is believed. Any other guess has only the time of its record.
@@ -221,7 +223,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
 	// later edits.
 	if e.isPriced(&h.Scoring) {
-		charge := e.charge(0, at)
+		charge := e.charge(0, at) // without a position in the journal, so the charge is priced at charge.At
 		if p.Solved {
 			// The mistake was played before the solve, but received after it; see earlierMistake. What follows
 			// a solve is free, so it is priced at its time of play.
@@ -232,7 +234,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 	if e.verdict == view.VerdictCorrect {
 		// In a hunt with a clock, solving the finish clue ends the team's play. A client that wants to ask the
-		// player first sets NoFinish. This is the only rejection that depends on the answer being right.
+		// player first sets NoFinish. Unlike the rejections of checkClue, this one reveals a right answer.
 		endsPlay := h.Rules.Clock.Enabled && clue == h.Rules.Finish
 		if cmd.NoFinish && endsPlay {
 			return record{}, fsm.Errorf(WouldFinish,
@@ -255,8 +257,9 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 // newEvent returns the guess's event, still without a clue and a verdict. It is in the hunt's scratch memory.
 func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing state.Timing) *submitted {
-	// A phone without a signal may have solved this clue before a teammate finished. Such a guess still counts
-	// during the grace period, and moves the finish, so that no team can stop its clock and go on scoring.
+	// A phone without a signal may have solved this clue before the server received a teammate's finish. Such a
+	// guess still counts during the grace period. If it counts later than the finish does, the finish moves to it
+	// (see finishTime in package state), so that no team can stop its clock and go on scoring.
 	afterFinish := timing.AfterFinish && clue != h.Rules.Finish
 
 	e := &h.scratch.decided
@@ -286,15 +289,17 @@ func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing stat
 // checkClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
 // the error, which would otherwise reveal it.
 func (cmd *Submit) checkClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time) *fsm.Error {
+	// Each teammate may scan the station again, also during a cooldown. Only the first arrival has to wait for one.
+	if cmd.isArrival(rule) && !t.Away(rule, p) {
+		return nil
+	}
+
 	// Some clues withhold their task until the team has arrived. A guess at the task before then is rejected
 	// rather than recorded, so that no rejudge can count it.
 	if !cmd.isArrival(rule) {
 		if err := t.CheckArrived(rule, p); err != nil {
 			return err
 		}
-	} else if !t.Away(rule, p) {
-		// The team has already arrived. Each teammate may scan the station again, also during a cooldown.
-		return nil
 	}
 
 	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), now); err != nil {
@@ -316,9 +321,9 @@ func (cmd *Submit) checkTeam(h *hunt, t *state.Team, clue fsm.ClueID, timing sta
 		return err
 	}
 
-	// The hunt must be open and the team's clock running. After the hunt's end, the team's time limit or its
-	// finish, a guess passes if it claims to precede that, and is received within the grace period. Some hunts
-	// also allow late or unranked play.
+	// The hunt must be open and the team's clock running. After the hunt's end, the team's time limit or, in a hunt
+	// with a clock, its finish, a guess passes if it claims to precede that, and is received within the grace
+	// period. Some hunts also allow late or unranked play.
 	if err := h.CheckAnswerTime(t, clue, timing, now); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type details struct {
 	needed   uint32 // 0 unless the clue has parts
 	implicit bool   // the request named no clue
 
-	graceClaim fsm.Time // the claimed time, if it made the guess meet a deadline; otherwise 0
+	graceClaim fsm.Time // the claimed time, if it made the guess meet a deadline other than the finish; or 0
 	cost       int64    // of a wrong answer, under the rules of that time
 
 	erased      bool // Erase has removed a part of the guess, so it cannot be judged again

@@ -157,7 +157,8 @@ func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64, tex
 }
 
 // startCooldown sets the wait that follows a strike. It runs from the time of the record or, for a queued guess,
-// from its time of play, so that guesses which a phone has spaced out can be sent at once.
+// from its time of play or the end of the previous wait, whichever is later. Guesses that a phone has spaced out can
+// thus be sent at once, because each wait has ended by now.
 func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress) {
 	e.wait = rule.Cooldown.Wait(p.Strikes + 1)
 	if e.queued.Phone != 0 {
@@ -181,8 +182,9 @@ func (cmd *Submit) earlierMistake(
 }
 
 // earlierSolve returns the events that move a solve back to e, a right answer that was played before it but
-// received later. The result then does not depend on which of two phones reconnects first. The verdict of e remains
-// already_solved. It returns nil for any other guess.
+// received later. Unlocks and timers then do not depend on which of two phones reconnects first, and neither does the
+// rank if the hunt uses claimed times. The verdict of e remains already_solved. It returns nil for any other guess,
+// including a part, one that a judge decides, and one for a clue that staff have solved.
 func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, timing state.Timing) []event {
 	solvesAlone := cmd.Match == Correct && e.needed == 0 && !e.isForStaff()
 	playedEarlier := e.queued.Phone != 0 && timing.Played() < p.PlayedAt()

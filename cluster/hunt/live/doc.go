@@ -19,7 +19,8 @@
 //
 //   - A [Stream] reports events one by one, to any reader of a hunt. It serves server-sent events.
 //   - A [StateStream] keeps a client's copy of one team's whole state current, by sending what differs. It
-//     serves the player app's WebSocket and long poll.
+//     serves the player app's WebSocket and long poll. Each long poll is a new stream, which knows only the client's
+//     version, so after any change it sends everything but the known part of the timeline.
 //
 // # Missed changes
 //

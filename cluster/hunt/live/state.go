@@ -22,7 +22,7 @@ import (
 
 // Changes turn one state of a team into a later one. A nil field has not changed. They must not be modified.
 type Changes struct {
-	// Version identifies the state afterwards, on every node.
+	// Version identifies the state afterwards, on every node that runs the same build. Others send it again.
 	Version string
 	// More means that only a part of the timeline has arrived, so the state must not be shown yet.
 	More bool
@@ -155,8 +155,8 @@ func (s *state) size() (bytes int) {
 	return bytes + perClue/4*len(s.team.Offers()) + 8*len(s.notices)
 }
 
-// diff sets the changes from old to s, whose content is shown. If old is nil, they have everything. It leaves out
-// Notices.
+// diff sets the changes from old to s, whose content is shown. If old is nil, they have everything. They always have
+// the Team, which is small. It leaves out Notices.
 func (s *state) diff(c *Changes, old *state, shown *show.State) {
 	first := old == nil
 	if first {

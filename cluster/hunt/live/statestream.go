@@ -39,7 +39,7 @@ const (
 
 // StateSink receives the output of a StateStream. An error ends the stream.
 type StateSink interface {
-	// State reports the changes since the last call. The first call completes the client's copy.
+	// State reports the changes since the last call. The first call without More completes the client's copy.
 	State(*Changes) error
 	// Board reports the changes of the leaderboard that is watched.
 	Board(*BoardChanges) error
@@ -60,7 +60,8 @@ type StateSink interface {
 //     query, under the version of the hunt whose texts are shown.
 //  2. No state is older than one before it, on any node. It comes from a linearizable read, or else it was
 //     pushed by the hub with entries that extend the timeline. A node whose catalog is behind the client's
-//     copy catches up first.
+//     copy catches up first. There are two exceptions: a restore from a backup, and the values of dynamic clues
+//     while one of the hunt's partitions is unavailable.
 //  3. Whatever may have changed the state causes a read, unless the hub has pushed its effect.
 type StateStream struct {
 	subscriber
@@ -323,7 +324,8 @@ func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete 
 }
 
 // read returns the team and the next page of its timeline. If the client's entries no longer have the digest with
-// which they were sent, as after a reset or an erasure, the page starts again at the first entry.
+// which they were sent, as after a reset or an erasure, the page starts again at the first entry. The
+// partition checks that only for the last page, so a client that is far behind may first get pages in vain.
 func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
 	// The node that sent a resumed client's copy may have had newer values of clues than this node's cache. The cache
 	// is refreshed, so that the client does not move backwards (invariant 2).
@@ -349,8 +351,9 @@ const hashWork admission.Work = 5 * time.Microsecond
 
 // send passes the differences between r and the client's copy to sink, and updates s.sent to match.
 //
-// The partition has returned only the entries that the client lacks, so the timeline's part of the changes is simply
-// the entries of r. Everything else is shown anew, and compared with what the client has.
+// The entries of r continue the client's timeline or replace it from the start, so they are sent as they are.
+// Everything else is shown anew, and compared with what the client has. s.sent is updated before the sink has
+// succeeded, which is safe because any error ends the stream.
 func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) error {
 	// The texts must come from the version of the hunt under which the team was read (invariant 1).
 	s.session.SetHunt(r.hunt)
@@ -377,7 +380,7 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 	}
 
 	// The timeline is complete. Compute everything else that the team may see, and the version that identifies it.
-	old := s.state // nil until the stream has sent its first changes
+	old := s.state // nil until the stream has sent a complete state, and so always for a long poll
 	next, shown, err := s.show(ctx, r)
 	if err != nil {
 		return err
@@ -403,7 +406,7 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 		return err
 	}
 
-	// The changes stay in memory until the client has read them, which a slow one may never do.
+	// The changes stay in memory until the client has read them, which a slow one can delay until it times out.
 	size := next.size() + teams.ShownSize(next.hunt, next.team) + entrySize*len(c.Timeline)
 	if err := admission.Reserve(ctx, size); err != nil {
 		return err
@@ -425,7 +428,8 @@ func (s *StateStream) advanceTimeline(r *teamRead) {
 	}
 }
 
-// show returns what the stream must remember of r, and what the team may see of it. It charges for the work.
+// show returns what the stream must remember of r, and what the team may see of it. It charges for the work,
+// postpones the next changes accordingly, and examines any new notices.
 func (s *StateStream) show(ctx context.Context, r *teamRead) (*state, *show.State, error) {
 	hunt := s.session.Hunt() // r may have been read for a phone with another language
 	shown, err := s.hub.teams.ShowClues(ctx, s.session, hunt, r.tail.Team, r.values)

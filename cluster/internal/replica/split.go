@@ -20,7 +20,8 @@ import (
 // A split moves the upper slots of a partition, the parent, to a new partition, the child. Three Raft groups
 // take part: the parent, the child, and the controller, which holds the partition table. No log entry can
 // change two groups at once, so a split is a sequence of steps, each of which is durable before the next begins.
-// The child starts on the nodes of the parent's voters, so no data crosses the network.
+// The child starts on the nodes of the parent's voters, so normally no data crosses the network. To keep it so, the
+// voters of both partitions do not change until the split is complete.
 //
 // A split is requested through Client.Split, by the coordinator (for the number of nodes, or for a partition's
 // size or load) or by an operator through package admin. The function of each step is in this file.
@@ -40,18 +41,23 @@ import (
 //     After a crash here, a node either has a complete replica or repeats the step; see Set.create.
 //
 //  4. confirmSeeded, on the child's leader, commits an entry to the child's log, which proves that a majority
-//     has the state. It then commits controller.FinishSplit, which clears the mark Splitting.
+//     has the state. It then commits controller.FinishSplit, which clears the mark Splitting. It first waits
+//     a few seconds for the other voters. A crash between the two commits repeats the step.
 //     After a crash here, the child is an ordinary partition, and the parent has a copy that is not needed.
 //     A node that has missed step 3 starts an empty replica, to which the child's leader sends a snapshot.
 //
 //  5. discardOutgoing, on the parent's leader, commits partition.FinishSplit to the parent's log, which
-//     deletes the outgoing part. Until then the parent cannot split again.
+//     deletes the outgoing part, provided that the child has a leader. Until then the parent cannot split again.
 //
 // Nothing is ever rolled back, and no node keeps a record of its progress. serveSplit takes steps 1 and 2 for
 // the request. From step 1 on, the replicated state alone shows which step is next: the Reconciler calls
 // continueSplit on every leader twice a second, and Manager.Sync finds the rows for step 3.
 //
-// Why it is safe:
+// An operator's unsafe recovery (controller.Recover) can interrupt a split, and discard entries of the parent's log.
+// It sets the row's Base to a new incarnation. Incarnations only grow, so comparing Base with the incarnation of a
+// child's replica shows whether the recovery came after step 2. continueSplit and seedChild handle those cases.
+//
+// Why it is safe, short of such a recovery:
 //
 //   - A slot never has two owners. The child's state exists only once the parent has given up its slots.
 //   - The state is always on a majority of one group. Until step 5 it is part of the parent, including the
@@ -59,9 +65,10 @@ import (
 //   - A command is applied at most once. Idempotency keys move with the teams' journals, so a command whose
 //     outcome was unknown on the parent can be retried on the child.
 //
-// Clients see only a delay. The child's teams are unavailable from step 1 until the election in step 3, and
-// their requests wait for the new table and follow it; see routing.go. The parent's other teams wait only
-// while step 1 is applied.
+// Clients normally see only a delay. The child's teams are unavailable from step 1 until the election in step 3, and
+// their requests wait for the new table and follow it; see routing.go. One whose deadline passes first fails as
+// during any election. The parent's other teams wait only while step 1 is applied. Subscriptions to the parent end,
+// and their nodes subscribe again.
 
 // MaxSplitPartitions is the number of partitions at which no further split begins. A split cannot be undone
 // after step 1, so the table must have room for a child of every partition that may be in the middle of one.
@@ -77,7 +84,7 @@ var splitMethod = rpc.Method[splitRequest, struct{}]{ID: rpc.IDSplit}
 // Split moves the slots of a partition from at upward to a new one, and returns once the controller
 // has published it. It succeeds without a change if a partition already begins at that slot.
 //
-// The error is Invalid if a part would be empty, TooLarge beyond MaxSplitPartitions, and Conflict if
+// The error is Invalid if a part would be empty, TooLarge at MaxSplitPartitions, and Conflict if
 // the parent's range has changed, or if the parent is in another split or is not at its target with
 // all voters responding. After OutcomeUnknown, a split that has begun completes by itself.
 func (c *Client) Split(ctx context.Context, parent controller.Partition, at fsm.Slot) error {

@@ -178,9 +178,6 @@ func (c *clueMatcher) match(s *game.Submit) {
 		return
 	}
 
-	if c.Open && s.Answer != "" {
-		s.Form = view.FormText
-	}
 	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo, Team: string(s.Team)}
 	if p := s.Position; p.Valid {
 		g.Located = true
@@ -190,6 +187,12 @@ func (c *clueMatcher) match(s *game.Submit) {
 
 	if c.matchArrival(s, g) {
 		return
+	}
+
+	// A station's code is not an open answer. With that form, the scan would reveal in the timeline that it belongs to
+	// a locked clue, and at a shared station it would send another clue's solve to the judges.
+	if c.Open && s.Answer != "" {
+		s.Form = view.FormText
 	}
 	r := c.answers.Match(g)
 
