@@ -155,8 +155,11 @@ fixtures: ## write this version's directory in testdata/compat, once for each re
 	$(TEST) -count 1 -timeout 30m -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
 	cp httpapi/internal/openapi/openapi.json "testdata/compat/$(VERSION)"
 
+# OpenAPI is generated twice: the examples are checked against it, and then become a part of it.
 docs: ## regenerate the schema, OpenAPI, formats and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document
+	$(GO) test ./cluster/hunt/document -run '^TestBadHunts$$' -update
+	$(GO) generate ./httpapi/internal/openapi
 	$(GO) test ./httpapi -run '^TestExamples$$' -update
 	$(GO) generate ./httpapi/internal/openapi
 	$(GO) test ./httpapi/systemtest/conventions -run '^TestFormats$$' -update

@@ -213,12 +213,15 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		if ticket := prizeTicket.FindStringSubmatch(a.body); ticket != nil {
 			values["TICKET"] = ticket[1]
 		}
-		each(s, line, theContract().find(m[2], path).ID, body, a)
+		op := theContract().find(m[2], path)
+		if op == nil {
+			t.Fatalf("the OpenAPI document lacks %s %s; run make docs", m[2], path)
+		}
+		each(s, line, op.ID, body, a)
 	}
 }
 
-// TestExamples records the examples of the OpenAPI document. After -update, run TestBodies with
-// -update too, because the document embeds them.
+// TestExamples records the examples of the OpenAPI document. "make docs" updates both.
 func TestExamples(t *testing.T) {
 	examples := signInExamples(t)
 	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {

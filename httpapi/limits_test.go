@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -99,4 +100,28 @@ func TestLinesAreNotCounted(t *testing.T) {
 			t.Fatalf("a line: %+v", r.Error)
 		}
 	}
+}
+
+// A team in a draft sees no clues. A charge for showing them would use up its quota, and reveal their number.
+func TestHiddenCluesAreNotCharged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Team: 50} })
+		var clues []string
+		for i := range 500 {
+			clues = append(clues, fmt.Sprintf(`{"id":"c%d","answers":["x"]}`, i))
+		}
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer,
+			`{"id":"later","state":"draft","clues":[`+strings.Join(clues, ",")+`]}`)
+
+		quotaAfter := func(team, path string) (header string) {
+			token := s.team(t, "later", team)
+			for range 3 {
+				header = s.must(t, nil, "GET", "/v1/hunts/later/teams/"+team+path, token, "").header.Get("RateLimit")
+			}
+			return header
+		}
+		if list, team := quotaAfter("red", "/clues"), quotaAfter("blue", ""); list != team {
+			t.Errorf("after reading its empty list of clues, a team has %s; after reading itself, %s", list, team)
+		}
+	})
 }

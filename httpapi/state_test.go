@@ -58,6 +58,37 @@ func (f *phone) expect(want string) {
 	}
 }
 
+// During a pause, the ends of a team's time, of a cooldown and of the wait for a hint all move with the clock.
+func TestLongPollWaitsDuringAPause(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		s.useBubbleTime()
+		s.organize("PUT", "", `{"id":"maze","clock":{"limit":"1h"},"clues":[{"id":"gate","answers":["friend"],
+			"attempts":{"cooldown":{"after":1,"base":"10m"}},"hints":[{"id":"h","text":"Speak","after":"20m"}]}]}`)
+		s.answer(t, "red", red, "gate", "enemy")
+		s.organize("POST", "/state", `{"state":"paused"}`)
+		changes := func(version string) (c rest.Changes) {
+			s.elapse(time.Second)
+			s.must(t, &c, "GET", "/v1/hunts/maze/teams/red/changes?version="+version, red, "")
+			return c
+		}
+
+		paused := changes("")
+		if clue := paused.Clues[0]; paused.Team.Clock.Deadline == nil || clue.NextAttemptAt == nil {
+			t.Fatalf("the team waits for nothing: %s", asJSON(paused))
+		}
+		if later := changes(paused.Version); later.Version != paused.Version {
+			t.Errorf("the state has changed during the pause: %s", asJSON(later))
+		}
+
+		s.organize("POST", "/state", `{"state":"open"}`)
+		resumed := changes(paused.Version)
+		if *resumed.Team.Clock.Deadline <= *paused.Team.Clock.Deadline ||
+			resumed.Clues[0].Hints[0].AvailableAt <= paused.Clues[0].Hints[0].AvailableAt {
+			t.Errorf("the pause has postponed nothing: %s", asJSON(resumed))
+		}
+	})
+}
+
 func TestOnlyChangesAreSent(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
 		ann, bob, rival := s.phone("maze", "red", red), s.phone("maze", "red", red), s.phone("maze", "blue", blue)

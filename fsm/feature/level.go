@@ -10,7 +10,8 @@ import "fmt"
 // Level is a feature level. The first is 1.
 type Level uint8
 
-// levels says what each level adds. A level is closed once testdata/compat has fixtures of it.
+// levels says what each level adds. A level is closed once testdata/compat has fixtures of it; until then, new
+// features join it.
 var levels = [...]string{
 	1: "the first release",
 	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations, offline play, " +

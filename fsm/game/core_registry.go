@@ -14,7 +14,7 @@ import (
 )
 
 // Each kind of command and of event is declared once, in the file of its rule: a type with the methods
-// below, and a call of registerCommand or registerEvent. rule_hint.go is a complete example.
+// below, and a call of registerCommand or registerEvent. rule_purchase.go is a complete example.
 
 // Command is an operation on one team. Every command embeds a partition.Envelope.
 type Command interface {

@@ -17,8 +17,11 @@ import (
 // The effect of a record does not depend on later ones, except for one of type "updated", so phones can receive
 // the entries of a timeline one at a time.
 type scoreLedger struct {
+	// t is a copy of the team's final state. If a score depends on a part of it that changes, such as AdjustedTime,
+	// the ledger resets that part and repeats the changes, or a later event would alter an earlier score.
+	t state.Team
+
 	h      *state.Ruleset
-	t      state.Team    // a copy, with the AdjustedTime so far
 	valuer *index.Valuer // may be nil
 	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 if none are
 	seq    uint32        // of the record that is being applied

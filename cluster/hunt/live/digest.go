@@ -4,10 +4,12 @@ import (
 	"encoding/binary"
 	"math"
 	"reflect"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/cluster/hunt/show"
+	"cairn/fsm"
 )
 
 // digests stand for the parts of a show.State that are sent separately. A stream finds what has changed by comparing
@@ -27,9 +29,10 @@ type clueDigest struct {
 	rest  uint64 // of the other fields
 }
 
-// digestsOf also returns the number of bytes that it has hashed.
-func digestsOf(shown *show.State) (d digests, bytes int) {
-	var h hasher
+// digestsOf also returns the number of bytes that it has hashed. pausedNow is the time of the state if its hunt is
+// paused, and otherwise 0.
+func digestsOf(shown *show.State, pausedNow fsm.Time) (d digests, bytes int) {
+	h := hasher{pausedNow: pausedNow}
 
 	d.story = h.sum(reflect.ValueOf(&shown.Story))
 	all := []uint64{d.story, h.sum(reflect.ValueOf(&shown.Team))}
@@ -56,8 +59,9 @@ func digestsOf(shown *show.State) (d digests, bytes int) {
 
 // hasher hashes values by their content. The result is the same on every node that runs the same build.
 type hasher struct {
-	buf   []byte
-	bytes int // hashed so far
+	pausedNow fsm.Time // see digestsOf
+	buf       []byte
+	bytes     int // hashed so far
 }
 
 func (h *hasher) sum(v reflect.Value) uint64 {
@@ -84,7 +88,11 @@ func (h *hasher) add(v reflect.Value) {
 		}
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
-			h.add(v.Field(i))
+			if h.isPostponed(v, i) {
+				h.addNumber(math.MaxUint64)
+			} else {
+				h.add(v.Field(i))
+			}
 		}
 	case kind == reflect.Pointer || kind == reflect.Interface:
 		h.addBool(!v.IsNil())
@@ -102,6 +110,18 @@ func (h *hasher) add(v reflect.Value) {
 	default:
 		panic("live: cannot hash a " + v.Type().String())
 	}
+}
+
+// isPostponed reports whether field i of a struct is the end of a wait that a pause holds up. Such a time moves with
+// the clock. If it counted as a change, every long poll would return at once for as long as the pause lasts.
+func (h *hasher) isPostponed(parent reflect.Value, i int) bool {
+	if h.pausedNow == 0 {
+		return false
+	}
+
+	field := reflect.Indirect(parent.Field(i))
+	isFuture := field.IsValid() && field.Type() == reflect.TypeFor[fsm.Time]() && fsm.Time(field.Int()) > h.pausedNow
+	return isFuture && slices.Contains([]string{"Deadline", "AvailableAt", "NextAttemptAt"}, parent.Type().Field(i).Name)
 }
 
 // addText takes the hash of a text, which may have megabytes and is therefore not copied.

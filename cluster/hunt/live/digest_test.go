@@ -38,10 +38,10 @@ func eachChange(v reflect.Value, path string, changed func(path string)) {
 // TestEveryShownFieldIsDigested fails for a field whose changes a stream would not send.
 func TestEveryShownFieldIsDigested(t *testing.T) {
 	var shown show.State
-	last, _ := digestsOf(&shown)
+	last, _ := digestsOf(&shown, 0)
 
 	eachChange(reflect.ValueOf(&shown).Elem(), "State", func(path string) {
-		next, _ := digestsOf(&shown)
+		next, _ := digestsOf(&shown, 0)
 		if isSent := path != "State.NextChange"; (next.all != last.all) != isSent {
 			t.Errorf("%s: the digest has changed: %t", path, !isSent)
 		}

@@ -437,17 +437,39 @@ func (s *StateStream) show(ctx context.Context, r *teamRead) (*state, *show.Stat
 		return nil, nil, err
 	}
 
-	next := &state{hunt: hunt, team: r.tail.Team, values: r.values, at: r.at, view: s.hub.views.Get(s.session)}
+	// A team that waits for the start may wait for days, and its stream need not keep the clues that it cannot see.
+	team := r.tail.Team
+	if len(shown.Clues)+len(shown.Offers) == 0 && len(team.Clues)+len(team.Offers()) > 0 {
+		team = withoutClues(team)
+	}
+
+	next := &state{hunt: hunt, team: team, values: r.values, at: r.at, view: s.hub.views.Get(s.session)}
 	next.nextChange = next.findNextChange(shown)
 	if next.notices, err = s.findNotices(ctx, shown); err != nil {
 		return nil, nil, err
 	}
 
+	var pausedNow fsm.Time
+	if hunt.Pauses.Paused() {
+		pausedNow = r.at
+	}
 	var hashed int
-	next.digests, hashed = digestsOf(shown)
+	next.digests, hashed = digestsOf(shown, pausedNow)
 	admission.Spend(ctx, hashWork*admission.Work(hashed/bytesPerItem))
 	s.throttle(len(shown.Clues) + hashed/bytesPerItem)
 	return next, shown, nil
+}
+
+// withoutClues returns a copy of t that has neither clues nor offers.
+func withoutClues(t *view.Team) *view.Team {
+	bare := *t
+	bare.Clues = nil
+	if t.Keys != nil {
+		keys := *t.Keys
+		keys.Offers = nil
+		bare.Keys = &keys
+	}
+	return &bare
 }
 
 // throttle postpones the next Poll after a comparison of that many clues or rows; see pausePerItem.

@@ -98,8 +98,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	var clues []view.Clue
 	var offers []view.Offer
 	complete := false
-	barred := Barred(t, who)
-	if h.Begun && !barred {
+	if h.ShowsClues(t, who) {
 		clues = t.Clues
 		offers = t.Offers()
 		complete = t.Complete
@@ -107,7 +106,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 
 	// A team that waits for the start of an open hunt must learn when to look again. In a draft, that time would
 	// reveal the schedule.
-	if (h.Begun || h.Open) && !barred {
+	if (h.Begun || h.Open) && !Barred(t, who) {
 		s.NextChange = t.NextChange
 	}
 
@@ -144,6 +143,9 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	}
 	return s
 }
+
+// ShowsClues reports whether a viewer may see the clues and offers that t lists.
+func (h *Hunt) ShowsClues(t *view.Team, who Viewer) bool { return h.Begun && !Barred(t, who) }
 
 // Barred reports whether the viewer is the team itself, and it is disqualified.
 func Barred(t *view.Team, who Viewer) bool { return t.Status == view.Disqualified && who != Organizer }

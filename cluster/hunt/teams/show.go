@@ -46,14 +46,18 @@ func (s *Service) GetShown(ctx context.Context, session *access.Session) (*show.
 func (s *Service) ShowClues(
 	ctx context.Context, session *access.Session, h *catalog.Hunt, t *view.Team, values *standings.Values,
 ) (*show.State, error) {
-	size := ShownSize(h, t)
-	if err := admission.Reserve(ctx, size); err != nil {
-		return nil, err
-	}
-	admission.Spend(ctx, listByteWork*admission.Work(size))
-
 	now := s.meta.Now()
 	hunt := shownHunt(h, t, now)
+
+	// Hidden clues cause no work, and a charge for them would tell the caller how many there are.
+	if hunt.ShowsClues(t, viewer(session)) {
+		size := ShownSize(h, t)
+		if err := admission.Reserve(ctx, size); err != nil {
+			return nil, err
+		}
+		admission.Spend(ctx, listByteWork*admission.Work(size))
+	}
+
 	hunt.Closed = Closed(h, t)
 	hunt.Texts = h.Document.Content()
 	hunt.Clue = func(progress *view.Clue) (content.Clue, bool) {

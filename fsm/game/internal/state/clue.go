@@ -55,6 +55,8 @@ func (t *Team) CheckArrived(r *rules.Clue, p *Progress) *fsm.Error {
 	switch {
 	case !t.Away(r, p):
 		return nil
+	case p.Skipped:
+		return fsm.Errorf(fsm.NotArrived, "the team skipped clue %s before it arrived, so it does not have the task", r.ID)
 	case r.Arrive == rules.ArriveByStation:
 		return fsm.Errorf(fsm.NotArrived, "go to clue %s first, and send the code of its station without a clue", r.ID)
 	}

@@ -152,7 +152,7 @@ func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
 		u.scores = map[*Scoring][]ScoreAt{}
 	}
 	if u.scores[s] == nil {
-		u.scores[s] = highScores(s.changes(u.T))
+		u.scores[s] = highScores(s.scoreChanges(u.T))
 	}
 	highs := u.scores[s]
 	i := sort.Search(len(highs), func(i int) bool { return highs[i].Points >= threshold })
@@ -175,8 +175,9 @@ func highScores(changes []ScoreAt) []ScoreAt {
 	return changes
 }
 
-// changes returns the changes of t's score that are in effect, in the order of time.
-func (s *Scoring) changes(t *Team) []ScoreAt {
+// scoreChanges returns the changes of t's score that are in effect, in the order of time. Unlocks by score need
+// them, and count a solve at its clue's points even if it is not ranked.
+func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
 	changes := []ScoreAt{}
 	solves := t.Clues.Clone()
 	for i := range solves.Rows {

@@ -55,6 +55,12 @@ returns one page; pass its next_page_token as page_token for the next.`,
   cairn api adjustTeam -f hunt=lighthouse -f team=owls -f kind=points -F value=5 -f reason='Best costume'
   cairn api createHunt --input hunt.yaml
   cairn api exportHunt -f hunt=lighthouse > lighthouse.zip`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 { // the message omits the argument, which may be a secret
+				return command.Usagef("give one operation, and each of its parameters as -f NAME=VALUE")
+			}
+			return nil
+		},
 		ValidArgsFunction: completeOperation,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if len(args) == 0 {

@@ -34,6 +34,10 @@ func findOperation(id string) (*rest.Operation, error) {
 		return ops[i], nil
 	}
 
+	if tokenSecret.MatchString(id) { // the messages below repeat the id
+		return nil, command.Usagef("the first argument names an operation; give a token with --token")
+	}
+
 	// Cobra finds misspellings only among subcommands, so each id becomes one.
 	ids := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, op := range ops {
@@ -132,7 +136,7 @@ func fieldTable(op *rest.Operation) *term.Table {
 		table.Add(p.Name, in, jsonType(p.Field.Type), p.Required, term.OrDash(strings.Join(p.Enum, ",")))
 	}
 	for _, f := range bodyFields(op) {
-		table.Add(f.name, "body", f.jsonType, "-", term.OrDash(f.enum))
+		table.Add(f.name, "body", f.jsonType, f.required, term.OrDash(f.enum))
 	}
 	return table.WithoutEmpty("VALUES")
 }
@@ -154,6 +158,7 @@ func wholeBody(op *rest.Operation) string {
 type bodyField struct {
 	name     string
 	jsonType string
+	required bool
 	enum     string // the permitted values, separated by commas
 }
 
@@ -165,10 +170,17 @@ func bodyFields(op *rest.Operation) []bodyField {
 
 	var fields []bodyField
 	for _, f := range reflect.VisibleFields(op.In) {
-		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if name != "" && name != "-" {
-			fields = append(fields, bodyField{name: name, jsonType: jsonType(f.Type), enum: f.Tag.Get("enum")})
+		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
+		embeddedInHidden := op.In.Field(f.Index[0]).Tag.Get("json") == "-"
+		if name == "" || name == "-" || embeddedInHidden {
+			continue
 		}
+		fields = append(fields, bodyField{
+			name:     name,
+			jsonType: jsonType(f.Type),
+			required: !strings.Contains(options, "omit"), // omitempty or omitzero, as in the OpenAPI document
+			enum:     f.Tag.Get("enum"),
+		})
 	}
 	return fields
 }

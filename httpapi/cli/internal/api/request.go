@@ -36,14 +36,20 @@ func newRequest(a *command.App, op *rest.Operation, opts options) (client.Reques
 		return client.Request{}, err
 	}
 
+	stdinIsTaken := opts.input == "-"
 	values := fieldValues{op: op, params: map[string]string{}, body: map[string]any{}}
 	for i, arg := range slices.Concat(opts.rawFields, opts.typedFields) {
 		name, value, ok := strings.Cut(arg, "=")
-		if !ok { // the message omits the argument, which may be a secret
+		if !ok || tokenSecret.MatchString(name) { // the message omits the argument, which may be a secret
 			return client.Request{}, command.Usagef("-f and -F need NAME=VALUE")
 		}
 		typed := i >= len(opts.rawFields)
 		if path, fromFile := strings.CutPrefix(value, "@"); typed && fromFile {
+			if path == "-" && stdinIsTaken {
+				return client.Request{}, command.Usagef("standard input can supply only one value; use @FILE for %s", name)
+			}
+			stdinIsTaken = stdinIsTaken || path == "-"
+
 			data, err := a.ReadFile(path, maxBody)
 			if err != nil {
 				return client.Request{}, err
@@ -128,12 +134,14 @@ func (v fieldValues) setParam(p rest.Param, value string) error {
 		return command.Usagef("%s is part of the URL, so it must not be a token's secret; use its id, or --token",
 			p.Name)
 	}
-	if p.InPath && (value == "." || value == "..") { // a proxy may resolve it, and so reach another resource
-		return command.Usagef("%s must not be %q", p.Name, value)
+	if p.InPath && slices.ContainsFunc(strings.Split(value, "/"), isDotSegment) {
+		return command.Usagef("%s must not be %q", p.Name, value) // a proxy may resolve it, and reach another resource
 	}
 	v.params[p.Name] = value
 	return nil
 }
+
+func isDotSegment(segment string) bool { return segment == "." || segment == ".." }
 
 func (v fieldValues) setBodyField(f bodyField, value string, typed bool) error {
 	switch {
@@ -141,6 +149,8 @@ func (v fieldValues) setBodyField(f bodyField, value string, typed bool) error {
 		v.body[f.name] = value
 	case !typed:
 		return command.Usagef("%s has the type %s, so set it with -F", f.name, f.jsonType)
+	case !json.Valid([]byte(value)) && f.jsonType == anyJSON:
+		return command.Usagef("the value of %s is not valid JSON; set a string with -f", f.name)
 	case !json.Valid([]byte(value)):
 		return command.Usagef("%s has the type %s, and its value is not valid JSON", f.name, f.jsonType)
 	default:
