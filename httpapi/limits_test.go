@@ -105,7 +105,7 @@ func TestLinesAreNotCounted(t *testing.T) {
 // A team in a draft sees no clues. A charge for showing them would use up its quota, and reveal their number.
 func TestHiddenCluesAreNotCharged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Team: 50} })
+		s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Team: 2} })
 		var clues []string
 		for i := range 500 {
 			clues = append(clues, fmt.Sprintf(`{"id":"c%d","answers":["x"]}`, i))
