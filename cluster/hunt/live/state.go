@@ -156,7 +156,7 @@ func (s *state) size() (bytes int) {
 }
 
 // diff sets the changes from old to s, whose content is shown. If old is nil, they have everything. They always have
-// the Team, which is small. It leaves out Notices.
+// the Team, which is small. It leaves out Notices. It reuses the memory of shown, which is invalid afterwards.
 func (s *state) diff(c *Changes, old *state, shown *show.State) {
 	first := old == nil
 	if first {
@@ -177,22 +177,28 @@ func (s *state) diff(c *Changes, old *state, shown *show.State) {
 		return first || old.digests.sections[i] != s.digests.sections[i]
 	})
 
+	sameID := func(a, b clueDigest) bool { return a.value.ID == b.value.ID }
+	if reordered := first || !slices.EqualFunc(old.digests.clues, s.digests.clues, sameID); reordered {
+		c.ClueIDs = show.List(shown.Clues, func(c *show.Clue) fsm.ClueID { return c.ID })
+	}
+
 	before := make(map[fsm.ClueID]clueDigest, len(old.digests.clues))
 	for _, d := range old.digests.clues {
 		before[d.value.ID] = d
 	}
+
+	// The changed clues are collected in place, because a client that does not read makes the node hold them.
+	changed := shown.Clues[:0]
 	for i, now := range s.digests.clues {
 		// In a dynamic hunt, every solve of another team changes values, and the texts need not be sent again.
 		switch was, known := before[now.value.ID]; {
 		case !known || was.rest != now.rest:
-			c.Clues = append(c.Clues, shown.Clues[i])
+			changed = append(changed, shown.Clues[i])
 		case was.value != now.value:
 			c.Values = append(c.Values, now.value)
 		}
 	}
-
-	sameID := func(a, b clueDigest) bool { return a.value.ID == b.value.ID }
-	if reordered := first || !slices.EqualFunc(old.digests.clues, s.digests.clues, sameID); reordered {
-		c.ClueIDs = show.List(shown.Clues, func(c *show.Clue) fsm.ClueID { return c.ID })
+	if len(changed) > 0 {
+		c.Clues = changed
 	}
 }
