@@ -121,8 +121,10 @@ func (h *hasher) isPostponed(parent reflect.Value, i int) bool {
 
 	field := reflect.Indirect(parent.Field(i))
 	isFuture := field.IsValid() && field.Type() == reflect.TypeFor[fsm.Time]() && fsm.Time(field.Int()) > h.pausedNow
-	return isFuture && slices.Contains([]string{"Deadline", "AvailableAt", "NextAttemptAt"}, parent.Type().Field(i).Name)
+	return isFuture && slices.Contains(endsOfWaits, parent.Type().Field(i).Name)
 }
+
+var endsOfWaits = []string{"Deadline", "AvailableAt", "NextAttemptAt"}
 
 // addText takes the hash of a text, which may have megabytes and is therefore not copied.
 func (h *hasher) addText(sum uint64, length int) {

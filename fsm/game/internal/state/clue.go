@@ -56,7 +56,7 @@ func (t *Team) CheckArrived(r *rules.Clue, p *Progress) *fsm.Error {
 	case !t.Away(r, p):
 		return nil
 	case p.Skipped:
-		return fsm.Errorf(fsm.NotArrived, "the team skipped clue %s before it arrived, so it does not have the task", r.ID)
+		return fsm.Errorf(fsm.NotArrived, "the team skipped clue %s before it arrived, and so lacks its task", r.ID)
 	case r.Arrive == rules.ArriveByStation:
 		return fsm.Errorf(fsm.NotArrived, "go to clue %s first, and send the code of its station without a clue", r.ID)
 	}

@@ -46,7 +46,7 @@ func newRequest(a *command.App, op *rest.Operation, opts options) (client.Reques
 		typed := i >= len(opts.rawFields)
 		if path, fromFile := strings.CutPrefix(value, "@"); typed && fromFile {
 			if path == "-" && stdinIsTaken {
-				return client.Request{}, command.Usagef("standard input can supply only one value; use @FILE for %s", name)
+				return client.Request{}, command.Usagef("standard input can supply only one value; use @FILE")
 			}
 			stdinIsTaken = stdinIsTaken || path == "-"
 
