@@ -55,6 +55,28 @@ func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ e
 	return rows, nil
 }
 
+// UnlockTime is when a team gets a clue if it does nothing more. Either time may be never.
+type UnlockTime struct {
+	Unlocked fsm.Time
+	Offered  fsm.Time // for keys; a purchase or the clue's closing does not change it
+}
+
+// UnlockTimes evaluates only some clues for a team, so that a rehearsal need not read all of them after each action.
+// The clues must be indexes into the installed rules. It is not a query that other nodes can send.
+func (r Reader) UnlockTimes(team fsm.TeamID, clues []int) ([]UnlockTime, error) {
+	h, t, err := r.lookup(team, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	u := &state.Unlocks{H: &h.Ruleset, T: t}
+	times := make([]UnlockTime, len(clues))
+	for n, i := range clues {
+		times[n] = UnlockTime{Unlocked: u.At(i), Offered: u.Offer(i).From}
+	}
+	return times, nil
+}
+
 func reportKeys(u *state.Unlocks, now fsm.Time) *view.Keys {
 	keys := u.H.ViewKeys(u.T)
 	for i := range u.H.Numbers {

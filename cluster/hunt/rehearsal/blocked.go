@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -134,6 +135,9 @@ func (c *course) checkMishap(ideal *team, m mishap) {
 	}
 
 	// One play tries the mishap at all clues. Only if that blocks the team are the clues tried one by one.
+	if !c.mayBeBlocked(ideal.with(m.move, risky...), ideal) {
+		return
+	}
 	together := c.playAlone(ideal.with(m.move, risky...))
 	if !c.blocked(together, ideal) {
 		return
@@ -141,9 +145,10 @@ func (c *course) checkMishap(ideal *team, m mishap) {
 
 	// If the team is not heading for a finish, being stuck at one clue is ordinary play as long as it has others.
 	ordinary := !c.seeksFinish(ideal) && (m.move == exhaust || c.finish != none)
+	alone := sync.OnceValue(func() []bool { return c.soleOptions(ideal.strategy) })
 	found := false
 	for _, i := range risky {
-		if c.stopped || ordinary && c.hasOthers(ideal.strategy, i) {
+		if c.stopped || ordinary && !alone()[i] || !c.mayBeBlocked(ideal.with(m.move, i), ideal) {
 			continue
 		}
 		t := c.playAlone(ideal.with(m.move, i))
@@ -173,33 +178,36 @@ func (c *course) cluesWith(has func(*clue) bool) (clues []int) {
 	return clues
 }
 
-// hasOthers reports whether a team can have another clue left when it gets to clue i. It follows each chain of
-// unlocks to its end, once from the first clues and once from the last.
-func (c *course) hasOthers(s strategy, i int) bool {
+// soleOptions reports, by clue, whether a team has no other clue left when it gets to that one. It follows each chain
+// of unlocks to its end, once from the first clues and once from the last.
+func (c *course) soleOptions(s strategy) []bool {
+	sole := slices.Repeat([]bool{true}, len(c.clues))
 	for _, direction := range []int{1, -1} {
+		firstOptions := make([]int, len(c.clues)) // how many the team had when the clue first was one
 		s.stop = func(t *team) bool {
-			return slices.ContainsFunc(t.options, func(a action) bool { return a.clue == i })
+			for _, a := range t.options {
+				firstOptions[a.clue] = cmp.Or(firstOptions[a.clue], len(t.options))
+			}
+			return false
 		}
 		s.prefer = func(a, b action) int {
 			return cmp.Or(cmp.Compare(b.opens, a.opens), direction*cmp.Compare(a.clue, b.clue))
 		}
-		if len(c.playAlone(s).options) != 1 {
-			return true
+		c.playAlone(s)
+
+		for i, n := range firstOptions {
+			sole[i] = sole[i] && n == 1
 		}
 	}
-	return false
+	return sole
 }
 
 // checkClosings reports the clues that a team cannot do without, and that close while it still has time.
 func (c *course) checkClosings(ideal *team) {
-	latest := c.starts[len(c.starts)-1]
-	if c.freeStart || !c.scheduled {
-		latest = fsm.Never
-	}
-
+	alone := sync.OnceValue(func() []bool { return c.soleOptions(ideal.strategy) })
 	for _, i := range ideal.solved {
 		clue := c.clues[i]
-		if c.stopped || c.unlockSteps == 0 || orNever(clue.ClosesAt) >= c.ends {
+		if c.stopped || c.unlocks.allSteps == 0 || orNever(clue.ClosesAt) >= c.ends || c.finish == none && !alone()[i] {
 			continue
 		}
 
@@ -207,10 +215,10 @@ func (c *course) checkClosings(ideal *team) {
 		// The closing time is the cause only if just the first is blocked.
 		s := c.instant()
 		needed := ideal.clues[i].solvedAt - ideal.start
-		s.start = max(s.start, min(latest, clue.ClosesAt-needed-second))
-		late := c.playAlone(s.with(avoid, i))
-		closesAfterPlay := clue.ClosesAt >= late.due
-		if closesAfterPlay || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(ideal.strategy, i) {
+		s.start = max(s.start, min(c.latestStart(), clue.ClosesAt-needed-second))
+		late := s.with(avoid, i)
+		closesAfterPlay := clue.ClosesAt >= c.due(late)
+		if closesAfterPlay || !c.mayBeBlocked(late, ideal) || !c.blocked(c.playAlone(late), ideal) {
 			continue
 		}
 

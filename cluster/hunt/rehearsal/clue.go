@@ -157,6 +157,11 @@ func (c *clue) exhaustible() bool {
 	return c.guessable() && c.rule.Limit > 0 && c.rule.Limit <= rules.MaxSubmissions
 }
 
+// timeToExhaust returns the time to use up the attempts if each one has the longest cooldown.
+func (c *clue) timeToExhaust() fsm.Time {
+	return fsm.Time(c.rule.Limit) * c.rule.Cooldown.Wait(c.rule.Limit)
+}
+
 // including returns a circle that contains both. Either may be nil.
 func (c *circle) including(other *circle) *circle {
 	if c == nil || other == nil {

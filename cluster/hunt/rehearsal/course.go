@@ -37,8 +37,12 @@ type course struct {
 	sellsClues bool // a clue costs keys
 	losesKeys  bool // a clue costs more than it gives, so the order of purchases matters
 
-	// Steps to evaluate the unlock conditions, and to install the rules.
-	unlockSteps, installSteps int
+	strandedByKeys bool // that has been reported
+
+	conditions   []rules.Cond // of the clues
+	unlocks      unlockIndex
+	model        func() *model
+	installSteps int // to install the rules
 }
 
 // newCourse returns the course of a group, with its rules compiled.
@@ -68,7 +72,16 @@ func (r *rehearsal) newCourse(g *group) *course {
 
 	c.setStarts()
 	c.compile()
+	c.model = sync.OnceValue(c.newModel)
 	return c
+}
+
+// latestStart returns the latest start that a team can have, or never if any is possible.
+func (c *course) latestStart() fsm.Time {
+	if c.freeStart || !c.scheduled {
+		return fsm.Never
+	}
+	return c.starts[len(c.starts)-1]
 }
 
 func (c *course) setStarts() {
@@ -94,38 +107,25 @@ func (c *course) compile() {
 	hunt.Divisions = nil
 	hunt.Clues = nil
 
-	anchors := map[uint16]bool{} // the clues whose unlock starts a delay
-	conditions := make([]int, len(c.clues))
 	size := 0
-	for i, clue := range c.clues {
+	for _, clue := range c.clues {
 		rule := *clue.rule
 		rule.Unlock = c.translate(rule.Unlock)
 		rule.Unlock.Visit(func(cond *rules.Cond) {
 			if cond.Op != rules.Always {
-				conditions[i]++
-			}
-			if cond.Op == rules.SinceUnlock {
-				anchors[cond.Clue] = true
+				size++
 			}
 			c.usesDate = c.usesDate || cond.Op == rules.AtTime
 			c.usesScore = c.usesScore || cond.Op == rules.MinScore
 		})
 
-		c.unlockSteps += conditions[i]
-		if rule.KeyCost > 0 {
-			c.unlockSteps++
-			c.sellsClues = true
-			c.losesKeys = c.losesKeys || clue.KeyLoss() > 0
-		}
-		if c.route(clue) != nil {
-			c.unlockSteps += 4
-		}
-		size += 1 + conditions[i] + len(rule.Hints) + len(rule.Parts.IDs)
+		c.sellsClues = c.sellsClues || clue.KeyCost > 0
+		c.losesKeys = c.losesKeys || clue.KeyLoss() > 0
+		size += 1 + len(rule.Hints) + len(rule.Parts.IDs)
+		c.conditions = append(c.conditions, rule.Unlock)
 		hunt.Clues = append(hunt.Clues, rule)
 	}
-	for i := range anchors { // they are evaluated repeatedly, until no time changes
-		c.unlockSteps += 2 * len(anchors) * (1 + conditions[i])
-	}
+	c.unlocks = c.indexUnlocks()
 
 	c.installSteps = 1_000 + 50*size
 	if c.spend(20_000 + len(c.rehearsal.clues) + 2*c.installSteps) {
@@ -180,7 +180,7 @@ func (c *course) check() {
 
 	// These checks look for what keeps a team from the end, so they need a team that gets there otherwise.
 	if ideal := c.playAlone(c.instant()); !c.reportOutOfKeys(ideal) && c.checkIdeal(ideal) {
-		c.checkKeys(ideal)
+		c.checkKeys()
 		c.checkMishaps(ideal)
 		c.checkOffline(ideal)
 	}

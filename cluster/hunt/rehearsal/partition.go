@@ -7,7 +7,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -15,8 +14,6 @@ import (
 const (
 	// setupTime is when the hunt is opened and its teams are registered.
 	setupTime fsm.Time = 1
-	// horizon is later than every unlock that a team would wait for.
-	horizon = 2 * rules.MaxTime
 	// commandSteps is the work of a command, besides the unlock conditions.
 	commandSteps = 50
 )
@@ -29,6 +26,7 @@ type machine struct {
 	course    *course
 	partition *partition.Machine
 	commands  int
+	changed   []int // a buffer of readUnlocksAfter
 }
 
 func (c *course) newMachine() *machine {
@@ -59,8 +57,8 @@ func (m *machine) apply(now fsm.Time, steps int, cmd *partition.Command) []byte 
 	return results[0].Body
 }
 
-// send applies a command of a team.
-func (m *machine) send(t *team, now fsm.Time, cmd game.Command) []byte {
+// send applies a command of a team. steps is its work beyond commandSteps.
+func (m *machine) send(t *team, now fsm.Time, steps int, cmd game.Command) []byte {
 	m.commands++
 	*cmd.Header() = partition.Envelope{
 		Hunt:        huntRef.ID,
@@ -69,12 +67,12 @@ func (m *machine) send(t *team, now fsm.Time, cmd game.Command) []byte {
 		Team:        t.id,
 		Key:         strconv.Itoa(m.commands),
 	}
-	return m.apply(now, commandSteps+2*m.course.unlockSteps, game.Encode(cmd))
+	return m.apply(now, commandSteps+steps, game.Encode(cmd))
 }
 
 // query evaluates a query. The result is zero if the rehearsal has stopped.
 func query[Q, R any](m *machine, scope view.Scope, evaluate func(game.Reader, Q) (R, error), q Q) (result R) {
-	if !m.course.spend(m.course.installSteps/25 + m.course.unlockSteps) {
+	if !m.course.spend(m.course.installSteps/25 + m.course.unlocks.allSteps) {
 		return result
 	}
 	scope.Hunt = huntRef
@@ -86,18 +84,48 @@ func query[Q, R any](m *machine, scope view.Scope, evaluate func(game.Reader, Q)
 	return result
 }
 
-// readUnlocks sets when each clue opens or is offered if the team does nothing more.
-func (m *machine) readUnlocks(t *team) {
-	q := view.ListProgress{Teams: []fsm.TeamID{t.id}, WithKeys: m.course.sellsClues}
-	for _, row := range query(m, view.Scope{Now: horizon}, game.Reader.ListProgress, q) {
-		for _, offer := range row.Team.Offers() {
-			t.clues[m.course.index[offer.Clue]].offered = offer.From
-			t.keys = row.Team.Keys.Balance
-		}
-		for _, clue := range row.Clues {
-			t.clues[m.course.index[clue.ID]].opens = clue.UnlockedAt
+// readUnlocks sets when some clues open or are offered if the team does nothing more.
+func (m *machine) readUnlocks(t *team, clues []int) {
+	c := m.course
+	if len(clues) == 0 || !c.spend(c.unlocks.readSteps(clues)) {
+		return
+	}
+	times, err := game.NewReader(m.partition, huntRef).UnlockTimes(t.id, clues)
+	if err != nil {
+		c.stopped = true
+		return
+	}
+
+	for n, i := range clues {
+		p := &t.clues[i]
+		p.opens = times[n].Unlocked
+		p.offered = 0
+		if p.opens == fsm.Never && times[n].Offered != fsm.Never {
+			p.offered = times[n].Offered
 		}
 	}
+}
+
+// readUnlocksAfter reads the unlocks that an action can have changed. A time that has passed is final.
+func (m *machine) readUnlocksAfter(t *team, a action) {
+	u := &m.course.unlocks
+	m.course.spend((len(u.dependents[a.clue]) + len(u.watchers)) / 8)
+
+	m.changed = m.changed[:0]
+	if a.buys {
+		m.changed = append(m.changed, a.clue)
+	}
+	// A purchase matters to other clues only if it starts a delay.
+	if !a.buys || u.anchors[a.clue] {
+		for _, list := range [][]int{u.dependents[a.clue], u.watchers} {
+			for _, i := range list {
+				if p := &t.clues[i]; min(p.opens, orNever(p.offered)) > t.now {
+					m.changed = append(m.changed, i)
+				}
+			}
+		}
+	}
+	m.readUnlocks(t, m.changed)
 }
 
 // rank closes the hunt, and sets the standings of the teams, which are in the order of their ids.

@@ -281,13 +281,17 @@ func (c *course) checkSkips(fast, slow *team) {
 		return
 	}
 
-	plays := []strategy{c.repeat(fast)}
+	plays := []*team{fast}
 	if c.completed(slow) && slow.now < slow.due {
-		plays = append(plays, c.repeat(slow))
+		plays = append(plays, slow)
 	}
 	wins := func(clues ...int) bool {
-		return slices.ContainsFunc(plays, func(s strategy) bool {
+		return slices.ContainsFunc(plays, func(t *team) bool {
+			s := c.repeat(t)
 			played := slices.DeleteFunc(slices.Clone(clues), func(i int) bool { return s.moves[i] == avoid })
+			if c.skipsMustLose(t, played) {
+				return false
+			}
 			solver, skipper := c.compete(s, s.with(skip, played...))
 			return skipper.beats(solver)
 		})
@@ -315,6 +319,22 @@ func (c *course) checkSkips(fast, slow *team) {
 	if !found && len(all) > 1 && wins(all...) {
 		c.report(c.clues[all[0]].finding(ShortcutWins, "skip", text, " and every other clue that it can"), advice)
 	}
+}
+
+// skipsMustLose reports whether a team that repeats a play with skips is certain to rank below it, which spares a
+// large hunt dozens of plays. That is so if the skips cost what ranks first, and the time that they save earns
+// nothing: no further clue, no smaller late penalty, and no bonus.
+func (c *course) skipsMustLose(t *team, skipped []int) bool {
+	hasBonuses := slices.ContainsFunc(c.clues, func(c *clue) bool { return len(c.FirstSolves) > 0 })
+	if hasBonuses || c.finish != none && !c.completed(t) || t.now >= t.due {
+		return false
+	}
+
+	first := c.rules.Ranking[0]
+	return slices.ContainsFunc(skipped, func(i int) bool {
+		lowestValue := c.clues[i].Points - c.clues[i].rule.MaxDecay
+		return first == rules.BySolves || first == rules.ByPoints && lowestValue+c.clues[i].Skip.Cost > 0
+	})
 }
 
 func compareSkips(a, b *document.Clue) int {

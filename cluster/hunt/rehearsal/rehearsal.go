@@ -84,6 +84,8 @@ type rehearsal struct {
 	start     fsm.Time // of teams without their own
 	scheduled bool     // start was given, not chosen
 
+	searchSteps int // for each search of a course; see maxSearchSteps
+
 	steps   int  // that are left
 	stopped bool // a play was cut short, so nothing more may be reported
 	result  Result
@@ -99,14 +101,13 @@ func Run(ctx context.Context, doc *document.Document, teams []Team) (*Result, er
 	return run(ctx, doc, teams, maxSteps)
 }
 
-func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (*Result, error) {
+func newRehearsal(ctx context.Context, doc *document.Document, teams []Team, steps int) (*rehearsal, error) {
 	compiled, err := doc.Rules(rules.Open)
 	if err != nil {
 		return nil, err
 	}
 
 	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[string][]int{}}
-	defer func() { admission.Spend(ctx, stepWork*admission.Work(steps-max(r.steps, 0))) }()
 	if err := r.setTeams(teams); err != nil {
 		return nil, err
 	}
@@ -114,11 +115,21 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 	for i := range doc.Clues {
 		r.clues = append(r.clues, newClue(doc, i, &compiled.Clues[i]))
 	}
+	return r, nil
+}
+
+func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (*Result, error) {
+	r, err := newRehearsal(ctx, doc, teams, steps)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { admission.Spend(ctx, stepWork*admission.Work(steps-max(r.steps, 0))) }()
 
 	r.checkPrices()
 	r.analyzeOffline()
 	groups := r.groups()
 	r.usual = usualGroups(groups)
+	r.searchSteps = maxSearchSteps / len(groups)
 	for _, g := range groups {
 		if r.stopped || len(r.clues) == 0 {
 			break

@@ -27,3 +27,7 @@ func TestCutShortInventsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysAgainstExhaustiveSearchOfManyHunts(t *testing.T) {
+	testKeysAgainstExhaustiveSearch(t, 2000)
+}

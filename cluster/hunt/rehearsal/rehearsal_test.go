@@ -105,6 +105,36 @@ var cases = []struct {
 		[2]string{"start: 1", "start: 2"},
 	},
 	{
+		"the only key is spent on a clue that closes",
+		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, gives_keys: 1, closes_at: DAY11:00:00Z, X}, " +
+			"{id: b, key_cost: 1, gives_keys: 1, X}, {id: z, unlock: {at_least: 1}, X}]", nil,
+		"stranded clues[0].closes_at",
+		[2]string{"start: 1", "start: 2"},
+	},
+	{
+		"the only key is spent on a clue that closes within the limit of a late team",
+		"FINISH; keys: {start: 1}; clock: {start: team, limit: 1h}; clues: [{id: a, key_cost: 1, gives_keys: 1, X}, " +
+			"{id: b, key_cost: 1, gives_keys: 1, closes_at: DAY12:00:00Z, X}, {id: z, unlock: {at_least: 1}, X}]; " +
+			"starts_at: DAY10:00:00Z", nil,
+		"stranded clues[1].closes_at",
+		[2]string{"start: team", "start: hunt"},
+	},
+	{
+		"the only key is spent on a later clue with few attempts, and a timer comes too late",
+		"FINISH; keys: {start: 1}; clock: {limit: 1h}; clues: [{id: a, key_cost: 1, gives_keys: 1, X}, " +
+			"{id: b, key_cost: 1, gives_keys: 1, attempts: {limit: 2}, X}, " +
+			"{id: z, unlock: {any: [a, b, {after: 2h}]}, X}]", nil,
+		"stranded clues[1].attempts",
+		[2]string{"after: 2h", "after: 30m"},
+	},
+	{
+		"the only key is spent on a clue that is skipped, whose points the finish needs",
+		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, points: 1, X}, " +
+			"{id: b, key_cost: 1, points: 1, skip: {}, X}, {id: z, points: 1, unlock: {score: 1}, X}]", nil,
+		"stranded clues[1].skip",
+		[2]string{"start: 1", "start: 2"},
+	},
+	{
 		"a typed answer on a sealed trail",
 		"offline: sealed; FINISH; clues: [{id: extra, X}, {id: a, X}, {id: z, unlock: a, CODE}]", nil,
 		"needs_signal clues[1].answers",

@@ -18,12 +18,16 @@ const (
 	slowWork = 5 * minute
 )
 
+// choiceSteps is the work of considering one clue for a team's next action.
+const choiceSteps = 2
+
 // move is what a team does with a clue. After exhaust and unjudged, it skips the clue if it can.
 type move uint8
 
 const (
 	solve      move = iota // staff judge at once
 	avoid                  // it ignores the clue
+	abandon                // it buys the clue if necessary, and then lets it close
 	quit                   // it stops playing just before the answer
 	skip                   // as early as the clue's turn comes
 	exhaust                // it guesses wrongly until its attempts end
@@ -43,6 +47,7 @@ type strategy struct {
 	finishAt fsm.Time // it does not finish earlier
 
 	moves  []move                // by clue
+	order  []int                 // optional; the clues that it plays first, one at a time. A team removes those done.
 	prefer func(a, b action) int // orders the actions that can begin first
 	stop   func(*team) bool      // optional; ends the play before the team's next action
 }
@@ -116,6 +121,11 @@ type progress struct {
 // affected reports whether a move other than solve has had an effect.
 func (p *progress) affected() bool { return p.blocked || p.skipped || p.hints != nil || p.misses > 0 }
 
+// done reports whether a team that makes the move has nothing left to do at a clue that it has not avoided.
+func (p *progress) done(m move) bool {
+	return p.solvedAt != fsm.Never || p.skipped || p.blocked || m == abandon && p.opens != fsm.Never
+}
+
 // action is a team's next step at a clue: a purchase, a skip, a hint, or else a task.
 type action struct {
 	clue                int
@@ -153,13 +163,14 @@ func (c *course) play(strategies ...strategy) (teams []*team, m *machine) {
 	m = c.newMachine()
 	for i, s := range strategies {
 		t := c.newTeam(i, s)
-		m.send(t, setupTime, &game.CreateTeam{
+		m.send(t, setupTime, 2*c.unlocks.allSteps, &game.CreateTeam{
 			Name:      string(t.id),
 			StartsAt:  s.start,
 			TimeLimit: duration(s.limit),
 			Position:  uint32(s.position + 1),
 		})
-		m.plan(t)
+		m.readUnlocks(t, c.cluesWith(func(*clue) bool { return true }))
+		c.plan(t)
 		teams = append(teams, t)
 	}
 
@@ -174,38 +185,50 @@ func (c *course) play(strategies ...strategy) (teams []*team, m *machine) {
 			break
 		}
 		m.perform(first)
-		m.plan(first)
+		m.readUnlocksAfter(first, first.next)
+		c.plan(first)
 	}
 	return teams, m
 }
 
 func (c *course) newTeam(i int, s strategy) *team {
-	t := &team{strategy: s, id: fsm.TeamID(fmt.Sprintf("t%04d", i)), now: s.start, due: c.ends, deadline: c.ends}
+	t := &team{strategy: s, id: fsm.TeamID(fmt.Sprintf("t%04d", i)), now: s.start, due: c.due(s), deadline: c.ends}
 	t.clues = slices.Repeat([]progress{{opens: fsm.Never, solvedAt: fsm.Never}}, len(c.clues))
-	if s.limit != 0 {
-		t.due = min(t.due, s.start+s.limit)
-	}
+	t.keys = int64(c.rules.StartKeys)
 	if c.rules.Clock.LatePer == 0 || c.finish == none {
 		t.deadline = t.due
 	}
 	return t
 }
 
-// plan sets the team's next action, or ends its play.
-func (m *machine) plan(t *team) {
-	c := m.course
-	if slices.ContainsFunc(t.clues, func(p progress) bool { return p.opens > t.now }) {
-		m.readUnlocks(t)
+// due returns the end of a team's limit or of the hunt, or never.
+func (c *course) due(s strategy) fsm.Time {
+	if s.limit == 0 {
+		return c.ends
 	}
-	if t.ended || !c.spend(3*len(c.clues)) {
+	return min(c.ends, s.start+s.limit)
+}
+
+// plan sets the team's next action, or ends its play.
+func (c *course) plan(t *team) {
+	if t.ended || !c.spend(1+len(c.clues)/8) {
 		t.ended = true
 		return
+	}
+
+	for len(t.order) > 0 && t.clues[t.order[0]].done(t.moves[t.order[0]]) {
+		t.order = t.order[1:]
 	}
 
 	t.options = t.options[:0]
 	t.outOfTime = false
 	finish := action{clue: none}
+	considered := 0
 	for i := range c.clues {
+		if !c.canAct(t, i) {
+			continue
+		}
+		considered++
 		switch a, possible := c.nextAction(t, i); {
 		case !possible:
 		case a.at >= t.deadline:
@@ -218,6 +241,8 @@ func (m *machine) plan(t *team) {
 		}
 	}
 
+	// The number of choices is known only now. Until they are paid for, the work is at most one pass over the clues.
+	c.spend(choiceSteps * considered)
 	t.next = c.choose(t, finish)
 	if t.next.clue == none {
 		t.ended = true
@@ -277,15 +302,24 @@ func (t *team) workFor(c *clue, next *task) fsm.Time {
 	return t.work
 }
 
-// nextAction returns what the team would do next at a clue, whether or not that is in time.
+// canAct reports whether a clue is one that the team can buy, or has and still plays.
+func (c *course) canAct(t *team, i int) bool {
+	p := &t.clues[i]
+	switch {
+	case p.solvedAt != fsm.Never, p.skipped, t.moves[i] == avoid, len(t.order) > 0 && t.order[0] != i:
+		return false
+	case p.offered != 0:
+		return int64(c.clues[i].KeyCost) <= t.keys
+	}
+	return p.opens != fsm.Never && t.moves[i] != abandon
+}
+
+// nextAction returns what the team would do next at a clue that it can act on, whether or not that is in time.
 func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 	p := &t.clues[i]
 	clue := c.clues[i]
-	if p.offered != 0 && t.moves[i] != avoid {
-		return c.purchase(t, i), int64(clue.KeyCost) <= t.keys
-	}
-	if p.opens == fsm.Never || p.solvedAt != fsm.Never || p.skipped || t.moves[i] == avoid {
-		return a, false
+	if p.offered != 0 {
+		return c.purchase(t, i), true
 	}
 
 	a = action{clue: i, opens: p.opens, begins: max(t.now, p.opens)}
@@ -336,18 +370,21 @@ func (m *machine) perform(t *team) {
 	a := t.next
 	p := &t.clues[a.clue]
 	clue := m.course.clues[a.clue]
+	unlocks := &m.course.unlocks
 	t.now = a.at
 
 	switch {
 	case a.buys:
-		m.send(t, t.now, &game.BuyClue{Clue: clue.ID})
-		p.offered = 0
+		balanceSteps := len(t.clues)
+		m.send(t, t.now, 2*unlocks.checkSteps(a.clue)+balanceSteps, &game.BuyClue{Clue: clue.ID})
+		t.keys -= int64(clue.KeyCost)
 		t.bought = append(t.bought, a.clue)
 	case a.skips:
-		m.send(t, t.now, &game.SkipClue{Clue: clue.ID})
+		m.send(t, t.now, unlocks.solveSteps(a.clue), &game.SkipClue{Clue: clue.ID})
+		t.keys += int64(clue.GivesKeys)
 		p.skipped = true
 	case a.hint != "":
-		m.send(t, t.now, &game.TakeHint{Clue: clue.ID, Hint: a.hint})
+		m.send(t, t.now, 2*unlocks.checkSteps(a.clue), &game.TakeHint{Clue: clue.ID, Hint: a.hint})
 		p.hints = append(p.hints, a.hint)
 	default:
 		t.place = cmp.Or(a.task.place, t.place)
@@ -370,7 +407,7 @@ func (m *machine) submit(t *team, a action) {
 	case move == exhaust && rule.Limit > maxWrongAnswers:
 		// There are too many attempts to send. The team uses them up if it has the time even when each one has the
 		// longest cooldown.
-		p.cooldown = t.now + fsm.Time(rule.Limit)*rule.Cooldown.Wait(rule.Limit)
+		p.cooldown = t.now + c.clues[a.clue].timeToExhaust()
 		p.blocked = p.cooldown < min(t.deadline, orNever(c.clues[a.clue].ClosesAt))
 		return
 	case move == exhaust:
@@ -385,7 +422,11 @@ func (m *machine) submit(t *team, a action) {
 		return
 	}
 
-	result, err := game.DecodeResult[view.Submission](m.send(t, t.now, cmd))
+	steps := c.unlocks.solveSteps(a.clue)
+	if cmd.Match == game.Wrong {
+		steps = 2 * c.unlocks.checkSteps(a.clue)
+	}
+	result, err := game.DecodeResult[view.Submission](m.send(t, t.now, steps, cmd))
 	if err != nil {
 		c.stopped = true
 		return
@@ -395,6 +436,7 @@ func (m *machine) submit(t *team, a action) {
 	case result.Verdict == view.VerdictCorrect:
 		p.solvedAt = t.now
 		t.solved = append(t.solved, a.clue)
+		t.keys += int64(c.clues[a.clue].GivesKeys)
 		t.ended = a.clue == c.finish && c.rules.Clock.Enabled
 	case result.Verdict == view.VerdictArrived,
 		result.Verdict == view.VerdictPartial && p.tasks+1 < len(c.clues[a.clue].tasks):

@@ -109,7 +109,7 @@ func (c *course) leastTime(ideal *team) (least fsm.Time) {
 	for n, i := range ideal.solved {
 		earliest[i] = max(earliest[i], ideal.clues[i].solvedAt-ideal.start)
 		area := c.mustVisit(c.clues[i])
-		if c.stopped || area == nil {
+		if c.stopped || area == nil || !c.mayBeBlocked(ideal.with(avoid, i), ideal) {
 			continue
 		}
 		without := c.playAlone(ideal.with(avoid, i))
