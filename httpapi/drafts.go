@@ -38,11 +38,11 @@ func validateHunt(c *call, _ rest.None, in rest.Document) (*rest.Validation, err
 	if err != nil {
 		return nil, err
 	}
-	return validate(c.Ctx, in, isYAML)
+	return validate(c.Ctx, in, isYAML, c.api.site.LacksHTTPS(c.R))
 }
 
 // validate checks a hunt's document. The document's problems are part of the result, and are not an error.
-func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, error) {
+func validate(ctx context.Context, body []byte, isYAML, lacksHTTPS bool) (*rest.Validation, error) {
 	parse := document.ParseDraft
 	if isYAML {
 		parse = document.ParseDraftYAML
@@ -58,6 +58,10 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	}
 
 	doc, errs, warnings := draft.Check(ctx)
+	if doc != nil && lacksHTTPS {
+		warnings = append(warnings, draft.Locate(doc.WarningsWithoutHTTPS())...)
+	}
+
 	out := &rest.Validation{}
 	if doc != nil {
 		out.Document = doc.JSON()

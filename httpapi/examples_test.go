@@ -202,7 +202,8 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		expand := func(s string) string { return os.Expand(s, func(name string) string { return values[name] }) }
 		path := regexp.MustCompile(`^H`).ReplaceAllString(regexp.MustCompile(`^T`).ReplaceAllString(m[3], "H/teams/red"), "/hunts/old-town")
 		path, body := "/v1"+expand(path), expand(strings.ReplaceAll(m[4], `\n`, "\n"))
-		a := s.must(t, nil, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i))
+		a := s.must(t, nil, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i),
+			"X-Forwarded-Proto", "https") // without HTTPS, the hunt's check-in would get a warning
 		values[m[5]] = a.body
 		if json.Valid([]byte(a.body)) && m[5] != "" {
 			values[m[5]] = firstID.FindStringSubmatch(a.body)[1]

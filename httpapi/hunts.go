@@ -87,7 +87,15 @@ func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
 	if created {
 		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: v.ID}))
 	}
-	return c.presentHunt(v), nil
+	return c.presentStored(v), nil
+}
+
+// presentStored returns the response to a request that has stored a document.
+func (c *call) presentStored(v *hunts.View) *rest.Hunt {
+	if c.api.site.LacksHTTPS(c.R) {
+		v.WarnWithoutHTTPS()
+	}
+	return c.presentHunt(v)
 }
 
 func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error) {
@@ -99,7 +107,11 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 	if err != nil {
 		return nil, err
 	}
-	return c.changedHunt(c.game.Hunts.Put(c.Ctx, c.session, version, doc))
+	v, err := c.game.Hunts.Put(c.Ctx, c.session, version, doc)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentStored(v), nil
 }
 
 func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {

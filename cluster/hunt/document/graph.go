@@ -176,6 +176,7 @@ type scenario struct {
 	undated bool            // every date has passed, so times are relative to the start
 	stuck   map[string]bool // rounds whose clues the team does not solve
 	keys    *keyBudget      // nil if clues cost nothing
+	idle    bool            // the team gets past only the clues that need no effort, and leaves the others open
 }
 
 // reach is the result of unlockGraph.traverse.
@@ -230,7 +231,13 @@ func (g *unlockGraph) traverse(s scenario) *reach {
 			if s.stuck[clue.Round] {
 				continue
 			}
-			r.score += clue.Points
+			if s.idle && !g.doc.passesIdle(clue) {
+				r.opens[next.gate] = next.at
+				continue
+			}
+			if !s.idle || clue.needsOnlyPress() { // a skip earns no points
+				r.score += clue.Points
+			}
 			r.solves++
 			scores = scheduleMet(scores, r.score, next.at)
 			solves = scheduleMet(solves, r.solves, next.at)

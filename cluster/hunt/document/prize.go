@@ -3,6 +3,7 @@ package document
 import (
 	"cmp"
 
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -106,5 +107,72 @@ func (d *Document) warnPrizes(w *Problems) {
 	}
 	if len(d.Prizes) > 0 && d.OpenRegistration() {
 		w.add(0, "prizes", "can all go to one person, because a player can register several teams")
+	}
+	d.warnUnearnedPrizes(w)
+	d.warnSharedPrizeClues(w)
+
+	for i := range d.Prizes {
+		if d.Offline == OfflineAll && len(d.Prizes[i].Codes) > 0 {
+			w.add(0, under(at("prizes", i), "codes"), "can go to a player who reads the answers from the phone, "+
+				"because everything works without a signal; let only QR codes work without one, "+
+				"or have staff hand out the prize")
+		}
+	}
+}
+
+// warnUnearnedPrizes reports the prizes that a team can win without playing the hunt. A prize on a puzzle that is open
+// from the start is not one of them: it is meant for that puzzle. A prize on the finish is meant for the whole hunt.
+func (d *Document) warnUnearnedPrizes(w *Problems) {
+	if len(d.Prizes) == 0 {
+		return
+	}
+	g := newUnlockGraph(d)
+	idle := g.traverse(scenario{idle: true})
+
+	for i := range d.Prizes {
+		n, known := g.index[d.Prizes[i].Clue]
+		if !known || !idle.isOpen(n) || d.Clues[n].KeyCost > d.Keys.Start {
+			continue
+		}
+
+		path := under(at("prizes", i), "clue")
+		switch c := &d.Clues[n]; {
+		case c.needsOnlyPress():
+			w.add(0, path, "can be won without playing the hunt, because a team gets to %s and past it by pressing "+
+				"buttons. Choose a clue that has a task", quote(c.DisplayTitle()))
+		case c.ID == d.FinishClue && len(d.Clues) > 1:
+			w.add(0, path, "can be won without playing the hunt: the first team at %s wins, whatever its rank, and "+
+				"need not have solved another clue. Let the finish open only after clues that cannot be skipped",
+				quote(c.DisplayTitle()))
+		}
+	}
+}
+
+// needsOnlyPress reports whether a team can solve the clue from anywhere by pressing Continue.
+func (c *Clue) needsOnlyPress() bool {
+	needsPresence := c.Arrive != nil || c.Location != nil && c.Location.RequiredWithinM > 0
+	return c.HasKind(answer.Continue) && !needsPresence
+}
+
+// passesIdle reports whether a team can get past a clue without an effort. To be sure that it has the keys, the clue
+// must leave it with as many as it had.
+func (d *Document) passesIdle(c *Clue) bool {
+	affordable := c.KeyCost <= d.Keys.Start && c.KeyLoss() == 0
+	return affordable && (c.Skip != nil || c.needsOnlyPress())
+}
+
+// warnSharedPrizeClues reports each prize whose clue also wins an earlier one. Organizers list gold, silver and bronze
+// that way, and expect three winners.
+func (d *Document) warnSharedPrizeClues(w *Problems) {
+	first := map[fsm.ClueID]*Prize{}
+	for i := range d.Prizes {
+		p := &d.Prizes[i]
+		if earlier := first[p.Clue]; earlier != nil {
+			w.add(0, under(at("prizes", i), "clue"), "also wins %s, so the first team to solve it gets both prizes. "+
+				"For one prize each, use a single prize with several winners, or different clues",
+				quote(earlier.DisplayTitle()))
+		} else {
+			first[p.Clue] = p
+		}
 	}
 }

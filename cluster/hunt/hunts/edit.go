@@ -40,6 +40,7 @@ func (s *Service) Create(
 	}
 
 	view = s.fullView(session, h)
+	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
 	view.warn(doc.WarningsContext(ctx))
 	view.warn(warnBudget(h))
 	return view, created, nil
@@ -77,6 +78,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	}
 
 	view := s.fullView(session, h)
+	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
 	view.warn(doc.WarningsContext(ctx))
 	view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 	view.warn(s.warnMovedStart(ctx, session, current, h))

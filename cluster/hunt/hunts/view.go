@@ -27,7 +27,13 @@ type View struct {
 	// Stable is false if the view can change without a new version, which happens when the hunt starts. Apart from
 	// that, Frozen can change without one if FreezeAt is set.
 	Stable bool
+
+	withoutHTTPS document.Problems // see WarnWithoutHTTPS
 }
+
+// WarnWithoutHTTPS adds to the result of Create or Put the warnings for a server that players reach over plain HTTP.
+// Only the caller knows the server's address.
+func (v *View) WarnWithoutHTTPS() { v.warn(v.withoutHTTPS) }
 
 // Ref identifies the hunt's incarnation.
 func (v *View) Ref() fsm.HuntRef { return fsm.HuntRef{ID: v.ID, Incarnation: v.Incarnation} }

@@ -241,8 +241,9 @@ func (s *Site) Sources(r *http.Request, path string) (sources []string) {
 }
 
 // LoopbackHost reports whether a request is addressed to localhost or a loopback address.
-func LoopbackHost(r *http.Request) bool {
-	host := (&url.URL{Host: r.Host}).Hostname()
+func LoopbackHost(r *http.Request) bool { return isLoopback((&url.URL{Host: r.Host}).Hostname()) }
+
+func isLoopback(host string) bool {
 	addr, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }
@@ -275,6 +276,20 @@ func (s *Site) Secure(r *http.Request) bool {
 	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
 	return strings.EqualFold(strings.TrimSpace(proto), "https") &&
 		pipeline.Trusted(pipeline.ClientAddr(r.RemoteAddr, nil, nil), s.proxies)
+}
+
+// LacksHTTPS reports whether players' browsers will not be in a secure context, because the address in links and QR
+// codes is plain HTTP and not loopback (W3C Secure Contexts, section 3.1). It is for warnings only: without a public
+// URL it believes any sign in r of a proxy that serves HTTPS.
+func (s *Site) LacksHTTPS(r *http.Request) bool {
+	behindHTTPS := strings.HasPrefix(r.Header.Get("Origin"), "https:") ||
+		strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https")
+	base, err := url.Parse(s.BaseURL(r))
+	if err != nil || s.url == "" && behindHTTPS {
+		return false
+	}
+	host := base.Hostname()
+	return base.Scheme == "http" && !isLoopback(host) && !strings.HasSuffix(host, ".localhost")
 }
 
 // RedirectToHTTPS handles plain HTTP for a node that serves HTTPS on port. It redirects browsers
