@@ -40,11 +40,11 @@ func (c *Catalog) CreateRun(
 	doc.State = "draft"
 	doc.RemovePrizeCodes()
 
-	// All times of the document move by as much as the start does.
+	// All times of the document move by as much as the start does on the clocks of the hunt's time zone.
 	const minute = fsm.Time(time.Minute / time.Microsecond)
 	oldStart := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
 	newStart := cmp.Or(run.StartsAt, max(oldStart, c.meta.Now()/minute*minute))
-	doc.Shift(newStart - oldStart)
+	doc.Shift(oldStart, newStart)
 	doc.StartsAt = cmp.Or(run.StartsAt, doc.StartsAt)
 
 	key := sha256.Sum256([]byte(run.Key))

@@ -46,3 +46,28 @@ func (d *Document) Zone() *time.Location {
 	}
 	return time.UTC
 }
+
+// offsetAt returns how far a zone's clocks are ahead of UTC, in microseconds.
+func offsetAt(at fsm.Time, zone *time.Location) fsm.Time {
+	_, seconds := at.Std().In(zone).Zone()
+	return fsm.Time(seconds) * fsm.Time(time.Second.Microseconds())
+}
+
+// wallTime returns what a zone's clocks show at an instant, as the time at which those of UTC show the same.
+func wallTime(at fsm.Time, zone *time.Location) fsm.Time { return at + offsetAt(at, zone) }
+
+// instantsOf is the inverse of wallTime. The results differ only for a time that the clocks repeat. One that they
+// skip gets the offset from before the change. time.Date leaves both cases unspecified.
+func instantsOf(wall fsm.Time, zone *time.Location) (first, second fsm.Time) {
+	const day = fsm.Time(24 * time.Hour / time.Microsecond) // more than any offset
+	first = wall - offsetAt(wall-day, zone)
+	second = wall - offsetAt(wall+day, zone)
+
+	switch {
+	case wallTime(second, zone) != wall:
+		return first, first
+	case wallTime(first, zone) != wall:
+		return second, second
+	}
+	return first, second
+}
