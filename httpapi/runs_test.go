@@ -136,3 +136,51 @@ func TestSeriesCannotBeCaptured(t *testing.T) {
 		t.Errorf("a run beyond the quota: %s", a.body)
 	}
 }
+
+// setCodes gives a hunt one prize with the given codes.
+func (s *server) setCodes(t *testing.T, hunt, codes string) response {
+	t.Helper()
+	body := `{"id":"` + hunt + `",` + withPrize(`"codes":[`+codes+`]`) + `}`
+	return s.do(t, "PUT", "/v1/hunts/"+hunt, apitest.Organizer, body, "If-Match", "*")
+}
+
+func TestRunsShareNoVoucher(t *testing.T) {
+	h := newPrizeHunt(t, twoVouchers)
+	h.solve("red", "won SECRET-1")
+	h.runAgain(t, "h", "")
+	h.runAgain(t, "h", "")
+	h.setCodes(t, "h-3", `"SECRET-1"`).is(t, 200, "a shared code before the upgrade is finalized")
+	h.cluster.Finalize()
+
+	for _, code := range []string{"SECRET-1", "SECRET-2"} {
+		a := h.setCodes(t, "h-2", `"NEW","`+code+`"`)
+		a.is(t, 400, "the first run's code "+code)
+		if !strings.Contains(a.body, "prizes[0].codes[1]") || strings.Contains(a.body, "SECRET") {
+			t.Errorf("the error should have the code's position, and no code: %s", a.body)
+		}
+	}
+	h.setCodes(t, "h-3", `"SECRET-1","THIRD"`).is(t, 200, "an edit that keeps a shared code")
+	h.setCodes(t, "h", `"SECRET-1","THIRD"`).is(t, 400, "a later run's code")
+
+	h.setCodes(t, "h", `"SECRET-2"`).is(t, 409, "giving up a code that was issued")
+	h.setCodes(t, "h", `"SECRET-1"`).is(t, 200, "giving up an unused code")
+	h.setCodes(t, "h-2", `"SECRET-2"`).is(t, 200, "taking over that code")
+}
+
+func TestConcurrentEditsShareNoVoucher(t *testing.T) {
+	h := newPrizeHunt(t, twoVouchers)
+	h.cluster.Finalize()
+	h.runAgain(t, "h", "")
+	h.runAgain(t, "h", "")
+
+	// The second edit commits after the first has compared its codes.
+	h.cluster.Fault = func(op string) error {
+		if op == "PutHunt" {
+			h.cluster.Fault = nil
+			h.setCodes(t, "h-3", `"NEW"`).is(t, 200, "the edit that commits first")
+		}
+		return nil
+	}
+	h.setCodes(t, "h-2", `"NEW"`).is(t, 503, "the edit that was overtaken")
+	h.setCodes(t, "h-2", `"NEW"`).is(t, 400, "its retry")
+}

@@ -112,6 +112,10 @@ type PutHunt struct {
 	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
 
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+
+	// IfOtherRuns, unless it is zero, must equal the digest of State.OtherRunsWithPrizes (Unavailable). The proposer
+	// has compared the voucher codes with those of these runs. Apply cannot, because documents are encrypted.
+	IfOtherRuns [32]byte `cbor:"130,keyasint,omitzero" level:"3"`
 }
 
 func (c *PutHunt) apply(t *tx) Result {
@@ -132,6 +136,15 @@ func (c *PutHunt) apply(t *tx) Result {
 	if old.Version != c.IfVersion {
 		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
 			c.Hunt, old.Version, c.IfVersion)
+	}
+	if c.IfOtherRuns != [32]byte{} {
+		if _, digest := t.OtherRunsWithPrizes(c.Hunt); digest != c.IfOtherRuns {
+			return rejected(&fsm.Error{
+				Kind:  fsm.Unavailable,
+				After: time.Second,
+				Msg:   "another run of this hunt was edited at the same time; the request was not applied, retry it",
+			})
+		}
 	}
 
 	// Releasing a document can evict an unreferenced one, so the new document is retained first.

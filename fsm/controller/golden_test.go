@@ -56,7 +56,7 @@ func goldenCommands() []Command {
 		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part")},
 		&CreateHunt{now, "h", hash, [32]byte{7}, "open", "token/a", true, 4, "key", true},
 		&SpreadHunt{1, fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9}},
-		&PutHunt{now, "h", 4, hash, true},
+		&PutHunt{Now: now, Hunt: "h", IfVersion: 4, Hash: hash, HasPrizes: true},
 		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
 		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},

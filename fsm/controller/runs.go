@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"slices"
 
 	"cairn/fsm"
@@ -43,6 +44,18 @@ func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
 		return cmp.Or(cmp.Compare(b.RunNumber(), a.RunNumber()), cmp.Compare(b.Created, a.Created))
 	})
 	return runs
+}
+
+// OtherRunsWithPrizes returns the other runs of a hunt's series that have prizes, and a digest of their documents,
+// which is never zero. It visits every hunt.
+func (s *State) OtherRunsWithPrizes(id fsm.HuntID) (runs []Hunt, digest [32]byte) {
+	runs = slices.DeleteFunc(s.Runs(id), func(h Hunt) bool { return h.ID == id || !h.HasPrizes })
+
+	var hashes []byte
+	for i := range runs {
+		hashes = append(hashes, runs[i].Hash[:]...)
+	}
+	return runs, sha256.Sum256(hashes)
 }
 
 // nextRun returns the Run of the new hunt, or the hunt that an earlier attempt has created.

@@ -92,17 +92,22 @@ func (c *Catalog) Put(
 	if err != nil {
 		return nil, err
 	}
+	otherRuns, err := c.checkSeriesCodes(ctx, ifVersion, doc)
+	if err != nil {
+		return nil, err
+	}
 	if err := c.fencePrizes(ctx, ifVersion, doc); err != nil {
 		return nil, err
 	}
 
 	res, err := c.store(ctx, act, id, stored, func(hash [32]byte) controller.Command {
 		return &controller.PutHunt{
-			Now:       c.meta.Now(),
-			Hunt:      id,
-			IfVersion: ifVersion,
-			Hash:      hash,
-			HasPrizes: len(doc.Prizes) > 0,
+			Now:         c.meta.Now(),
+			Hunt:        id,
+			IfVersion:   ifVersion,
+			Hash:        hash,
+			HasPrizes:   len(doc.Prizes) > 0,
+			IfOtherRuns: otherRuns,
 		}
 	})
 	if err != nil {

@@ -107,6 +107,19 @@ func (bareHooks) Prepare(
 // Go implements engine.Engine. This engine never stops.
 func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx) }
 
+// Finalize raises the level of the controller's state, which starts at 1, to the latest. It does not change Level.
+func (e *Engine) Finalize() {
+	member := controller.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest}
+	for _, cmd := range []controller.Command{
+		&controller.AddMember{Now: Start, Member: member},
+		&controller.SetFeatureLevel{Level: feature.Latest},
+	} {
+		if _, err := e.applyController(cmd); err != nil {
+			panic(err)
+		}
+	}
+}
+
 // SetSecret changes Secret while requests may be running.
 func (e *Engine) SetSecret(secret string) {
 	e.mu.Lock()
