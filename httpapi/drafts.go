@@ -67,6 +67,8 @@ func validate(ctx context.Context, body []byte, isYAML, lacksHTTPS bool) (*rest.
 		out.Document = doc.JSON()
 		out.YAML = string(doc.YAML())
 		out.Offline = rehearse.OfflineClues(doc)
+		issues := doc.TranslationIssues()
+		out.Translations = show.List(issues[:min(len(issues), document.MaxOutdated)], restTranslationIssue)
 	} else {
 		out.Document = draft.JSON()
 		out.YAML = string(draft.YAML())
@@ -87,6 +89,10 @@ func validate(ctx context.Context, body []byte, isYAML, lacksHTTPS bool) (*rest.
 }
 
 func restDocumentProblem(p *document.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
+
+func restTranslationIssue(i *document.TranslationIssue) rest.TranslationIssue {
+	return rest.TranslationIssue(*i)
+}
 
 func rehearseHunt(c *call, _ rest.None, in rest.NewRehearsal) (*rest.Rehearsal, error) {
 	if len(in.Document) == 0 {

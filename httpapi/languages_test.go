@@ -170,3 +170,30 @@ func TestBrandOfPrivateHunt(t *testing.T) {
 		t.Errorf("the icon is %x on %x, want black on white", center, corner)
 	}
 }
+
+func TestEditMarksOutdatedTranslations(t *testing.T) {
+	tree := func(prompt, answer string) string {
+		return `"languages":["de","en"],"clues":[{"id":"a","prompt":{"de":"` + prompt + `","en":"Which tree?"},
+			"answers":[{"de":"` + answer + `","en":"oak"}]}]`
+	}
+	h := newTestHunt(t, tree("Am Tor?", "Eiche"))
+	h.cluster.Finalize()
+
+	var edited rest.Hunt
+	h.must(t, &edited, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(tree("Am Teich?", "Weide")), "If-Match", "*")
+	var validated rest.Validation
+	h.must(t, &validated, "POST", "/v1/hunts:validate", apitest.Organizer, string(edited.Document))
+	if len(edited.Warnings) != 2 || len(validated.Warnings) != 2 || len(validated.Translations) != 2 {
+		t.Errorf("the edit has the warnings %v, and its validation is %+v", edited.Warnings, validated)
+	}
+
+	file := h.get(nil, "/texts", apitest.Organizer).body
+	if strings.Count(file, ",outdated: en") != 2 {
+		t.Fatalf("the file should mark both rows:\n%s", file)
+	}
+	file = strings.NewReplacer("oak", "willow", "tree?,outdated: en", "tree?,").Replace(file)
+	h.must(t, nil, "POST", "/v1/hunts/h/texts", apitest.Organizer, file)
+	if file = h.get(nil, "/texts", apitest.Organizer).body; strings.Contains(file, "status") {
+		t.Errorf("after one correction and one confirmation the file is:\n%s", file)
+	}
+}

@@ -58,6 +58,18 @@ type Validation struct {
 	Warnings []DocumentProblem `json:"warnings"`
 	// Offline has an entry for each clue, if the hunt is valid and has offline play.
 	Offline []OfflineClue `json:"offline,omitempty"`
+	// Translations are the first 2,000 outdated translations and untranslated answers, if the hunt is valid.
+	Translations []TranslationIssue `json:"translations,omitempty"`
+}
+
+// TranslationIssue is a translation whose original has changed since, or a text answer that lacks a language.
+type TranslationIssue struct {
+	// Path is that of the text, as in clues[0].answers[1].value.
+	Path string `json:"path"`
+	// Language is the one that needs a translator.
+	Language string `json:"language"`
+	// OutdatedID is the id of the entry in outdated_translations. It is absent for an untranslated answer.
+	OutdatedID string `json:"outdated_id,omitempty"`
 }
 
 // OfflineClue says whether a clue can be played without a connection.

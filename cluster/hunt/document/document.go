@@ -130,6 +130,9 @@ type Document struct {
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 	// What the first teams to solve a clue win.
 	Prizes []Prize `field:"prizes" items:"MaxPrizes" level:"2"`
+	// The translations whose original an edit has changed. The server maintains this list, and restores the entries
+	// that a document leaves out.
+	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service" level:"3"`
 
 	// Series is the id of the first run, to which the sheets link. The catalog sets it for later runs.
 	Series fsm.HuntID

@@ -59,6 +59,7 @@ var limits = map[string]int64{
 	"MaxHints":         rules.MaxHints,
 	"MaxKeys":          rules.MaxKeys,
 	"MaxLanguages":     MaxLanguages,
+	"MaxOutdated":      MaxOutdated,
 	"MaxPoints":        rules.MaxPoints,
 	"MaxPrizeCount":    rules.MaxPrizeCount,
 	"MaxPrizes":        rules.MaxPrizes,

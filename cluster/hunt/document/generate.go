@@ -15,8 +15,8 @@ import (
 )
 
 // Generate fills in what the author may leave to the server: the values of codes, secrets, the centers of
-// search areas, and the identities of edited parts. It must be called before the document is shared
-// between goroutines.
+// search areas, the identities of edited parts, and the list of outdated translations. It must be called
+// before the document is shared between goroutines.
 //
 // Values are copied from before, the document being replaced, wherever they still apply. They are
 // stored with the document, so printed codes survive edits and a change of the secret. New values
@@ -52,6 +52,12 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		if c.Require != 0 && earlier.Require != 0 {
 			answer.KeepParts(c.Answers, earlier.Answers)
 		}
+	}
+
+	if level >= 3 {
+		d.markOutdated(before)
+	} else { // older nodes cannot read the list, and it is no reason to reject an import
+		d.Outdated = nil
 	}
 	return nil
 }

@@ -300,8 +300,8 @@ func (d *Document) Replies() map[Reply]string {
 	return replies
 }
 
-// warnLanguages reports the first Markdown text that lacks each language. Names and answers are often the same in
-// all languages, so they do not count.
+// warnLanguages reports the first Markdown text that lacks each language. Names are often the same in all
+// languages, so they do not count.
 func (d *Document) warnLanguages(w *Problems) {
 	if len(d.Languages) < 2 {
 		return

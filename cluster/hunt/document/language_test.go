@@ -149,19 +149,19 @@ clues/elm/title;Ulme;Olmo;
 		t.Fatal(err)
 	}
 	got, _ := d.ExportTexts()
-	want := byteOrderMark + `key,de,es,id,fr
-title,Hof,Patio,,Cour
-description,Neu,Solo español,,
-map/attribution,Karte,Mapa,,
-clues/oak/title,Baum,,,
-clues/oak/prompt,'- Welcher?,![](roble.png),,'- Lequel ?
-clues/oak/answers/#1/value,Eiche,roble,,
-clues/oak/nudges/#1/value,Buche,haya,,
-clues/oak/nudges/#1/reply,Daneben,Al lado,,
-clues/oak/nudges/#2/value,Baum,árbol,,
-clues/oak/nudges/#2/reply,Genauer,Más exacto,,
-clues/oak/hints/leaf/text,Blatt,Hoja,,
-clues/oak/tags/#1,Natur,,Alam,
+	want := byteOrderMark + `key,de,es,id,fr,status
+title,Hof,Patio,,Cour,outdated: fr
+description,Neu,Solo español,,,
+map/attribution,Karte,Mapa,,,
+clues/oak/title,Baum,,,,
+clues/oak/prompt,'- Welcher?,![](roble.png),,'- Lequel ?,
+clues/oak/answers/#1/value,Eiche,roble,,,missing: id fr
+clues/oak/nudges/#1/value,Buche,haya,,,
+clues/oak/nudges/#1/reply,Daneben,Al lado,,,
+clues/oak/nudges/#2/value,Baum,árbol,,,
+clues/oak/nudges/#2/reply,Genauer,Más exacto,,,
+clues/oak/hints/leaf/text,Blatt,Hoja,,,
+clues/oak/tags/#1,Natur,,Alam,,
 `
 	if string(got) != strings.ReplaceAll(want, "\n", "\r\n") {
 		t.Errorf("got\n%s", got)

@@ -6,6 +6,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"io"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -40,13 +41,18 @@ func (d *Document) texts() (texts []huntText) {
 		if format == "value" && pointerTo[answer.Answer](owner).Kind != answer.Text {
 			return
 		}
-		rest, ok := d.translations[path]
-		if !ok {
-			rest.language = d.Languages[0]
-		}
-		texts = append(texts, huntText{path: path, format: format, value: value.String(), rest: rest})
+		texts = append(texts, d.text(path, format, value.String()))
 	})
 	return texts
+}
+
+// text adds its translations to the value of the field at path.
+func (d *Document) text(path, format, value string) huntText {
+	rest, ok := d.translations[path]
+	if !ok {
+		rest.language = d.Languages[0]
+	}
+	return huntText{path: path, format: format, value: value, rest: rest}
 }
 
 // textKey returns the name of a text's row, as in clues/oak/answers/#1/reply. It has the ids of elements where
@@ -72,6 +78,7 @@ func textKey(n *node, path string) string {
 const (
 	byteOrderMark = "\ufeff" // without it, Excel does not read UTF-8
 	keyColumn     = "key"
+	statusColumn  = "status"
 )
 
 // A spreadsheet can start a formula at the start of a cell. If it expects semicolons, it does not notice the
@@ -86,7 +93,8 @@ var errNoLanguages = fsm.Errorf(fsm.Conflict,
 	"the hunt lists no languages; first add the one that it is written in, and those to translate it into")
 
 // ExportTexts returns a CSV file (RFC 4180) with a row for each text and text answer, and a column for each
-// language. The error is Conflict if the hunt has no languages.
+// language. If there are TranslationIssues, a last column marks them, as in "outdated: en fr". The error is Conflict
+// if the hunt has no languages.
 func (d *Document) ExportTexts() ([]byte, error) {
 	if len(d.Languages) == 0 {
 		return nil, errNoLanguages
@@ -96,12 +104,24 @@ func (d *Document) ExportTexts() ([]byte, error) {
 	out := bytes.NewBufferString(byteOrderMark)
 	w := csv.NewWriter(out)
 	w.UseCRLF = true
-	_ = w.Write(append([]string{keyColumn}, d.Languages...)) // w.Error reports a failure
+
+	issues := map[string][]TranslationIssue{}
+	for _, issue := range d.TranslationIssues() {
+		issues[issue.Path] = append(issues[issue.Path], issue)
+	}
+	header := append([]string{keyColumn}, d.Languages...)
+	if len(issues) > 0 {
+		header = append(header, statusColumn)
+	}
+	_ = w.Write(header) // w.Error reports a failure
 
 	for _, t := range d.texts() {
 		row := []string{textKey(root, t.path)}
 		for _, code := range d.Languages {
 			row = append(row, formula.ReplaceAllString(t.in(code), "$1'$2"))
+		}
+		if len(issues) > 0 {
+			row = append(row, statusOf(issues[t.path]))
 		}
 		_ = w.Write(row)
 	}
@@ -109,10 +129,30 @@ func (d *Document) ExportTexts() ([]byte, error) {
 	return out.Bytes(), w.Error()
 }
 
+// statusOf returns the cell that marks the issues of one text. It has no character that separates cells.
+func statusOf(issues []TranslationIssue) string {
+	var outdated, missing, marks []string
+	for _, issue := range issues {
+		if issue.OutdatedID != "" {
+			outdated = append(outdated, issue.Language)
+		} else {
+			missing = append(missing, issue.Language)
+		}
+	}
+
+	if len(outdated) > 0 {
+		marks = append(marks, "outdated: "+strings.Join(outdated, " "))
+	}
+	if len(missing) > 0 {
+		marks = append(marks, "missing: "+strings.Join(missing, " "))
+	}
+	return strings.Join(marks, " / ")
+}
+
 // TextImport is the result of ImportTexts.
 type TextImport struct {
 	JSON     []byte        // the document with the translations; not yet validated
-	Changed  int           // translations that were added or replaced
+	Changed  int           // translations that were added, replaced or confirmed
 	Warnings []TextWarning // at most 100
 }
 
@@ -124,7 +164,8 @@ type TextWarning struct {
 }
 
 // ImportTexts adds the translations in a file of ExportTexts to a copy of the document. Columns may be separated by
-// commas, semicolons or tabs. A new column adds its language, and an empty cell changes nothing.
+// commas, semicolons or tabs. A new column adds its language, and an empty cell changes nothing. A row that
+// has the current original confirms the outdated translations that its status no longer lists.
 //
 // It replaces no text in the default language, because the hunt may have been edited since the export, and because
 // spreadsheets rewrite answers such as 007 and 1/2. The error is Invalid, Unavailable if ctx ends, or that of
@@ -138,14 +179,21 @@ func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, e
 		return nil, err
 	}
 
-	im := textImporter{root: d.tree(writer{}), source: d.Languages[0], columns: columns, texts: map[string]huntText{}}
+	im := textImporter{
+		doc:      d,
+		root:     d.tree(writer{}),
+		source:   d.Languages[0],
+		columns:  columns,
+		texts:    map[string]huntText{},
+		outdated: outdatedIDs(d.Outdated),
+	}
 	for _, t := range d.texts() {
 		im.texts[textKey(im.root, t.path)] = t
 	}
 
 	languages := im.root.child("languages")
 	for _, code := range columns {
-		if !slices.Contains(d.Languages, code) {
+		if code != statusColumn && !slices.Contains(d.Languages, code) {
 			languages.elems = append(languages.elems, textOf(code))
 		}
 	}
@@ -153,6 +201,7 @@ func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, e
 	for number := 2; ctx.Err() == nil; number++ {
 		row, err := rows.Read()
 		if errors.Is(err, io.EOF) {
+			im.writeOutdated()
 			im.result.JSON = writeJSON(im.root, nil)
 			return &im.result, nil
 		}
@@ -164,7 +213,7 @@ func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, e
 	return nil, errInterrupted
 }
 
-// openTexts reads the first row, and returns the languages of the columns after the key.
+// openTexts reads the first row, and returns the columns after the key: languages, and perhaps statusColumn.
 func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
 	if !utf8.Valid(file) {
 		return nil, nil, fsm.Errorf(fsm.Invalid, `the file is in another format; save it as "CSV UTF-8"`)
@@ -182,13 +231,20 @@ func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
 	}
 
 	header, err := rows.Read()
-	if err != nil || header[0] != keyColumn || len(header) < 2 || len(header) > 1+MaxLanguages {
+	languages := len(header) - 1
+	if slices.Contains(header, statusColumn) {
+		languages--
+	}
+	if err != nil || header[0] != keyColumn || languages < 1 || languages > MaxLanguages {
 		return nil, nil, fsm.Errorf(fsm.Invalid,
 			"the first row must have %q and up to %d languages; start from an export of the hunt's texts",
 			keyColumn, MaxLanguages)
 	}
 	for _, heading := range header[1:] {
 		code := canonicalLanguage(strings.TrimSpace(heading))
+		if heading == statusColumn {
+			code = statusColumn
+		}
 		if code == "" || slices.Contains(columns, code) {
 			return nil, nil, fsm.Errorf(fsm.Invalid,
 				"the column %s needs the code of another language as its heading, such as de or pt-BR", quote(heading))
@@ -199,11 +255,14 @@ func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
 }
 
 type textImporter struct {
-	root    *node
-	source  string // the default language
-	columns []string
-	texts   map[string]huntText // by key
-	result  TextImport
+	doc      *Document
+	root     *node
+	source   string // the default language
+	columns  []string
+	texts    map[string]huntText   // by key
+	outdated map[string]bool       // see outdatedIDs
+	marks    []OutdatedTranslation // that the import adds or checks
+	result   TextImport
 }
 
 // addRow writes the changed translations of one row into the tree.
@@ -222,10 +281,12 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 		return
 	}
 
+	row := map[string]string{}
 	changes := map[string]string{}
 	for i, code := range im.columns {
 		cell := escapedFormula.ReplaceAllString(cells[i], "$1$2")
-		if strings.TrimSpace(cell) != "" && !sameCell(cell, t.in(code)) {
+		row[code] = cell
+		if code != statusColumn && strings.TrimSpace(cell) != "" && !sameCell(cell, t.in(code)) {
 			changes[code] = cell
 		}
 	}
@@ -239,7 +300,14 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 		}
 		warn(false, "the original differs from the hunt's, which was kept; check the translations")
 		delete(changes, im.source)
+		for _, code := range slices.Sorted(maps.Keys(changes)) {
+			if id := im.variantID(&t, code, changes[code]); !im.outdated[id] {
+				im.outdated[id] = true
+				im.marks = append(im.marks, OutdatedTranslation{ID: id})
+			}
+		}
 	}
+	im.confirm(&t, row)
 
 	for _, code := range im.columns {
 		if changes[code] == "" {
@@ -254,7 +322,45 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 	}
 }
 
-// sameCell ignores what CSV and spreadsheets do not preserve.
-func sameCell(a, b string) bool {
-	return strings.TrimSpace(strings.ReplaceAll(a, "\r", "")) == strings.TrimSpace(strings.ReplaceAll(b, "\r", ""))
+// confirm accepts the outdated translations of a text that a translator has left unchanged, and has removed from the
+// row's status. row has the cells by column.
+func (im *textImporter) confirm(t *huntText, row map[string]string) {
+	status, hasStatus := row[statusColumn]
+	if !hasStatus || !sameCell(row[im.source], t.in(im.source)) { // the translator has not seen the mark
+		return
+	}
+
+	for _, other := range t.rest.others {
+		id := im.variantID(t, other.language, other.text)
+		stillListed := slices.Contains(strings.Fields(status), other.language)
+		if im.outdated[id] && !stillListed && sameCell(row[other.language], other.text) {
+			im.outdated[id] = false
+			im.marks = append(im.marks, OutdatedTranslation{ID: id, Checked: true})
+			im.result.Changed++
+		}
+	}
 }
+
+func (im *textImporter) variantID(t *huntText, language, text string) string {
+	key := variantKey{field: im.doc.fieldOf(t.path), language: language, text: cellForm(text)}
+	return variantID(key, t.in(im.source))
+}
+
+// writeOutdated replaces the tree's list of outdated translations by the import's changes to it. Generate restores
+// the other entries.
+func (im *textImporter) writeOutdated() {
+	if len(im.marks) == 0 {
+		return
+	}
+
+	list := node{kind: listNode}
+	for i := range min(len(im.marks), MaxOutdated) {
+		list.elems = append(list.elems, new(writer).object(&im.marks[i]))
+	}
+	im.root.set("outdated_translations", list)
+}
+
+// sameCell ignores what CSV and spreadsheets do not preserve.
+func sameCell(a, b string) bool { return cellForm(a) == cellForm(b) }
+
+func cellForm(text string) string { return strings.TrimSpace(strings.ReplaceAll(text, "\r", "")) }

@@ -49,6 +49,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPrivacy(&w)
 	d.warnPrizes(&w)
 	d.warnLanguages(&w)
+	d.warnUntranslatedAnswers(&w)
 	d.warnLinks(ctx, &w)
 	d.warnPages(ctx, &w)
 
@@ -59,6 +60,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 			"anyone can register up to %d teams, each with attempts of its own; set a registration code or "+
 				"allow fewer teams", d.TeamLimit())
 	}
+
+	d.warnOutdated(&w) // last, because one edit can cause enough of these to displace all others
 	return w
 }
 

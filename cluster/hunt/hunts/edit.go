@@ -77,6 +77,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, err
 	}
 
+	doc.Outdated = h.Document.Outdated // the catalog has compared the texts with those of the previous version
 	view := s.fullView(session, h)
 	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
 	view.warn(doc.WarningsContext(ctx))

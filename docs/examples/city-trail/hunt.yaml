@@ -58,7 +58,7 @@ clues:
         Über dem Boot der Wärterin wehen vier Flaggen. Welches Wort ergeben sie?
 
         ![Vier Flaggen: Gelb neben Blau; Blau über Rot; gelbe und schwarze Quadrate; Blau mit weißer Mitte. Eine Tafel darunter nennt ihre Buchstaben.](flags.svg)
-    answers: [{value: kelp, reply: {en: Her boat is full of it., de: Ihr Boot ist voll davon.}}]
+    answers: [{value: {en: kelp, de: kelp}, reply: {en: Her boat is full of it., de: Ihr Boot ist voll davon.}}]
     nudges:
       - {value: kels, reply: {en: Close. Look at the last flag again., de: Fast. Seht euch die letzte Flagge noch einmal an.}}
     hints:

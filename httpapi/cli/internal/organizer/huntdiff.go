@@ -20,8 +20,11 @@ func differences(old, now []byte) (out []string) {
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
 		return nil // the list is best effort
 	}
-	delete(a, "state") // an update does not change the state
-	delete(b, "state")
+	// An update does not change the state, and outdated translations get warnings.
+	for _, field := range []string{"state", "outdated_translations"} {
+		delete(a, field)
+		delete(b, field)
+	}
 
 	for _, field := range fieldsThatDiffer(a, b) {
 		if slices.Contains([]string{"clues", "rounds", "stations", "divisions", "prizes"}, field) {

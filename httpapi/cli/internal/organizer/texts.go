@@ -19,7 +19,10 @@ func huntExportTexts(a *command.App) *cobra.Command {
 		Use:   "export-texts HUNT",
 		Short: "Print a hunt's texts as CSV, for a translator",
 		Long: `Print a row for each text and text answer of a hunt, with a column for each of its
-languages. "cairn hunt import-texts" reads the translations back.`,
+languages. "cairn hunt import-texts" reads the translations back.
+
+If an original has changed since it was translated, or an answer lacks a language, a last
+column "status" says so. To confirm an outdated translation as it is, clear that cell.`,
 		Example: "  cairn hunt export-texts spring > texts.csv",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			return client.Download(ctx, c, rest.ExportTexts, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, a.Stdout)

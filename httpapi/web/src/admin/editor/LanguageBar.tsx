@@ -12,16 +12,20 @@ import type { ViewProps } from './Workspace';
 
 const words = catalog.languages;
 
-/** Chooses the language being edited, and leads to one missing translation after another. */
+/** Chooses the language being edited, and leads to one missing or outdated translation after another. */
 export function LanguageBar({ select, setLanguage }: Pick<ViewProps, 'select' | 'setLanguage'>) {
-  const { document, language } = use(EditedLanguage);
+  const { document, language, issues } = use(EditedLanguage);
   const missing = useMemo(() => missingTexts(document), [document]);
   const shown = useRef('');
   if (missing.size < 2) return null;
-  const paths = missing.get(language)!.map(formatPath);
-  const options = [...missing].map(([value, { length }]) => ({
+  const pathsOf = (code: string) => [
+    ...missing.get(code)!.map(formatPath),
+    ...issues.filter((issue) => issue.language === code).map(({ path }) => path),
+  ];
+  const paths = pathsOf(language);
+  const options = [...missing.keys()].map((value) => ({
     value,
-    label: words.option({ language: languageName(value), n: length }),
+    label: words.option({ language: languageName(value), n: pathsOf(value).length }),
   }));
   function showNext() {
     const path = paths[(paths.indexOf(shown.current) + 1) % paths.length]!;

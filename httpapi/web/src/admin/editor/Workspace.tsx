@@ -13,7 +13,7 @@ import { focusPath, type Problem } from './forms/problems';
 import { EditedLanguage } from './forms/translation';
 import { Inspector } from './Inspector';
 import { asText, type JsonObject } from './json';
-import { languagesOf } from './languages';
+import { languagesOf, withConfirmed } from './languages';
 import { Outline } from './Outline';
 import { idOf, itemsOf, selectionParameters, type Selection } from './items';
 import { pointOf, pointsOf } from './places';
@@ -145,8 +145,10 @@ export function Workspace({ navigation, ...state }: Props) {
       onChange={show}
     />
   );
+  const issues = state.check?.translations ?? [];
+  const confirm = (ids: string[]) => state.editor.edit((draft) => withConfirmed(draft, ids));
   return (
-    <EditedLanguage value={{ document, language }}>
+    <EditedLanguage value={{ document, language, issues, confirm }}>
       <div ref={root} className="editor-workspace" data-expanded={expanded}>
         {!wide && tabs}
         {editing && (wide || !selection) && (

@@ -31,6 +31,7 @@ export interface Check {
   errors: DocumentProblem[];
   warnings: DocumentProblem[];
   offlineClues?: Schemas['OfflineClue'][];
+  translations?: Schemas['TranslationIssue'][];
 }
 
 export interface EditorState extends Draft {
@@ -237,9 +238,10 @@ export class Editor {
       this.editYaml(undefined);
       clearTimeout(this.timer);
     }
-    const { errors, warnings, yaml = '', offline: offlineClues } = result;
+    const { errors, warnings, yaml = '', offline: offlineClues, translations } = result;
     const checked = isObject(parsed) ? this.state.get().document : undefined;
-    this.set({ offline: false, check: { document: checked, yaml: unparsed ?? yaml, errors, warnings, offlineClues } });
+    const check = { document: checked, yaml: unparsed ?? yaml, errors, warnings, offlineClues, translations };
+    this.set({ offline: false, check });
   }
 
   private checkAfter(ms: number): void {

@@ -1,15 +1,25 @@
 /** The language being edited. A field that holds a text shows and changes only that language. */
 
 import { createContext, use } from 'preact/compat';
+import type { Schemas } from '../../../data/model';
 import { locale } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { embedsOf, withMarkers } from '../embeds';
-import { asText, Cursor, type JsonObject, type Value } from '../json';
+import { asText, Cursor, formatPath, within, type JsonObject, type Value } from '../json';
 import { isTextAt, languagesOf, needsTranslation, translationOf, withTranslation } from '../languages';
 
-/** The language is empty if the hunt lists none. */
-export const EditedLanguage = createContext<{ document: JsonObject; language: string }>({ document: {}, language: '' });
+interface Edited {
+  document: JsonObject;
+  /** Empty if the hunt lists none. */
+  language: string;
+  /** The outdated translations and untranslated answers of all languages, as of the last check. */
+  issues: Schemas['TranslationIssue'][];
+  /** Confirms that outdated translations are still correct. */
+  confirm: (ids: string[]) => void;
+}
+
+export const EditedLanguage = createContext<Edited>({ document: {}, language: '', issues: [], confirm: () => {} });
 
 const names = new Intl.DisplayNames(locale, { type: 'language' });
 
@@ -43,18 +53,30 @@ export function useTranslation(whole: Cursor): Translation {
 }
 
 /** The text to translate from. A copy of it brings its pictures along. */
-export function Original({ at, original }: Translation) {
+export function Original({ at, original, language }: Translation) {
+  const { issues, confirm } = use(EditedLanguage);
   if (!original) return null;
   const text = [original].flat().map(asText).join(', ');
-  const missing = !at.value && needsTranslation(at.path);
+  // A field may have a list of texts, or the short form of an answer.
+  const own = issues.filter((issue) => issue.language === language && within(issue.path, formatPath(at.path)));
+  const outdated = own.flatMap((issue) => issue.outdated_id ?? []);
+  const missing = !at.value && (needsTranslation(at.path) || own.length > outdated.length);
   return (
-    <div className="editor-original small" data-missing={missing}>
+    <div className="editor-original small" data-attention={missing || outdated.length > 0}>
       <p dir="auto">{withMarkers(text, embedsOf(text)).trim()}</p>
       {missing && (
         <div className="row wrap">
           <strong className="grow">{catalog.languages.untranslated}</strong>
           <Button variant="quiet" onClick={() => at.set(original)}>
             {catalog.languages.copy}
+          </Button>
+        </div>
+      )}
+      {outdated.length > 0 && (
+        <div className="row wrap">
+          <strong className="grow">{catalog.languages.changed}</strong>
+          <Button variant="quiet" onClick={() => confirm(outdated)}>
+            {catalog.languages.confirm}
           </Button>
         </div>
       )}

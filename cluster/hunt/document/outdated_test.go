@@ -1,0 +1,134 @@
+package document
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"cairn/fsm/feature"
+)
+
+// storeTranslated returns the stored form of a hunt in German and English that replaces before.
+func storeTranslated(t *testing.T, before *Document, fields string) *Document {
+	t.Helper()
+	d, err := ParseYAML([]byte("{id: h, languages: [de, en], " + fields + "}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return storeAt(t, before, d, feature.Latest)
+}
+
+func storeAt(t *testing.T, before, d *Document, level feature.Level) *Document {
+	t.Helper()
+	if err := d.Generate(t.Context(), before, nil, level); err != nil {
+		t.Fatal(err)
+	}
+	return mustParse(t, string(d.JSON()))
+}
+
+func describeIssues(d *Document) string {
+	var list []string
+	for _, issue := range d.TranslationIssues() {
+		list = append(list, issue.Path+" "+issue.Language)
+	}
+	return strings.Join(list, ", ")
+}
+
+func TestOutdatedTranslations(t *testing.T) {
+	const (
+		oak    = "{de: Eiche, en: oak}"
+		ash    = "{de: Esche, en: ash}"
+		stale  = "{de: Weide, en: oak}"
+		first  = "clues[0].answers[0].value en"
+		second = "clues[0].answers[1].value en"
+	)
+	for name, tt := range map[string]struct {
+		versions []string // the answers of each
+		want     string
+	}{
+		"changed original":     {[]string{oak, stale}, first},
+		"both changed":         {[]string{oak, "{de: Weide, en: willow}"}, ""},
+		"changed translation":  {[]string{oak, "{de: Eiche, en: oak tree}"}, ""},
+		"the same file again":  {[]string{oak, stale, stale}, first},
+		"changed twice":        {[]string{oak, stale, "{de: Ulme, en: oak}"}, first},
+		"translated later":     {[]string{oak, stale, "{de: Weide, en: willow}"}, ""},
+		"reordered":            {[]string{oak + "," + ash, ash + "," + oak}, ""},
+		"changed and moved":    {[]string{oak + "," + ash, ash + "," + stale}, second},
+		"moved after the mark": {[]string{oak, stale, ash + "," + stale}, second},
+		"an added synonym":     {[]string{oak, oak + ", {de: Stieleiche, en: oak}"}, ""},
+		"a removed synonym":    {[]string{oak + ", {de: Stieleiche, en: oak}", oak}, ""},
+	} {
+		var d *Document
+		for _, answers := range tt.versions {
+			d = storeTranslated(t, d, "clues: [{id: a, answers: ["+answers+"]}]")
+		}
+		if got := describeIssues(d); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+		if warned := strings.Contains(fmt.Sprint(d.Warnings()), "has changed since"); warned != (tt.want != "") {
+			t.Errorf("%s: the warnings are %v", name, d.Warnings())
+		}
+	}
+}
+
+func TestOutdatedTranslationIsConfirmed(t *testing.T) {
+	title := func(de string) string { return "title: {de: " + de + ", en: Yard}" }
+	marked := storeTranslated(t, storeTranslated(t, nil, title("Hoff")), title("Hof"))
+	checked := ", outdated_translations: [{id: '" + marked.Outdated[0].ID + "', checked: true}]"
+
+	d := storeTranslated(t, marked, title("Hof")+checked)
+	if d = storeTranslated(t, d, title("Hof")); len(d.Outdated) != 0 {
+		t.Errorf("the confirmation has left %v", d.Outdated)
+	}
+	if d = storeTranslated(t, d, title("Garten")+checked); describeIssues(d) != "title en" {
+		t.Error("a confirmation that remains in the file has hidden a later change")
+	}
+	if d = storeAt(t, nil, mustParse(t, string(marked.JSON())), 2); len(d.Outdated) != 0 {
+		t.Error("a mark was stored that a node at level 2 cannot read")
+	}
+}
+
+func TestOutdatedTranslationsInCSV(t *testing.T) {
+	marked := storeTranslated(t, storeTranslated(t, nil, "title: {de: Hoff, en: Yard}"), "title: {de: Hof, en: Yard}")
+	exported, _ := marked.ExportTexts()
+	if !bytes.HasSuffix(exported, []byte("key,de,en,status\r\ntitle,Hof,Yard,outdated: en\r\n")) {
+		t.Fatalf("the export is %q", exported)
+	}
+
+	for file, outdated := range map[string]bool{
+		string(exported): true,
+		"key,de,en,status\ntitle,Hof,Court,outdated: en": false,
+		"key,de,en,status\ntitle,Hof,Yard,":              false,
+		"key,de,en,status\ntitle,Hof,,":                  true,
+		"key,de,en\ntitle,Hof,Yard":                      true,
+		"key,de,en,status\ntitle,Hoff,Yard,":             true, // exported before the edit
+		"key,de,en\ntitle,Hoff,Court":                    true, // a new translation of the old original
+	} {
+		result, err := marked.ImportTexts(t.Context(), []byte(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := storeAt(t, marked, mustParse(t, string(result.JSON)), feature.Latest)
+		if (describeIssues(d) == "title en") != outdated || !outdated && result.Changed != 1 {
+			t.Errorf("%q: %d changes, and the issues %q", file, result.Changed, describeIssues(d))
+		}
+	}
+}
+
+func TestUntranslatedAnswers(t *testing.T) {
+	for clue, want := range map[string]string{
+		"answers: [Eiche]":                                     "clues[0].answers[0].value en",
+		"answers: [{en: oak}]":                                 "clues[0].answers[0].value de",
+		"answers: [Stieleiche, {de: Eiche, en: oak}]":          "",
+		"answers: [{de: Goethe, en: Goethe}], nudges: [Faust]": "",
+		"answers: ['1984', 'flag{x}', {kind: code}]":           "",
+		"answers: [{de: Eiche, en: oak}, Esche], require: all": "clues[0].answers[1].value en",
+	} {
+		d := storeTranslated(t, nil, "clues: [{id: a, "+clue+"}]")
+		warned := strings.Contains(fmt.Sprint(d.Warnings()), "must answer in another language")
+		if got := describeIssues(d); got != want || warned != (want != "") {
+			t.Errorf("%s: got %q and the warnings %v, want %q", clue, got, d.Warnings(), want)
+		}
+	}
+}
