@@ -174,3 +174,14 @@ func TestTemplatesComeWithTheirFiles(t *testing.T) {
 		t.Error("no template refers to a file")
 	}
 }
+
+func TestYAMLMayBeginWithABrace(t *testing.T) {
+	s := newServer(t)
+	const flow = "{id: h, clues: [{id: a, answers: [x]}]}"
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, flow, "Content-Type", "application/json")
+	s.must(t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, flow, "If-Match", "*")
+
+	if a := s.do(t, "POST", "/v1/hunts", apitest.Organizer, `{ "id": "h",}`); !strings.Contains(a.body, "is not JSON") {
+		t.Errorf("JSON with a syntax error: %d %s", a.status, a.body)
+	}
+}

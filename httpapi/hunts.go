@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"net/http"
 	"strings"
 	"time"
@@ -29,10 +28,9 @@ var huntRoutes = []route{
 }
 
 // hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
-// Without a YAML media type, a body is JSON if it begins with a brace.
+// Without a YAML media type the content decides, because clients such as curl send a default type.
 func (c *call) hasYAML(body []byte) (bool, error) {
-	if !strings.Contains(c.R.Header.Get("Content-Type"), "yaml") &&
-		bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+	if !strings.Contains(c.R.Header.Get("Content-Type"), "yaml") && document.LooksLikeJSON(body) {
 		return false, nil
 	}
 	if len(body) > document.MaxRemoteYAML {

@@ -10,6 +10,15 @@ import (
 	"strings"
 )
 
+// LooksLikeJSON reports whether a hunt without a file extension or media type is meant as JSON: it is an object whose
+// first name is in double quotes. YAML may begin with a brace too, as in {id: park}. A syntax error later in the text
+// does not make it YAML, so that its author gets the error of the intended format.
+func LooksLikeJSON(data []byte) bool {
+	rest, isObject := bytes.CutPrefix(bytes.TrimSpace(data), []byte("{"))
+	rest = bytes.TrimSpace(rest)
+	return isObject && (len(rest) == 0 || rest[0] == '"' || rest[0] == '}')
+}
+
 // readJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
 // precise errors and does not detect trailing data.
 func readJSON(_ context.Context, data []byte) (*node, *Problem) {

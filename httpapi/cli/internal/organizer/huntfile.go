@@ -261,7 +261,7 @@ func fileFlag(cmd *cobra.Command, file *string) {
 }
 
 // readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
-// problems and files on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
+// problems and files on stderr. JSON is recognized by the file extension or, without one, by its content.
 func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, error) {
 	data, err := a.ReadFile(path, rest.MaxHuntBody)
 	if err != nil {
@@ -270,7 +270,7 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
 	parse := document.ParseDraftYAML
 	ext := strings.ToLower(filepath.Ext(path))
-	if ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
+	if ext == ".json" || ext == "" && document.LooksLikeJSON(data) {
 		parse = document.ParseDraft
 	}
 
