@@ -4,7 +4,6 @@ title: The Missing Recipe
 description: Every answer is an English word. Case, spaces and punctuation do not matter.
 registration: open
 max_teams: 100
-normalize: letters
 privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [finish, solves, last_solve]
 finish_clue: recipe

@@ -156,6 +156,34 @@ func (t *lenientText) forgives(key string) bool {
 	})
 }
 
+// romanWord finds the candidates for a Roman numeral. It requires capitals, because many short words have the form.
+var romanWord = regexp.MustCompile(`\b[IVXLCDM]+\b`)
+
+// warnRomanTypo reports an answer that accepts another Roman numeral. Most normalizations drop spaces, so the I of
+// "Henry IV" looks like an extra letter at the end of the name in "Henry V". Matching must not change, or a rejudge
+// would change the results of earlier releases.
+func warnRomanTypo(a *Answer, report Report) {
+	if a.Typos == 0 {
+		return
+	}
+
+	const maxNumerals = 4 // each costs 14 normalizations
+	t := newLenientText(0, a)
+	for _, at := range romanWord.FindAllStringIndex(a.Value, maxNumerals) {
+		before, numeral, after := a.Value[:at[0]], a.Value[at[0]:at[1]], a.Value[at[1]:]
+		for _, letter := range strings.Split("IVXLCDM", "") {
+			for _, other := range []string{letter + numeral, numeral + letter} {
+				guess := before + other + after
+				if romanNumber.MatchString(other) && t.forgives(t.keyOf(t.strip(splitWords(guess)))) {
+					report("", "%s also accepts %s as a typo; forgive no typos if the number matters",
+						quote(a.Value), quote(guess))
+					return
+				}
+			}
+		}
+	}
+}
+
 // withinOneEdit reports whether the Damerau-Levenshtein distance is at most 1.
 func withinOneEdit(a, b []rune) bool {
 	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {

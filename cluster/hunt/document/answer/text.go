@@ -105,9 +105,13 @@ var (
 
 func warnText(a *Answer, c *Clue, report Report) {
 	warnNumber(a, c, report)
+	warnRomanTypo(a, report)
 	switch form := a.Normalize.Apply(a.Value); {
 	case form == "":
 		report("", "matching ignores all of %s, so a guess must be exactly that text", quote(a.Value))
+	case a.Normalize == Letters && form != Alnum.Apply(a.Value):
+		report("", "%s is also correct with any other number, because only its letters count; ignore less",
+			quote(a.Value))
 	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
 		report("", "%s also accepts %s; ignore only case if the difference matters", quote(a.Value), quote(form))
 	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
