@@ -15,7 +15,7 @@ import (
 )
 
 // Generate fills in what the author may leave to the server: the values of codes, secrets, the centers of
-// search areas, the identities of edited parts, and the list of outdated translations. It must be called
+// search areas, the identities of edited parts and hints, and the list of outdated translations. It must be called
 // before the document is shared between goroutines.
 //
 // Values are copied from before, the document being replaced, wherever they still apply. They are
@@ -51,6 +51,9 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		g.fillArea(c, earlier.Location)
 		if c.Require != 0 && earlier.Require != 0 {
 			answer.KeepParts(c.Answers, earlier.Answers)
+		}
+		if level >= 3 { // a retry through an older node must store the same bytes
+			c.keepHintIDs(earlier)
 		}
 	}
 

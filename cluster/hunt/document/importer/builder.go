@@ -146,7 +146,7 @@ func (c *clue) integer(field, s string) int64 {
 // addHint adds a hint unless its text is blank, and reports whether it did. key is its id in the source, if any.
 //
 // Teams keep the hints that they took by id, so an id must never pass to another hint when the source is edited
-// and imported again. It is a hash, because teams see it before they take the hint.
+// and imported again. A corrected text gets a new id here, and its old one back when the hunt is updated.
 func (c *clue) addHint(key, text string, cost int64) bool {
 	if strings.TrimSpace(text) == "" {
 		return false
@@ -154,8 +154,7 @@ func (c *clue) addHint(key, text string, cost int64) bool {
 	if c.hintIDs == nil {
 		c.hintIDs = ids{}
 	}
-	sum := sha256.Sum256([]byte(cmp.Or(key, oneLine(text))))
-	id := c.hintIDs.unique(fmt.Sprintf("hint-%x", sum[:3]), "")
+	id := c.hintIDs.unique(document.ImportedHintID(cmp.Or(key, oneLine(text))), "")
 	c.Hints = append(c.Hints, document.Hint{ID: id, Text: text, Cost: cost})
 	return true
 }
