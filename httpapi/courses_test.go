@@ -206,3 +206,15 @@ func TestGuessesFromTooFarDoNotEscapeTheLimit(t *testing.T) {
 		h.wantRejudge(`{}`, "first a unsolved solved x 10")
 	})
 }
+
+func TestOnlyOrganizersNameUndeclaredDivisions(t *testing.T) {
+	h := newTestHunt(t, `"registration":"open"`)
+	h.cluster.Finalize()
+	register := func(token, body string) response { return h.do(t, "POST", "/v1/hunts/h/teams", token, body) }
+
+	register(apitest.Organizer, `{"name":"A","division":"junior"}`).is(t, 201, "an organizer's division")
+	for _, division := range []string{"junior", "Junior", "junior "} {
+		register("", `{"name":"B","division":"`+division+`"}`).is(t, 400, "a player's division "+division)
+	}
+	register("", `{"name":"B"}`).is(t, 201, "a player without a division")
+}

@@ -118,7 +118,7 @@ type Document struct {
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
 	Photos Photos `field:"photos" use:"service" level:"2"`
-	// The groups of teams that have leaderboards of their own. Without them, a team can name any division.
+	// The groups of teams that have leaderboards of their own. Without them, only organizers can name divisions.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
 	// The physical places, each with one printed sheet. An answer of kind code can name one.
 	Stations []Station `field:"stations" items:"MaxClues" use:"matcher"`

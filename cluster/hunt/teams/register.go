@@ -280,6 +280,13 @@ func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 	if err := r.checkCode(); err != nil {
 		return nil, err
 	}
+
+	// The rules check the divisions that are declared. Without any, they accept every name, which is meant for
+	// organizers: a stranger could create a leaderboard of its own, and win it. Until level 3, older nodes serve a
+	// player app that offers such divisions.
+	if r.cmd.Division != "" && len(doc.Divisions) == 0 && r.service.meta.State().Level() >= 3 {
+		return nil, input.Invalid("division", "must be left out, because the hunt declares no divisions")
+	}
 	return r.in.Charge()
 }
 

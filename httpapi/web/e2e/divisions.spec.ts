@@ -3,14 +3,19 @@ import { button } from './player';
 
 test('a team chooses a division, and sees its rank in it below the listed rows', async ({ cluster, device }) => {
   const clues = [{ id: 'word', answers: ['kelp'] }];
-  await cluster.api('POST', '/hunts', { id: 'ages', public: true, registration: 'open', ranking: ['points'], clues });
+  const divisions = [
+    { id: 'adults', title: 'Adults' },
+    { id: 'youth', title: 'Youth' },
+  ];
+  const settings = { public: true, registration: 'open', ranking: ['points'] };
+  await cluster.api('POST', '/hunts', { id: 'ages', ...settings, divisions, clues });
   const award = (team: string, value: number) =>
     cluster.api('POST', `/hunts/ages/teams/${team}/adjustments`, { kind: 'points', value, reason: 'bonus' });
   for (let i = 0; i < 28; i++) {
     await cluster.api('POST', '/hunts/ages/teams', {
       id: `t${i}`,
       name: `Team ${i}`,
-      division: i < 2 ? 'Adults' : 'Youth',
+      division: i < 2 ? 'adults' : 'youth',
     });
     await award(`t${i}`, 10);
   }
@@ -20,7 +25,7 @@ test('a team chooses a division, and sees its rank in it below the listed rows',
   await button(page, 'Create a team').click();
   await expect(page.getByRole('textbox', { name: 'Team name' })).toBeFocused();
   await page.keyboard.type('Otters');
-  await page.getByRole('radio', { name: 'Youth' }).check();
+  await page.getByRole('combobox', { name: 'Division' }).selectOption('Youth');
   await phone.audit('register');
   await button(page, 'Create team').click();
   await expect(button(page, 'Live')).toBeVisible();

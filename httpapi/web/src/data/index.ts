@@ -2,7 +2,7 @@
 
 import { createContext, use } from 'preact/compat';
 import { Game } from './game';
-import { leaderboardQuery, NO_EVENTS, pageLifetime, useObservable, useQuery } from './live';
+import { pageLifetime, useObservable } from './live';
 import type { Connection, GameState, History, Live, OutboxState, Standings } from './model';
 import { huntId } from './page';
 import { useHistoryOf, useStandingsOf } from './standings';
@@ -50,9 +50,4 @@ export function useStandings({ division = '', size = 1 } = {}): Live<Standings> 
 /** Returns the scores of the top ten over time. It needs useStandings to notice changes. */
 export function useHistory(division = ''): Live<History> {
   return useHistoryOf(useGame(), division);
-}
-
-/** Returns the divisions that teams have, for a page without a team. */
-export function useDivisions(): string[] | undefined {
-  return useQuery('', NO_EVENTS, leaderboardQuery('', 1)).data?.divisions;
 }

@@ -1,12 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { asApiError, useDivisions, useGame, useGameState, type Privacy, type Team } from '../../data';
+import { asApiError, useGame, useGameState, type Privacy, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
-import { Segmented } from '../../ui/Segmented';
 import { invitedBrand } from '../brand';
 import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
@@ -165,7 +164,6 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
           onChange={setDivision}
         />
       )}
-      {!declared && state.hunt?.public && <DivisionChoice value={division} onChange={setDivision} />}
       {state.hunt?.registration === 'code' && (
         <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
       )}
@@ -180,14 +178,6 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
       </Button>
     </Form>
   );
-}
-
-/** Offers the divisions that have a team, if none are declared. Before joining, only a public hunt's leaderboard can be read. */
-function DivisionChoice(props: { value: string; onChange: (value: string) => void }) {
-  const divisions = useDivisions();
-  if (!divisions?.length) return null;
-  const options = ['', ...divisions].map((value) => ({ value, label: value || t.register.noDivision }));
-  return <Segmented label={t.leaderboard.division} options={options} {...props} />;
 }
 
 export function NicknameField(props: { value: string; onChange: (value: string) => void }) {
