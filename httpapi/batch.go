@@ -136,5 +136,6 @@ func (h teamLines) Append(b []byte, l *teams.ImportedTeam) []byte {
 		status = "created"
 	}
 	team := show.Show(nil, l.Result.Team, show.Organizer, show.Profile, 0).Team // only organizers import teams
+	team.Warnings = l.Warnings
 	return appendJSON(b, rest.TeamLine{Team: &team, Token: l.Result.Token, Status: status})
 }

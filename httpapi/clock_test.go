@@ -180,3 +180,22 @@ func TestRepairTime(t *testing.T) {
 		t.Errorf("the audit log has %q", summarize(log))
 	}
 }
+
+func TestScheduleBeyondTheEndWarns(t *testing.T) {
+	h := newTestHunt(t, `"starts_at":"2090-01-01T10:00:00Z","ends_at":"2090-01-01T12:00:00Z","clock":{"limit":"1h"}`)
+	for _, tt := range []struct{ method, path, body, want string }{
+		{"POST", "/teams", `{"id":"a","name":"A","starts_at":"2090-01-01T12:00:00Z"}`, "starts_at"},
+		{"POST", "/teams:batch", `{"id":"b","name":"B","time_limit":"3h"}`, "time_limit"},
+		{"PATCH", "/teams/a", `{"name":"Renamed"}`, ""},
+		{"PATCH", "/teams/a", `{"starts_at":"2090-01-01T11:30:00Z"}`, "starts_at"}, // with the hunt's limit
+		{"PATCH", "/teams/a", `{"starts_at":"2090-01-01T10:30:00Z"}`, ""},
+		{"PATCH", "/teams/b", `{"time_limit":"2h"}`, ""},
+		{"POST", "/teams:shift", `{"by":"30m"}`, ""},
+		{"POST", "/teams:shift", `{"by":"2h"}`, "starts_at"},
+	} {
+		body := h.must(t, nil, tt.method, "/v1/hunts/h"+tt.path, apitest.Organizer, tt.body).body
+		if strings.Contains(body, "warnings") != (tt.want != "") || tt.want != "" && !strings.Contains(body, `"path":"`+tt.want) {
+			t.Errorf("%s %s: got %s, want a warning of %q", tt.path, tt.body, body, tt.want)
+		}
+	}
+}

@@ -56,7 +56,10 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 		path := rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID})
 		c.W.Header().Set("Location", c.api.site.Prefix+path)
 	}
-	return &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}, nil
+
+	created := &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}
+	created.Team.Warnings = c.game.Teams.WarnSchedule(c.Ctx, c.session, out.Team)
+	return created, nil
 }
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
@@ -108,7 +111,7 @@ func shiftTeams(c *call, _ rest.HuntPath, in rest.Shift) (*rest.Shifted, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Shifted{Teams: moved}, nil
+	return &rest.Shifted{Teams: moved, Warnings: c.game.Teams.WarnStarts(c.Ctx, c.session)}, nil
 }
 
 func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
@@ -143,7 +146,12 @@ func updateTeam(c *call, p rest.TeamPath, in rest.TeamPatch) (*rest.Team, error)
 	if in.Reason != "" {
 		c.Log().Info("team changed", "hunt", c.session.Ref().ID, "team", p.Team, "reason", in.Reason)
 	}
-	return new(c.profile(t)), nil
+
+	out := c.profile(t)
+	if in.StartsAt != nil || in.TimeLimit != nil {
+		out.Warnings = c.game.Teams.WarnSchedule(c.Ctx, c.session, t)
+	}
+	return &out, nil
 }
 
 func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {

@@ -85,6 +85,8 @@ type Shift struct {
 // Shifted is the response to Shift.
 type Shifted struct {
 	Teams int `json:"teams"` // how many starts have moved for this key
+	// Warnings say if the hunt's end now cuts short the last start.
+	Warnings []FieldError `json:"warnings,omitempty"`
 }
 
 // TeamsParams are the parameters of ListTeams.

@@ -52,6 +52,9 @@ type Team struct {
 	Clock     *TeamClock `json:"clock,omitempty"`      // absent in lists
 
 	ClaimedSolves uint32 `json:"claimed_solves,omitempty"` // how many of its solves count at a time that a phone claimed
+
+	// Warnings are in the response to an organizer who sets a start or a time limit that the hunt's end cuts short.
+	Warnings []FieldError `json:"warnings,omitempty"`
 }
 
 // TeamClock is the state of a team's play.

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -47,6 +48,8 @@ type ImportedTeam struct {
 	// CreateTeams sets one of these.
 	Result *TeamWithToken
 	Err    error
+
+	Warnings []show.FieldError // of a Result; see Service.WarnSchedule
 }
 
 // ID returns the team's id, which may have been generated.
@@ -91,6 +94,12 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		}
 	}
 	_ = reads.Wait() // the errors are in the teams
+
+	for _, t := range teams {
+		if t.Result != nil {
+			t.Warnings = im.service.WarnSchedule(ctx, im.session, t.Result.Team)
+		}
+	}
 
 	// A large import would run into the default storage budget, which is therefore raised on the way.
 	im.unchecked += len(teams)

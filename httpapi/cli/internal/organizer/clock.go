@@ -162,6 +162,7 @@ interrupted, repeat it with the same --key: each team moves once.`,
 		return nil
 	}
 	return c.Print(func(p *term.Page, s *rest.Shifted) {
+		printWarnings(a, s.Warnings)
 		p.Printf("Moved the start of %s by %v.\n", term.Count(s.Teams, "team"), by)
 	})
 }

@@ -54,6 +54,7 @@ func teamAdd(a *command.App) *cobra.Command {
 	}
 
 	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
+		printWarnings(a, made.Team.Warnings)
 		t := term.NewTable("=TEAM", "NAME", "=TOKEN", "STATUS")
 		t.Add(made.Team.ID, made.Team.Name, made.Token, creationStatus(created))
 		p.Table(t)
@@ -232,6 +233,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	}
 
 	return c.Print(func(p *term.Page, team *rest.Team) {
+		printWarnings(a, team.Warnings)
 		teamsText(p, []rest.Team{*team}, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
 }

@@ -95,6 +95,9 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 		}
 		if line.Team != nil {
 			warnUnchanged(progress, &teams[i], line.Team)
+			for _, w := range line.Team.Warnings {
+				progress.Printf("team %s: warning: %s", teams[i].ID, term.Printable(w.Path+": "+w.Detail))
+			}
 		}
 		progress.Update(draw)
 		return nil
