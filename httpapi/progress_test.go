@@ -164,3 +164,19 @@ func TestProgressIsBounded(t *testing.T) {
 		t.Errorf("got teams %v, more %v and totals %+v; want teams %v", got, report.More, report.Totals, want[:20])
 	}
 }
+
+func TestFinishWithoutAClockCountsAsFinished(t *testing.T) {
+	h := newTestHunt(t, `"finish_clue":"a","clues":[{"id":"a","answers":["yes"]}]`, "red", "blue")
+	h.guess("red", "a", "yes")
+
+	var report rest.Progress
+	h.get(&report, "/progress", apitest.Organizer)
+	if want := (rest.ProgressTotals{Teams: 2, Playing: 1, Finished: 1, NotBack: 1}); report.Totals != want {
+		t.Errorf("the totals are %+v, want %+v", report.Totals, want)
+	}
+	for _, row := range report.Progress { // the console's grid relies on this
+		if (row.Clock.Elapsed != "") != (row.Team == "red") {
+			t.Errorf("the clock of %s is %+v", row.Team, row.Clock)
+		}
+	}
+}

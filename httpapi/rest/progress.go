@@ -40,9 +40,9 @@ type Progress struct {
 type ProgressTotals struct {
 	Teams    int `json:"teams"`    // all teams, including test, hidden and disqualified ones
 	Waiting  int `json:"waiting"`  // teams that have not started
-	Playing  int `json:"playing"`  // teams whose clock is running or paused, within their limit
+	Playing  int `json:"playing"`  // teams whose clock is running or paused, within their limit, before their finish
 	Late     int `json:"late"`     // teams that play on past their limit
-	Finished int `json:"finished"` // teams that have ended their play by solving the finish clue
+	Finished int `json:"finished"` // teams that have solved the finish clue, even if the hunt lets them play on
 	Over     int `json:"over"`     // teams whose time has ended
 	NotBack  int `json:"not_back"` // teams that have started and have not solved the finish clue
 }

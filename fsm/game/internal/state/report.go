@@ -13,7 +13,13 @@ import (
 func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) {
 	clock := u.H.clock(u.T, now)
 	notBack := u.NotBack(clock)
-	s.Totals.Clocks[clock.State]++
+
+	// Without a clock a team may play on after the finish, so its clock still runs. Staff are not waiting for it.
+	if clock.Finished {
+		s.Totals.Clocks[view.ClockFinished]++
+	} else {
+		s.Totals.Clocks[clock.State]++
+	}
 	if notBack {
 		s.Totals.NotBack++
 	}

@@ -144,6 +144,8 @@ const shortDuration = (duration?: string) => shortTime(Math.floor(parseDuration(
 
 function TeamState({ team: { stuck, clock }, threshold }: { team: TeamProgress; threshold: number }) {
   const over = endedAs(useHunt());
+  // Without a clock, the finish does not end a team's play, and its state stays as it is.
+  if (clock.elapsed) return <span>{t.clocks.finished}</span>;
   if (over && clock.state === 'over') return <span>{t[over]}</span>;
   if (!stuck) return <span>{clock.state === 'running' ? t.waitingForClue : t.clocks[clock.state]}</span>;
   const [heat, label] = [heatOf(stuck, threshold), t.stuckFor({ duration: format.duration(parseDuration(stuck)) })];
