@@ -194,8 +194,33 @@ func TestScheduleBeyondTheEndWarns(t *testing.T) {
 		{"POST", "/teams:shift", `{"by":"2h"}`, "starts_at"},
 	} {
 		body := h.must(t, nil, tt.method, "/v1/hunts/h"+tt.path, apitest.Organizer, tt.body).body
-		if strings.Contains(body, "warnings") != (tt.want != "") || tt.want != "" && !strings.Contains(body, `"path":"`+tt.want) {
+		if warned := strings.Contains(body, `"warnings":[{"path":"`+tt.want); warned != (tt.want != "") {
 			t.Errorf("%s %s: got %s, want a warning of %q", tt.path, tt.body, body, tt.want)
 		}
 	}
+}
+
+func TestTestTeamNeedNotWaitForADate(t *testing.T) {
+	h := newTestHunt(t, `"clues":[{"id":"a","answers":["yes"]},
+		{"id":"b","answers":["yes"],"unlock":{"all":["a",{"at":"2090-01-01T12:00:00Z"}]}}]`, "red")
+	h.must(t, nil, "POST", "/v1/hunts/h/teams", apitest.Organizer, `{"id":"tester","name":"Tester","kind":"test"}`)
+	wantClues := func(team string, want int) {
+		t.Helper()
+		var got rest.Team
+		if h.get(&got, "/teams/"+team, apitest.Organizer); len(got.Clues) != want {
+			t.Errorf("%s has the clues %+v, want %d", team, got.Clues, want)
+		}
+	}
+
+	wantClues("tester", 1) // the other conditions still apply
+	h.tokens["tester"] = apitest.Organizer
+	h.guess("tester", "a", "yes")
+	h.guess("tester", "b", "yes")
+
+	h.guess("red", "a", "yes")
+	wantClues("red", 1)
+	h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"kind":"test"}`)
+	wantClues("red", 2)
+	h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"kind":"normal"}`)
+	wantClues("red", 1)
 }

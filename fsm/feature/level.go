@@ -16,7 +16,8 @@ var levels = [...]string{
 	1: "the first release",
 	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations, offline play, " +
 		"prizes, keys, answers by team, interactive clues, five replicas and single sign-on",
-	3: "a reserve for admins beyond the cluster's limits",
+	3: "a reserve for admins beyond the cluster's limits, outdated translations, voucher codes that are unique " +
+		"across runs, test teams that ignore dates",
 }
 
 // Latest is the highest level that this build supports.

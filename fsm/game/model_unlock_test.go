@@ -162,7 +162,7 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 	case rules.SinceUnlock:
 		return waited(t.unlocks.at[id])
 	case rules.AtTime:
-		return c.At <= at
+		return c.At <= at || t.Kind == view.Test
 	case rules.MinScore:
 		return t.highScore(r, at) >= int64(c.K)
 	case rules.MinSolves:

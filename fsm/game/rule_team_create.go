@@ -96,12 +96,18 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		position:    cmd.Position,
 		predecessor: predecessor,
 		visitDay:    cmd.VisitDay,
+
+		ignoresDates: h.ignoresDates(cmd.Kind),
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
 	}
 	return rec, nil
 }
+
+// ignoresDates returns state.Team.IgnoresDates for a team that gets a kind now. It is part of that event, because
+// unlock times are also derived outside commands, where the feature level is not known.
+func (h *hunt) ignoresDates(kind view.TeamKind) bool { return kind == view.Test && h.level() >= 3 }
 
 func (*CreateTeam) matches(*hunt, *record) bool { return true }
 
@@ -127,7 +133,8 @@ type registered struct {
 	opened      fsm.Time // see state.Team.Opened
 	imported    fsm.Time // when an ImportTeam created the team, or 0
 
-	visitDay view.Day `level:"2"`
+	visitDay     view.Day `level:"2"`
+	ignoresDates bool     `level:"3"`
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -145,6 +152,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Signed(c, &e.opened)
 	wire.Signed(c, &e.imported)
 	wire.Added(c, 1, &e.visitDay, wire.Unsigned)
+	wire.Added(c, 130, &e.ignoresDates, wire.Bool)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -158,6 +166,7 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Name = strings.Clone(e.name)
 	t.Division = strings.Clone(e.division)
 	t.Kind = e.kind
+	t.IgnoresDates = e.ignoresDates && e.kind == view.Test
 	t.Public = e.public
 	t.VisitDay = e.visitDay
 	t.Created = at
@@ -192,6 +201,7 @@ func (e *registered) fields(f *field.Walker) {
 	f.Duration("time_limit", &e.timeLimit)
 	f.Time("opened_at", &e.opened)
 	field.Ranged(f, "visit_day", &e.visitDay, 0, math.MaxUint16)
+	f.Visit("ignores_dates", &e.ignoresDates)
 }
 
 func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {

@@ -69,11 +69,16 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 			return record{}, err
 		}
 	}
-	return newRecord(now, cmd.event()), nil
+
+	e := cmd.event()
+	e.ignoresDates = h.ignoresDates(deref(cmd.Kind))
+	return newRecord(now, e), nil
 }
 
 func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
-	return bytes.Equal(marshal(cmd.event()), marshal(rec.events[0]))
+	e := cmd.event()
+	e.ignoresDates = deref(find[*patched](rec)).ignoresDates // it depends on the feature level, not on the request
+	return bytes.Equal(marshal(e), marshal(rec.events[0]))
 }
 
 func (*PatchTeam) result(h *hunt, t *state.Team, rec *record) any { return h.ViewAt(t, rec.at) }
@@ -86,6 +91,8 @@ type patched struct {
 	meta      *string
 	startsAt  *fsm.Time
 	timeLimit *time.Duration
+
+	ignoresDates bool `level:"3"` // applies if kind is set
 }
 
 func (e *patched) code(c *wire.Codec) {
@@ -98,6 +105,7 @@ func (e *patched) code(c *wire.Codec) {
 	wire.Optional(c, &e.startsAt, wire.Signed)
 	wire.Optional(c, &e.timeLimit, wire.Signed)
 	c.Require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
+	wire.Added(c, 130, &e.ignoresDates, wire.Bool)
 }
 
 func (*patched) points() int64 { return 0 }
@@ -110,6 +118,7 @@ func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	setString(&t.Meta, e.meta)
 	if e.kind != nil {
 		t.Kind = *e.kind
+		t.IgnoresDates = e.ignoresDates && t.Kind == view.Test
 	}
 	if e.status != nil {
 		t.Status = *e.status
@@ -149,6 +158,7 @@ func (e *patched) fields(f *field.Walker) {
 	field.ChangedText[field.Meta](f, "meta", &e.meta, rules.MaxMeta)
 	field.ChangedRange(f, "starts_at", &e.startsAt, rules.MaxTime)
 	field.ChangedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)
+	f.Visit("ignores_dates", &e.ignoresDates)
 }
 
 func setString(field, value *string) {

@@ -37,6 +37,7 @@ type Team struct {
 	Kind            view.TeamKind
 	Status          view.TeamStatus
 	Public          bool   // self-registered
+	IgnoresDates    bool   // conditions on the date hold for it; only for a test team, from feature level 3
 	Unindexed       bool   // left out of the statistics and leaderboards; false between commands
 	Located         uint32 // journal position, from 1, of the latest submission with a position
 

@@ -93,6 +93,9 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	case rules.SinceUnlock:
 		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
 	case rules.AtTime:
+		if u.T.IgnoresDates { // a test team tries the hunt days before its clues are released
+			return 0
+		}
 		return cond.At
 	case rules.MinScore:
 		return u.scored(&g.revision.Scoring, int64(cond.K))
