@@ -20,7 +20,7 @@ import (
 // MaxOutdated limits the translations that are marked as outdated. Later ones in the document are not marked.
 const MaxOutdated = 2_000
 
-// OutdatedTranslation marks a translation that was written for an earlier form of its original, which is the text in
+// OutdatedTranslation is a translation that was written for an earlier form of its original, which is the text in
 // the default language.
 type OutdatedTranslation struct {
 	// A hash of the translation and of its current original. The entry has no effect once either has changed.

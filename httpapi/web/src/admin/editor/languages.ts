@@ -99,6 +99,7 @@ export function missingTexts(document: JsonObject): Map<string, Path[]> {
 
 /** Confirms that outdated translations are still correct. The server removes their entries when the draft is saved. */
 export function withConfirmed(document: JsonObject, ids: string[]): JsonObject {
-  const confirm = (entry: Json) => (ids.includes(asText(asObject(entry).id)) ? { ...asObject(entry), checked: true } : entry);
+  const confirm = (entry: Json) =>
+    ids.includes(asText(asObject(entry).id)) ? { ...asObject(entry), checked: true } : entry;
   return { ...document, outdated_translations: asList(document.outdated_translations).map(confirm) };
 }
