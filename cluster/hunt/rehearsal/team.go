@@ -18,8 +18,11 @@ const (
 	slowWork = 5 * minute
 )
 
-// choiceSteps is the work of considering one clue for a team's next action.
-const choiceSteps = 2
+// The work of considering one clue for a team's next action, and of measuring the way there.
+const (
+	choiceSteps = 2
+	walkSteps   = 6
+)
 
 // move is what a team does with a clue. After exhaust and unjudged, it skips the clue if it can.
 type move uint8
@@ -223,12 +226,15 @@ func (c *course) plan(t *team) {
 	t.options = t.options[:0]
 	t.outOfTime = false
 	finish := action{clue: none}
-	considered := 0
+	steps := 0
 	for i := range c.clues {
 		if !c.canAct(t, i) {
 			continue
 		}
-		considered++
+		steps += choiceSteps
+		if t.place != nil && !t.instant && t.clues[i].offered == 0 {
+			steps += walkSteps
+		}
 		switch a, possible := c.nextAction(t, i); {
 		case !possible:
 		case a.at >= t.deadline:
@@ -242,7 +248,7 @@ func (c *course) plan(t *team) {
 	}
 
 	// The number of choices is known only now. Until they are paid for, the work is at most one pass over the clues.
-	c.spend(choiceSteps * considered)
+	c.spend(steps)
 	t.next = c.choose(t, finish)
 	if t.next.clue == none {
 		t.ended = true
