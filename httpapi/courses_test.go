@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -72,6 +73,94 @@ func TestRejudgeFollowsALoop(t *testing.T) {
 		h.rejudge(`{}`)
 		h.wantText(h.try("GET", "/teams/red", ""), `"solves":3,`)
 		h.wantPlaces("1 red 0 3m0s")
+	})
+}
+
+// twoCourses have the first station and the finish in common.
+const twoCourses = `"starts_at":"@0m","ranking":["elapsed"],"finish_clue":"home","place_requires":"finish",
+	"stations":[{"id":"a","code":"post-code-a"},{"id":"b","code":"post-code-b"},{"id":"c","code":"post-code-c"},
+		{"id":"f","code":"post-code-f"}],
+	"divisions":[{"id":"short","rounds":["short"]},{"id":"long","rounds":["long"]}],
+	"rounds":[{"id":"short","order":"fixed"},{"id":"long","order":"fixed"}],
+	"clues":[{"id":"s1","round":"short","answers":[{"kind":"code","station":"a"}]},
+	{"id":"l1","round":"long","answers":[{"kind":"code","station":"a"}]},
+	{"id":"l2","round":"long","answers":[{"kind":"code","station":"b"}]},
+	{"id":"l3","round":"long","answers":[{"kind":"code","station":"c"}]},
+	{"id":"home","unlock":{"any":["s1","l3"]},"answers":[{"kind":"code","station":"f"}]}]`
+
+// run registers a team in a division, and lets it scan a station each minute, from the given one on.
+func (h *timedHunt) run(team, division string, minute int, stations string) {
+	h.t.Helper()
+	var created rest.TeamCreated
+	h.post(&created, "/teams", apitest.Organizer, fmt.Sprintf(`{"id":%q,"name":%[1]q,"division":%q}`, team, division))
+	h.tokens[team] = created.Token
+	for i, station := range strings.Fields(stations) {
+		h.at(fmt.Sprint(minute+i, "m")).play(team, "/submissions", `{"answer":"post-code-`+station+`"}`)
+	}
+}
+
+// wantResults compares the rank or the status of each team on the leaderboard, and its solves.
+func (h *timedHunt) wantResults(want string) {
+	h.t.Helper()
+	var board struct {
+		Leaderboard []struct {
+			Rank, Solves int
+			Team, Status string
+		}
+	}
+	h.get(&board, "/leaderboard?consistency=strong", apitest.Organizer)
+
+	var rows []string
+	for _, row := range board.Leaderboard {
+		rows = append(rows, fmt.Sprint(cmp.Or(row.Status, fmt.Sprint(row.Rank)), " ", row.Team, " ", row.Solves))
+	}
+	if got := strings.Join(rows, ", "); got != want {
+		h.t.Errorf("the results are %q, want %q", got, want)
+	}
+}
+
+func TestMovedTeamIsRankedByItsNewCourse(t *testing.T) {
+	withTimedHunt(t, twoCourses, func(t *testing.T, h *timedHunt) {
+		move := func(team, division string) {
+			h.must(t, nil, "PATCH", "/v1/hunts/h/teams/"+team, apitest.Organizer, `{"division":"`+division+`"}`)
+		}
+		h.run("quick", "short", 1, "a f")
+		h.run("misfiled", "short", 3, "a b c f") // it has run the long course
+		h.run("slow", "long", 7, "a b c f")
+		h.post(nil, "/state", apitest.Organizer, `{"state":"closed"}`)
+
+		move("quick", "long")
+		move("misfiled", "long")
+		h.wantResults("1 slow 4")
+
+		h.rejudge(`{"team":"misfiled"}`)
+		h.wantResults("1 misfiled 4, 2 slow 4")
+		h.rejudge(`{}`)
+		h.wantResults("1 misfiled 4, 2 slow 4, not_finished quick 1")
+
+		move("quick", "short")
+		h.wantResults("1 quick 2, 2 misfiled 4, 3 slow 4")
+
+		for body, want := range map[string]int{
+			`{"team":"nobody"}`: 404, `{"team":"No one"}`: 400, `{"team":"slow","clue":"l1","accept":"x"}`: 400,
+		} {
+			if a := h.try("POST", "/rejudge", body); a.status != want {
+				t.Errorf("%s: %d %s", body, a.status, a.body)
+			}
+		}
+	})
+}
+
+func TestRejudgeFollowsACorrectedCourse(t *testing.T) {
+	withTimedHunt(t, twoCourses, func(_ *testing.T, h *timedHunt) {
+		h.run("early", "long", 1, "c a f") // out of order
+		h.run("late", "long", 4, "a c f")  // station b has been stolen
+		h.update(strings.Replace(twoCourses, `{"id":"l2","round":"long","answers":[{"kind":"code","station":"b"}]},`, "", 1))
+		h.post(nil, "/state", apitest.Organizer, `{"state":"closed"}`)
+
+		h.rejudge(`{}`)
+		h.wantResults("1 late 3, not_finished early 1")
+		h.wantRejudge(`{"revoke":true}`)
 	})
 }
 

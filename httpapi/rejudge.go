@@ -32,6 +32,7 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 	r := organize.Rejudge{
 		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke},
 		Accept:         in.Accept,
+		Team:           in.Team,
 	}
 	l := c.listing(fmt.Sprint(r.RejudgeOptions, r.Accept))
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {

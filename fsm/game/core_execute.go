@@ -116,6 +116,8 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		return err
 	}
 
+	h.recordMove(tx, t, rec.moved, now)
+
 	// A solve may earn a prize of which none is left. Recording the miss now saves asking the prize's owner.
 	if len(h.gone.Prizes) > 0 && kindOf(cmd).number == kindSubmit {
 		h.recordMisses(tx, t, pending, now)

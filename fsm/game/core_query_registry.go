@@ -52,4 +52,5 @@ func init() {
 	registerQuery(Reader.ExportTeam)
 	registerQuery(Reader.GetCheckpoint)
 	registerQuery(Reader.PreviewRejudges)
+	registerQuery(Reader.PlanRejudges)
 }

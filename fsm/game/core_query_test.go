@@ -38,6 +38,9 @@ func FuzzEvaluate(f *testing.F) {
 	f.Add(EncodeQuery(scope, PreviewRejudges{Version: 1, Teams: []TeamRejudges{{Team: "red", Clues: []Rejudge{
 		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []RightGuess{{Seq: 2}}},
 	}}}}))
+	f.Add(EncodeQuery(scope, PlanRejudges{Version: 1, Teams: []TeamRejudges{{Team: "red", Clues: []Rejudge{
+		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []RightGuess{{Seq: 2}}},
+	}}}}))
 	f.Fuzz(func(_ *testing.T, query []byte) { _, _ = evaluate(m, query) })
 }
 

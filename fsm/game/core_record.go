@@ -20,6 +20,7 @@ type record struct {
 	replayed bool            // read from the journal for a retry; not stored
 	rewrite  *rewrite        // set by a command that replaces the journal; not stored
 	cell     *partition.Cell // set by a command that overwrites one; not stored
+	moved    []movedSolve    // set by a move to another division, which further records follow; not stored
 }
 
 func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }

@@ -27,6 +27,7 @@ type scratch struct {
 
 	visited int // teams; see commandSteps
 	records int // that were folded or rewritten
+	steps   int // of any other work
 }
 
 // foldScratch is the temporary memory of one call of Fold, under the same terms.

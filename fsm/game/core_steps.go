@@ -30,7 +30,7 @@ const ordinarySteps = 500
 // commandSteps returns partition.Result.Steps for the command that has just been applied, and had this result.
 func (h *hunt) commandSteps(result any) int {
 	s := &h.scratch
-	steps := teamSteps*s.visited + entrySteps*s.records + guessSteps*s.guesses.decoded
+	steps := s.steps + teamSteps*s.visited + entrySteps*s.records + guessSteps*s.guesses.decoded
 	if _, describesTeam := result.(*view.Team); describesTeam {
 		steps += h.unlockSteps() + teamSteps*len(h.Numbers)
 	}

@@ -16,8 +16,8 @@ import (
 )
 
 var (
-	long   = flag.Bool("long", os.Getenv("CAIRN_LONG") != "", "run the long form of TestSameBytes: a million commands")
-	replay = flag.Uint64("seed", 0, "run TestSameBytes with the seed that it printed")
+	long     = flag.Bool("long", os.Getenv("CAIRN_LONG") != "", "run the long form of TestSameBytes: a million commands")
+	onlySeed = flag.Uint64("seed", 0, "run TestSameBytes with the seed that it printed")
 )
 
 // TestModelLongHistories complements TestModel, whose histories are too short for
@@ -62,7 +62,7 @@ func TestSameBytes(t *testing.T) {
 	if *long {
 		commands = 1_000_000
 	}
-	seed := *replay
+	seed := *onlySeed
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())
 	}

@@ -71,7 +71,8 @@ func TestEntriesAreStable(t *testing.T) {
 				continue
 			}
 			last := after[len(after)-1]
-			if last.Type != "updated" && !slices.Equal(after[:len(before)], before) {
+			updated := slices.ContainsFunc(after[len(before):], func(e view.Entry) bool { return e.Type == "updated" })
+			if !updated && !slices.Equal(after[:len(before)], before) {
 				t.Fatalf("seed %d: %+v changed the entries\n%+v to\n%+v", seed, last, before, after)
 			}
 			pushed, _ := h.Timeline(h.ref.ID, h.ref.Incarnation, id, last.Seq-1, 1)

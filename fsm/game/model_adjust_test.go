@@ -106,6 +106,7 @@ func (t *modelTeam) record(e view.Entry) (points int64) {
 	}
 	e.Seq = uint32(len(t.timeline) + 1)
 	t.practiced[e.Seq] = t.Kind == view.Test
+	t.divisions = append(t.divisions, t.Division)
 	t.timeline, t.accounts = append(t.timeline, e), append(t.accounts, t.account())
 	return points
 }

@@ -138,7 +138,11 @@ func (h *modelHunt) finish(solved map[fsm.ClueID]*modelSolve) *modelSolve {
 }
 
 func (h *modelHunt) finished(t *modelTeam) bool {
-	return h.rules.Clock.Enabled && h.finish(t.solved) != nil
+	return h.rules.Clock.Enabled && h.hasFinish(t)
+}
+
+func (h *modelHunt) hasFinish(t *modelTeam) bool {
+	return h.finish(t.solved) != nil && t.inDivision(h.rules.Finish)
 }
 
 // finishTime returns the time of a valued finish, or of the last solve that arrived after it.
@@ -282,7 +286,7 @@ func (h *modelHunt) starts() view.Starts {
 // elapsed returns the elapsed time, and its rank key.
 func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 	finish, start := h.finish(t.now().solved), h.start(t)
-	if finish == nil {
+	if !h.hasFinish(t) {
 		return 0, int64(fsm.Never)
 	}
 	if start == fsm.Never {
@@ -298,7 +302,7 @@ func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 
 func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	r, start, expired := h.rules, h.start(t), now >= h.limitAt(t, h.rules.Pauses)
-	k := &view.Clock{State: view.ClockRunning, Finished: h.finish(t.solved) != nil}
+	k := &view.Clock{State: view.ClockRunning, Finished: h.hasFinish(t)}
 	switch {
 	case r.State == rules.Draft:
 		k.State = view.ClockWaiting

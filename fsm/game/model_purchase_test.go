@@ -22,6 +22,9 @@ func (t *modelTeam) purchase(clue fsm.ClueID) view.Entry {
 func (h *modelHunt) balance(t *modelTeam) int64 {
 	keys := int64(h.rules.StartKeys) + t.sum(view.AdjustKeys, "")
 	for _, rule := range h.rules.Clues {
+		if !t.inDivision(rule.ID) {
+			continue
+		}
 		keys -= min(t.purchase(rule.ID).Value, int64(rule.KeyCost))
 		if t.done(rule.ID) != fsm.Never {
 			keys += int64(rule.GivesKeys)

@@ -42,7 +42,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 	for _, g := range had {
 		s := t.solved[c.Clue]
 		solves := s != nil && s.by == 0 && (s.At == t.timeline[g.seq-1].At || g.Media != "" && g.part == 0)
-		if !slices.Contains(c.Wrong, g.seq) && (solves || rule.Parts.Needed > 0) {
+		if !slices.Contains(c.Wrong, g.seq) && !t.isSuspended(c.Clue, g.seq) && (solves || rule.Parts.Needed > 0) {
 			parts[g.seq] = g.part
 		}
 	}

@@ -69,7 +69,7 @@ func (t *modelTeam) priced(
 		if c.inGrace {
 			claimed = 1
 		}
-		if v.revokes(c.clue) || !t.within(v.Hunt, claimed, c.at) ||
+		if v.revokes(c.clue) || !t.inDivision(c.clue) || !t.within(v.Hunt, claimed, c.at) ||
 			c.kind != "bonus" && solve != nil && solve.At < c.at {
 			continue
 		}
@@ -107,7 +107,7 @@ func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
 }
 
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {
-	s.Ranked = !s.practice && !v.revokes(id) && (s.untimed || t.within(v.Hunt, s.claimed, s.At))
+	s.Ranked = !s.practice && !v.revokes(id) && t.inDivision(id) && (s.untimed || t.within(v.Hunt, s.claimed, s.At))
 	if s.Ranked {
 		s.Points = v.points[id]
 	}

@@ -35,6 +35,7 @@ type modelHunt struct {
 	now          *fsm.Time // the log time
 	versions     []modelVersion
 	teams        map[fsm.TeamID]*modelTeam
+	currentOnly  bool // unlocks ignore the past versions
 }
 
 type modelTeam struct {
@@ -66,6 +67,10 @@ type modelTeam struct {
 	timeline    []view.Entry        // without their effects
 	accounts    []modelAccount      // after each entry
 	keyTimes    map[string]fsm.Time // of the commands whose result is a Team
+
+	divisionOnly bool
+	divisions    []string // at each entry of the timeline
+	suspended    []modelOwnSolve
 }
 
 func rejected(k fsm.Kind) outcome { return outcome{Err: &fsm.Error{Kind: k}} }
@@ -255,6 +260,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
 		codes: map[string]joincode.Sealed{}, arrivals: map[fsm.ClueID]uint32{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
+		divisionOnly: c.Division != "",
 	}
 	h.teams[c.Team].record(view.Entry{At: now, Type: "registered"})
 	shown := h.issued(h.teams[c.Team], "create", c.JoinCode, now)
@@ -286,8 +292,9 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	if c.Status != nil {
 		t.Status = *c.Status
 	}
-	if c.Division != nil {
-		t.Division = *c.Division
+	moves := c.Division != nil && *c.Division != t.Division
+	if moves {
+		t.Division, t.divisionOnly, t.correctedAt = *c.Division, true, now
 	}
 	if c.Meta != nil {
 		t.Meta = *c.Meta
@@ -297,6 +304,9 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 		t.correctedAt = now
 	}
 	t.record(view.Entry{At: now, Type: "updated"})
+	if moves {
+		h.move(t, now)
+	}
 	shown := h.viewAt(t, now)
 	return outcome{Team: &shown}
 }

@@ -62,7 +62,10 @@ func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
 	if u := &t.unlocks; u.entries != len(t.timeline) || u.version != h.version {
 		*u = modelUnlocks{map[fsm.ClueID]fsm.Time{}, map[fsm.ClueID]fsm.Time{}, len(t.timeline), h.version}
 		for _, id := range h.seen {
-			u.at[id] = min(t.done(id), t.purchase(id).At)
+			u.at[id] = t.passed(id)
+			if t.inDivision(id) {
+				u.at[id] = min(u.at[id], t.purchase(id).At)
+			}
 			u.offered[id] = fsm.Never
 			for _, a := range t.inEffect(view.AdjustUnlock, id) {
 				u.at[id] = min(u.at[id], cmp.Or(a.PlayedAt, a.At))
@@ -79,7 +82,12 @@ func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
 // relax reports whether it found an earlier unlock time for some clue.
 func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 	const horizon = 1 << 32 // microseconds; longer than any chain of delays
-	for _, v := range h.versions {
+	versions := h.versions
+	if h.currentOnly {
+		versions = []modelVersion{h.current()}
+		versions[0].from = 0
+	}
+	for _, v := range versions {
 		for i := range v.Clues {
 			id := v.Clues[i].ID
 			times := t.unlocks.at
@@ -148,7 +156,7 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 	}
 	switch id := r.Clues[c.Clue].ID; c.Op {
 	case rules.Solved:
-		return t.done(id) <= at
+		return t.passed(id) <= at
 	case rules.All:
 		return n == len(c.Of)
 	case rules.Any:
@@ -158,7 +166,7 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 	case rules.SinceStart:
 		return waited((&modelHunt{rules: r.Hunt, opened: h.opened}).start(t))
 	case rules.SinceSolve:
-		return waited(t.done(id))
+		return waited(t.passed(id))
 	case rules.SinceUnlock:
 		return waited(t.unlocks.at[id])
 	case rules.AtTime:
@@ -166,7 +174,8 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 	case rules.MinScore:
 		return t.highScore(r, at) >= int64(c.K)
 	case rules.MinSolves:
-		return len(slices.DeleteFunc(slices.Clone(h.seen), func(id fsm.ClueID) bool { return t.done(id) > at })) >= c.K
+		notYet := func(id fsm.ClueID) bool { return t.passed(id) > at }
+		return len(slices.DeleteFunc(slices.Clone(h.seen), notYet)) >= c.K
 	}
 	return true
 }
@@ -178,7 +187,7 @@ func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	solved := map[fsm.ClueID]*modelSolve{}
 	for id, s := range t.solved {
 		solved[id] = &modelSolve{At: s.At, untimed: s.untimed, Ranked: true}
-		if !v.revokes(id) {
+		if !v.revokes(id) && t.inDivision(id) {
 			changes = append(changes, state.ScoreAt{At: s.At, Points: v.points[id]})
 		}
 	}
@@ -256,7 +265,8 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 	pending := 0
 	for _, j := range order[:max(slices.Index(order, i), 0)] {
 		c := &r.Clues[j]
-		if min(t.done(c.ID), cmp.Or(t.firstPhoto[c.ID], fsm.Never)) > at && (c.Closes == 0 || at < c.Closes) {
+		passed := t.inDivision(c.ID) && min(t.done(c.ID), cmp.Or(t.firstPhoto[c.ID], fsm.Never)) <= at
+		if !passed && (c.Closes == 0 || at < c.Closes) {
 			pending++
 		}
 	}

@@ -25,6 +25,8 @@ func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
 
 // PreviewRejudges is the query for the changes that commands would make. Sending the command of each
 // change, in this order, makes them, and leaves none that would have an effect.
+//
+// It is used until the cluster has the feature level of PlanRejudges.
 type PreviewRejudges struct {
 	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
 	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
@@ -78,8 +80,7 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 		work += 100 + 10*len(order[i].Right) + len(order[i].Rivals) +
 			(len(t.Adjustments)+len(t.Charges)+len(t.Wrong))/4
 		if work > state.MaxWork || len(changes) > 2*rules.MaxClues {
-			return nil, fsm.Errorf(fsm.TooLarge,
-				"the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)
+			return nil, errRejudgeTooLarge(t)
 		}
 
 		r, err := order[i].review(h, t)

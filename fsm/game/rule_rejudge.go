@@ -30,7 +30,7 @@ func init() {
 // A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
 // closing time, or is a code without a clue that was sent while the clue was locked or before the team arrived.
 //
-// Only a difference from the clue's state is recorded, so PreviewRejudges runs the same code without the commit.
+// Only a difference from the clue's state is recorded, so a preview runs the same code without the commit.
 // The command fails with PreconditionFailed if the scan is outdated.
 type Rejudge struct {
 	partition.Envelope `cbor:"-"`
@@ -46,6 +46,9 @@ type Rejudge struct {
 	// Rivals are the other clues that a station's code in Right is right for. A guess that one of them has
 	// accepted does not count for this clue.
 	Rivals []fsm.ClueID `cbor:"6,keyasint,omitempty"`
+
+	// Replayed means that PlanRejudges has chosen Right, so the clue was unlocked for each of those guesses.
+	Replayed bool `cbor:"110,keyasint,omitempty" level:"3"`
 }
 
 // RightGuess is a recorded guess that matches an answer.
@@ -137,20 +140,13 @@ func (r *review) guessedSince(m view.Mark) bool {
 	return false
 }
 
-// staffDecisions returns the journal position of the clue's latest AdjustUnsolve in effect, and the
-// id of the AdjustSolve in effect that follows it. Each is 0 if there is none.
-func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
-	for i, a := range r.t.Adjustments {
-		switch {
-		case a.Undone || a.Clue != r.was.Clue:
-		case a.Kind == view.AdjustUnsolve:
-			unsolvedAt = a.Seq
-			grant = 0
-		case a.Kind == view.AdjustSolve:
-			grant = uint32(i + 1)
+func (r *review) staffDecisions() (d staffDecisions) {
+	for i := range r.t.Adjustments {
+		if a := &r.t.Adjustments[i]; a.Clue == r.was.Clue {
+			d = d.after(a, uint32(i+1))
 		}
 	}
-	return unsolvedAt, grant
+	return d
 }
 
 // acceptedByRivals returns a set of journal positions.
@@ -170,8 +166,11 @@ func (r *review) acceptedByRivals() map[uint32]bool {
 // that were accepted and are not revoked.
 func (r *review) candidates() (list []state.Acceptance) {
 	var d guessDecoder
-	unsolvedAt, _ := r.staffDecisions()
-	unlockedAt := r.h.UnlockedAt(r.t, r.i)
+	unsolvedAt := r.staffDecisions().unsolvedAt
+	var unlockedAt fsm.Time
+	if !r.Replayed {
+		unlockedAt = r.h.UnlockedAt(r.t, r.i)
+	}
 	taken := r.acceptedByRivals()
 	away := r.t.Away(r.rule, &r.was)
 
@@ -186,6 +185,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 		}
 	}
 
+	suspended := r.t.SuspendedGuesses(r.was)
 	for _, a := range r.was.Accepted.List() {
 		_, right := slices.BinarySearchFunc(r.Right, a.Seq, func(g RightGuess, seq uint32) int {
 			return cmp.Compare(g.Seq, seq)
@@ -194,7 +194,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 		wrong = wrong && !r.isErased(a)
 		// A part of an earlier version does not solve a clue that now has no parts.
 		solving := r.was.Solved && r.was.SolvedBy == 0 && (r.solveTime(a.Seq) == r.was.SolvedAt || r.isWholePhoto(a))
-		if !right && !wrong && (solving || r.rule.Parts.Needed > 0) {
+		if !right && !wrong && !suspended[a.Seq] && (solving || r.rule.Parts.Needed > 0) {
 			list = append(list, a)
 		}
 	}
@@ -282,7 +282,7 @@ func (r *review) events(now fsm.Time) []event {
 		solvedAt = r.solveTime(e.guess)
 	}
 	// The grant is looked up among the adjustments, because an earlier rejudge may have replaced its solve.
-	if _, grant := r.staffDecisions(); grant != 0 && r.t.Adjustment(grant).At < solvedAt {
+	if grant := r.staffDecisions().grant; grant != 0 && r.t.Adjustment(grant).At < solvedAt {
 		e.guess = 0
 		solvedAt = r.t.Adjustment(grant).At
 		solvedBy = grant
@@ -316,10 +316,15 @@ func (r *review) events(now fsm.Time) []event {
 		}
 	}
 
-	// Whatever the score changes by besides the solve's points comes from the clue's charges.
+	return r.h.rejudgeRecord(r.t, e, effects, now).events
+}
+
+// rejudgeRecord returns the record of e and its effects on the solve. It sets e.refund: whatever the score changes by
+// besides the solve's points comes from the clue's charges.
+func (h *hunt) rejudgeRecord(t *state.Team, e *rejudged, effects []event, now fsm.Time) record {
 	rec := newRecord(now, append([]event{e}, effects...)...)
-	e.refund = r.h.ledgerAfter(r.t, &rec).score - r.t.Score - rec.points()
-	return rec.events
+	e.refund = h.ledgerAfter(t, &rec).score - t.Score - rec.points()
+	return rec
 }
 
 func codeCompletion(c *wire.Codec, s *view.Completion) {
@@ -335,6 +340,10 @@ type rejudged struct {
 	accepted      []state.Acceptance
 	guess         uint32 // journal position, from 1, of the guess that solves the clue or finds its latest part; or 0
 	refund        int64  // the change of the clue's charges under the rules of that time
+
+	// moved means that a move to another division has suspended the solve, or resumed one. The accepted guesses are
+	// unchanged.
+	moved bool `level:"3"`
 }
 
 func (e *rejudged) code(c *wire.Codec) {
@@ -347,6 +356,7 @@ func (e *rejudged) code(c *wire.Codec) {
 	})
 	wire.Unsigned(c, &e.guess)
 	wire.Signed(c, &e.refund)
+	wire.Added(c, 1, &e.moved, wire.Bool)
 }
 
 func (e *rejudged) points() int64 { return e.refund }
@@ -360,6 +370,9 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 
 	p := t.Progress(e.clue)
+	if e.moved && p.Solved {
+		t.Suspend(p)
+	}
 	p.Accepted = state.AcceptancesOf(e.accepted)
 	missing := func(a state.Acceptance) bool { return !t.IsSubmission(a.Seq) }
 	if slices.ContainsFunc(e.accepted, missing) || e.guess != 0 && !p.HasAccepted(e.guess) {
@@ -396,6 +409,7 @@ func (e *rejudged) fields(f *field.Walker) {
 	completionNames.Field(f, "before", &e.before)
 	completionNames.Field(f, "after", &e.after)
 	f.Count("guess", &e.guess)
+	f.Visit("moved", &e.moved)
 	field.Elements(f, "accepted", &e.accepted,
 		func(a state.Acceptance) acceptedGuess { return acceptedGuess{a.Seq, a.Part} },
 		func(a acceptedGuess) state.Acceptance { return state.Acceptance{Seq: a.Seq, Part: a.Part} })

@@ -98,6 +98,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		visitDay:    cmd.VisitDay,
 
 		ignoresDates: h.ignoresDates(cmd.Kind),
+		divisionOnly: cmd.Division != "" && h.level() >= 3,
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
@@ -135,6 +136,7 @@ type registered struct {
 
 	visitDay     view.Day `level:"2"`
 	ignoresDates bool     `level:"3"`
+	divisionOnly bool     `level:"3"` // see state.Team.DivisionOnly
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -152,7 +154,8 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Signed(c, &e.opened)
 	wire.Signed(c, &e.imported)
 	wire.Added(c, 1, &e.visitDay, wire.Unsigned)
-	wire.Added(c, 130, &e.ignoresDates, wire.Bool)
+	wire.Added(c, 2, &e.ignoresDates, wire.Bool)
+	wire.Added(c, 3, &e.divisionOnly, wire.Bool)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -165,6 +168,8 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 
 	t.Name = strings.Clone(e.name)
 	t.Division = strings.Clone(e.division)
+	t.DivisionOnly = e.divisionOnly
+	h.SetCourse(t)
 	t.Kind = e.kind
 	t.IgnoresDates = e.ignoresDates && e.kind == view.Test
 	t.Public = e.public
@@ -195,6 +200,7 @@ func (e *registered) fields(f *field.Walker) {
 	f.Label("name", &e.name, rules.MaxName)
 	teamKindNames.Field(f, "kind", &e.kind)
 	f.Label("division", &e.division, fsm.MaxID)
+	f.Visit("division_only", &e.divisionOnly)
 	f.Count("position", &e.position)
 	f.Visit("self_registered", &e.public)
 	f.Time("starts_at", &e.startsAt)

@@ -19,7 +19,8 @@ func init() {
 	registerEvent[patched](eventKind{number: 2, name: "updated", command: new(PatchTeam), profile: true})
 }
 
-// PatchTeam changes the fields that are not nil; its result is a Team.
+// PatchTeam changes the fields that are not nil; its result is a Team. Another division may change the team's solves;
+// see rule_team_move.go.
 type PatchTeam struct {
 	partition.Envelope `cbor:"-"`
 	Name               *string          `cbor:"1,keyasint,omitempty"`
@@ -64,20 +65,27 @@ func (cmd *PatchTeam) event() *patched {
 }
 
 func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if cmd.Division != nil && *cmd.Division != t.Division {
-		if err := h.Rules.CheckDivision(*cmd.Division); err != nil {
-			return record{}, err
-		}
-	}
-
 	e := cmd.event()
 	e.ignoresDates = h.ignoresDates(deref(cmd.Kind))
-	return newRecord(now, e), nil
+	rec := newRecord(now, e)
+	if cmd.Division == nil || *cmd.Division == t.Division {
+		return rec, nil
+	}
+
+	err := h.Rules.CheckDivision(*cmd.Division)
+	if err == nil && h.level() >= 3 {
+		e.divisionOnly = true
+		rec.moved, err = h.planMove(t, e)
+	}
+	return rec, err
 }
 
 func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	e := cmd.event()
-	e.ignoresDates = deref(find[*patched](rec)).ignoresDates // it depends on the feature level, not on the request
+	// These two fields depend on the feature level and on the team, not on the request.
+	recorded := deref(find[*patched](rec))
+	e.ignoresDates = recorded.ignoresDates
+	e.divisionOnly = recorded.divisionOnly
 	return bytes.Equal(marshal(e), marshal(rec.events[0]))
 }
 
@@ -93,6 +101,7 @@ type patched struct {
 	timeLimit *time.Duration
 
 	ignoresDates bool `level:"3"` // applies if kind is set
+	divisionOnly bool `level:"3"` // the team moves to another division; see state.Team.DivisionOnly
 }
 
 func (e *patched) code(c *wire.Codec) {
@@ -105,27 +114,15 @@ func (e *patched) code(c *wire.Codec) {
 	wire.Optional(c, &e.startsAt, wire.Signed)
 	wire.Optional(c, &e.timeLimit, wire.Signed)
 	c.Require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
-	wire.Added(c, 130, &e.ignoresDates, wire.Bool)
+	wire.Added(c, 1, &e.ignoresDates, wire.Bool)
+	wire.Added(c, 2, &e.divisionOnly, wire.Bool)
 }
 
 func (*patched) points() int64 { return 0 }
 
 func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	competed := t.Competes()
-
-	setString(&t.Name, e.name)
-	setString(&t.Division, e.division)
-	setString(&t.Meta, e.meta)
-	if e.kind != nil {
-		t.Kind = *e.kind
-		t.IgnoresDates = e.ignoresDates && t.Kind == view.Test
-	}
-	if e.status != nil {
-		t.Status = *e.status
-	}
-	if e.timeLimit != nil {
-		t.TimeLimit = *e.timeLimit
-	}
+	e.applyTo(h, t)
 
 	switch {
 	case t.Competes() && !competed:
@@ -137,7 +134,34 @@ func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if e.startsAt != nil {
 		h.assignStart(t, *e.startsAt, at)
 	}
+	if e.divisionOnly {
+		t.CorrectedAt = at
+		h.RescoreSolves(t)
+	}
 	return nil
+}
+
+// applyTo sets the fields of t, and updates nothing that is derived from its solves.
+func (e *patched) applyTo(h *hunt, t *state.Team) {
+	setString(&t.Name, e.name)
+	setString(&t.Meta, e.meta)
+	if e.kind != nil {
+		t.Kind = *e.kind
+		t.IgnoresDates = e.ignoresDates && t.Kind == view.Test
+	}
+	if e.status != nil {
+		t.Status = *e.status
+	}
+	if e.startsAt != nil {
+		t.StartsAt = *e.startsAt
+	}
+	if e.timeLimit != nil {
+		t.TimeLimit = *e.timeLimit
+	}
+
+	setString(&t.Division, e.division)
+	t.DivisionOnly = t.DivisionOnly || e.divisionOnly
+	h.SetCourse(t)
 }
 
 // assignStart folds an organizer's change of t's own start, in a record of time at.
@@ -155,6 +179,7 @@ func (e *patched) fields(f *field.Walker) {
 	field.Changed(f, "kind", &e.kind, teamKindNames.Name, teamKindNames.Parse)
 	field.Changed(f, "status", &e.status, teamStatusNames.Name, teamStatusNames.Parse)
 	field.ChangedText[field.Label](f, "division", &e.division, fsm.MaxID)
+	f.Visit("division_only", &e.divisionOnly)
 	field.ChangedText[field.Meta](f, "meta", &e.meta, rules.MaxMeta)
 	field.ChangedRange(f, "starts_at", &e.startsAt, rules.MaxTime)
 	field.ChangedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)

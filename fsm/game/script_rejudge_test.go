@@ -11,7 +11,8 @@ import (
 )
 
 // rejudge reads "rejudge TEAM [dry=1] [revoke=1] [through=SEQ] CLUE=ANSWER[/PART],…", which lists
-// the answers of each clue to rejudge. As the service does, it scans, previews and commits.
+// the answers of each clue to rejudge. As the service does, it scans, plans and commits. With one clue it is a
+// rejudge of that clue, and with several of all.
 func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 	ref, team := fsm.HuntRef{ID: s.hunt, Incarnation: inc}, fsm.TeamID(w.get(1))
 	scanned := s.m.Guesses(ref, view.ScanGuesses{Team: team, Until: team}).Teams[0]
@@ -30,20 +31,24 @@ func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 			all.Clues = append(all.Clues, cmd)
 		}
 	}
-	changes, err := s.m.PreviewRejudges(ref, []TeamRejudges{all})
+	query := PlanRejudges{Version: s.m.version(ref), Teams: []TeamRejudges{all}, Revoke: w.opt["revoke"] != ""}
+	if len(all.Clues) == 1 {
+		query.Clue = all.Clues[0].Clue
+	}
+	plan, err := s.m.of(ref.ID, ref.Incarnation).PlanRejudges(query)
 	if err != nil {
 		return fail(err)
 	}
-	if len(changes) == 0 {
+	if len(plan) == 0 {
 		return "no change\n"
 	}
 	var out strings.Builder
-	for i, c := range changes {
+	for i, planned := range plan {
 		if w.opt["dry"] != "" {
-			out.WriteString("would change " + describeChange(&c))
+			out.WriteString("would change " + describeChange(&planned.Change))
 			continue
 		}
-		cmd := *all.Of(c.Clue)
+		cmd := planned.Command
 		cmd.Envelope = partition.Envelope{
 			Hunt: s.hunt, Incarnation: inc, Version: version, Team: team, Key: fmt.Sprint(scanned.Mark.Seq, "-", i),
 		}

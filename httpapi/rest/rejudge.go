@@ -12,7 +12,9 @@ var (
 	RejudgeHunt = declare[HuntPath, NewRejudge, Rejudge](Operation{
 		ID: "rejudgeHunt", Method: "POST", Path: huntPath + "/rejudge", Access: permission.Organize,
 		Summary: "Judge recorded guesses again, by the current version",
-		Doc: "A team gets a solve at the time of its first guess that is now right. One request does a bounded " +
+		Doc: "Each team's guesses are played again in their order, with the current answers, unlocks and " +
+			"divisions. That includes scans that matched no open clue at the time. " +
+			"A team gets a solve at the time of its first guess that is now right. One request does a bounded " +
 			"amount of work: repeat it with `page_token` until `done` is true. Any request may be repeated, on " +
 			"any node, and a repetition lists only the changes that were still missing. If the hunt is edited " +
 			"between two steps, the next one fails with `conflict`; start again without the token.\n\nTo undo a " +
@@ -74,9 +76,12 @@ type WrongAnswersParams struct {
 type NewRejudge struct {
 	// Clue restricts the rejudge to one clue. Without it, all clues are judged.
 	Clue fsm.ClueID `json:"clue,omitempty"`
+	// Team restricts the rejudge to one team, as after a move to another division. It cannot be combined with accept.
+	Team fsm.TeamID `json:"team,omitempty"`
 	// DryRun reports the changes without making them.
 	DryRun bool `json:"dry_run,omitempty"`
-	// Revoke also takes away the solves and parts whose guesses are no longer right.
+	// Revoke also takes away the solves and parts whose guesses are no longer right. For all clues, it also takes away
+	// those that the current version would not have allowed, as at a clue that it would have locked.
 	// Solves that staff granted are never taken away.
 	Revoke bool `json:"revoke,omitempty"`
 	// Accept is a further text answer of the clue. A dry run judges as if the hunt

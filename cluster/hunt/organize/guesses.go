@@ -48,7 +48,8 @@ func NewGuesses(e engine.Engine, catalog *catalog.Catalog, rejected func(reason 
 // Rejudge is a request for one step of a rejudge.
 type Rejudge struct {
 	RejudgeOptions
-	Accept string // a further text answer of the clue; see document.Accept
+	Accept string     // a further text answer of the clue; see document.Accept
+	Team   fsm.TeamID // empty for all teams
 
 	// For all steps but the first: the Next of the previous one, and the Version of its session.
 	From    RejudgeCursor
@@ -66,6 +67,9 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 	if err := checkClue(session.Hunt(), r.Clue); err != nil {
 		return nil, err
 	}
+	if err := checkOneTeam(r); err != nil {
+		return nil, err
+	}
 	if r.Version != 0 && r.Version != session.Hunt().Version {
 		return nil, game.ErrEdited
 	}
@@ -75,9 +79,23 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 		return nil, err
 	}
 	src := s.source(session, matcher)
+	src.Team = r.Team
 	src.Act = session.BulkAct("hunt.rejudge",
 		audit.Details(audit.Labeled("clue", r.Clue), audit.Flag(r.Revoke, "revoke")))
 	return src.Rejudge(ctx, r.RejudgeOptions, r.From)
+}
+
+// checkOneTeam returns Invalid if a request names a team that it cannot be limited to.
+func checkOneTeam(r Rejudge) error {
+	switch {
+	case r.Team == "":
+		return nil
+	case !fsm.ValidID(string(r.Team)):
+		return input.Invalid("team", "must be the id of a team")
+	case r.Accept != "":
+		return input.Invalid("team", "must be absent with accept, because an answer is added for all teams")
+	}
+	return nil
 }
 
 // accept returns the matcher of the hunt with the request's answer. Unless the request is a dry run, it stores that

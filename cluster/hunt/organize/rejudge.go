@@ -57,6 +57,13 @@ type RejudgeStep struct {
 // If it fails after it has made changes, it returns them and the old cursor instead of the
 // error, because a retry could not report them. An error that persists is returned by that retry.
 func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCursor) (*RejudgeStep, error) {
+	// While an upgrade is not finalized, a rejudge does what the older nodes do.
+	err := s.Engine.Metadata().CheckLevel(ctx, game.PlanRejudges{})
+	if err != nil && fsm.KindOf(err) != fsm.Conflict {
+		return nil, err
+	}
+	s.replays = err == nil
+
 	b, err := s.nextBatch(ctx, from.After)
 	if err != nil {
 		return nil, err
@@ -81,6 +88,9 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	plans, err := s.plan(ctx, o, b)
 	if err != nil {
 		return err
+	}
+	if s.Team != "" && len(plans) == 0 {
+		return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", s.Hunt.ID, s.Team)
 	}
 
 	// The response lists every change, so the step ends early once it has maxChanges. The cursor is a team's id, so
@@ -113,7 +123,8 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 // teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
 type teamPlan struct {
 	game.TeamRejudges
-	changes []view.ClueChange
+	commands []game.Rejudge // one for each change
+	changes  []view.ClueChange
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
@@ -134,7 +145,7 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 			}
 			plans[i] = &teamPlan{TeamRejudges: s.matchTeam(&teams[i], o)}
 		}
-		return plans, s.preview(read, plans)
+		return plans, s.preview(read, o, plans)
 	}
 
 	parts, err := scanBatch(ctx, s, b, scan, planPartition)
@@ -176,11 +187,11 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 		}
 
 		outcome := s.match(t.Team, g)
-		rightFor := rightTargets(g, &outcome)
+		rightFor := s.rightTargets(g, &outcome)
 		for _, target := range rightFor {
 			cmd := commandFor(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
-			if !rivalsKnown[g.Answer] {
+			if !s.replays && !rivalsKnown[g.Answer] {
 				cmd.Rivals = withRivals(cmd, rightFor)
 			}
 		}
@@ -200,9 +211,10 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 		}
 	}
 
-	// A code without a clue can be right for other clues than the one that is being rejudged.
+	// A code without a clue can be right for other clues than the one that is being rejudged. A replay needs to
+	// know that, and changes only the one clue.
 	out.Clues = slices.DeleteFunc(out.Clues, func(cmd game.Rejudge) bool {
-		return o.Clue != "" && cmd.Clue != o.Clue
+		return o.Clue != "" && cmd.Clue != o.Clue && !s.replays
 	})
 	return out
 }
@@ -219,9 +231,13 @@ func withRivals(cmd *game.Rejudge, targets []game.Target) []fsm.ClueID {
 }
 
 // rightTargets returns the clues that a guess is right for. A station's code that has solved one of its clues
-// does not count for the others.
-func rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
+// does not count for the others, unless a replay decides that.
+func (s source) rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
 	right := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
+	if s.replays {
+		return right
+	}
+
 	unused := func(t game.Target) bool { return !slices.Contains(g.AcceptedFor, t.Clue) }
 	if used := slices.DeleteFunc(slices.Clone(right), unused); len(used) > 0 {
 		return used
@@ -244,7 +260,7 @@ func decidable(g *view.RecordedGuess, m game.Match) bool {
 }
 
 // preview sets the changes of the plans of one partition.
-func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
+func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPlan) error {
 	for len(plans) > 0 {
 		// A query runs under the state machine's lock, so each takes only about maxPreview guesses.
 		var teams []game.TeamRejudges
@@ -263,17 +279,38 @@ func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 			break
 		}
 
-		changes, _, err := call.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
+		planned, err := s.askPartition(read, o, teams)
 		if err != nil {
 			return asTeamChanged(err)
 		}
-		for _, c := range changes {
-			if p := byTeam[c.Team]; p != nil && p.Of(c.Clue) != nil {
-				p.changes = append(p.changes, c)
+		for _, each := range planned {
+			if p := byTeam[each.Change.Team]; p != nil {
+				p.commands = append(p.commands, each.Command)
+				p.changes = append(p.changes, each.Change)
 			}
 		}
 	}
 	return nil
+}
+
+// askPartition returns the commands that would change some teams of one partition, in the order in which to send them.
+func (s source) askPartition(
+	read engine.ReadFunc, o RejudgeOptions, teams []game.TeamRejudges,
+) (planned []game.PlannedRejudge, err error) {
+	if s.replays {
+		query := game.PlanRejudges{Version: s.Version, Teams: teams, Clue: o.Clue, Revoke: o.Revoke}
+		planned, _, err = call.Read(read, s.scope(), query)
+		return planned, err
+	}
+
+	changes, _, err := call.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
+	for _, c := range changes {
+		i := slices.IndexFunc(teams, func(t game.TeamRejudges) bool { return t.Team == c.Team })
+		if i >= 0 && teams[i].Of(c.Clue) != nil {
+			planned = append(planned, game.PlannedRejudge{Command: *teams[i].Of(c.Clue), Change: c})
+		}
+	}
+	return planned, err
 }
 
 // commit replaces the predicted changes of each plan with those that were made.
@@ -282,15 +319,14 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
 		// The team may have played since the preview, and a command may fail, so only results are reported.
-		predicted := p.changes
 		p.changes = nil
-		if len(predicted) == 0 {
+		if len(p.commands) == 0 {
 			continue
 		}
 
 		group.Go(func() error {
-			for _, c := range predicted { // in order: a solve may unlock the clue of a later change
-				made, err := s.propose(ctx, p.Team, *p.Of(c.Clue))
+			for _, cmd := range p.commands { // in order: a solve may unlock the clue of a later change
+				made, err := s.propose(ctx, p.Team, cmd)
 				if err != nil {
 					return asTeamChanged(err)
 				}

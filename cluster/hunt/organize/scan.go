@@ -21,6 +21,10 @@ type source struct {
 	Matcher *match.Matcher
 	Act     *audit.Act // that the changes of a rejudge are recorded as
 
+	// Only for Rejudge.
+	Team    fsm.TeamID // if it is set, no other team is read
+	replays bool       // the cluster has the feature level of game.PlanRejudges
+
 	Document *document.Document // only for FindSharedAnswers
 }
 
@@ -44,6 +48,10 @@ type batch struct {
 // nextBatch returns the batch that follows a team. It ends where the first partition has used
 // its share of the limits, and always includes a team if one follows.
 func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
+	if s.Team != "" {
+		return batch{total: 1}, nil
+	}
+
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
 	spans, _, err := call.ReadAll(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
 		After:   after,
@@ -70,6 +78,11 @@ func scanBatch[T any](
 	scan.Team = b.after
 	scan.After = view.WholeTeam
 	scan.Until = b.until
+	if s.Team != "" {
+		scan.Team = s.Team
+		scan.After = 0
+		scan.Until = s.Team
+	}
 	scan.Version = s.Version
 
 	permits := make(chan struct{}, maxScans)

@@ -38,3 +38,44 @@ test('a team chooses a division, and sees its rank in it below the listed rows',
   await page.getByRole('radio', { name: 'Youth' }).check();
   await expect(own).toContainText('Rank 27');
 });
+
+test('a runner who was entered for the wrong course is moved, and rejudged', async ({ cluster, organizer }) => {
+  const clue = (id: string, station: string, more: object) => ({ id, answers: [{ kind: 'code', station }], ...more });
+  await cluster.api('POST', '/hunts', {
+    id: 'woods',
+    ranking: ['elapsed'],
+    finish_clue: 'home',
+    stations: ['a', 'b', 'f'].map((id) => ({ id, code: `post-code-${id}` })),
+    divisions: ['Short', 'Long'].map((title) => ({ id: title.toLowerCase(), title, rounds: [title.toLowerCase()] })),
+    rounds: ['short', 'long'].map((id) => ({ id, order: 'fixed' })),
+    clues: [
+      clue('s1', 'a', { title: 'The beech', round: 'short' }),
+      clue('l1', 'a', { title: 'The beech', round: 'long' }),
+      clue('l2', 'b', { title: 'The quarry', round: 'long' }),
+      clue('home', 'f', { title: 'Finish', unlock: { any: ['s1', 'l2'] } }),
+    ],
+  });
+  await cluster.addTeam('woods', { id: 'kim', name: 'Kim', division: 'short' });
+  for (const station of 'abf') {
+    await cluster.api('POST', '/hunts/woods/teams/kim/submissions', { answer: `post-code-${station}` });
+  }
+
+  const desk = await organizer('/h/woods/teams/kim');
+  const { page } = desk;
+  const dialog = page.getByRole('dialog');
+  await button(page, 'Edit').click();
+  await dialog.getByRole('combobox', { name: 'Division' }).selectOption('Long');
+  await expect(dialog.getByText('Only the course of this division will count.')).toBeVisible();
+  await desk.audit('team-move');
+  await button(dialog, 'Save').click();
+
+  const changes = dialog.getByRole('list', { name: 'What would change' }).getByRole('listitem');
+  await expect(changes).toHaveText([/The beech/, /The quarry/, /Finish/]);
+  await desk.audit('team-rejudge');
+  await button(dialog, 'Rejudge').click();
+  await expect(page.getByText('Rejudged: 3 changes.')).toBeVisible();
+  expect(await cluster.api('GET', '/hunts/woods/teams/kim')).toMatchObject({
+    solves: 3,
+    finished_at: expect.any(String),
+  });
+});

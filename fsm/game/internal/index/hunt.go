@@ -86,6 +86,7 @@ func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
 
 // RescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
 func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
+	h.SetCourse(t)
 	h.Scoring.ScoreSolves(t)
 	t.Totals = h.Total(t, fsm.Never)
 	h.count(t)
@@ -231,7 +232,7 @@ func (h *Hunt) SetProgress(t *state.Team, p state.Progress) {
 	}
 }
 
-// RescoreSolves values t's solves again, after a change of its start.
+// RescoreSolves values t's solves again, after a change of its start or its division.
 func (h *Hunt) RescoreSolves(t *state.Team) {
 	if t.Unindexed || t.Clues.Len() == 0 {
 		return

@@ -101,7 +101,7 @@ func (h *Ruleset) finish(t *Team) Progress {
 	if h.finishClue == NoClue {
 		return Progress{}
 	}
-	return t.Progress(h.finishClue)
+	return t.countedProgress(h.finishClue)
 }
 
 // finishedPlay reports whether t has ended its play by finishing. Without a clock, a team plays on afterwards.

@@ -149,7 +149,7 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	prices := s.prices(c.Clue)
 	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus
 	inGrace := c.InGrace || c.playTime(t) < s.Ends
-	if prices.Revoked || afterSolve || !s.DuringHunt(t, inGrace, c.At) {
+	if prices.Revoked || afterSolve || !s.DuringHunt(t, inGrace, c.At) || !t.Counts(c.Clue) {
 		return Price{}
 	}
 	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {

@@ -36,6 +36,9 @@ func (t *Team) AddPurchase(clue uint32, p Purchase) {
 func (h *Ruleset) Balance(t *Team) int64 {
 	keys := int64(h.Rules.StartKeys)
 	for i, n := range h.Numbers {
+		if !t.Counts(n) {
+			continue
+		}
 		rule := &h.Rules.Clues[i]
 		keys -= int64(min(t.Purchases()[n].Paid, rule.KeyCost))
 		if rule.GivesKeys > 0 && t.Progress(n).doneAt() != fsm.Never {

@@ -5,6 +5,7 @@ type rareState struct {
 	queued      []QueuedRecord
 	packVersion uint64
 	purchases   map[uint32]Purchase // by clue number
+	suspended   []Progress          // see Team.Suspended
 	outcomes    []Outcome           // of prizes
 }
 

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -23,7 +22,7 @@ type Ruleset struct {
 	RulesMemory    int64  // see EstimateRules
 	finishClue     uint32 // the number of Rules.Finish, or NoClue
 	divisions      map[string]*rules.Division
-	commonRounds   map[string]bool // whether every division has the round
+	courses        map[*rules.Division]*courseClues // nil is the key of undeclared divisions
 	ranksSolveTime bool
 	usesKeys       bool
 }
@@ -61,47 +60,6 @@ func (h *Ruleset) IndexRules() {
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
 	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()
-}
-
-func (h *Ruleset) indexDivisions() {
-	h.divisions = nil
-	h.commonRounds = nil
-	divisions := h.Rules.Divisions
-	if len(divisions) == 0 {
-		return
-	}
-
-	h.divisions = map[string]*rules.Division{}
-	for i := range divisions {
-		h.divisions[divisions[i].ID] = &divisions[i]
-	}
-
-	h.commonRounds = map[string]bool{}
-	for i := range h.Rules.Clues {
-		round := h.Rules.Clues[i].Round
-		if _, known := h.commonRounds[round]; !known {
-			h.commonRounds[round] = !slices.ContainsFunc(divisions, func(d rules.Division) bool {
-				return !d.HasRound(round)
-			})
-		}
-	}
-}
-
-// DivisionHas reports whether t's division has a clue. A team that an edit has left in no declared division has only
-// the clues that all have.
-func (h *Ruleset) DivisionHas(t *Team, clue uint16) bool {
-	if h.divisions == nil {
-		return true
-	}
-	i, exists := h.Index[h.Durable.Dict[clue]]
-	if !exists {
-		return true
-	}
-	round := h.Rules.Clues[i].Round
-	if d := h.divisions[t.Division]; d != nil {
-		return d.HasRound(round)
-	}
-	return h.commonRounds[round]
 }
 
 // ClueID returns the id of a clue number that CheckClues has accepted, or "" for NoClue.

@@ -101,10 +101,15 @@ func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
 	case h.finishedPlay(t) && !timing.AfterFinish:
 		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
-	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), timing.GraceClaim, timing.Counted()):
+	case h.OutOfTime(t, timing):
 		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
 	}
 	return nil
+}
+
+// OutOfTime reports whether t's time limit rules out an action.
+func (h *Ruleset) OutOfTime(t *Team, timing Timing) bool {
+	return h.Rules.Clock.LatePer == 0 && h.Missed(h.limitAt(t), timing.GraceClaim, timing.Counted())
 }
 
 // WaitUntil returns an error that asks the client to retry at the given time.

@@ -61,7 +61,7 @@ func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
 func (s *Scoring) ScoreSolve(t *Team, p *Progress) (ranked bool, award int64) {
 	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
 	outside := p.Grant == GrantPlay && !s.DuringHunt(t, inGrace, p.SolvedAt)
-	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || outside {
+	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || outside || !t.Counts(p.Clue) {
 		return false, 0
 	}
 	return true, s.points(p.Clue)

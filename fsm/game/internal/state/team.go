@@ -30,7 +30,10 @@ type Team struct {
 	Retained        int32 // bytes that events have added outside the lists that EstimateMemory counts
 	HintWhileClosed bool  // a charge has IfSolved
 	LostSolve       bool  // one of its solves was revoked
-	Memory          int64 // the result of EstimateMemory
+	// DivisionOnly means that only the clues of its division count. It is false for a team that got its division
+	// before feature level 3, whose result an upgrade must not change.
+	DivisionOnly bool
+	Memory       int64 // the result of EstimateMemory
 
 	Generation      uint32 // of the valid token, from 1
 	FirstGeneration uint32 // 1 unless a deleted team had the same id
@@ -47,7 +50,8 @@ type Team struct {
 	StartsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
 	TimeLimit time.Duration // 0 if the hunt's limit applies
 	Division  string
-	Items     []Item // its questions and photos, oldest first
+	course    *courseClues // that count, under the installed rules; see SetCourse
+	Items     []Item       // its questions and photos, oldest first
 	Lineage
 
 	Name      string

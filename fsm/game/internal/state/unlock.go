@@ -18,6 +18,8 @@ import (
 type Unlocks struct {
 	H *Ruleset
 	T *Team
+	// CurrentOnly ignores the past gates, as if the installed rules had always applied.
+	CurrentOnly bool
 
 	anchors  []fsm.Time // of H.Gates.anchors
 	released map[*route]map[uint16]fsm.Time
@@ -33,15 +35,30 @@ func (u *Unlocks) At(i int) fsm.Time {
 // earliest returns the first time at which a gate of a clue was open while it applied. A
 // clue that is solved, skipped or bought, or that an organizer unlocked, needs no gate.
 func (u *Unlocks) earliest(clue uint16) fsm.Time {
-	p := u.T.Progress(uint32(clue))
-	at := p.doneAt()
-	if p.Forced {
-		at = min(at, p.ForcedAt)
+	return min(max(u.T.countedProgress(uint32(clue)).doneAt(), u.H.firstPlay(u.T)), u.reached(clue))
+}
+
+// reached is earliest without regard to the clue's own solve or skip.
+func (u *Unlocks) reached(clue uint16) fsm.Time {
+	at := fsm.Never
+	if p := u.T.Progress(uint32(clue)); p.Forced {
+		at = p.ForcedAt
 	}
-	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought {
+	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought && u.T.Counts(uint32(clue)) {
 		at = min(at, purchase.At)
 	}
 	return min(max(at, u.H.firstPlay(u.T)), u.firstOpen(clue, false))
+}
+
+// HadBy reports whether the team had clue i of the rules at a time of play. Play may precede the team's registration if
+// it was imported, and then has what the team had at first.
+func (u *Unlocks) HadBy(i int, played fsm.Time) bool {
+	return u.At(i) <= max(played, u.H.firstPlay(u.T))
+}
+
+// ReachedBy is HadBy without regard to the clue's own solve or skip.
+func (u *Unlocks) ReachedBy(i int, played fsm.Time) bool {
+	return u.reached(uint16(u.H.Numbers[i])) <= max(played, u.H.firstPlay(u.T))
 }
 
 // firstOpen returns the first time at which one of a clue's free or priced gates was open while it applied, or never.
@@ -49,8 +66,13 @@ func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
 	if !u.H.DivisionHas(u.T, clue) {
 		return fsm.Never
 	}
+
+	gates := u.H.Gates.history[clue]
+	if u.CurrentOnly && len(gates) > 0 {
+		gates = gates[len(gates)-1:]
+	}
 	var from fsm.Time
-	for _, g := range u.H.Gates.history[clue] {
+	for _, g := range gates {
 		if g.Priced == priced {
 			if opens := max(u.opens(g), from); opens <= g.revision.Until {
 				return opens
@@ -85,11 +107,11 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	pauses := g.pauses
 	switch cond.Op {
 	case rules.Solved:
-		return u.T.Progress(uint32(cond.Clue)).doneAt()
+		return u.T.countedProgress(uint32(cond.Clue)).doneAt()
 	case rules.SinceStart:
 		return pauses.Add(u.start(g), cond.Delay)
 	case rules.SinceSolve:
-		return pauses.Add(u.T.Progress(uint32(cond.Clue)).doneAt(), cond.Delay)
+		return pauses.Add(u.T.countedProgress(uint32(cond.Clue)).doneAt(), cond.Delay)
 	case rules.SinceUnlock:
 		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
 	case rules.AtTime:
@@ -186,7 +208,7 @@ func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		row.Ranked = row.Solved
-		if points := s.points(uint32(row.Clue)); row.Solved && points > 0 {
+		if points := s.points(uint32(row.Clue)); row.Solved && points > 0 && t.Counts(uint32(row.Clue)) {
 			changes = append(changes, ScoreAt{solves.playedAt(row), points})
 		}
 	}
@@ -215,8 +237,8 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 		return fsm.Never
 	}
 	if u.solves == nil {
-		for p := range u.T.Clues.All() {
-			u.solves = append(u.solves, p.doneAt())
+		for _, row := range u.T.Clues.Rows {
+			u.solves = append(u.solves, u.T.countedProgress(uint32(row.Clue)).doneAt())
 		}
 		slices.Sort(u.solves)
 	}

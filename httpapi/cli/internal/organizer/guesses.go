@@ -20,10 +20,11 @@ func huntRejudge(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rejudge HUNT",
 		Short: "Judge past guesses again, by the hunt's current version",
-		Long: `Judge all recorded guesses again, after an answer was added or corrected. A team gets the
-solve at the time of its first guess that is now right, and a refund of the clue's hints
-that it bought later. Solves are taken away only with --revoke, and never those that staff
-granted. If the command is interrupted, repeat it: it makes the changes that are missing.
+		Long: `Judge all recorded guesses again, after an answer or a course was corrected, or a team was
+moved to another division. A team gets the solve at the time of its first guess that is now
+right, and a refund of the clue's hints that it bought later. Solves are taken away only with
+--revoke, and never those that staff granted. If the command is interrupted, repeat it: it
+makes the changes that are missing.
 
 To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 		Example: `  cairn hunt rejudge lighthouse --clue tide-table --accept "low tide" --dry-run
@@ -51,9 +52,10 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 
 	f := cmd.Flags()
 	f.StringVar((*string)(&in.Clue), "clue", "", "judge only this `CLUE`")
+	f.StringVar((*string)(&in.Team), "team", "", "judge only this `TEAM`")
 	f.StringVar(&in.Accept, "accept", "", "first add this `TEXT` to the answers of --clue")
 	f.BoolVar(&in.DryRun, "dry-run", false, "show the changes without making them or adding the answer")
-	f.BoolVar(&in.Revoke, "revoke", false, "also take away solves whose guesses are no longer right")
+	f.BoolVar(&in.Revoke, "revoke", false, "also take away solves whose guesses are now wrong or out of order")
 	return cmd
 }
 

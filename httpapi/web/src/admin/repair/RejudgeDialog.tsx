@@ -17,11 +17,13 @@ interface Props {
   clue?: string;
   /** A text answer to add to the clue. */
   accept?: string;
+  /** The only team to rejudge. The default is all teams. */
+  team?: string;
   onClose: () => void;
 }
 
 /** Shows what a rejudge of the saved hunt would change, and then applies it. */
-export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
+export function RejudgeDialog({ clue: initial = '', accept, team, onClose }: Props) {
   const { id: hunt } = useHunt();
   const { options, titleOf } = useClues();
   const [clue, setClue] = useState(initial);
@@ -32,7 +34,7 @@ export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
   const [applied, setApplied] = useState<Outcome>();
 
   const step = (dry_run: boolean) => (page_token?: string) => {
-    const request = { clue: clue || undefined, accept, revoke, dry_run, page_token };
+    const request = { clue: clue || undefined, accept, team, revoke, dry_run, page_token };
     return body(api.POST('/v1/hunts/{hunt}/rejudge', { params: { path: { hunt } }, body: request }));
   };
 
@@ -63,7 +65,7 @@ export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
 
   return (
     <FormDialog
-      title={accept === undefined ? t.title : t.acceptTitle}
+      title={team ? t.teamTitle : accept === undefined ? t.title : t.acceptTitle}
       action={accept === undefined ? t.apply : t.acceptAndApply}
       danger={preview.counts.loss > 0}
       disabled={!preview.done || (accept === undefined && preview.total === 0)}

@@ -1,14 +1,25 @@
-import { KeyRound, LogOut, MessageSquare, Pencil, RotateCcw, SearchX, SlidersHorizontal, Trash2 } from 'lucide-preact';
+import {
+  KeyRound,
+  LogOut,
+  MessageSquare,
+  Pencil,
+  RotateCcw,
+  Scale,
+  SearchX,
+  SlidersHorizontal,
+  Trash2,
+} from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
-import { results, teams as text } from '../../i18n/console';
+import { live, results, teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useNow, useQuery, type Team } from '../data';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
@@ -29,6 +40,7 @@ export default function TeamPage() {
   const query = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params })), followTeam(id));
   const [view, setView] = useState<'timeline' | 'clues'>('timeline');
   const [dialog, setDialog] = useState<'edit' | 'message' | Destructive | Preset>();
+  const [rejudging, setRejudging] = useState(false);
   const back = { to: `h/${hunt.id}/teams`, label: text.title };
 
   const [team, missing] = [query.data, query.error?.code === 'not_found'];
@@ -46,6 +58,14 @@ export default function TeamPage() {
     );
   }
   const props = { team, onClose: () => setDialog(undefined) };
+
+  // A team that was entered in the wrong division may have played the right course, which only a rejudge finds.
+  async function offerRejudge() {
+    const request = { params: { path: { hunt: hunt.id } }, body: { team: id, dry_run: true } };
+    const preview = await body(api.POST('/v1/hunts/{hunt}/rejudge', request)).catch(() => undefined);
+    if (preview?.changes.length !== 0) setRejudging(true); // after a failure, the dialog tries again
+  }
+
   const actions = (
     <>
       <Button icon={MessageSquare} onClick={() => setDialog('message')}>
@@ -58,6 +78,7 @@ export default function TeamPage() {
         label={text.more}
         items={[
           { label: text.edit.title, icon: Pencil, onSelect: () => setDialog('edit') },
+          { label: live.rejudge.action, icon: Scale, onSelect: () => setRejudging(true) },
           { label: text.confirm.code.action, icon: KeyRound, onSelect: () => setDialog('code') },
           { label: text.confirm.signOut.action, icon: LogOut, onSelect: () => setDialog('signOut') },
           { label: text.confirm.reset.action, icon: RotateCcw, danger: true, onSelect: () => setDialog('reset') },
@@ -106,7 +127,7 @@ export default function TeamPage() {
         </div>
       </div>
       {dialog === 'edit' ? (
-        <EditDialog {...props} />
+        <EditDialog {...props} onMoved={offerRejudge} />
       ) : dialog === 'message' ? (
         <MessageDialog {...props} />
       ) : typeof dialog === 'object' ? (
@@ -114,6 +135,7 @@ export default function TeamPage() {
       ) : (
         dialog && <ConfirmDestructive what={dialog} {...props} />
       )}
+      {rejudging && <RejudgeDialog team={id} onClose={() => setRejudging(false)} />}
     </Page>
   );
 }

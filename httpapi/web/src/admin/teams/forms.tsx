@@ -3,6 +3,7 @@
 import { useState } from 'preact/compat';
 import { teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
+import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';
 import { FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
@@ -68,7 +69,7 @@ function profileOf({ name, kind, status, division = '', starts_at = '', time_lim
 
 type Profile = ReturnType<typeof profileOf>;
 
-export function EditDialog({ team, onClose }: TeamDialogProps) {
+export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMoved: () => void }) {
   const hunt = useHunt();
   // Only edited fields are sent, so that another organizer's changes of the others are kept.
   const [edits, setEdits] = useState<Partial<Profile>>({});
@@ -76,6 +77,8 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
   const [reason, setReason] = useState('');
   const form = { ...profileOf(team), ...edits };
   const set = (field: keyof Profile) => (value: string) => setEdits({ ...edits, [field]: value });
+
+  const changesCourse = needsDivision(hunt) && form.division !== (team.division ?? '');
 
   async function submit() {
     const params = { path: { hunt: hunt.id, team: team.id } };
@@ -85,6 +88,7 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
     if (before.length === 0) return;
     await patch({ ...edits, reason: reason.trim() || undefined });
     toast(text.edit.done, { undo: () => patch(Object.fromEntries(before)) });
+    if (changesCourse) onMoved();
   }
   const statuses = (['active', 'hidden', 'disqualified'] as const).map((value) => ({
     value,
@@ -94,6 +98,7 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
     <FormDialog title={text.edit.title} action={text.edit.action} onSubmit={submit} onClose={onClose}>
       <Field label={text.fields.name} required maxLength={200} value={form.name} onChange={set('name')} />
       <DivisionInput value={form.division} onChange={set('division')} />
+      {changesCourse && team.solves > 0 && <Callout tone="warn">{text.edit.moveWarning}</Callout>}
       <div className="stack tight">
         <div className="pair team-times">
           <TimeInput

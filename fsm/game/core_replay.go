@@ -1,0 +1,150 @@
+package game
+
+import (
+	"cmp"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// Whether a guess counts depends on what the team had unlocked when it made it, and so on its earlier guesses. After
+// a correction of the hunt or a move to another division, that must be found out again. A replay does so: it starts
+// from the team without its own solves, and its caller adds those that count, in the order of play.
+//
+// A replay changes nothing. What it finds is recorded by ordinary rejudged events, one clue at a time.
+
+// replay is a team at some point of its past play. The team's hints, skips and purchases, and what staff have unlocked
+// or granted, are there from the start: each has its time, and so unlocks nothing earlier.
+type replay struct {
+	h    *hunt
+	team state.Team
+
+	// The clues that the team has under the installed rules alone, and under the rules of each time.
+	current, historical state.Unlocks
+	evaluated           bool // since the last solve
+
+	decisions map[uint32]staffDecisions // by clue number
+	work      int                       // in the units of state.MaxWork
+}
+
+func newReplay(h *hunt, t *state.Team) *replay {
+	r := &replay{h: h, team: *t, decisions: map[uint32]staffDecisions{}}
+	r.team.Clues = t.Clues.Clone()
+	r.work = t.Clues.Len() + len(t.Adjustments)
+
+	for i := range t.Adjustments {
+		if a := &t.Adjustments[i]; a.HasClue {
+			r.decisions[a.Clue] = r.decisions[a.Clue].after(a, uint32(i+1))
+		}
+	}
+
+	// The solves of removed clues remain, because past unlock conditions may name them.
+	for _, n := range h.Numbers {
+		if p := t.Progress(n); p.Solved {
+			p.Solved = false
+			r.team.Clues.Set(p)
+		}
+		if grant := r.decisions[n].grant; grant != 0 {
+			r.solve(n, t.Adjustment(grant).At)
+		}
+	}
+	return r
+}
+
+// solve gives the team a clue from a time of play on, unless it has it earlier.
+func (r *replay) solve(clue uint32, played fsm.Time) {
+	if r.solvedAt(clue) <= played {
+		return
+	}
+	p := r.team.Progress(clue)
+	p.Solved = true
+	p.SolvedAt = played
+	p.Offline = false
+	r.team.Clues.Set(p)
+	r.evaluated = false
+}
+
+// solvedAt returns the time of play of a clue's solve so far, or never.
+func (r *replay) solvedAt(clue uint32) fsm.Time {
+	if p := r.team.Progress(clue); p.Solved {
+		return p.PlayedAt()
+	}
+	return fsm.Never
+}
+
+// wasUnlocked reports whether the installed rules, had they always applied, had given the team clue i of the rules by
+// a time of play. With orEarlierRules it is enough that the rules of that time had.
+func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
+	if !r.evaluated {
+		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, CurrentOnly: true}
+		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team}
+		r.evaluated = true
+		r.work += (r.h.unlockSteps() + len(r.team.Charges) + len(r.team.Wrong)) / 4
+	}
+	r.work += guessSteps
+	return r.current.HadBy(i, played) || orEarlierRules && r.historical.HadBy(i, played)
+}
+
+// wasPlaying reports whether the team's clock had allowed a guess at a clue: the team had neither run out of time nor
+// finished.
+func (r *replay) wasPlaying(clue uint32, timing state.Timing) bool {
+	h := r.h
+	if h.OutOfTime(&r.team, timing) {
+		return false
+	}
+
+	finish, exists := h.Index[h.Rules.Finish]
+	if !exists || !h.Rules.Clock.Enabled || timing.AfterFinish {
+		return true
+	}
+	n := h.Numbers[finish]
+	return n == clue || !r.team.Counts(n) || r.solvedAt(n) >= timing.Played()
+}
+
+// tooMuchWork reports whether the replay must be abandoned, because it would hold up the partition for too long.
+func (r *replay) tooMuchWork() bool { return r.work > state.MaxWork }
+
+// staffDecisions are the adjustments in effect that decide whether a team has solved one clue.
+type staffDecisions struct {
+	unsolvedAt uint32 // the journal position of the latest AdjustUnsolve, or 0
+	grant      uint32 // the id of the AdjustSolve that follows it, or 0
+}
+
+// after returns the decisions after the clue's next adjustment, which has the given id.
+func (d staffDecisions) after(a *state.Adjustment, id uint32) staffDecisions {
+	switch {
+	case a.Undone:
+	case a.Kind == view.AdjustUnsolve:
+		return staffDecisions{unsolvedAt: a.Seq}
+	case a.Kind == view.AdjustSolve:
+		d.grant = id
+	}
+	return d
+}
+
+// courseHistory says for each record of a team's journal, from 1, whether the team was then in a division with another
+// course than the given one. It is nil if it never was.
+type courseHistory []bool
+
+func newCourseHistory(h *hunt, t *state.Team, division string) courseHistory {
+	if len(h.Rules.Divisions) == 0 {
+		return nil
+	}
+
+	history := make(courseHistory, t.Journal.Len()+1)
+	patch := kindOf((*PatchTeam)(nil)).number
+	other := !h.SameCourse(find[*registered](recordAt(t, 1)).division, division)
+	for i := range t.Journal.Len() {
+		if stored := t.Journal.At(i); stored.Kind == patch {
+			if moved := find[*patched](mustDecode(stored)).division; moved != nil {
+				other = !h.SameCourse(*moved, division)
+			}
+		}
+		history[i+1] = other
+	}
+	return history
+}
+
+// onOtherCourse reports whether the record at a journal position was made on another course.
+func (c courseHistory) onOtherCourse(seq uint32) bool { return c != nil && c[cmp.Or(seq, 1)] }

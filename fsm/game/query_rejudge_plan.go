@@ -1,0 +1,364 @@
+package game
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// PlanRejudges is the query that plays the teams' recorded guesses again under the installed rules. Its result has the
+// commands that would change something. Once they have been sent, in any order, the same query finds none.
+//
+// Each command of Teams lists in Right all guesses that match one clue, whether or not they count, and in Wrong the
+// accepted ones that no longer match. The replay decides which of the former count: a code counts for one clue, and
+// only while that is unlocked and the team's clock runs.
+//
+// Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or those of
+// its time say so. With Revoke and for all clues, only the installed rules decide.
+//
+// The query fails with TooLarge if a team's replay exceeds state.MaxWork.
+type PlanRejudges struct {
+	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
+	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
+	Clue    fsm.ClueID     `cbor:"3,keyasint,omitempty"` // if it is set, no other clue changes
+	Revoke  bool           `cbor:"4,keyasint,omitempty"`
+}
+
+// PlannedRejudge is a command without its envelope, and its effect.
+type PlannedRejudge struct {
+	Command Rejudge         `cbor:"1,keyasint,omitempty"`
+	Change  view.ClueChange `cbor:"2,keyasint,omitempty"`
+}
+
+func (PlanRejudges) Number() view.Number[[]PlannedRejudge] { return 110 }
+
+// FeatureLevel implements feature.Leveled.
+func (PlanRejudges) FeatureLevel() feature.Level { return 3 }
+
+func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
+	if err := r.checkVersion(q.Version); err != nil {
+		return nil, err
+	}
+
+	for _, each := range q.Teams {
+		h, t, err := r.lookup(each.Team, 0)
+		if err != nil {
+			return nil, err
+		}
+
+		g := newGuessReplay(h, t, &q)
+		planned, rejected := g.plan(each.Clues, r.logTime())
+		r.count(g.work)
+		if rejected != nil {
+			return nil, rejected
+		}
+		plan = append(plan, planned...)
+	}
+	return plan, nil
+}
+
+// guessReplay is the replay of one team's guesses.
+type guessReplay struct {
+	*replay
+	query  *PlanRejudges
+	actual *state.Team // as it is now
+
+	// strict means that an accepted guess must have been possible under the installed rules.
+	strict  bool
+	courses courseHistory
+	// lastDecision is the journal position of staff's latest adjustment, undo or decision about an item, or 0.
+	lastDecision  uint32
+	actualUnlocks state.Unlocks
+
+	uses  map[uint32][]guessUse // by journal position
+	clues map[int]*replayedClue // by position in the rules
+}
+
+// guessUse is a clue that a guess may count for.
+type guessUse struct {
+	clue     int // position in the rules
+	part     uint32
+	right    bool // it matches under the installed rules
+	accepted bool // it counts for the clue now
+	wrong    bool // it is accepted, and known not to match
+}
+
+// replayedClue is what the replay has found for one clue.
+type replayedClue struct {
+	counted  map[uint32]bool // journal positions
+	right    []RightGuess    // those of them that match
+	parts    []uint32
+	complete bool
+}
+
+func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
+	g := &guessReplay{
+		replay:        newReplay(h, t),
+		query:         q,
+		actual:        t,
+		strict:        q.Revoke && q.Clue == "",
+		courses:       newCourseHistory(h, t, t.Division),
+		actualUnlocks: state.Unlocks{H: &h.Ruleset, T: t},
+		uses:          map[uint32][]guessUse{},
+		clues:         map[int]*replayedClue{},
+	}
+	g.team.Wrong = slices.Clone(t.Wrong) // see count
+	g.work += t.Journal.Len() + len(h.Numbers)
+
+	byStaff := []partition.Kind{
+		kindOf((*Adjust)(nil)).number, kindOf((*Undo)(nil)).number, kindOf((*Decide)(nil)).number,
+	}
+	for seq := t.Journal.Len(); seq > 0 && g.strict && g.lastDecision == 0; seq-- {
+		if slices.Contains(byStaff, t.Journal.At(seq-1).Kind) {
+			g.lastDecision = uint32(seq)
+		}
+	}
+	return g
+}
+
+// plan replays the guesses, and returns the commands that have an effect.
+func (g *guessReplay) plan(matched []Rejudge, now fsm.Time) ([]PlannedRejudge, *fsm.Error) {
+	if len(matched) == 0 {
+		return nil, nil
+	}
+	if err := g.findUses(matched); err != nil {
+		return nil, err
+	}
+
+	var d guessDecoder
+	for _, seq := range slices.Sorted(maps.Keys(g.uses)) {
+		e, at := d.decode(g.actual, seq)
+		g.play(seq, e, at)
+		if g.work += guessSteps + len(g.uses[seq]); g.tooMuchWork() {
+			return nil, errRejudgeTooLarge(g.actual)
+		}
+	}
+	return g.commands(matched[0].Mark, now)
+}
+
+// findUses lists the clues that each guess has been accepted for or matches, in the order of the rules. It leaves out
+// the clues that the team's division lacks, which keep their state.
+func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
+	byClue := map[int]*Rejudge{}
+	for j := range matched {
+		if err := matched[j].validate(); err != nil {
+			return err
+		}
+		r, err := matched[j].review(g.h, g.actual)
+		if err != nil {
+			return err
+		}
+		byClue[r.i] = r.Rejudge
+		g.work += guessSteps * len(r.Right)
+	}
+
+	for i, n := range g.h.Numbers {
+		p := g.actual.Progress(n)
+		cmd := byClue[i]
+		if !g.actual.Counts(n) || cmd == nil && p.Accepted.Len() == 0 {
+			continue
+		}
+		g.clues[i] = &replayedClue{counted: map[uint32]bool{}}
+		g.work += len(g.actual.Suspended()) / 4
+
+		uses := map[uint32]guessUse{}
+		suspended := g.actual.SuspendedGuesses(p)
+		for _, a := range p.Accepted.List() {
+			if !suspended[a.Seq] {
+				_, wrong := slices.BinarySearch(deref(cmd).Wrong, a.Seq)
+				uses[a.Seq] = guessUse{clue: i, part: a.Part, accepted: true, wrong: wrong && g.mayChange(i)}
+			}
+		}
+		for _, right := range deref(cmd).Right {
+			if accepted := uses[right.Seq].accepted; accepted || g.mayChange(i) {
+				uses[right.Seq] = guessUse{clue: i, part: right.Part, right: true, accepted: accepted}
+			}
+		}
+		for _, seq := range slices.Sorted(maps.Keys(uses)) {
+			g.uses[seq] = append(g.uses[seq], uses[seq])
+		}
+	}
+	return nil
+}
+
+// play decides which clue the guess at a journal position counts for, if any. at is the time of its record.
+func (g *guessReplay) play(seq uint32, e *submitted, at fsm.Time) {
+	timing := state.Timing{Received: at, Queued: e.queued.Queued, GraceClaim: e.graceClaim, AfterFinish: e.afterFinish}
+	played := timing.Played()
+
+	// A code that stays accepted is used up, unless an earlier guess has made it unnecessary. If it no longer matches
+	// that clue, as when two codes were swapped, it also counts for the one that it matches.
+	taken := false
+	used := false
+	for _, use := range g.uses[seq] {
+		if g.stays(use, e) {
+			taken = taken || use.right
+			used = used || use.right && g.isNeeded(use, e, played)
+			g.count(use, seq, e, played)
+		}
+	}
+	if used {
+		return
+	}
+
+	// As in resolveClue, a code counts for the first clue that needs it. If none does, it may still have been played
+	// before a teammate's solve, which the clue's command finds out.
+	var spare *guessUse
+	for j, use := range g.uses[seq] {
+		needed := g.isNeeded(use, e, played)
+		betterSpare := spare == nil || use.accepted
+		if use.wrong || g.stays(use, e) || !needed && !betterSpare || !g.wasPossible(use, seq, e, timing) {
+			continue
+		}
+		if needed {
+			g.count(use, seq, e, played)
+			return
+		}
+		spare = &g.uses[seq][j]
+	}
+
+	if spare != nil && !taken {
+		g.count(*spare, seq, e, played)
+	}
+}
+
+// stays reports whether an accepted guess counts whatever the replay finds. Photos are for staff to revoke, and what
+// was erased cannot be judged again.
+func (g *guessReplay) stays(use guessUse, e *submitted) bool {
+	return use.accepted && (e.isForStaff() || e.erased || !g.strict && !(g.query.Revoke && use.wrong))
+}
+
+// isNeeded reports whether a guess would bring the team closer to solving a clue.
+func (g *guessReplay) isNeeded(use guessUse, e *submitted, played fsm.Time) bool {
+	found := g.clues[use.clue]
+	parts := &g.h.Rules.Clues[use.clue].Parts
+	if found.complete || g.solvedAt(g.h.Numbers[use.clue]) <= played { // the latter by staff
+		return false
+	}
+	isNewPart := slices.Contains(parts.IDs, use.part) && !slices.Contains(found.parts, use.part)
+	return parts.Needed == 0 || isNewPart || e.isForStaff() && use.part == 0
+}
+
+// wasPossible reports whether the team could have made a guess at a clue.
+func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing state.Timing) bool {
+	h := g.h
+	rule := &h.Rules.Clues[use.clue]
+	p := g.actual.Progress(h.Numbers[use.clue])
+	played := timing.Played()
+
+	revokedByStaff := seq < g.decisions[p.Clue].unsolvedAt
+	closed := h.Missed(rule.Closes, timing.GraceClaim, timing.Counted())
+	if revokedByStaff || closed || !g.wasPlaying(p.Clue, timing) {
+		return false
+	}
+
+	// A code without a clue is recorded whatever the state of its clue. Any other guess shows that the team had the
+	// clue, under the rules and in the division of that time.
+	if e.clue != p.Clue && !use.accepted {
+		away := g.actual.Away(rule, &p) || seq < p.Arrival
+		if away || p.Skipped && p.SkippedAt < played {
+			return false
+		}
+	} else if !g.strict && !g.courses.onOtherCourse(seq) {
+		return true
+	}
+	if g.wasUnlocked(use.clue, played, !g.strict) {
+		return true
+	}
+
+	// Staff may have taken away what had unlocked the clue, such as a photo that counted until it was rejected. They
+	// have left the later solves, and so does a rejudge.
+	return use.accepted && seq < g.lastDecision && !g.actualUnlocks.ReachedBy(use.clue, played)
+}
+
+// count lets a guess count for a clue, and solves that once it is complete.
+func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.Time) {
+	n := g.h.Numbers[use.clue]
+	found := g.clues[use.clue]
+	parts := &g.h.Rules.Clues[use.clue].Parts
+	was := g.actual.Progress(n)
+
+	found.counted[seq] = true
+	if use.right {
+		found.right = append(found.right, RightGuess{Seq: seq, Part: use.part})
+	}
+	if slices.Contains(parts.IDs, use.part) && !slices.Contains(found.parts, use.part) {
+		found.parts = append(found.parts, use.part)
+	}
+
+	// A guess that does not match may be a part of an earlier version of the clue. It solves nothing, unless the
+	// clue's solve rests on it.
+	whole := parts.Needed == 0 || e.isForStaff() && use.part == 0
+	completes := whole && (use.right || was.Solved) || !whole && len(found.parts) >= int(parts.Needed)
+	revokes := g.query.Revoke && g.mayChange(use.clue)
+	keepsSolve := !revokes && use.accepted && was.Solved && seq == was.Accepted.Last()
+	if completes || keepsSolve {
+		found.complete = true
+		g.solve(n, played)
+	}
+
+	// The guess no longer costs points, which matters to unlocks by score.
+	if e.isWrong() {
+		g.team.Excuse(n, []state.Acceptance{{Seq: seq}})
+		g.evaluated = false
+	}
+}
+
+func (g *guessReplay) mayChange(i int) bool {
+	return cmp.Or(g.query.Clue, g.h.Rules.Clues[i].ID) == g.h.Rules.Clues[i].ID
+}
+
+// commands returns the commands that give each clue the guesses that count for it, if they have an effect.
+func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
+	for _, i := range slices.Sorted(maps.Keys(g.clues)) {
+		if !g.mayChange(i) {
+			continue
+		}
+
+		found := g.clues[i]
+		cmd := Rejudge{
+			Clue:     g.h.Rules.Clues[i].ID,
+			Mark:     mark,
+			Right:    found.right,
+			Revoke:   g.query.Revoke,
+			Replayed: true,
+		}
+		was := g.actual.Progress(g.h.Numbers[i])
+		suspended := g.actual.SuspendedGuesses(was)
+		for _, a := range was.Accepted.List() {
+			if cmd.Revoke && !found.counted[a.Seq] && !suspended[a.Seq] {
+				cmd.Wrong = append(cmd.Wrong, a.Seq)
+			}
+		}
+		if len(cmd.Right)+len(cmd.Wrong) == 0 {
+			continue
+		}
+
+		r, err := cmd.review(g.h, g.actual)
+		if err != nil {
+			return nil, err
+		}
+		g.work += recordSteps*(1+len(cmd.Right)) + (len(g.actual.Adjustments)+len(g.actual.Suspended()))/4
+		if rec := newRecord(now, r.events(now)...); len(rec.events) > 0 {
+			plan = append(plan, PlannedRejudge{Command: cmd, Change: *clueChange(g.h, g.actual, &rec)})
+			g.work += (g.h.unlockSteps() + len(g.actual.Charges) + len(g.actual.Wrong)) / 4
+		}
+		if g.tooMuchWork() {
+			return nil, errRejudgeTooLarge(g.actual)
+		}
+	}
+
+	// If the rejudge is interrupted, the team should not have a solve without the earlier ones that led to it.
+	slices.SortStableFunc(plan, func(a, b PlannedRejudge) int { return cmp.Compare(a.Change.At, b.Change.At) })
+	return plan, nil
+}
+
+func errRejudgeTooLarge(t *state.Team) *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)
+}

@@ -1,0 +1,141 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// When a PatchTeam moves a team to another division, the clues that the new one lacks stop counting by themselves; see
+// state.Team.Counts. That leaves the clues that both divisions have. A runner who has finished the short course has
+// solved the finish clue, which the long course has too, but has not reached it by way of the long course.
+//
+// A move therefore replays the team's solves on the new course, and suspends those that would not have been possible
+// there. The team can solve such a clue again. A later move gives a suspended solve back, with its time, if it is
+// possible on that course. Solves that were made on the new course are not questioned, so moving a team and moving it
+// back changes nothing.
+//
+// A move matches no guess again. A team that has played the new course by mistake gets those solves by a rejudge.
+
+// movedSolve is the solve that a clue has after a move. It is unsolved if the move only suspends one.
+type movedSolve = state.Progress
+
+// planMove returns the clues whose solves a move changes, in the order of the rules. e is the event of the move.
+func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
+	moved := *t
+	e.applyTo(h, &moved)
+
+	courses := newCourseHistory(h, t, moved.Division)
+	solves := ownSolves(h, &moved)
+	r := newReplay(h, &moved)
+	defer func() { h.scratch.steps += r.work + t.Journal.Len() }()
+
+	kept := map[uint32]state.Progress{}
+	for _, p := range solves {
+		if kept[p.Clue].Solved {
+			continue
+		}
+		timing := state.Timing{
+			Received:    p.SolvedAt,
+			Queued:      state.Queued{PlayedAt: p.PlayedAt()},
+			GraceClaim:  p.ClaimedAt,
+			AfterFinish: p.AfterFinish,
+		}
+		i := h.Index[h.ClueID(p.Clue)]
+		unquestioned := !courses.onOtherCourse(p.Accepted.Last()) || r.decisions[p.Clue].grant != 0
+		if unquestioned || r.wasPlaying(p.Clue, timing) && r.wasUnlocked(i, p.PlayedAt(), true) {
+			kept[p.Clue] = p
+			r.solve(p.Clue, p.PlayedAt())
+		}
+		if r.tooMuchWork() {
+			return nil, errMoveTooLarge(t)
+		}
+	}
+
+	var changes []movedSolve
+	for _, n := range h.Numbers {
+		was := t.Progress(n)
+		after := kept[n]
+		after.Clue = n
+		if moved.Counts(n) && was.SolvedBy == 0 && (was.Solved || after.Solved) && !was.IsSameSolve(after) {
+			changes = append(changes, after)
+		}
+	}
+
+	// The changes must not fail halfway. Players cannot fill a journal this far; see rules.MaxHistory.
+	nearlyFull := t.Journal.Len() > partition.MaxRecords/4*3 || t.Journal.Size() > partition.MaxJournal/4*3
+	if len(changes) > 0 && nearlyFull {
+		return nil, errMoveTooLarge(t)
+	}
+	return changes, nil
+}
+
+func errMoveTooLarge(t *state.Team) *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "the history of team %s is too long to move it to another course; reset it first",
+		t.ID)
+}
+
+// ownSolves returns the solves by t's own play that count in its division, in the order of play. That includes the
+// suspended ones, unless staff or a rejudge have taken away one of their guesses since.
+func ownSolves(h *hunt, t *state.Team) (solves []state.Progress) {
+	movable := func(p state.Progress) bool {
+		_, exists := h.Index[h.ClueID(p.Clue)]
+		return exists && t.Counts(p.Clue) && p.SolvedBy == 0
+	}
+
+	listed := map[uint32]bool{} // the clues whose present solve is among the suspended ones
+	for _, was := range t.Suspended() {
+		p := t.Progress(was.Clue)
+		lost := slices.ContainsFunc(was.Accepted.List(), func(a state.Acceptance) bool { return !p.HasAccepted(a.Seq) })
+		if movable(p) && !lost {
+			solves = append(solves, was)
+			listed[p.Clue] = listed[p.Clue] || was.IsSameSolve(p)
+		}
+	}
+	for p := range t.Clues.All() {
+		if p.Solved && movable(p) && !listed[p.Clue] {
+			solves = append(solves, p)
+		}
+	}
+
+	slices.SortStableFunc(solves, func(a, b state.Progress) int {
+		return cmp.Or(
+			cmp.Compare(a.PlayedAt(), b.PlayedAt()),
+			cmp.Compare(a.Accepted.Last(), b.Accepted.Last()),
+			cmp.Compare(h.Index[h.ClueID(a.Clue)], h.Index[h.ClueID(b.Clue)]), // clue numbers differ between partitions
+		)
+	})
+	return solves
+}
+
+// recordMove appends a record for each change that planMove has found. The move itself has been folded.
+func (h *hunt) recordMove(tx *partition.Tx, t *state.Team, changes []movedSolve, now fsm.Time) {
+	for _, after := range changes {
+		rule := &h.Rules.Clues[h.Index[h.ClueID(after.Clue)]]
+		was := t.Progress(after.Clue)
+		e := &rejudged{
+			clue:     was.Clue,
+			before:   state.Completion(rule, was),
+			after:    state.Completion(rule, state.Progress{Accepted: was.Accepted}),
+			accepted: was.Accepted.List(),
+			moved:    true,
+		}
+
+		effects := revocation(was)
+		if after.Solved {
+			e.after = view.CompletionSolved
+			effects = append(effects, h.restoreSolve(t, after, now))
+		}
+		rec := h.rejudgeRecord(t, e, effects, now)
+		h.setScoreAfter(t, &rec)
+
+		tags := h.tags(&rec)
+		tags |= inboxTag(t, &rec, tags)
+		// planMove has checked that there is room.
+		_ = tx.AppendUnkeyed(kindOf((*Rejudge)(nil)).number, h.scratch.encode(&rec), tags)
+	}
+}
