@@ -57,6 +57,7 @@ type Service struct {
 	cache   *blob.Store // uploads in progress, and copies for downloads
 	fetcher *fetcher
 	uploads recentUploads
+	purged  sync.Map // blob.Hash to the time.Time of its purge; see purgeAgain
 
 	configLocks      sync.Map // fsm.PartitionID to a semaphore (chan struct{}) of capacity 1; see Guard
 	missing, corrupt atomic.Int64

@@ -68,6 +68,8 @@ func (s *Service) repair(ctx context.Context) {
 			failure = err
 		}
 	}
+	s.purgeAgain()
+
 	if before := s.missing.Swap(total); total > 0 && total != before && ctx.Err() == nil {
 		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total,
 			"err", cmp.Or(failure, errLost))

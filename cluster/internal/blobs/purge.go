@@ -86,29 +86,47 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 	}
 
 	for hash, removed := range owners {
-		removeDurable := func() error {
-			if !s.durable.Contains(hash) {
-				return nil
-			}
-			switch found, known := s.referenced(hash, removed); {
-			case found:
-				return nil
-			case !known:
-				return errors.New("a replica is damaged, behind or being split")
-			}
-			return s.durable.Remove(hash)
-		}
-
 		// An upload waits only for a majority, so its transfer to this node may still be running, and
 		// would store the file again.
 		s.fetcher.await(ctx, s.durable, hash)
-		err = errors.Join(err, s.cache.Remove(hash), s.uploads.release(hash, removed, removeDurable))
+		if s.durable.Contains(hash) {
+			s.purged.Store(hash, time.Now())
+		}
+		err = errors.Join(err, s.cache.Remove(hash), s.removeDurable(hash, removed))
 	}
 
 	if err != nil {
 		return none, fsm.Errorf(fsm.Conflict, "cannot delete files now: %v", err)
 	}
 	return none, nil
+}
+
+// removeDurable deletes the durable copy of a file, unless an owner other than those of except needs it.
+func (s *Service) removeDurable(hash blob.Hash, except []partition.BlobOwner) error {
+	return s.uploads.release(hash, except, func() error {
+		if !s.durable.Contains(hash) {
+			return nil
+		}
+		switch found, known := s.referenced(hash, except); {
+		case found:
+			return nil
+		case !known:
+			return errors.New("a replica is damaged, behind or being split")
+		}
+		return s.durable.Remove(hash)
+	})
+}
+
+// purgeAgain deletes recently purged files that have come back. A replica that has yet to apply the removal of a
+// reference takes its purged file for lost, and repairs it from a node that the purge has yet to reach. Suppressing
+// that repair would be unsafe, because the file may have been uploaded again.
+func (s *Service) purgeAgain() {
+	for hash, at := range s.purged.Range {
+		_ = s.removeDurable(hash.(blob.Hash), nil) // what remains is left to the collection
+		if time.Since(at.(time.Time)) > maxStaleness {
+			s.purged.CompareAndDelete(hash, at)
+		}
+	}
 }
 
 // referenced reports whether a local replica has a reference to a file, other than those of except,
