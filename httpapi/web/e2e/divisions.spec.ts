@@ -34,9 +34,9 @@ test('a team chooses a division, and sees its rank in it below the listed rows',
   await award(teams.find(({ name }) => name === 'Otters')!.id, 1);
   await page.getByRole('link', { name: 'Ranks' }).click();
   const own = page.getByRole('listitem').filter({ hasText: 'Otters' });
-  await expect(own).toContainText('Rank 29');
-  await page.getByRole('radio', { name: 'Youth' }).check();
   await expect(own).toContainText('Rank 27');
+  await page.getByRole('radio', { name: 'All teams', exact: true }).check();
+  await expect(own).toContainText('Rank 29');
 });
 
 test('a runner who was entered for the wrong course is moved, and rejudged', async ({ cluster, organizer }) => {
