@@ -244,7 +244,7 @@ func (d *Document) warnOutdated(w *Problems) {
 			languages = append(languages, issues[0].Language)
 			issues = issues[1:]
 		}
-		w.add(0, path, "has changed since its translation into %s; update that, or confirm that it is still correct",
-			strings.Join(languages, ", "))
+		w.add(0, path, "an original has changed since it was translated into %s; update the translation, or "+
+			"confirm that it is still correct", strings.Join(languages, ", "))
 	}
 }

@@ -94,7 +94,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       const changed = await guessed(hunt, rematched(result.before, result.after));
       setAfterSave(({ rejudge }) => ({
         rejudge: [...new Set([...rejudge, ...changed])],
-        warnings: warnings.map(({ detail }) => detail),
+        warnings: [...new Set(warnings.map(({ detail }) => detail))], // several fields may have the same one
       }));
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
