@@ -42,8 +42,9 @@ type pageKey struct {
 	list        listing
 	start, rows int
 
-	format         *boardFormat // nil for JSON
-	division, zone string       // of a format
+	format    *boardFormat        // nil for JSON
+	selection standings.Selection // of a format
+	zone      string              // likewise
 }
 
 // rowPrefix begins the JSON of a rest.Row with a rank.

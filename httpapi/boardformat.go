@@ -41,18 +41,18 @@ func boardFormatOf(name string, paged bool) (*boardFormat, error) {
 	}
 }
 
-// formatted returns the response body for a whole division of this board.
+// formatted returns the response body for a whole selection of this board.
 func (b *encodedBoard) formatted(
-	doc *document.Document, board *standings.Leaderboard, division string, f *boardFormat,
+	doc *document.Document, board *standings.Leaderboard, of standings.Selection, f *boardFormat,
 ) *boardPage {
-	key := pageKey{format: f, division: division, zone: doc.TimeZone}
+	key := pageKey{format: f, selection: of, zone: doc.TimeZone}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if p := b.pages[key]; p != nil {
 		return p
 	}
 
-	p := newBoardPage(f.encode(doc, board.Results(division)))
+	p := newBoardPage(f.encode(doc, board.Results(of)))
 	p.mediaType = f.mediaType
 	if len(p.plain) >= pipeline.MinGzip { // which also keeps made-up divisions out of the cache
 		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })

@@ -109,7 +109,7 @@ var iofOrder = map[string][]string{
 	"PersonResult": {"EntryId", "Person", "Result"},
 	"Person":       {"Name"},
 	"Name":         {"Family", "Given"},
-	"Result":       {"StartTime", "FinishTime", "Time", "Position", "Status", "Score", "SplitTime"},
+	"Result":       {"StartTime", "FinishTime", "Time", "Position", "Status", "Score", "Course", "SplitTime"},
 	"SplitTime":    {"ControlCode", "Time"},
 }
 

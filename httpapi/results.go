@@ -33,7 +33,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	c.Extend(archiveTimeout)
 	ctx := c.R.Context()
 
-	teams, err := c.game.Standings.Results(ctx, c.session)
+	teams, err := c.game.Standings.Results(ctx, c.session, p.Category)
 	if err != nil {
 		return err
 	}
@@ -44,11 +44,17 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	}
 
 	file.call = c
+	if p.Category != "" {
+		file.name = "-" + p.Category + file.name
+	}
 	file.name = string(h.ID) + file.name
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	// The encoders would flush a bufio.Writer that they are given, so they get only its Write.
 	buffer := bufio.NewWriterSize(&file, 64<<10)
 	out := struct{ io.Writer }{buffer}
+	if p.BOM && file.media == csvMedia {
+		_, _ = buffer.WriteString("\ufeff") // an error recurs in Flush
+	}
 
 	switch format {
 	case "csv":
@@ -56,7 +62,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	case "clues":
 		err = results.WriteClues(out, h.Document, teams, plays)
 	default:
-		err = results.WriteIOF(out, h.Document, h.Pauses, teams, plays)
+		err = results.WriteIOF(out, h.Document, h.Document.Category(p.Category), h.Pauses, teams, plays)
 	}
 	if err != nil {
 		return err

@@ -33,7 +33,8 @@ func getLeaderboardHistory(c *call, p rest.HistoryParams, _ rest.None) error {
 	if err := input.CleanDivision(&p.Division); err != nil {
 		return err
 	}
-	h, err := c.game.Standings.History(c.Ctx, c.session, p.Division)
+	of := standings.Selection{Division: p.Division, Category: p.Category}
+	h, err := c.game.Standings.History(c.Ctx, c.session, of)
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,9 @@ func getStats(c *call, _ rest.HuntRead, _ rest.None) (*rest.Stats, error) {
 
 // boardQuery parses the query parameters of a leaderboard request, except for the page token.
 func boardQuery(c *call, p rest.LeaderboardParams) (query standings.BoardQuery, err error) {
-	query = standings.BoardQuery{Division: p.Division, Limit: p.PageSize, Consistency: c.consistency}
+	query = standings.BoardQuery{
+		Division: p.Division, Category: p.Category, Limit: p.PageSize, Consistency: c.consistency,
+	}
 	query.Unlisted = p.Include == "all"
 	if !query.Unlisted && p.Include != "" {
 		return query, problem.Invalid("include", "must be all, or left out")
@@ -120,7 +123,11 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
-	list := c.listing(ranking + " " + query.Division)
+	filter := ranking + " " + query.Division
+	if query.Category != "" {
+		filter += "\n" + query.Category // no division has a line break
+	}
+	list := c.listing(filter)
 	if query.After, err = list.rankPosition(p.PageToken); err != nil {
 		return err
 	}
@@ -139,7 +146,8 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 	c.setStaleness()
 	if format != nil {
 		doc := c.session.Hunt().Document
-		return c.writePage(encodedBoardOf(page.Board).formatted(doc, page.Board, query.Division, format))
+		of := standings.Selection{Division: query.Division, Category: query.Category}
+		return c.writePage(encodedBoardOf(page.Board).formatted(doc, page.Board, of, format))
 	}
 	return c.writePage(encodedBoardOf(page.Board).page(page, list))
 }
@@ -162,7 +170,7 @@ func restStats(s *standings.Stats) rest.Stats {
 }
 
 func restRow(r *view.Row, rank int) rest.Row {
-	return rest.Row{
+	row := rest.Row{
 		Rank:            rank,
 		Team:            r.Team,
 		Name:            r.Name,
@@ -176,5 +184,10 @@ func restRow(r *view.Row, rank int) rest.Row {
 		SolveTime:       show.Elapsed(r.SolveTime, r.RanksSolveTime),
 		TimeToLastScore: show.Duration(max(r.ToLastScore, 0)),
 		TimeToLastSolve: show.Duration(max(r.ToLastSolve, 0)),
+		ReleaseTime:     show.Elapsed(r.ReleaseTime, r.HasReleaseTime),
 	}
+	if r.Categories != "" {
+		row.Categories = r.Categories.IDs()
+	}
+	return row
 }

@@ -64,6 +64,9 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
 	team = teams.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
+	if team.Categories, err = categorySet(in.Categories); err != nil {
+		return team, err
+	}
 	if in.StartsAt != nil {
 		team.StartsAt = *in.StartsAt
 		if team.StartsAt <= 0 {
@@ -170,6 +173,13 @@ func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
 		}
 		patch.Status = &status
 	}
+	if in.Categories != nil {
+		set, err := categorySet(*in.Categories)
+		if err != nil {
+			return patch, err
+		}
+		patch.Categories = &set
+	}
 	if in.Meta != nil {
 		patch.Meta = new(string(*in.Meta))
 	}
@@ -201,6 +211,15 @@ func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
 	}
 	c.Log().Info("team reset", "hunt", c.session.Ref().ID, "team", p.Team)
 	return new(c.profile(t)), nil
+}
+
+func categorySet(ids []string) (rules.CategorySet, error) {
+	set, valid := rules.NewCategorySet(ids)
+	if !valid {
+		return "", problem.Invalid("categories",
+			fmt.Sprintf("must be the ids of at most %d of the hunt's categories", rules.MaxTeamCategories))
+	}
+	return set, nil
 }
 
 func teamKind(word string) (view.TeamKind, error) {

@@ -142,7 +142,8 @@ func places(rows []rest.Row) (texts []string) {
 		if r.Rank != 0 {
 			place += fmt.Sprint(r.Rank)
 		}
-		line := fmt.Sprintln(place, r.Team, r.Score, r.Elapsed, r.SolveTime, r.TimeToLastScore, r.TimeToLastSolve)
+		line := fmt.Sprintln(place, r.Team, r.Score, r.Elapsed, r.SolveTime, r.TimeToLastScore, r.TimeToLastSolve,
+			r.ReleaseTime)
 		texts = append(texts, strings.Join(strings.Fields(line), " "))
 	}
 	return texts

@@ -98,7 +98,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 	errOf := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{
 		"Leaderboard": errOf(s.Standings.Leaderboard(ctx, session, standings.BoardQuery{})),
-		"History":     errOf(s.Standings.History(ctx, session, "")),
+		"History":     errOf(s.Standings.History(ctx, session, standings.Selection{})),
 		"Notices":     errOf(s.Notices.List(ctx, session)),
 		"Prizes":      errOf(s.Prizes.List(ctx, session)),
 		"Stream":      errOf(s.Live.Open(ctx, session, "")),

@@ -45,8 +45,8 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 	for _, s := range states {
 		h := s.(*hunt)
 		var clues []ExcerptClue
-		for n, id := range h.Durable.Dict {
-			clues = append(clues, ExcerptClue{ID: id, Removed: true, Points: h.Durable.Kept[n]})
+		for n := range h.Durable.Dict {
+			clues = append(clues, removedClue(&h.Ruleset, uint32(n)))
 		}
 		extended, err := withClues(merged, clues)
 		if err != nil {

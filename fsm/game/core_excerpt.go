@@ -23,6 +23,13 @@ type ExcerptClue struct {
 	ID      fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Removed bool       `cbor:"2,keyasint,omitempty"` // from the hunt
 	Points  int64      `cbor:"3,keyasint,omitempty"` // what a solve of a removed clue is still worth
+
+	NoTieBreak bool `cbor:"120,keyasint,omitempty" level:"3"` // of a removed clue; see rules.Clue
+}
+
+// removedClue describes a clue of the dictionary to a hunt whose rules lack it.
+func removedClue(h *state.Ruleset, n uint32) ExcerptClue {
+	return ExcerptClue{ID: h.Durable.Dict[n], Removed: true, Points: h.Durable.Kept[n], NoTieBreak: !h.BreaksTies(n)}
 }
 
 // ExcerptRecord holds the events of one command.

@@ -98,6 +98,8 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	switch solve := find[*solved](rec); {
 	case guess == nil || h.repricedBy(t, rec):
 		t.Totals = h.Total(t, fsm.Never)
+	case h.RanksReleaseTime: // a guess that was made offline can move the unlock of a clue that is already solved
+		t.Totals = h.Total(t, fsm.Never)
 	case solve != nil: // the usual case needs no recount
 		p := t.Progress(solve.clue)
 		h.AddSolve(&t.Totals, t, p.Row())

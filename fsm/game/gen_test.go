@@ -213,6 +213,9 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 	}
 	c.JoinCode = g.joinCode(c.Envelope)
 	c.Position = uint32(g.pick(9))
+	if g.one(8) {
+		c.Categories = g.categories()
+	}
 	if g.one(5) {
 		c.Kind = [...]view.TeamKind{view.Test, view.Guest}[g.pick(2)]
 	}
@@ -238,6 +241,9 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 		c.Division = new([...]string{"", "north", "south"}[g.pick(3)])
 	case 4:
 		c.Meta = new("{}")
+		if g.one(2) {
+			c.Categories = new(g.categories())
+		}
 	}
 	return c
 }
@@ -254,7 +260,7 @@ func (g *generator) rules() *rules.Hunt {
 	if g.one(3) {
 		r.Ends = g.now + fsm.Time(g.pick(200))*1_000_000
 	}
-	for _, c := range g.shuffled(int(rules.BySolveTime) + 1)[:1+g.pick(rules.MaxCriteria)] {
+	for _, c := range g.shuffled(int(rules.ByReleaseTime) + 1)[:1+g.pick(rules.MaxCriteria)] {
 		r.Ranking = append(r.Ranking, rules.Criterion(c))
 	}
 	if g.one(2) {
@@ -303,6 +309,7 @@ func (g *generator) rules() *rules.Hunt {
 		r.Clues = append(r.Clues, c)
 	}
 	g.addRoutes(r)
+	g.addRanking(r)
 	if g.keyed || g.one(8) {
 		g.addKeys(r)
 	}

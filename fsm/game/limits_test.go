@@ -117,7 +117,7 @@ func TestValidateRules(t *testing.T) {
 	for name, change := range map[string]func(*rules.Hunt){
 		"state":          func(r *rules.Hunt) { r.State = rules.Closed + 1 },
 		"too many clues": func(r *rules.Hunt) { r.Clues = make([]rules.Clue, rules.MaxClues+1) },
-		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.BySolveTime + 1} },
+		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.ByReleaseTime + 1} },
 		"precision":      func(r *rules.Hunt) { r.Precision = -1 },
 		"latest":         func(r *rules.Hunt) { r.Clock.LateMax = -1 },
 		"revoked":        func(r *rules.Hunt) { r.Revoked = make([]fsm.ClueID, rules.MaxClues+1) },

@@ -149,8 +149,8 @@ func (h *modelHunt) hasFinish(t *modelTeam) bool {
 func (h *modelHunt) finishTime(solved map[fsm.ClueID]*modelSolve) fsm.Time {
 	finish := h.finish(solved)
 	at := finish.At
-	for _, s := range solved {
-		if s.afterFinish && s.Ranked == finish.Ranked {
+	for id, s := range solved {
+		if s.afterFinish && s.Ranked == finish.Ranked && !h.noTieBreak[id] {
 			at = max(at, s.At)
 		}
 	}

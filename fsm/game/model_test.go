@@ -34,6 +34,7 @@ type modelHunt struct {
 	seen         []fsm.ClueID
 	now          *fsm.Time // the log time
 	versions     []modelVersion
+	noTieBreak   map[fsm.ClueID]bool
 	teams        map[fsm.TeamID]*modelTeam
 	currentOnly  bool // unlocks ignore the past versions
 }
@@ -46,6 +47,7 @@ type modelTeam struct {
 	skips       map[fsm.ClueID]*modelSkip
 	purchases   []view.Entry
 	unlocks     modelUnlocks
+	release     modelRelease
 	createKey   string
 	rotations   map[string]uint32          // the generation that each key issued
 	codes       map[string]joincode.Sealed // by the command that issued them
@@ -248,13 +250,13 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	if r := h.rules; c.Public && (r.State == rules.Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
 		return rejected(fsm.HuntOver)
 	}
-	if !h.allowsDivision(c.Division) {
+	if !h.allowsDivision(c.Division) || h.declared(c.Categories) != c.Categories {
 		return rejected(fsm.Invalid)
 	}
 	h.teams[c.Team] = &modelTeam{
 		Team: view.Team{
 			ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1,
-			StartsAt: c.StartsAt, TimeLimit: c.TimeLimit,
+			StartsAt: c.StartsAt, TimeLimit: c.TimeLimit, Categories: c.Categories,
 		},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{}, firstPhoto: map[fsm.ClueID]fsm.Time{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
@@ -282,6 +284,12 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	}
 	if c.Division != nil && *c.Division != t.Division && !h.allowsDivision(*c.Division) {
 		return rejected(fsm.Invalid)
+	}
+	if c.Categories != nil {
+		if h.declared(*c.Categories) != *c.Categories {
+			return rejected(fsm.Invalid)
+		}
+		t.Categories = *c.Categories
 	}
 	if c.Name != nil {
 		t.Name = *c.Name
@@ -513,20 +521,24 @@ func (h *modelHunt) view(t *modelTeam) view.Team { return h.viewAsOf(t, *h.now) 
 func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 	v := t.Team
 	v.Score, v.Solves, v.Submitted, v.Version = h.score(t), t.solves(), uint32(len(t.subs)), h.version
-	var lastScore fsm.Time
+	v.Categories = h.declared(t.Categories)
+	var lastScore, lastTimed fsm.Time
 	solveTime := state.Micros(t.penalty())
 	elapsed, elapsedKey := h.elapsed(t)
 	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
 	v.ChangedAt = max(t.correctedAt, t.now().changedAt())
 	for clue, s := range t.now().solved {
-		if s.Points > 0 && !s.untimed {
+		if s.Points > 0 && !s.untimed && !h.noTieBreak[clue] {
 			lastScore = max(lastScore, s.At)
 		}
-		if s.Ranked {
-			v.LastSolve = max(v.LastSolve, s.At)
+		if s.Ranked && !h.noTieBreak[clue] {
+			lastTimed = max(lastTimed, s.At)
 			if us, fromOpening := h.timeTo(t, s.At); us > 0 || fromOpening {
 				solveTime += us
 			}
+		}
+		if s.Ranked {
+			v.LastSolve = max(v.LastSolve, s.At)
 			present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == clue })
 			if present && clue == h.rules.Finish {
 				v.FinishedAt = h.finishTime(t.now().solved)
@@ -546,17 +558,19 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 		v.Placing = view.OverTime
 	}
 	v.Rank[0] = int64(v.Placing)
-	toLastSolve, _ := h.timeTo(t, v.LastSolve)
+	toLastSolve, _ := h.timeTo(t, lastTimed)
 	toLastScore, _ := h.timeTo(t, lastScore)
 	for i, by := range h.rules.Ranking {
 		v.Rank[1+i] = map[rules.Criterion]int64{
 			rules.ByPoints:    -v.Score,
 			rules.BySolves:    -int64(v.Solves),
 			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.Starts)),
-			rules.ByLastSolve: orLast(v.LastSolve, toLastSolve),
+			rules.ByLastSolve: orLast(lastTimed, toLastSolve),
 			rules.ByLastScore: orLast(lastScore, toLastScore),
 			rules.ByElapsed:   elapsedKey,
-			rules.BySolveTime: orLast(v.LastSolve, solveTime),
+			rules.BySolveTime: orLast(lastTimed, solveTime),
+
+			rules.ByReleaseTime: orLast(lastTimed, h.releaseTime(t)),
 		}[by]
 	}
 	return v
@@ -574,17 +588,24 @@ func (h *modelHunt) row(v view.Team) view.Row {
 	row := view.Row{
 		Place: view.Place{Key: v.Rank, Team: v.ID}, Name: v.Name, Division: v.Division, Score: v.Score,
 		Solves: v.Solves, FinishedAt: v.FinishedAt, LastSolve: v.LastSolve, Elapsed: v.Elapsed,
+		Categories: v.Categories,
+	}
+	has := func(by rules.Criterion) bool {
+		i := slices.Index(h.rules.Ranking, by)
+		return i >= 0 && v.Rank[1+i] != math.MaxInt64
 	}
 	shown := func(by rules.Criterion) time.Duration {
-		if i := slices.Index(h.rules.Ranking, by); i >= 0 && v.Rank[1+i] != math.MaxInt64 {
-			return state.Duration(fsm.Time(v.Rank[1+i]))
+		if has(by) {
+			return state.Duration(fsm.Time(v.Rank[1+slices.Index(h.rules.Ranking, by)]))
 		}
 		return 0
 	}
 	row.Times = view.Times{
 		ToLastScore: shown(rules.ByLastScore), ToLastSolve: shown(rules.ByLastSolve),
 		SolveTime:      shown(rules.BySolveTime),
-		RanksSolveTime: slices.Contains(h.rules.Ranking, rules.BySolveTime),
+		RanksSolveTime: has(rules.BySolveTime) || v.Solves == 0 && slices.Contains(h.rules.Ranking, rules.BySolveTime),
+		ReleaseTime:    shown(rules.ByReleaseTime),
+		HasReleaseTime: has(rules.ByReleaseTime),
 	}
 	return row
 }

@@ -37,6 +37,7 @@ type modelUnlocks struct {
 
 // addVersion must be called before rules replace h.rules.
 func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
+	h.recordTieBreaks(compiled)
 	points := h.pointsAfter(compiled)
 	if len(h.teams) == 0 || h.rules.State == rules.Draft {
 		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil}}

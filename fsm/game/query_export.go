@@ -61,8 +61,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 	for i := range x.Clues {
 		clue := &x.Clues[i]
 		if _, present := h.Index[clue.ID]; !present {
-			clue.Removed = true
-			clue.Points = h.Durable.Kept[h.Number[clue.ID]]
+			*clue = removedClue(&h.Ruleset, h.Number[clue.ID])
 		}
 	}
 	return x, nil

@@ -175,6 +175,7 @@ func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Erro
 	next := *h
 	next.Durable.Dict = slices.Clone(h.Durable.Dict)
 	next.Durable.Kept = slices.Clone(h.Durable.Kept)
+	next.Durable.NoTieBreak = slices.Clone(h.Durable.NoTieBreak)
 	next.Number = map[fsm.ClueID]uint32{}
 	for n, id := range h.Durable.Dict {
 		next.Number[id] = uint32(n)
@@ -185,6 +186,9 @@ func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Erro
 			next.Number[id] = uint32(len(next.Durable.Dict))
 			next.Durable.Dict = append(next.Durable.Dict, id)
 			next.Durable.Kept = append(next.Durable.Kept, clue.Points)
+			if clue.NoTieBreak {
+				next.Durable.NoTieBreak = append(next.Durable.NoTieBreak, next.Number[id])
+			}
 		}
 	}
 

@@ -31,6 +31,8 @@ type solved struct {
 	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the receipt; see state.Queued
 	afterFinish bool `level:"2"` // the guess was received after the team's finish, which therefore moves
 
+	releasedAt fsm.Time `level:"3"` // set only by an export; see state.Ruleset.ExportedRelease
+
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool
 	award    int64
@@ -136,6 +138,7 @@ func (e *solved) code(c *wire.Codec) {
 	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
 	wire.Added(c, 1, &e.offline, wire.Bool)
 	wire.Added(c, 2, &e.afterFinish, wire.Bool)
+	wire.Added(c, 3, &e.releasedAt, wire.Signed)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -157,6 +160,9 @@ func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	case e.offline && (e.claimedAt <= 0 || e.claimedAt > at-e.age):
 		return errors.New("a solve that was made offline needs a time of play that does not follow it")
 	}
+	if e.releasedAt != 0 {
+		t.ImportRelease(e.clue, e.releasedAt)
+	}
 	h.SetProgress(t, e.apply(&h.Scoring, t, p, at))
 	return nil
 }
@@ -174,11 +180,17 @@ func (e *solved) fields(f *field.Walker) {
 	f.Time("claimed_at", &e.claimedAt)
 	f.Visit("offline", &e.offline)
 	f.Visit("after_finish", &e.afterFinish)
+	f.Time("released_at", &e.releasedAt)
 	f.Clues("unlocked", &e.unlocked)
 }
 
+func (e *solved) detach(h *hunt, t *state.Team) { e.releasedAt = h.ExportedRelease(t, e.clue) }
+
+func (*solved) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
+
 func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 	e.age = move(at) - move(at-e.age)
+	e.releasedAt = move(e.releasedAt)
 	if e.offline {
 		e.claimedAt = move(e.claimedAt)
 	}

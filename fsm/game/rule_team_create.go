@@ -24,6 +24,8 @@ func init() {
 // ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
 var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts no more teams")
 
+var errCategorySet = fsm.Errorf(fsm.Invalid, "the set of categories is malformed")
+
 // CreateTeam registers a team; its result is a Team. If the team exists and was
 // created with another key, the command is a Conflict.
 type CreateTeam struct {
@@ -48,6 +50,8 @@ type CreateTeam struct {
 	// VisitDay, unless it is 0, makes the team a visitor that is counted on that day. It requires a hunt
 	// that admits visitors. The sender supplies it, because time zones change between releases.
 	VisitDay view.Day `cbor:"50,keyasint,omitempty" level:"2"`
+
+	Categories rules.CategorySet `cbor:"120,keyasint,omitempty" level:"3"` // the hunt must have each
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -56,6 +60,8 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
 	case cmd.Kind >= view.TeamKinds:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
+	case !cmd.Categories.Valid():
+		return errCategorySet
 	}
 	if err := cmd.JoinCode.Validate(); err != nil {
 		return err
@@ -78,6 +84,9 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if err := h.Rules.CheckDivision(cmd.Division); err != nil {
 		return record{}, err
 	}
+	if err := h.Rules.CheckCategories(cmd.Categories); err != nil {
+		return record{}, err
+	}
 
 	// The team continues the token generations of a deleted one with its id, so that old tokens stay invalid.
 	predecessor, recreated := h.deleted.Get(cmd.Team)
@@ -96,6 +105,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		position:    cmd.Position,
 		predecessor: predecessor,
 		visitDay:    cmd.VisitDay,
+		categories:  cmd.Categories,
 
 		ignoresDates: h.ignoresDates(cmd.Kind),
 		divisionOnly: cmd.Division != "" && h.level() >= 3,
@@ -134,9 +144,10 @@ type registered struct {
 	opened      fsm.Time // see state.Team.Opened
 	imported    fsm.Time // when an ImportTeam created the team, or 0
 
-	visitDay     view.Day `level:"2"`
-	ignoresDates bool     `level:"3"`
-	divisionOnly bool     `level:"3"` // see state.Team.DivisionOnly
+	visitDay     view.Day          `level:"2"`
+	ignoresDates bool              `level:"3"`
+	divisionOnly bool              `level:"3"` // see state.Team.DivisionOnly
+	categories   rules.CategorySet `level:"3"`
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -156,6 +167,12 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Added(c, 1, &e.visitDay, wire.Unsigned)
 	wire.Added(c, 2, &e.ignoresDates, wire.Bool)
 	wire.Added(c, 3, &e.divisionOnly, wire.Bool)
+	wire.Added(c, 4, &e.categories, codeCategories)
+}
+
+func codeCategories(c *wire.Codec, set *rules.CategorySet) {
+	wire.String(c, set)
+	c.Require(set.Valid(), "invalid categories")
 }
 
 func (*registered) points() int64 { return 0 }
@@ -170,12 +187,13 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Division = strings.Clone(e.division)
 	t.DivisionOnly = e.divisionOnly
 	h.SetCourse(t)
+	t.SetCategories(e.categories)
 	t.Kind = e.kind
 	t.IgnoresDates = e.ignoresDates && e.kind == view.Test
 	t.Public = e.public
 	t.VisitDay = e.visitDay
 	t.Created = at
-	t.Opened = e.opened
+	t.SetOpened(e.opened)
 
 	gone := deref(e.predecessor)
 	t.Lineage = gone.Lineage
@@ -201,6 +219,7 @@ func (e *registered) fields(f *field.Walker) {
 	teamKindNames.Field(f, "kind", &e.kind)
 	f.Label("division", &e.division, fsm.MaxID)
 	f.Visit("division_only", &e.divisionOnly)
+	f.Categories("categories", &e.categories)
 	f.Count("position", &e.position)
 	f.Visit("self_registered", &e.public)
 	f.Time("starts_at", &e.startsAt)

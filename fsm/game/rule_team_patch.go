@@ -33,6 +33,8 @@ type PatchTeam struct {
 	// A StartsAt of 0 removes the team's own start, so it may start its clock again.
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
 	TimeLimit *time.Duration `cbor:"8,keyasint,omitempty"` // 0 removes its own limit
+
+	Categories *rules.CategorySet `cbor:"120,keyasint,omitempty" level:"3"` // replaces all that the team has
 }
 
 func (cmd *PatchTeam) validate() *fsm.Error {
@@ -41,6 +43,8 @@ func (cmd *PatchTeam) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", *cmd.Kind)
 	case deref(cmd.Status) > view.Disqualified:
 		return fsm.Errorf(fsm.Invalid, "unknown team status %d", *cmd.Status)
+	case !deref(cmd.Categories).Valid():
+		return errCategorySet
 	}
 	if err := checkOwnClock(deref(cmd.StartsAt), deref(cmd.TimeLimit)); err != nil {
 		return err
@@ -61,10 +65,16 @@ func (cmd *PatchTeam) event() *patched {
 		meta:      cmd.Meta,
 		startsAt:  cmd.StartsAt,
 		timeLimit: cmd.TimeLimit,
+
+		categories: cmd.Categories,
 	}
 }
 
 func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if err := h.Rules.CheckCategories(deref(cmd.Categories)); err != nil {
+		return record{}, err
+	}
+
 	e := cmd.event()
 	e.ignoresDates = h.ignoresDates(deref(cmd.Kind))
 	rec := newRecord(now, e)
@@ -100,8 +110,9 @@ type patched struct {
 	startsAt  *fsm.Time
 	timeLimit *time.Duration
 
-	ignoresDates bool `level:"3"` // applies if kind is set
-	divisionOnly bool `level:"3"` // the team moves to another division; see state.Team.DivisionOnly
+	ignoresDates bool               `level:"3"` // applies if kind is set
+	divisionOnly bool               `level:"3"` // the team moves to another division; see state.Team.DivisionOnly
+	categories   *rules.CategorySet `level:"3"`
 }
 
 func (e *patched) code(c *wire.Codec) {
@@ -116,6 +127,9 @@ func (e *patched) code(c *wire.Codec) {
 	c.Require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
 	wire.Added(c, 1, &e.ignoresDates, wire.Bool)
 	wire.Added(c, 2, &e.divisionOnly, wire.Bool)
+	wire.Added(c, 3, &e.categories, func(c *wire.Codec, set **rules.CategorySet) {
+		wire.Optional(c, set, codeCategories)
+	})
 }
 
 func (*patched) points() int64 { return 0 }
@@ -144,7 +158,12 @@ func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 // applyTo sets the fields of t, and updates nothing that is derived from its solves.
 func (e *patched) applyTo(h *hunt, t *state.Team) {
 	setString(&t.Name, e.name)
-	setString(&t.Meta, e.meta)
+	if e.meta != nil {
+		t.SetMeta(*e.meta)
+	}
+	if e.categories != nil {
+		t.SetCategories(*e.categories)
+	}
 	if e.kind != nil {
 		t.Kind = *e.kind
 		t.IgnoresDates = e.ignoresDates && t.Kind == view.Test
@@ -180,6 +199,7 @@ func (e *patched) fields(f *field.Walker) {
 	field.Changed(f, "status", &e.status, teamStatusNames.Name, teamStatusNames.Parse)
 	field.ChangedText[field.Label](f, "division", &e.division, fsm.MaxID)
 	f.Visit("division_only", &e.divisionOnly)
+	field.Changed(f, "categories", &e.categories, rules.CategorySet.IDs, rules.NewCategorySet)
 	field.ChangedText[field.Meta](f, "meta", &e.meta, rules.MaxMeta)
 	field.ChangedRange(f, "starts_at", &e.startsAt, rules.MaxTime)
 	field.ChangedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)

@@ -68,7 +68,7 @@ func (e *reset) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 	t.Retention.Extend(at)
 	t.Lineage = e.Lineage
 	t.ResetAt = at
-	t.Opened = e.opened
+	t.SetOpened(e.opened)
 	return nil
 }
 

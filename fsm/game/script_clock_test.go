@@ -91,6 +91,7 @@ func (s *script) results(w words, inc fsm.Incarnation) string {
 		option(b, row.ToLastScore != 0, " last_score=%v", row.ToLastScore)
 		option(b, row.ToLastSolve != 0, " last_solve=%v", row.ToLastSolve)
 		option(b, row.RanksSolveTime, " solve_time=%v", row.SolveTime)
+		option(b, row.HasReleaseTime, " release_time=%v", row.ReleaseTime)
 		option(b, row.ClaimedSolves != 0, " claimed=%d", row.ClaimedSolves)
 		b.WriteByte('\n')
 	}

@@ -395,6 +395,8 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 			"last_score": rules.ByLastScore,
 			"elapsed":    rules.ByElapsed,
 			"solve_time": rules.BySolveTime,
+
+			"release_time": rules.ByReleaseTime,
 		}[c])
 	}
 	number := map[string]uint16{}
@@ -428,6 +430,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 			c.Wrong = rules.WrongAnswer{Cost: int64(s.number(f[0])), Penalty: s.duration(f[1]), IfSolved: len(f) > 2}
 		}
 		c.Staff = w.opt["staff"] != ""
+		c.NoTieBreak = w.opt["tie_break"] == "false"
 		s.route(r, &c, w)
 		if v, ok := w.opt["unlock"]; ok {
 			rest := ""

@@ -37,6 +37,15 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 	}) {
 		team.StartsAt = 0
 	}
+
+	// Unlocks follow all versions and their own points, not the valuation.
+	unvalued := team
+	unvalued.hunt = h
+	unvalued.charges = t.charges
+	unvalued.unlocks = modelUnlocks{}
+	unvalued.release = modelRelease{}
+	h.releaseTime(&unvalued)
+	team.release = unvalued.release
 	return &hunt, &team
 }
 

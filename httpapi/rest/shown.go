@@ -34,6 +34,7 @@ type (
 	Clock       = show.Clock
 	Collection  = show.Collection
 	Division    = show.Division
+	Category    = show.Category
 	LatePenalty = show.LatePenalty
 	Map         = show.Map
 	Pause       = show.Pause

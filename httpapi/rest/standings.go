@@ -52,6 +52,7 @@ var (
 type LeaderboardParams struct {
 	Hunt     fsm.HuntID `path:"hunt"`
 	Division string     `query:"division"`
+	Category string     `query:"category"`
 	// all: also rank the competing teams that have neither a solve nor a score.
 	Include string `query:"include" enum:"all"`
 	View    string `query:"view"`
@@ -72,6 +73,10 @@ type ResultsParams struct {
 	// csv: each team's rank or status, score and times. clues: the time of each team's solve of each clue, as CSV.
 	// iof: an IOF XML 3.0 ResultList with split times.
 	Format string `query:"format" enum:"csv,clues,iof" default:"csv"`
+	// Only teams of this category, ranked among themselves. In IOF XML they are one class, whatever their divisions.
+	Category string `query:"category"`
+	// Whether a CSV file begins with a byte order mark, without which some spreadsheets misread accented letters.
+	BOM bool `query:"bom"`
 }
 
 // HistoryParams are the parameters of GetLeaderboardHistory.
@@ -80,6 +85,7 @@ type HistoryParams struct {
 	// Number of teams.
 	Top      int    `query:"top" max:"20" default:"10"`
 	Division string `query:"division"`
+	Category string `query:"category"`
 	View     string `query:"view"`
 }
 
@@ -128,12 +134,17 @@ type Row struct {
 	Division string `json:"division,omitempty"` // absent if the team has none
 	Elapsed  string `json:"elapsed,omitempty"`  // a duration; present once the team has finished
 
+	Categories []string `json:"categories,omitempty"` // the sorted ids of the hunt's categories that the team is in
+
 	// Status says why the team has no rank. Such rows follow the others.
 	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest"`
 
 	TimeToLastScore string `json:"time_to_last_score,omitempty"` // if last_score ranks: the duration from the team's start to its last solve that earned points
 	TimeToLastSolve string `json:"time_to_last_solve,omitempty"` // if last_solve ranks: the duration from its start to its last solve
 	SolveTime       string `json:"solve_time,omitempty"`         // if solve_time ranks: the sum of the times from its start to each solve, plus its time penalties
+
+	// ReleaseTime is present if release_time ranks: the sum of the times from the unlock of each clue to its solve.
+	ReleaseTime string `json:"release_time,omitempty"`
 }
 
 // Freeze is the body of a request to freeze a hunt's leaderboard.

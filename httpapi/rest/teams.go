@@ -114,6 +114,8 @@ type NewTeam struct {
 	Name     string     `json:"name,omitempty"`                          // required, except of a visitor; at most 200 characters, and need not be unique
 	Kind     string     `json:"kind,omitempty" enum:"normal,test,guest"` // default normal; a test team may play before the start, and nothing that it does counts; a guest is listed without a rank
 	Division string     `json:"division,omitempty"`                      // teams of a division also have a leaderboard of their own
+	// Categories are the ids of up to 10 of the hunt's categories. Only organizers may set them.
+	Categories []string `json:"categories,omitempty"`
 	// Position, from 1, selects the team's order in rounds with order: spread. Only organizers
 	// may set it. The default is the line number in a batch, and otherwise a hash of the id.
 	Position         uint32 `json:"position,omitempty"`
@@ -152,6 +154,9 @@ type TeamPatch struct {
 	Division *string          `json:"division,omitempty"`                                 // an empty string removes it
 	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers see
 	Reason   string           `json:"reason,omitempty"`                                   // shown in the team's timeline
+
+	// Categories replace all that the team has; an empty list removes them. At most 10 of the hunt's.
+	Categories *[]string `json:"categories,omitempty"`
 
 	StartsAt  *string `json:"starts_at,omitempty"`  // the team's own start, in RFC 3339; an empty string removes it
 	TimeLimit *string `json:"time_limit,omitempty"` // the team's own limit, as a duration; an empty string removes it

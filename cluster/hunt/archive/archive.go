@@ -62,6 +62,7 @@ type results struct {
 	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
 	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
+	NoTieBreak   map[fsm.ClueID]bool  `json:"removed_without_tie_break,omitempty"`
 	PastVisits   *visits              `json:"deleted_visitors,omitempty"`
 }
 

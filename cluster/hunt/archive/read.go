@@ -27,7 +27,7 @@ type Archive struct {
 	Photos   []File    // of the teams
 
 	files   fs.FS
-	removed map[fsm.ClueID]int64 // the points of clues that have events, but are no longer in the document
+	removed map[fsm.ClueID]game.ExcerptClue // the clues that have events, but are no longer in the document
 }
 
 // File is a media file in an archive.
@@ -148,7 +148,10 @@ func (a *Archive) readManifest() error {
 
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
-	a.removed = m.Results.RemovedClues
+	a.removed = map[fsm.ClueID]game.ExcerptClue{}
+	for id, points := range m.Results.RemovedClues {
+		a.removed[id] = game.ExcerptClue{ID: id, Removed: true, Points: points, NoTieBreak: m.Results.NoTieBreak[id]}
+	}
 	for _, p := range m.Results.Pauses {
 		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})
 	}
@@ -230,7 +233,7 @@ func (a *Archive) Events(handle func(*Batch) error) error {
 
 // eventReader groups lines into batches.
 type eventReader struct {
-	removed map[fsm.ClueID]int64
+	removed map[fsm.ClueID]game.ExcerptClue
 	handle  func(*Batch) error
 	seen    map[fsm.TeamID]bool
 	line    int
@@ -279,7 +282,7 @@ func (r *eventReader) add(text []byte) (err error) {
 	// come from the manifest.
 	for i := knownClues; i < len(b.Clues); i++ {
 		clue := &b.Clues[i]
-		clue.Points, clue.Removed = r.removed[clue.ID]
+		*clue = cmp.Or(r.removed[clue.ID], *clue)
 		b.size += len(clue.ID)
 	}
 	return nil

@@ -47,6 +47,7 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 		Pauses:       []pause{},
 		OpenedAt:     schedule.Opened,
 		RemovedClues: map[fsm.ClueID]int64{},
+		NoTieBreak:   map[fsm.ClueID]bool{},
 		PastVisits:   encodeVisits(schedule.PastVisits),
 	}
 	for _, p := range schedule.Pauses {
@@ -74,6 +75,9 @@ func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
 	for _, clue := range x.Clues {
 		if clue.Removed {
 			w.manifest.Results.RemovedClues[clue.ID] = clue.Points
+		}
+		if clue.NoTieBreak {
+			w.manifest.Results.NoTieBreak[clue.ID] = true
 		}
 	}
 

@@ -105,7 +105,7 @@ func summarizeAll(d *document.Document) *Summary {
 // variantsMemory estimates the bytes of the lists that each further language copies. Texts are shared.
 func variantsMemory(d *document.Document) int {
 	const perClue, perElement = 512, 96
-	n := perElement * (len(d.Rounds) + len(d.Stations) + len(d.Divisions))
+	n := perElement * (len(d.Rounds) + len(d.Stations) + len(d.Divisions) + len(d.Categories))
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		n += perClue + perElement*(len(c.Hints)+len(c.Choices)+len(c.Tags))

@@ -73,6 +73,9 @@ func overviewOf(d *document.Document) show.Overview {
 			Limit: show.Duration(division.Limit),
 		})
 	}
+	for _, category := range d.Categories {
+		o.Categories = append(o.Categories, show.Category{ID: category.ID, Title: category.DisplayTitle()})
+	}
 	for i := range d.Clues {
 		o.Dynamic = o.Dynamic || d.Clues[i].Dynamic()
 	}
@@ -122,6 +125,9 @@ func (s *Summary) Size() int {
 	}
 	for _, d := range s.Divisions {
 		n += 64 + len(d.ID) + len(d.Title)
+	}
+	for _, c := range s.Categories {
+		n += 64 + len(c.ID) + len(c.Title)
 	}
 	return n
 }

@@ -37,6 +37,9 @@ type Clue struct {
 	Scoring *Scoring `field:"scoring"`
 	// Bonuses for the first, second and further teams to solve it.
 	FirstSolves []int64 `field:"first_solves" items:"MaxBonuses" max:"MaxPoints"`
+	// With false, its points count, but the time of its solve counts for no ranking key, as for a survey. The default
+	// is true.
+	NoTieBreak bool `field:"tie_break" as:"negated" level:"3"`
 	// The clue's place on the map.
 	Location *Location `field:"location" use:"matcher"`
 	// The options of a multiple-choice clue.
@@ -96,6 +99,8 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 
 		KeyCost:   uint32(c.KeyCost),
 		GivesKeys: uint32(c.GivesKeys),
+
+		NoTieBreak: c.NoTieBreak,
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())
@@ -173,6 +178,7 @@ func (s *Skip) rule() *rules.Skip {
 
 func init() {
 	define(format[Clue]{read: readClue, write: writeClue, check: checkClue})
+	define(negatedFormat)
 	define(format[string]{name: "hint", schema: idSchema}) // see validator.checkHints
 	define(format[fsm.ClueID]{name: "clue", check: checkClueReference, schema: idSchema})
 }
@@ -209,6 +215,9 @@ func checkClue(v *validator, path string, c *Clue) {
 	v.checkArrival(path, c)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {
 		v.problem(under(path, "skip"), "is not allowed on the finish clue, because a team finishes by solving it")
+	}
+	if c.NoTieBreak && c.ID == v.doc.FinishClue {
+		v.problem(under(path, "tie_break"), "cannot be turned off on the finish clue, whose time is that of the finish")
 	}
 }
 

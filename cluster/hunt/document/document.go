@@ -120,6 +120,9 @@ type Document struct {
 	Photos Photos `field:"photos" use:"service" level:"2"`
 	// The groups of teams that have leaderboards of their own. Without them, only organizers can name divisions.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
+	// Further lists of teams with ranks of their own, such as age classes. They do not affect play. Organizers assign
+	// them, and a team can be in several.
+	Categories []Category `field:"categories" items:"MaxCategories" level:"3"`
 	// The physical places, each with one printed sheet. An answer of kind code can name one.
 	Stations []Station `field:"stations" items:"MaxClues" use:"matcher"`
 	// Groups of clues.
@@ -170,6 +173,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 		Clues:        make([]rules.Clue, len(d.Clues)),
 		Precision:    d.TimePrecision,
 		Divisions:    d.divisions(),
+		Categories:   d.categories(),
 		Prizes:       d.prizes(),
 
 		FinishRequired: d.FinishRequired(),
@@ -225,7 +229,9 @@ func errRulesTooLarge(size, limit int) error {
 var states = []string{"open", "draft", "paused", "closed"}
 
 // criteria are the names of the ranking criteria, indexed by rules.Criterion.
-var criteria = []string{"points", "solves", "finish", "last_solve", "last_score", "elapsed", "solve_time"}
+var criteria = []string{
+	"points", "solves", "finish", "last_solve", "last_score", "elapsed", "solve_time", "release_time",
+}
 
 func init() {
 	define(stringFormat("state", states))
@@ -318,6 +324,7 @@ func checkDocument(v *validator, d *Document) {
 	case d.PlaceRequires == "finish":
 		v.problem("finish_clue", "is missing, but only teams that reach the finish get a place")
 	}
+	v.checkReleaseTime(d)
 	v.checkBonuses(d)
 	v.checkVisitors(d)
 	if v.stopped() {
@@ -338,6 +345,16 @@ func checkDocument(v *validator, d *Document) {
 	} else if routesFit {
 		d.validateReach(&v.problems)
 		v.checkKeyCosts(d)
+	}
+}
+
+// checkReleaseTime rejects a hunt in which the lack of a signal would earn a place. With a sealed pack and times of
+// arrival, the server records no time of play. The clues that a phone unlocks and solves offline would take no time.
+func (v *validator) checkReleaseTime(d *Document) {
+	i := slices.Index(d.Ranking, "release_time")
+	if i >= 0 && d.Offline == OfflineSealed && !d.Clock.ClaimedTimes {
+		v.problem(at("ranking", i), "would favor teams without a signal, whose clues are unlocked and solved at the "+
+			"moment at which their phone reconnects; count the times that phones report, or turn offline play off")
 	}
 }
 

@@ -51,6 +51,7 @@ type field struct {
 var limits = map[string]int64{
 	"MaxAnswers":       maxAnswers,
 	"MaxBonuses":       rules.MaxBonuses,
+	"MaxCategories":    rules.MaxCategories,
 	"MaxChoices":       maxChoices,
 	"MaxClues":         rules.MaxClues,
 	"MaxCooldownAfter": rules.MaxCooldownAfter,

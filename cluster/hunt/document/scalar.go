@@ -138,6 +138,13 @@ func boolFormat(words []string) format[bool] {
 	}
 }
 
+// negatedFormat is for a field whose default is true. It holds the opposite, so that zero is the default.
+var negatedFormat = format[bool]{
+	name:  "negated",
+	read:  func(in inputValue, to *bool) { *to = in.expect(boolNode) && !in.boolean },
+	write: func(_ *writer, b *bool) node { return node{kind: boolNode, boolean: !*b} },
+}
+
 // integerFormat accepts the range that the tags min and max give.
 func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
 	least := limit(tag, "min")

@@ -74,7 +74,7 @@ func (c *course) checkMishaps(ideal *team) {
 	// Waiting for staff harms a team only if time counts.
 	hasClock := c.rules.Clock.Enabled || c.limit != 0 || c.doc.EndsAt != 0
 	ranksByTime := slices.ContainsFunc(c.rules.Ranking, func(by rules.Criterion) bool {
-		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime
+		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime || by == rules.ByReleaseTime
 	})
 	if hasClock || ranksByTime {
 		waiting := mishap{

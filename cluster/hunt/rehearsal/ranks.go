@@ -173,7 +173,8 @@ func (c *course) checkNotFinishing(fast *team) {
 // checkLeavingOut compares a team with one that goes to the finish as soon as that opens or, without a finish,
 // stops after one clue. A ranking by finish is not checked: in a puzzle hunt, an early final answer is the aim.
 func (c *course) checkLeavingOut(fast *team) {
-	if first := c.rules.Ranking[0]; first != rules.ByElapsed && first != rules.BySolveTime {
+	if first := c.rules.Ranking[0]; first != rules.ByElapsed && first != rules.BySolveTime &&
+		first != rules.ByReleaseTime {
 		return
 	}
 

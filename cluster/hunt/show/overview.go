@@ -43,6 +43,7 @@ type Overview struct {
 	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact
 	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end
 	Divisions     []Division `json:"divisions,omitempty"`                    // those that a team can be in; absent if it can name any
+	Categories    []Category `json:"categories,omitempty"`                   // further lists of teams with ranks of their own
 	Pauses        []Pause    `json:"pauses,omitempty"`                       // for organizers: when the clocks stood still, oldest first
 
 	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
@@ -57,6 +58,12 @@ type Division struct {
 	ID    string `json:"id"`              // a team's division
 	Title string `json:"title"`           // the division's title, or else its id
 	Limit string `json:"limit,omitempty"` // the time limit of its teams, if it has one of its own
+}
+
+// Category is a list of teams with ranks of its own. A team can be in several.
+type Category struct {
+	ID    string `json:"id"`    // an element of a team's categories
+	Title string `json:"title"` // the category's title, or else its id
 }
 
 // Pause is an interval that no team's clock counts.

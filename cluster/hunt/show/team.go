@@ -30,6 +30,8 @@ type Team struct {
 	// absent in a hunt without keys, in lists, and in the response to a change of the team.
 	Keys *int64 `json:"keys,omitempty"`
 
+	Categories []string `json:"categories,omitempty"` // the sorted ids of the hunt's categories that it is in
+
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
 	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clues that it has solved; absent in lists
@@ -117,6 +119,9 @@ func profile(t *view.Team) Team {
 		TimeLimit: Duration(t.TimeLimit),
 		Penalty:   Duration(t.Penalty),
 		Clock:     teamClock(t),
+	}
+	if t.Categories != "" {
+		out.Categories = t.Categories.IDs()
 	}
 	if t.Keys != nil {
 		out.Keys = &t.Keys.Balance

@@ -39,12 +39,14 @@ type historyArgs struct {
 	Division string   `cbor:"1,keyasint,omitempty"`
 	Cutoff   fsm.Time `cbor:"2,keyasint,omitempty"`
 	Frozen   bool     `cbor:"3,keyasint,omitempty"`
+	Category string   `cbor:"120,keyasint,omitempty"`
 }
 
 // History returns the score history of the first MaxHistoryTeams teams of a
-// division, or of all teams. It is cached like the leaderboard, and needs permission.Read.
-func (s *Service) History(ctx context.Context, session *access.Session, division string) (*History, error) {
-	page, err := s.Leaderboard(ctx, session, BoardQuery{Division: division, Limit: MaxHistoryTeams})
+// selection. It is cached like the leaderboard, and needs permission.Read.
+func (s *Service) History(ctx context.Context, session *access.Session, of Selection) (*History, error) {
+	q := BoardQuery{Division: of.Division, Category: of.Category, Limit: MaxHistoryTeams}
+	page, err := s.Leaderboard(ctx, session, q)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +57,7 @@ func (s *Service) History(ctx context.Context, session *access.Session, division
 	}
 
 	visible := page.Board.Visibility
-	return s.histories.Get(ctx, session.Hunt(), historyArgs{division, visible.Cutoff, visible.Frozen})
+	return s.histories.Get(ctx, session.Hunt(), historyArgs{of.Division, visible.Cutoff, visible.Frozen, of.Category})
 }
 
 // readHistory computes a history on the aggregator. It keeps the result with the leaderboard, so it reads the
@@ -65,12 +67,13 @@ func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args history
 	if err != nil {
 		return nil, err
 	}
-	board := current.Value.board(boardKey{whole: args.Division != "", frozen: args.Frozen}, args.Cutoff)
-	if known, ok := board.histories.Load(args.Division); ok {
+	of := Selection{args.Division, args.Category}
+	board := current.Value.board(boardKey{whole: of != Selection{}, frozen: args.Frozen}, args.Cutoff)
+	if known, ok := board.histories.Load(of); ok {
 		return known.(*History), nil
 	}
 
-	rows := board.rows[args.Division]
+	rows := board.selected(of)
 	rows = rows[:min(len(rows), MaxHistoryTeams)]
 	out := &History{AsOf: board.AsOf, Frozen: board.Frozen, Teams: make([]TeamHistory, len(rows))}
 	scope := current.Value.values.Scope(h.Ref())
@@ -86,7 +89,7 @@ func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args history
 		return nil, err
 	}
 
-	board.histories.Store(args.Division, out)
+	board.histories.Store(of, out)
 	return out, nil
 }
 

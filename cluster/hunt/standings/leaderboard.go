@@ -43,7 +43,8 @@ type Leaderboard struct {
 	index        func() map[fsm.TeamID]int // of each team in Rows; built on first use
 	rows         map[string][]RankedRow    // by division; "" has all
 	more         bool                      // there are further rows
-	histories    sync.Map                  // a *History by division, on the aggregator
+	histories    sync.Map                  // a *History by Selection, on the aggregator
+	categories   sync.Map                  // a []RankedRow by Selection; see selected
 	rendered
 }
 
@@ -59,7 +60,7 @@ func (r *rendered) Rendering(build func() any) any {
 	return r.rendering
 }
 
-// RankedRow is a row with its rank in a division, or overall.
+// RankedRow is a row with its rank in a Selection.
 type RankedRow struct {
 	*view.Row
 	Rank  int // 0 if the row has a status instead; see view.Placing
@@ -90,8 +91,8 @@ const (
 type LeaderboardPage struct {
 	Board *Leaderboard
 	Rows  []RankedRow
-	Start int  // the position of Rows in their division, within Board
-	Whole bool // Rows are all that Board has of the division
+	Start int  // the position of Rows in their selection, within Board
+	Whole bool // Rows are all that Board has of the selection
 	More  bool // more rows follow
 	Cache CacheResult
 }
@@ -143,14 +144,13 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
 		}
+	}
 
-		if session.Organizes() {
-			b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), q)
-			if err != nil {
-				return nil, err
-			}
-			return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
-		}
+	if err := checkCategory(session.Hunt().Document, q.Category); err != nil {
+		return nil, err
+	}
+	if q.Consistency == engine.Strong && session.Organizes() {
+		return s.uncachedPage(ctx, session, q)
 	}
 
 	b, result, err := s.cachedBoard(ctx, session, boardFor(session, q), q.Consistency)
@@ -162,6 +162,25 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	return page, nil
 }
 
+// uncachedPage reads a page from the partitions.
+func (s *Service) uncachedPage(ctx context.Context, session *access.Session, q BoardQuery) (*LeaderboardPage, error) {
+	// Partitions cannot count the better teams of a category, so its page is cut from all rows.
+	read := q
+	if q.Category != "" {
+		read.After = nil
+		read.Limit = 0
+	}
+
+	b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), read)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.Category != "":
+		return b.page(q), nil
+	}
+	return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
+}
+
 // boardFor returns the key of the leaderboard from which a caller's page is cut.
 func boardFor(session *access.Session, q BoardQuery) boardKey {
 	// Anyone may be able to register a team, which must not be enough to read the list of a draft's teams.
@@ -169,12 +188,12 @@ func boardFor(session *access.Session, q BoardQuery) boardKey {
 		q.Unlisted = false
 	}
 
-	withinTop := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
+	withinTop := q.selection() == Selection{} && q.After == nil && 0 < q.Limit && q.Limit <= topRows
 	return boardKey{whole: !withinTop, unlisted: q.Unlisted}
 }
 
 func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
-	rows := b.rows[q.Division]
+	rows := b.selected(q.selection())
 	start := 0
 	end := len(rows)
 	if q.After != nil {

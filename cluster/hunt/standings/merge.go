@@ -16,6 +16,7 @@ import (
 // BoardQuery selects a page of a leaderboard.
 type BoardQuery struct {
 	Division    string      // empty for all teams
+	Category    string      // likewise. ReadBoard ignores it, because partitions have no index of categories
 	After       *view.Place // nil to start at the top
 	Limit       int         // 0 for all rows, in which case After must be nil
 	Unlisted    bool        // include the competing teams without a solve or a score

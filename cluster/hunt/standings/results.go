@@ -41,10 +41,14 @@ type Result struct {
 	Status string
 }
 
-// Results returns every team: those of the leaderboard in its order, and then the others by id. A freeze does
-// not apply. ctx needs no deadline. It needs permission.Organize.
-func (s *Service) Results(ctx context.Context, session *access.Session) ([]Result, error) {
+// Results returns every team: those of the leaderboard in its order, and then the others by id. Unless category is
+// empty, it returns only the teams of that, with their ranks in it. A freeze does not apply. ctx needs no deadline.
+// It needs permission.Organize.
+func (s *Service) Results(ctx context.Context, session *access.Session, category string) ([]Result, error) {
 	if err := session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
+	if err := checkCategory(session.Hunt().Document, category); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
@@ -77,20 +81,23 @@ func (s *Service) Results(ctx context.Context, session *access.Session) ([]Resul
 	// A team that was disqualified or hidden between the two reads is in both lists.
 	others = slices.DeleteFunc(others, func(r Result) bool {
 		_, listed := board.index()[r.Team]
-		return listed
+		return listed || category != "" && !r.Categories.Has(category)
 	})
-	return append(board.Results(""), others...), nil
+	return append(board.Results(Selection{Category: category}), others...), nil
 }
 
-// Results returns the rows of a division with their ranks in it, or those of all divisions for "".
-func (b *Leaderboard) Results(division string) []Result {
-	results := make([]Result, len(b.rows[division]))
-	passed := map[string]int{} // the rows of each division so far
-	for i, row := range b.rows[division] {
+// Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.
+func (b *Leaderboard) Results(of Selection) []Result {
+	rows := b.selected(of)
+	results := make([]Result, len(rows))
+	for i, row := range rows {
 		results[i] = Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
 		if row.Division != "" {
-			results[i].DivisionRank = b.rows[row.Division][passed[row.Division]].Rank
-			passed[row.Division]++
+			division := b.rows[row.Division]
+			j, _ := slices.BinarySearchFunc(division, row.Index, func(r RankedRow, index int) int {
+				return r.Index - index
+			})
+			results[i].DivisionRank = division[j].Rank
 		}
 	}
 	return results
@@ -128,6 +135,7 @@ func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ err
 				Place:         view.Place{Team: t.ID},
 				Name:          t.Name,
 				Division:      t.Division,
+				Categories:    t.Categories,
 				Score:         t.Score,
 				Solves:        t.Solves,
 				FinishedAt:    t.FinishedAt,

@@ -82,7 +82,9 @@ type logEntry struct {
 	pass    uint64 // the last call of replace that had the row
 }
 
-func sizeOf(r *view.Row) int { return rowBytes + len(r.Team) + len(r.Name) + len(r.Division) }
+func sizeOf(r *view.Row) int {
+	return rowBytes + len(r.Team) + len(r.Name) + len(r.Division) + len(r.Categories)
+}
 
 // replace records the differences from the previous call. It takes time linear in the rows.
 func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {

@@ -87,6 +87,7 @@ func describePatch(p *game.PatchTeam) string {
 		kind,
 		audit.Flag(p.Name != nil, "name"),
 		audit.Flag(p.Division != nil, "division"),
+		audit.Flag(p.Categories != nil, "categories"),
 		audit.Flag(p.Meta != nil, "meta"),
 		audit.Flag(p.StartsAt != nil, "starts_at"),
 		audit.Flag(p.TimeLimit != nil, "time_limit"),

@@ -57,6 +57,8 @@ type NewTeam struct {
 	Kind     view.TeamKind
 	Division string // optional
 
+	Categories rules.CategorySet // optional
+
 	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
 	StartsAt  fsm.Time
 	TimeLimit time.Duration
@@ -107,6 +109,8 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
 	case r.Kind != view.Normal:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team or a guest")
+	case r.Categories != "": // nothing checks a claim to an age class, and it can win a prize
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's categories")
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}
@@ -190,6 +194,7 @@ func (s *Service) createCommand(h fsm.HuntRef, by, key, request string, t NewTea
 		Name:          t.Name,
 		Kind:          t.Kind,
 		Division:      t.Division,
+		Categories:    t.Categories,
 		Position:      t.Position,
 		StartsAt:      t.StartsAt,
 		TimeLimit:     t.TimeLimit,

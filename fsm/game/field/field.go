@@ -101,6 +101,19 @@ func ChangedRange[T ~int64](f *Walker, name string, v **T, highest T) {
 	Changed(f, name, v, func(n T) T { return n }, func(n T) (T, bool) { return n, 0 <= n && n <= highest })
 }
 
+// Categories visits a set of categories as the list of their ids, which is nil if it is empty.
+func (f *Walker) Categories(name string, set *rules.CategorySet) {
+	var ids []string
+	if *set != "" {
+		ids = set.IDs()
+	}
+	f.Visit(name, &ids)
+
+	var valid bool
+	*set, valid = rules.NewCategorySet(ids)
+	f.Require(name, valid)
+}
+
 // Elements visits a list as a []V.
 func Elements[V, T any](f *Walker, name string, list *[]T, show func(T) V, store func(V) T) {
 	var shown []V

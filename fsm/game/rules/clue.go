@@ -35,6 +35,9 @@ type Clue struct {
 	GivesKeys uint32 `cbor:"96,keyasint,omitempty" level:"2"` // while it is solved or skipped
 
 	Arrive Arrival `cbor:"20,keyasint,omitempty" level:"2"`
+
+	// NoTieBreak leaves the time of its solve out of every criterion that is a time. Its points count.
+	NoTieBreak bool `cbor:"120,keyasint,omitempty" level:"3"`
 }
 
 // Arrival is how a team shows that it has reached a clue, before it gets the task. Values are stored: append only.

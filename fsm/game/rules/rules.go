@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // Hunt is the part of a hunt's document that partitions need. It contains no
@@ -45,6 +46,9 @@ type Hunt struct {
 	Precision      time.Duration `cbor:"18,keyasint,omitempty"` // ranked times are multiples of it; 0 means exact
 	Divisions      []Division    `cbor:"19,keyasint,omitempty"` // empty if teams may have any
 	Revoked        []fsm.ClueID  `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
+
+	// Categories are the sorted ids of the categories that teams can be in.
+	Categories []string `cbor:"120,keyasint,omitempty" level:"3"`
 
 	Prizes []Prize `cbor:"80,keyasint,omitempty" level:"2"`
 	// Recovered comes from the catalog; see controller.Hunt.
@@ -130,6 +134,8 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
 	case !r.validDivisions():
 		return fsm.Errorf(fsm.Invalid, "a division is out of range")
+	case !r.validCategories():
+		return fsm.Errorf(fsm.Invalid, "a category is out of range")
 	case !validDurations(r.Precision) || len(r.Revoked) > MaxClues:
 		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
 	case !r.validPrizes():
@@ -192,9 +198,21 @@ const (
 	ByLastScore // likewise, of the team's last own solve that raised its score
 	ByElapsed   // from the team's start to its finish, plus its time penalties
 	BySolveTime // the sum of the times from the team's start to each solve, plus its time penalties
+	// ByReleaseTime is the sum of the times from the unlock of each solved clue to its solve.
+	ByReleaseTime
 
 	criterionEnd
 )
+
+// FeatureLevel implements feature.Leveled.
+func (c Criterion) FeatureLevel() feature.Level {
+	switch c {
+	case ByReleaseTime:
+		return 3
+	default:
+		return 1
+	}
+}
 
 // MaxCriteria limits the length of a ranking. It is the length of the rank keys that nodes exchange, so it
 // must not grow with a new criterion.

@@ -78,6 +78,8 @@ type Row struct {
 	Times      `cbor:"10,keyasint,omitempty"`
 
 	ClaimedSolves uint32 `cbor:"11,keyasint,omitempty"` // see Team
+
+	Categories rules.CategorySet `cbor:"120,keyasint,omitempty"` // see Team
 }
 
 // Times are the times of a team that the ranking compares, other than its finish. Each is 0 unless it ranks.
@@ -87,6 +89,9 @@ type Times struct {
 	SolveTime   time.Duration `cbor:"3,keyasint,omitempty"`
 	// RanksSolveTime distinguishes a SolveTime of 0 from none.
 	RanksSolveTime bool `cbor:"4,keyasint,omitempty"`
+	// HasReleaseTime does the same for ReleaseTime.
+	HasReleaseTime bool          `cbor:"121,keyasint,omitempty"`
+	ReleaseTime    time.Duration `cbor:"120,keyasint,omitempty"`
 }
 
 // Page is one partition's share of a leaderboard page.

@@ -7,6 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
 )
 
 // Team is the current state of a team.
@@ -60,6 +61,8 @@ type Team struct {
 	Placing Placing `cbor:"28,keyasint,omitempty"`
 
 	Visitor bool `cbor:"50,keyasint,omitempty"` // see game.CreateTeam.VisitDay
+
+	Categories rules.CategorySet `cbor:"120,keyasint,omitempty"` // without those that the hunt no longer has
 
 	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // only GetTeam sets it
 

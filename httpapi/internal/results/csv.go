@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"cairn/cluster/hunt/document"
@@ -59,6 +60,15 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 		header = append(header, "claimed_solves")
 	}
 
+	// Programs may read the columns by position, so those of later releases come last, and only if the hunt needs them.
+	releaseTimes := slices.Contains(doc.Ranking, "release_time")
+	if releaseTimes {
+		header = append(header, "release_time")
+	}
+	if len(doc.Categories) > 0 {
+		header = append(header, "categories")
+	}
+
 	err := t.Write(header)
 	for i := 0; i < len(teams) && err == nil; i++ {
 		r := &teams[i]
@@ -74,6 +84,12 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 		)
 		if claims {
 			cells = append(cells, strconv.Itoa(int(r.ClaimedSolves)))
+		}
+		if releaseTimes {
+			cells = append(cells, durationCell(r.ReleaseTime, r.HasReleaseTime))
+		}
+		if len(doc.Categories) > 0 {
+			cells = append(cells, strings.Join(r.Categories.IDs(), " "))
 		}
 		err = t.Write(cells)
 	}

@@ -35,6 +35,7 @@ type (
 		Position   int    `xml:",omitempty"`
 		Status     string
 		Score      *int64
+		Course     *iofNamed // only if the class has none of its own
 		SplitTime  []iofSplit
 	}
 	iofSplit struct {
@@ -53,24 +54,30 @@ type iofWriter struct {
 	err error
 
 	doc        *document.Document
+	category   *document.Category // the only class; nil if each division is one
 	pauses     fsm.Pauses
 	zone       *time.Location
 	resolution time.Duration
 	courses    map[string]*course // of the declared divisions, and "" for all other teams
 
 	// The ClassResult that is being written.
-	class    string       // its division
-	course   *course      // nil before the first
+	inClass  bool         // false before the first
+	division string       // of its first team
 	placed   int          // the number of its teams that have a position so far
 	position int          // of the last of those teams
 	key      view.RankKey // of that team, to recognize a tie
 }
 
 // WriteIOF writes an IOF XML 3.0 ResultList with a class for each division that has teams. It sorts teams.
-func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []standings.Result, plays Plays) error {
+// If category is not nil, the teams are its members in order of rank, and form one class in which each has its course.
+func WriteIOF(
+	out io.Writer, doc *document.Document, category *document.Category, pauses fsm.Pauses,
+	teams []standings.Result, plays Plays,
+) error {
 	w := &iofWriter{
 		enc:        xml.NewEncoder(out),
 		doc:        doc,
+		category:   category,
 		pauses:     pauses,
 		zone:       doc.Zone(),
 		resolution: min(cmp.Or(doc.TimePrecision, time.Second), time.Second),
@@ -83,9 +90,11 @@ func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []
 		order[d.ID] = i - len(doc.Divisions)
 		w.courses[d.ID] = newCourse(doc, d.Rounds)
 	}
-	slices.SortStableFunc(teams, func(a, b standings.Result) int {
-		return cmp.Or(order[a.Division]-order[b.Division], cmp.Compare(a.Division, b.Division))
-	})
+	if category == nil {
+		slices.SortStableFunc(teams, func(a, b standings.Result) int {
+			return cmp.Or(order[a.Division]-order[b.Division], cmp.Compare(a.Division, b.Division))
+		})
+	}
 
 	_, w.err = io.WriteString(out, xml.Header)
 	w.enc.Indent("", " ")
@@ -98,7 +107,7 @@ func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []
 		return err
 	}
 
-	if w.course != nil {
+	if w.inClass {
 		w.close("ClassResult")
 	}
 	w.close("ResultList")
@@ -131,32 +140,49 @@ func (w *iofWriter) element(name string, value any) {
 	}
 }
 
+func (w *iofWriter) courseOf(division string) *course {
+	return cmp.Or(w.courses[division], w.courses[""])
+}
+
+// courseElement returns the Course of a division, or nil unless its controls are those of one round.
+func (w *iofWriter) courseElement(division string) *iofNamed {
+	if round := w.courseOf(division).round; round != nil {
+		return &iofNamed{round.ID, round.DisplayTitle()}
+	}
+	return nil
+}
+
 func (w *iofWriter) openClass(division string) {
-	if w.course != nil {
+	if w.inClass {
 		w.close("ClassResult")
 	}
-	w.class = division
-	w.course = cmp.Or(w.courses[division], w.courses[""])
+	w.inClass = true
+	w.division = division
 	w.placed = 0
+
+	w.open("ClassResult", "timeResolution", w.seconds(w.resolution))
+	if w.category != nil {
+		w.element("Class", iofNamed{w.category.ID, w.category.DisplayTitle()})
+		return
+	}
 
 	name := cmp.Or(division, w.doc.DisplayTitle())
 	if i := slices.IndexFunc(w.doc.Divisions, func(d document.Division) bool { return d.ID == division }); i >= 0 {
 		name = w.doc.Divisions[i].DisplayTitle()
 	}
-	w.open("ClassResult", "timeResolution", w.seconds(w.resolution))
 	w.element("Class", iofNamed{division, name})
-	if round := w.course.round; round != nil {
-		w.element("Course", iofNamed{round.ID, round.DisplayTitle()})
+	if element := w.courseElement(division); element != nil {
+		w.element("Course", element)
 	}
 }
 
-// team writes the result of one team. Teams must come grouped by division, and in order of rank within one.
+// team writes the result of one team. Teams must come grouped by class, and in order of rank within one.
 func (w *iofWriter) team(p *standings.Play) error {
-	if w.course == nil || p.Division != w.class {
+	if !w.inClass || w.category == nil && p.Division != w.division {
 		w.openClass(p.Division)
 	}
 
-	punches := w.course.punches(p)
+	punches := w.courseOf(p.Division).punches(p)
 	finish := punches[w.doc.FinishClue]
 	r := iofResult{
 		StartTime:  w.time(p.Clock.Start),
@@ -167,6 +193,9 @@ func (w *iofWriter) team(p *standings.Play) error {
 	}
 	if p.FinishedAt != 0 {
 		r.Time = w.seconds(p.Elapsed) // with time penalties
+	}
+	if w.category != nil {
+		r.Course = w.courseElement(p.Division)
 	}
 
 	// Until the end, the leaderboard also ranks teams that are still on the course. Only teams with the status
@@ -221,15 +250,16 @@ func (w *iofWriter) status(p *standings.Play, punchedFinish bool) string {
 // those that the team has punched, in the team's order, and marks them as Additional. Without that mark, other
 // programs would drop every team whose controls differ from those of the first team.
 func (w *iofWriter) splits(p *standings.Play, punches map[fsm.ClueID]fsm.Time) (splits []iofSplit) {
-	controls := w.course.controls
-	if !w.course.ordered {
+	course := w.courseOf(p.Division)
+	controls := course.controls
+	if !course.ordered {
 		controls = slices.DeleteFunc(slices.Clone(controls), func(k control) bool { return punches[k.clue] == 0 })
 		slices.SortStableFunc(controls, func(a, b control) int { return cmp.Compare(punches[a.clue], punches[b.clue]) })
 	}
 
 	for _, k := range controls {
 		split := iofSplit{ControlCode: k.code, Time: w.sinceStart(p, punches[k.clue])}
-		if !w.course.ordered {
+		if !course.ordered {
 			split.Status = "Additional"
 		} else if punches[k.clue] == 0 {
 			split.Status = "Missing"

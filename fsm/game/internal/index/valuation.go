@@ -92,7 +92,7 @@ func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	if t.StartedAt >= cutoff {
 		c.StartsAt = 0
 	}
-	c.Totals = v.h.Total(c, cutoff)
+	c.Totals = v.h.VisibleTotal(c, t, cutoff)
 	return c
 }
 

@@ -41,7 +41,7 @@ func (h *Ruleset) startUnder(t *Team, starts fsm.Time, teamStart bool) fsm.Time 
 
 // Admitted returns when t was registered or last reset, or when the hunt left draft if that is later.
 func (t *Team) Admitted(h *Ruleset) fsm.Time {
-	return max(t.Created, t.ResetAt, cmp.Or(t.Opened, h.Durable.Opened))
+	return max(t.Created, t.ResetAt, cmp.Or(t.Opened(), h.Durable.Opened))
 }
 
 // firstPlay returns when t could first play. It is later than Start for a team that

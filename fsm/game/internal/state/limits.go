@@ -87,6 +87,7 @@ const (
 	hintMemory       = 80
 	chargeMemory     = 80
 	purchaseMemory   = 56
+	releaseMemory    = 40
 	queuedMemory     = 56
 	wrongMemory      = 10
 	adjustmentMemory = 88
@@ -114,11 +115,12 @@ const (
 // EstimateMemory takes constant time.
 func (t *Team) EstimateMemory() int64 {
 	n := teamMemory + int(t.Retained) + max(0, int(t.work)-freeWork)
-	n += t.Journal.CellsSize() * 9 / 8                                      // allocations are rounded up
-	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta)) * 5 / 4 // see partition.Grow
+	n += t.Journal.CellsSize() * 9 / 8                                        // allocations are rounded up
+	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta())) * 5 / 4 // see partition.Grow
 	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
 	n += wrongMemory*len(t.Wrong) + queuedMemory*len(t.Queued()) + purchaseMemory*len(t.Purchases())
 	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections) + RequestMemory*len(t.Retired)
+	n += len(t.Categories()) + releaseMemory*len(t.importedReleases())
 	if t.Division != "" {
 		n += divisionMemory + len(t.Division)
 	}

@@ -250,7 +250,8 @@ func (t *Team) claimedSolves() (n uint32) {
 
 // finishTime returns when a team with the given solves finished, or 0. So that no team can stop its clock and
 // go on scoring, the finish follows each solve that was received after it, and a claimed finish follows all solves.
-// The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve.
+// The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve. A clue that breaks no
+// tie does not move it.
 func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
 	finish := solves.Get(h.finishClue)
 	at := finish.SolvedAt
@@ -263,7 +264,7 @@ func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
 		if row.SolvedAt <= at || row.Ranked != finish.Ranked || row.Grant != GrantPlay {
 			continue
 		}
-		if finish.countsAsClaimed() || solves.expand(row).AfterFinish {
+		if h.BreaksTies(uint32(row.Clue)) && (finish.countsAsClaimed() || solves.expand(row).AfterFinish) {
 			at = row.SolvedAt
 		}
 	}

@@ -68,12 +68,14 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.Starts))
 	case by == rules.ByElapsed && h.finish(t).Ranked:
 		return int64(h.elapsed(t))
-	case by == rules.ByLastSolve && t.Solves > 0:
-		return int64(h.sinceStart(t, t.lastSolve))
+	case by == rules.ByLastSolve && t.lastTimed != 0:
+		return int64(h.sinceStart(t, t.lastTimed))
 	case by == rules.ByLastScore && t.lastScore != 0:
 		return int64(h.sinceStart(t, t.lastScore))
-	case by == rules.BySolveTime && t.Solves > 0:
+	case by == rules.BySolveTime && t.lastTimed != 0:
 		return int64(t.solveTime + t.penalty)
+	case by == rules.ByReleaseTime && t.lastTimed != 0:
+		return int64(t.releaseTime)
 	}
 	return int64(fsm.Never)
 }
@@ -129,6 +131,7 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 		Place:         place,
 		Name:          t.Name,
 		Division:      t.Division,
+		Categories:    h.Rules.DeclaredCategories(t.Categories()),
 		Score:         h.Score(t),
 		Solves:        t.Solves,
 		FinishedAt:    h.finishedAt(t),
@@ -136,7 +139,9 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 		Elapsed:       Duration(h.elapsed(t)),
 		ClaimedSolves: t.claimedSolves(),
 	}
-	row.RanksSolveTime = h.ranksSolveTime
+
+	// A team whose only solves break no tie ranks last by solve time, so it must not be shown with a time of 0.
+	row.RanksSolveTime = h.ranksSolveTime && (t.Solves == 0 || t.lastTimed != 0)
 
 	for i, by := range h.Rules.Ranking {
 		switch us := fsm.Time(place.Key[1+i]); {
@@ -147,6 +152,9 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 			row.ToLastSolve = Duration(us)
 		case by == rules.BySolveTime:
 			row.SolveTime = Duration(us)
+		case by == rules.ByReleaseTime:
+			row.ReleaseTime = Duration(us)
+			row.HasReleaseTime = true
 		}
 	}
 	return row

@@ -1,5 +1,12 @@
 package state
 
+import (
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
 // rareState is the part of a team that most teams do not need. It keeps Team within its size class.
 type rareState struct {
 	queued      []QueuedRecord
@@ -7,6 +14,10 @@ type rareState struct {
 	purchases   map[uint32]Purchase // by clue number
 	suspended   []Progress          // see Team.Suspended
 	outcomes    []Outcome           // of prizes
+	categories  rules.CategorySet
+	meta        string
+	opened      fsm.Time
+	releases    map[uint32]fsm.Time // by clue number; see ExportedRelease
 }
 
 // editRare replaces t.rare with a copy, which it returns, because copies of t share the original.
@@ -17,4 +28,45 @@ func (t *Team) editRare() *rareState {
 	}
 	t.rare = edited
 	return edited
+}
+
+// Categories returns the categories that t was given, including any that the hunt no longer has.
+func (t *Team) Categories() rules.CategorySet {
+	if t.rare == nil {
+		return ""
+	}
+	return t.rare.categories
+}
+
+// SetCategories replaces the result of Categories.
+func (t *Team) SetCategories(set rules.CategorySet) {
+	if set != t.Categories() {
+		t.editRare().categories = rules.CategorySet(strings.Clone(string(set)))
+	}
+}
+
+// Meta returns the organizers' data about t, which is a JSON object or empty.
+func (t *Team) Meta() string {
+	if t.rare == nil {
+		return ""
+	}
+	return t.rare.meta
+}
+
+// SetMeta replaces the result of Meta.
+func (t *Team) SetMeta(meta string) { t.editRare().meta = strings.Clone(meta) }
+
+// Opened replaces History.Opened for an imported team. It is 0 for any other.
+func (t *Team) Opened() fsm.Time {
+	if t.rare == nil {
+		return 0
+	}
+	return t.rare.opened
+}
+
+// SetOpened replaces the result of Opened.
+func (t *Team) SetOpened(at fsm.Time) {
+	if at != t.Opened() {
+		t.editRare().opened = at
+	}
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -25,6 +26,8 @@ type Ruleset struct {
 	courses        map[*rules.Division]*courseClues // nil is the key of undeclared divisions
 	ranksSolveTime bool
 	usesKeys       bool
+
+	RanksReleaseTime bool
 }
 
 // NewClues returns the ids that are not in the dictionary, or TooLarge if they
@@ -58,8 +61,33 @@ func (h *Ruleset) IndexRules() {
 	}
 	h.Scoring = h.newScoring()
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
+	h.RanksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
+	h.Durable.NoTieBreak = h.cluesWithoutTieBreak()
 	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()
+}
+
+// cluesWithoutTieBreak returns History.NoTieBreak for the installed rules. It is a new list, because the Ruleset of the
+// previous version is still needed to find the teams' rows.
+func (h *Ruleset) cluesWithoutTieBreak() (numbers []uint32) {
+	for _, n := range h.Durable.NoTieBreak {
+		if _, present := h.Index[h.Durable.Dict[n]]; !present {
+			numbers = append(numbers, n)
+		}
+	}
+	for i, n := range h.Numbers {
+		if h.Rules.Clues[i].NoTieBreak {
+			numbers = append(numbers, n)
+		}
+	}
+	slices.Sort(numbers)
+	return numbers
+}
+
+// BreaksTies reports whether the time of a clue's solve counts for the ranking.
+func (h *Ruleset) BreaksTies(clue uint32) bool {
+	_, listed := slices.BinarySearch(h.Durable.NoTieBreak, clue)
+	return !listed
 }
 
 // ClueID returns the id of a clue number that CheckClues has accepted, or "" for NoClue.
@@ -95,4 +123,6 @@ type History struct {
 	// Revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
 	Revisions []revision `cbor:"5,keyasint,omitempty"`
+	// NoTieBreak has the sorted numbers of the clues with that setting. A removed clue keeps it, like its points.
+	NoTieBreak []uint32 `cbor:"120,keyasint,omitempty" level:"3"`
 }

@@ -88,9 +88,13 @@ type Totals struct {
 	penalty   fsm.Time // microseconds added to the elapsed time; the sum could overflow a time.Duration
 	Solves    uint32   // ranked ones
 	lastSolve fsm.Time // of a ranked solve
-	lastScore fsm.Time // of the team's play that raised its score
-	solveTime fsm.Time // microseconds from its start to each ranked solve; 0 unless that ranks
 	ChangedAt fsm.Time // of the latest ranked solve, charge or correction
+
+	// These are what the ranking compares. They cover only the ranked solves of clues that break ties.
+	lastTimed   fsm.Time // of such a solve; 0 if there is none
+	lastScore   fsm.Time // of the team's play that raised its score
+	solveTime   fsm.Time // microseconds from its start to each; 0 unless that ranks
+	releaseTime fsm.Time // likewise from each clue's unlock. AddSolve does not update it
 }
 
 // AddSolve adds a solve of t to sum.
@@ -102,6 +106,11 @@ func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {
 	sum.Solves++
 	sum.lastSolve = max(sum.lastSolve, p.SolvedAt)
 	sum.ChangedAt = max(sum.ChangedAt, p.SolvedAt)
+	if !h.BreaksTies(uint32(p.Clue)) {
+		return
+	}
+
+	sum.lastTimed = max(sum.lastTimed, p.SolvedAt)
 	if p.Award > 0 && p.Grant == GrantPlay {
 		sum.lastScore = max(sum.lastScore, p.SolvedAt)
 	}
@@ -121,6 +130,23 @@ func (h *Ruleset) AddCharge(sum *Totals, t *Team, c Charge) {
 
 // Total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
+	sum := h.totalWithoutReleaseTime(t, cutoff)
+	if h.RanksReleaseTime {
+		sum.releaseTime = h.releaseTime(t)
+	}
+	return sum
+}
+
+// VisibleTotal is Total for visible, a copy of whole whose table has only the solves that a cutoff shows.
+func (h *Ruleset) VisibleTotal(visible, whole *Team, cutoff fsm.Time) Totals {
+	sum := h.totalWithoutReleaseTime(visible, cutoff)
+	if h.RanksReleaseTime {
+		sum.releaseTime = h.visibleReleaseTime(visible, whole)
+	}
+	return sum
+}
+
+func (h *Ruleset) totalWithoutReleaseTime(t *Team, cutoff fsm.Time) Totals {
 	CountSteps(t.Clues.Len() + len(t.Corrections))
 	sum := Totals{Score: t.AdjustedPoints, penalty: t.AdjustedTime, ChangedAt: t.CorrectedAt}
 	for _, row := range t.Clues.Rows {

@@ -40,13 +40,11 @@ type Team struct {
 	Kind            view.TeamKind
 	Status          view.TeamStatus
 	Public          bool   // self-registered
-	IgnoresDates    bool   // conditions on the date hold for it; only for a test team, from feature level 3
 	Unindexed       bool   // left out of the statistics and leaderboards; false between commands
 	Located         uint32 // journal position, from 1, of the latest submission with a position
 
 	Created   fsm.Time
 	ResetAt   fsm.Time      // of the latest ResetTeam
-	Opened    fsm.Time      // for an imported team, replaces History.Opened
 	StartsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
 	TimeLimit time.Duration // 0 if the hunt's limit applies
 	Division  string
@@ -54,12 +52,12 @@ type Team struct {
 	Items     []Item       // its questions and photos, oldest first
 	Lineage
 
-	Name      string
-	Meta      string
-	JoinCode  joincode.Sealed
-	Position  uint32   // see CreateTeam.Position
-	VisitDay  view.Day // see CreateTeam.VisitDay
-	StartedAt fsm.Time // StartsAt if the team took it, else 0
+	Name         string
+	JoinCode     joincode.Sealed
+	Position     uint32   // see CreateTeam.Position
+	VisitDay     view.Day // see CreateTeam.VisitDay
+	IgnoresDates bool     // conditions on the date hold for it; only for a test team, from feature level 3
+	StartedAt    fsm.Time // StartsAt if the team took it, else 0
 
 	CodeStrikes, LastCodeStrike uint32 // as in Progress, of codes that belong to no unlocked clue
 
@@ -189,7 +187,8 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 		Kind:        t.Kind,
 		Status:      t.Status,
 		Division:    t.Division,
-		Meta:        t.Meta,
+		Categories:  h.Rules.DeclaredCategories(t.Categories()),
+		Meta:        t.Meta(),
 		Visitor:     t.IsVisitor(),
 		Created:     t.Created,
 		Generation:  t.Generation,

@@ -63,8 +63,14 @@ func (u *Unlocks) ReachedBy(i int, played fsm.Time) bool {
 
 // firstOpen returns the first time at which one of a clue's free or priced gates was open while it applied, or never.
 func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
+	at, _ := u.firstOpenGate(clue, priced)
+	return at
+}
+
+// firstOpenGate is firstOpen, and also returns that gate unless the time is never.
+func (u *Unlocks) firstOpenGate(clue uint16, priced bool) (fsm.Time, gateRef) {
 	if !u.H.DivisionHas(u.T, clue) {
-		return fsm.Never
+		return fsm.Never, gateRef{}
 	}
 
 	gates := u.H.Gates.history[clue]
@@ -75,17 +81,22 @@ func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
 	for _, g := range gates {
 		if g.Priced == priced {
 			if opens := max(u.opens(g), from); opens <= g.revision.Until {
-				return opens
+				return opens, g
 			}
 		}
 		from = g.revision.Until
 	}
-	return fsm.Never
+	return fsm.Never, gateRef{}
 }
 
 // opens returns when a gate would open if it had always applied.
 func (u *Unlocks) opens(g gateRef) fsm.Time {
-	at := max(u.holds(&g.Cond, g), u.start(g), u.T.Admitted(u.H))
+	return u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
+}
+
+// opensFrom is opens for a team that can play from the given time.
+func (u *Unlocks) opensFrom(g gateRef, from fsm.Time) fsm.Time {
+	at := max(u.holds(&g.Cond, g), from)
 	if g.route == nil || at == fsm.Never || at > g.revision.Until {
 		return at
 	}

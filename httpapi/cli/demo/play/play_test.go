@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -181,7 +182,7 @@ func TestNewTeams(t *testing.T) {
 			}
 			seen[team.ID] = true
 		}
-		if len(teams) != n || !slices.Equal(teams, NewTeams(n, 3)) {
+		if len(teams) != n || !reflect.DeepEqual(teams, NewTeams(n, 3)) {
 			t.Errorf("%d teams, not the same twice", n)
 		}
 	}

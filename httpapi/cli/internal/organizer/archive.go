@@ -21,7 +21,7 @@ import (
 )
 
 func huntResults(a *command.App) *cobra.Command {
-	var format string
+	var format, category string
 	cmd := &cobra.Command{
 		Use:   "results HUNT",
 		Short: "Print the results of every team, as CSV or IOF XML",
@@ -38,11 +38,12 @@ freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
 				return command.Usagef("--format must be csv, clues or iof")
 			}
 			return client.Download(ctx, c, rest.GetResults,
-				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format}, a.Stdout)
+				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format, Category: category}, a.Stdout)
 		}),
 	}
 
 	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, clues or iof")
+	cmd.Flags().StringVar(&category, "category", "", categoryUsage+"; in IOF XML they are one class")
 	return cmd
 }
 

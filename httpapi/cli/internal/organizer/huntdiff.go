@@ -13,8 +13,8 @@ import (
 const maxDifferences = 12
 
 // differences lists the changes between two stored hunt documents: changed fields, and added,
-// removed or changed clues, rounds, stations, divisions and prizes. It reveals when an outdated file
-// reverts another edit.
+// removed or changed clues, rounds, stations, divisions, categories and prizes. It reveals when an
+// outdated file reverts another edit.
 func differences(old, now []byte) (out []string) {
 	var a, b map[string]json.RawMessage
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
@@ -27,7 +27,7 @@ func differences(old, now []byte) (out []string) {
 	}
 
 	for _, field := range fieldsThatDiffer(a, b) {
-		if slices.Contains([]string{"clues", "rounds", "stations", "divisions", "prizes"}, field) {
+		if slices.Contains([]string{"clues", "rounds", "stations", "divisions", "categories", "prizes"}, field) {
 			out = append(out, listDifferences(field, byID(a[field]), byID(b[field]))...)
 		} else {
 			out = append(out, field)

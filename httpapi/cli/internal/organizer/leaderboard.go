@@ -17,6 +17,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
+const categoryUsage = "only the teams of this `CATEGORY`, ranked among themselves"
+
 func leaderboardCommand(a *command.App) *cobra.Command {
 	var limit int
 	var format string
@@ -30,7 +32,8 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 		Long: `Show the leaderboard. A team without a rank has a STATUS, and follows the others. The
 times that the ranking compares count from each team's start: ELAPSED until its finish,
 SCORED IN until it last earned points, and SOLVED IN until its last solve. SOLVE TIME is
-the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
+the sum for all its solves. ELAPSED and SOLVE TIME include time penalties. RELEASE TIME
+is the sum of the times from each clue's unlock to its solve.`,
 		Example: `  cairn leaderboard lighthouse --limit 10 --watch
   cairn leaderboard lighthouse --limit 0 -o json > final.json
   cairn leaderboard lighthouse --format csv > final.csv`,
@@ -66,7 +69,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 
 			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
 				if history {
-					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
+					return readHistory(ctx, c, which, limit)
 				}
 				board, more, err := ReadBoard(ctx, c, which, limit)
 				if err != nil {
@@ -83,6 +86,7 @@ the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
 	f.BoolVar(&public, "public", false, "during a freeze, show what everyone but organizers sees")
 	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
+	f.StringVar(&which.Category, "category", "", categoryUsage)
 	f.BoolVar(&strong, "strong", false,
 		"include every acknowledged submission, bypassing the 1 s cache; requires a token")
 	f.StringVar(&format, "format", "", "print all rows in this `FORMAT`: csv or ctftime")
@@ -125,7 +129,7 @@ func boardText(p *term.Page, b *rest.Leaderboard, more bool) {
 // BoardTable lists the rows of a leaderboard.
 func BoardTable(rows []rest.Row) *term.Table {
 	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", "=STATUS", ">SCORE", ">SOLVES",
-		">ELAPSED", ">SOLVE TIME", ">SCORED IN", ">SOLVED IN", "@LAST SOLVE", "@FINISHED")
+		">ELAPSED", ">SOLVE TIME", ">RELEASE TIME", ">SCORED IN", ">SOLVED IN", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
 		rank := "-"
 		if r.Rank > 0 {
@@ -133,20 +137,22 @@ func BoardTable(rows []rest.Row) *term.Table {
 		}
 		t.Add(rank, r.Team, r.Name, term.OrDash(r.Division), term.OrDash(strings.ReplaceAll(r.Status, "_", " ")),
 			r.Score, strconv.FormatUint(uint64(r.Solves), 10), term.Stopwatch(r.Elapsed), term.Stopwatch(r.SolveTime),
-			term.Stopwatch(r.TimeToLastScore), term.Stopwatch(r.TimeToLastSolve), r.LastSolve, r.FinishedAt)
+			term.Stopwatch(r.ReleaseTime), term.Stopwatch(r.TimeToLastScore), term.Stopwatch(r.TimeToLastSolve),
+			r.LastSolve, r.FinishedAt)
 	}
-	return t.WithoutEmpty("DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "SCORED IN", "SOLVED IN")
+	return t.WithoutEmpty("DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "RELEASE TIME", "SCORED IN", "SOLVED IN")
 }
 
 // maxHistory is the largest number of teams in a score history.
 const maxHistory = 20
 
-func readHistory(
-	ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int,
-) (command.View, error) {
-	h, err := client.Call(ctx, c, rest.GetLeaderboardHistory,
-		rest.HistoryParams{Hunt: hunt, Division: division, Top: min(cmp.Or(limit, maxHistory), maxHistory)},
-		nil)
+func readHistory(ctx context.Context, c *client.Client, which rest.LeaderboardParams, limit int) (command.View, error) {
+	h, err := client.Call(ctx, c, rest.GetLeaderboardHistory, rest.HistoryParams{
+		Hunt:     which.Hunt,
+		Division: which.Division,
+		Category: which.Category,
+		Top:      min(cmp.Or(limit, maxHistory), maxHistory),
+	}, nil)
 	return command.View{Body: h, Text: func(p *term.Page) {
 		t := term.NewTable("TEAM", "NAME", "@AT", ">SCORE")
 		for _, team := range h.History {

@@ -41,6 +41,7 @@ func teamAdd(a *command.App) *cobra.Command {
 	f.StringVar(&c.Body.Name, "name", "", "the team's `NAME` (default: its id)")
 	f.StringVar(&c.Body.Kind, "kind", "", kindUsage)
 	f.StringVar(&c.Body.Division, "division", "", "leaderboard `DIVISION`")
+	f.StringSliceVar(&c.Body.Categories, "categories", nil, "the `IDS` of its categories, separated by commas")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
 
@@ -112,6 +113,9 @@ func teamText(p *term.Page, t *rest.Team) {
 	if t.Division != "" {
 		p.Printf("plays   in division %s\n", t.Division)
 	}
+	if len(t.Categories) > 0 {
+		p.Printf("ranks   in %s\n", strings.Join(t.Categories, ", "))
+	}
 	if len(t.Route) > 0 {
 		p.Printf("route   %s\n", joinIDs(t.Route, ", "))
 	}
@@ -173,19 +177,21 @@ func teamList(a *command.App) *cobra.Command {
 }
 
 func teamsText(p *term.Page, teams []rest.Team, link func(code string) string) {
-	t := term.NewTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT",
-		"PACK", "=JOIN CODE", "=JOIN LINK")
+	t := term.NewTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", "CATEGORIES", ">SCORE", ">SOLVES", "@START",
+		">LIMIT", "PACK", "=JOIN CODE", "=JOIN LINK")
 	for i := range teams {
 		team := &teams[i]
-		t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division), team.Score, team.Solves,
+		t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division),
+			term.OrDash(strings.Join(team.Categories, ",")), team.Score, team.Solves,
 			team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.Pack),
 			term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
 	}
-	p.Table(t.WithoutEmpty("START", "LIMIT", "PACK", "JOIN CODE", "JOIN LINK"))
+	p.Table(t.WithoutEmpty("CATEGORIES", "START", "LIMIT", "PACK", "JOIN CODE", "JOIN LINK"))
 }
 
 func teamUpdate(a *command.App) *cobra.Command {
 	var name, kind, status, division, startsAt, limit, reason string
+	var categories []string
 	c := command.NewCall(a, rest.UpdateTeam, &cobra.Command{
 		Use:   "update HUNT TEAM",
 		Short: "Rename, reschedule, hide or disqualify a team",
@@ -203,6 +209,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	f.StringVar(&kind, "kind", "", kindUsage)
 	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
 	f.StringVar(&division, "division", "", "leaderboard `DIVISION`; empty for none")
+	f.StringSliceVar(&categories, "categories", nil, "the `IDS` of all its categories, separated by commas; empty for none")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage+"; empty for none")
 	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
@@ -223,9 +230,12 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 			StartsAt:  given("starts-at", &startsAt),
 			TimeLimit: given("time-limit", &limit),
 		}
+		if f.Changed("categories") {
+			c.Body.Categories = &categories
+		}
 		if c.Body == (rest.TeamPatch{}) {
 			return command.Usagef(
-				"nothing to change: set --name, --kind, --status, --division, --starts-at or --time-limit",
+				"nothing to change: set --name, --kind, --status, --division, --categories, --starts-at or --time-limit",
 			)
 		}
 		c.Body.Reason = reason

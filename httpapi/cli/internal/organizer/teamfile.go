@@ -16,6 +16,7 @@ import (
 
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/rest"
 )
@@ -78,7 +79,7 @@ func (f *teamFile) readHeader(cells []string) {
 
 	for i, name := range header {
 		switch name {
-		case "team", "name", "division", "starts_at", "time_limit":
+		case "team", "name", "division", "categories", "starts_at", "time_limit":
 			if slices.Index(header, name) < i {
 				f.reject("column %q is repeated", name)
 				return
@@ -122,6 +123,8 @@ func (f *teamFile) readTeam(cells []string) {
 		Name:     f.cell(cells, "name"),
 		Division: strings.TrimSpace(f.cell(cells, "division")),
 	}
+	t.Categories = splitCategories(f.cell(cells, "categories"))
+	_, validCategories := rules.NewCategorySet(t.Categories)
 	badClock := setOwnClock(&t, strings.TrimSpace(f.cell(cells, "starts_at")),
 		strings.TrimSpace(f.cell(cells, "time_limit")))
 
@@ -136,12 +139,21 @@ func (f *teamFile) readTeam(cells []string) {
 		// clean has recorded the problem.
 	case len(t.Division) > fsm.MaxID:
 		f.reject("team %s: the division has more than %d bytes", t.ID, fsm.MaxID)
+	case !validCategories:
+		f.reject("team %s: the categories must be at most %d ids, separated by spaces or commas",
+			t.ID, rules.MaxTeamCategories)
 	case badClock != nil:
 		f.reject("team %s: %v", t.ID, badClock)
 	default:
 		f.defined[t.ID] = f.line
 		f.teams = append(f.teams, t)
 	}
+}
+
+// splitCategories returns the ids in a cell, or nil if it has none.
+func splitCategories(cell string) []string {
+	spaced := strings.NewReplacer(",", " ", ";", " ").Replace(cell)
+	return slices.Collect(strings.FieldsSeq(spaced))
 }
 
 // cell returns a row's value in a column, or "". It undoes the formula escape of writeRow only

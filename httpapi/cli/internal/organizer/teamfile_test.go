@@ -89,6 +89,12 @@ func TestParseTeams(t *testing.T) {
 			"",
 		},
 		{"control character", "team\tname\na\tA\x07\n", nil, "line 2: team a: "},
+		{
+			"categories", "team;name;categories\na;A;vet, open  mixed\n",
+			[]rest.NewTeam{{ID: "a", Name: "A", Categories: []string{"vet", "open", "mixed"}}},
+			"",
+		},
+		{"a category's title", "team,name,categories\na,A,Veterans\n", nil, "line 2: team a: the categories must be"},
 		{"twice", "team\tname\na\tA\nb\tB\na\tC\n", nil, "line 4: team a is on line 2 already"},
 		{"not UTF-8", "team\tname\na\t\xff\n", nil, "line 2: not UTF-8"},
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
@@ -26,8 +27,9 @@ func teamImport(a *command.App) *cobra.Command {
 		Long: `Register teams from a spreadsheet export: values separated by tabs, commas or semicolons
 (or as declared by a first line "sep="), quoted as in CSV, in UTF-8 or UTF-16. The
 header line names the columns "team" (the ID: a-z, 0-9, ".", "_", "-"), "name" and,
-optionally, "division", "starts_at" (as in 2026-05-01T10:15:00+02:00) and "time_limit"
-(as in 90m), in any order and case. Other columns are ignored with a warning.
+optionally, "division", "categories" (IDs separated by spaces or commas), "starts_at"
+(as in 2026-05-01T10:15:00+02:00) and "time_limit" (as in 90m), in any order and case.
+Other columns are ignored with a warning.
 Spaces in a name are kept; direction controls are removed with a warning. The whole file
 is validated before any team is registered.
 
@@ -140,6 +142,9 @@ func warnUnchanged(progress *term.StatusLine, sent *rest.NewTeam, t *rest.Team) 
 	}
 	if sent.Division != "" && t.Division != sent.Division {
 		progress.Printf("team %s exists and is not moved to division %s"+help, sent.ID, term.Printable(sent.Division))
+	}
+	if set, _ := rules.NewCategorySet(sent.Categories); set != "" && !slices.Equal(set.IDs(), t.Categories) {
+		progress.Printf("team %s exists and keeps its categories"+help, sent.ID)
 	}
 	if keepsOtherClock(sent, t) {
 		progress.Printf("team %s exists and keeps its start and time limit"+help, sent.ID)

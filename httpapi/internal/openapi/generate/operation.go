@@ -25,6 +25,7 @@ var sharedParams = map[string]string{
 		"view, marked by local, if the controller does not respond.",
 	"view":     "public: during a freeze, give an organizer the frozen scores that everyone else gets.",
 	"division": "Only teams of this division, ranked among themselves.",
+	"category": "Only teams of this category of the hunt, ranked among themselves. It can be combined with division.",
 	"clue":     "Only rows of this clue.",
 	"search":   "Only teams whose id, name or division contains this text, ignoring case.",
 	"results":  "Whether to include the teams, their events and photos, and the pauses.",

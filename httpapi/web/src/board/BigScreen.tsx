@@ -2,6 +2,7 @@ import { Snowflake, Trophy, WifiOff } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
+import { categoryOptions, categoryTitle } from '../admin/teams/categories';
 import { divisionTitle } from '../admin/teams/divisions';
 import { historyQuery, leaderboardQuery, useNow, useQuery } from '../data/live';
 import type { Hunt } from '../data/model';
@@ -35,9 +36,12 @@ export function BigScreen() {
 }
 
 function Standings({ hunt }: { hunt: Hunt }) {
-  const [division, setDivision] = useDivision();
-  const { data: board, asOf } = useQuery(division, events, leaderboardQuery(division, MAX_ROWS));
-  const { data: history } = useQuery(division, events, historyQuery(division));
+  const [division, setDivision] = useParameter('division');
+  const [chosen, setCategory] = useParameter('category');
+  const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
+  const key = JSON.stringify([division, category]);
+  const { data: board, asOf } = useQuery(key, events, leaderboardQuery(division, MAX_ROWS, category));
+  const { data: history } = useQuery(key, events, historyQuery(division, category));
   const offline = useConnection() === 'offline' && (
     <Chip tone="bad" icon={WifiOff}>
       {t.bigScreen.offline}
@@ -81,9 +85,17 @@ function Standings({ hunt }: { hunt: Hunt }) {
         </main>
       ) : (
         <main className="screen-main">
-          <Ranks {...{ hunt, board, division }}>
+          <Ranks {...{ hunt, board, division, category }}>
             {divisions.length > 0 && (
               <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
+            )}
+            {hunt.categories && (
+              <Segmented
+                label={t.bigScreen.category}
+                options={categoryOptions(hunt, t.bigScreen.allCategories)}
+                value={category}
+                onChange={setCategory}
+              />
             )}
             <div className="row" role="status">
               {board?.frozen && (
@@ -127,17 +139,17 @@ function Invitation({ hunt }: { hunt: Hunt }) {
   );
 }
 
-/** The division is part of the URL, so that each of several screens can show its own. */
-function useDivision(): [string, (division: string) => void] {
-  const [division, setDivision] = useState(() => new URLSearchParams(location.search).get('division') ?? '');
-  const select = (division: string) => {
+/** The division and the category are part of the URL, so that each of several screens can show its own. */
+function useParameter(name: 'division' | 'category'): [string, (value: string) => void] {
+  const [value, setValue] = useState(() => new URLSearchParams(location.search).get(name) ?? '');
+  const select = (value: string) => {
     const url = new URL(location.href);
-    if (division) url.searchParams.set('division', division);
-    else url.searchParams.delete('division');
+    if (value) url.searchParams.set(name, value);
+    else url.searchParams.delete(name);
     history.replaceState(null, '', url);
-    setDivision(division);
+    setValue(value);
   };
-  return [division, select];
+  return [value, select];
 }
 
 /** Keeps the display on, where the browser allows it. The lock ends whenever the page is hidden. */

@@ -15,18 +15,19 @@ interface Props {
   hunt: Hunt;
   board?: Leaderboard;
   division: string;
+  category: string;
   /** Controls that share the line of the pager. */
   children: ReactNode;
 }
 
 /** One page of the leaderboard. On a large screen the pages turn by themselves. */
-export function Ranks({ hunt, board, division, children }: Props) {
+export function Ranks({ hunt, board, division, category, children }: Props) {
   const rows = board?.leaderboard ?? [];
   const pages = Math.max(1, Math.ceil(rows.length / PAGE_SIZE));
   const [wanted, setPage] = useState(0);
   const [cycling, setCycling] = useState(() => matchMedia('(min-width: 60rem)').matches);
   const page = Math.min(wanted, pages - 1);
-  useEffect(() => setPage(0), [division]);
+  useEffect(() => setPage(0), [division, category]);
   useEffect(() => {
     if (!cycling || pages === 1) return;
     const timer = setTimeout(setPage, page === 0 ? 2 * PAGE_TIME : PAGE_TIME, (page + 1) % pages);
@@ -76,7 +77,7 @@ export function Ranks({ hunt, board, division, children }: Props) {
       {board && rows.length === 0 ? (
         <Empty icon={Users} title={t.bigScreen.noTeams} />
       ) : (
-        <ol key={`${division} ${page}`} className="ranks plain">
+        <ol key={`${division} ${category} ${page}`} className="ranks plain">
           {shown.map((row, position) => (
             <Line key={row.team} {...{ hunt, row, position, best }} showDivision={!division} />
           ))}

@@ -51,8 +51,14 @@ function earlier(a: { as_of?: string; frozen: boolean }, b: typeof a): boolean {
 }
 
 /** The first rows of the public leaderboard, including teams without a solve. */
-export function leaderboardQuery(division: string, size: number): Query<Leaderboard> {
-  const query = { include: 'all', division: division || undefined, page_size: size, view: 'public' } as const;
+export function leaderboardQuery(division: string, size: number, category = ''): Query<Leaderboard> {
+  const query = {
+    include: 'all',
+    division: division || undefined,
+    category: category || undefined,
+    page_size: size,
+    view: 'public',
+  } as const;
   const get = (consistency?: 'stale') =>
     api.GET('/v1/hunts/{hunt}/leaderboard', { params: { path, query: { ...query, consistency } } });
   return {
@@ -65,8 +71,8 @@ export function leaderboardQuery(division: string, size: number): Query<Leaderbo
 }
 
 /** The scores of the top ten over time. */
-export function historyQuery(division: string): Query<History> {
-  const query = { top: 10, division: division || undefined, view: 'public' } as const;
+export function historyQuery(division: string, category = ''): Query<History> {
+  const query = { top: 10, division: division || undefined, category: category || undefined, view: 'public' } as const;
   return {
     read: () => body(api.GET('/v1/hunts/{hunt}/leaderboard/history', { params: { path, query } })),
     changedBy: 'leaderboard',

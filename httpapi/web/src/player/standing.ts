@@ -5,7 +5,10 @@ import { format, t } from '../i18n';
 import { parseDuration } from '../i18n/format';
 
 type Criterion = keyof typeof t.results.times;
-type Times = Pick<Row, 'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time'>;
+type Times = Pick<
+  Row,
+  'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time' | 'release_time'
+>;
 
 /**
  * Returns the times of a team that the ranking compares, in its order, and then its time to the finish. Equal times are
@@ -19,6 +22,7 @@ export function timesOf({ ranking }: Pick<Hunt, 'ranking'>, row: Times): [Criter
     last_score: show(row.time_to_last_score),
     last_solve: show(row.time_to_last_solve),
     solve_time: show(row.solve_time),
+    release_time: show(row.release_time),
   };
   const listed: [Criterion, string][] = [];
   for (const criterion of [...ranking, 'elapsed'] as Criterion[]) {

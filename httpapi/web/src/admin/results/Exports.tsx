@@ -11,18 +11,32 @@ import {
 } from 'lucide-preact';
 import { results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
+import { categoryTitle } from '../teams/categories';
 import { divisionTitle } from '../teams/divisions';
 import { Panel } from '../ui';
 
 const t = results.exports;
 
-export function Exports() {
+/** Returns what the downloads of a category's results have in common. For '' they have every team. */
+function useResults(category: string) {
+  const hunt = useHunt();
+  return {
+    url: (query: { format: string; bom?: boolean }) =>
+      downloadUrl(`/v1/hunts/${hunt.id}/results`, { ...query, category: category || undefined }),
+    stem: category ? `${hunt.id}-${category}` : hunt.id,
+    note: category && ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}`,
+  };
+}
+
+export function Exports({ category }: { category: string }) {
   const { id } = useHunt();
-  const everyTeam = (format: string) => downloadUrl(`/v1/hunts/${id}/results`, { format });
+  const { url, stem, note } = useResults(category);
+  // Without a byte order mark, some spreadsheets read UTF-8 in a legacy code page.
+  const csv = (format: string) => url({ format, bom: true });
   const archive = `/v1/hunts/${id}/export`;
   const files = [
-    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp, name: `${id}-results.csv`, url: everyTeam('csv') },
-    { icon: Grid3x3, title: t.clues, help: t.cluesHelp, name: `${id}-clues.csv`, url: everyTeam('clues') },
+    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + note, name: `${stem}-results.csv`, url: csv('csv') },
+    { icon: Grid3x3, title: t.clues, help: t.cluesHelp + note, name: `${stem}-clues.csv`, url: csv('clues') },
     {
       icon: Images,
       title: t.photos,
@@ -43,16 +57,19 @@ export function Exports() {
 }
 
 /** The results for orienteering software and CTFtime. */
-export function Feeds({ division }: { division: string }) {
+export function Feeds({ division, category }: { division: string; category: string }) {
   const hunt = useHunt();
-  const { id } = hunt;
-  const iof = downloadUrl(`/v1/hunts/${id}/results`, { format: 'iof' });
-  const feed = downloadUrl(`/v1/hunts/${id}/leaderboard`, { format: 'ctftime', division: division || undefined });
+  const { url, stem, note } = useResults(category);
+  const feed = downloadUrl(`/v1/hunts/${hunt.id}/leaderboard`, {
+    format: 'ctftime',
+    division: division || undefined,
+    category: category || undefined,
+  });
   const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
-  const stem = division ? `${id}-${division}` : id;
+  const feedName = division ? `${stem}-${division}.json` : `${stem}.json`;
   const files = [
-    { icon: FileCode, title: t.iof, help: t.iofHelp, name: `${id}-results.xml`, url: iof },
-    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: feed },
+    { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${stem}-results.xml`, url: url({ format: 'iof' }) },
+    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only + note, name: feedName, url: feed },
   ];
   return <Downloads title={t.feeds} files={files} />;
 }

@@ -10,6 +10,7 @@ import { Link } from '../../ui/router';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
+import { categoryTitle } from '../teams/categories';
 import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
@@ -26,12 +27,19 @@ export default function ResultsPage() {
   const hunt = useHunt();
   const over = phaseOf(hunt, useNow(10_000)) === 'over';
   const [division, setDivision] = useState('');
+  const [chosen, setCategory] = useState('');
+  const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
   const [presented, setPresented] = useState<Row[]>();
   const [confirming, setConfirming] = useState(false);
   const [opening, publishing] = [useAction(), useAction()];
 
   async function present() {
-    const { data: board } = await readBoard(hunt.id, { division, page_size: MAX_PLACES, consistency: 'strong' });
+    const { data: board } = await readBoard(hunt.id, {
+      division,
+      category,
+      page_size: MAX_PLACES,
+      consistency: 'strong',
+    });
     if (!board.leaderboard[0]?.rank) throw new UserError(t.reveal.none);
     // The dialog is opened last, so that it is above the page in the top layer.
     await document.documentElement.requestFullscreen?.().catch(() => {});
@@ -69,14 +77,14 @@ export default function ResultsPage() {
         </Callout>
       )}
       <div className="results-layout">
-        <Standings {...{ division, setDivision }} />
+        <Standings {...{ division, setDivision, category, setCategory }} />
         <div className="stack">
-          <Exports />
+          <Exports category={category} />
           <Erasure running={!over} />
           <details className="disclosure">
             <summary>{t.technical}</summary>
             <div className="stack">
-              <Feeds division={division} />
+              <Feeds {...{ division, category }} />
               <Webhooks />
               <StoragePanel hunt={hunt.id} />
             </div>
@@ -96,7 +104,7 @@ export default function ResultsPage() {
       {presented && (
         <Reveal
           title={hunt.title}
-          division={divisionTitle(hunt, division)}
+          division={[divisionTitle(hunt, division), categoryTitle(hunt, category)].filter(Boolean).join(' · ')}
           standings={presented}
           rules={hunt}
           publish={hunt.frozen ? { ...publishing, run: () => void publishing.run(publish) } : undefined}

@@ -9,6 +9,7 @@ import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { aged, api, useHunt, useQuery } from '../data';
+import { categoryOptions } from '../teams/categories';
 import { divisionTitle } from '../teams/divisions';
 import { readTeams } from '../teams/shared';
 import { Loaded, Panel, Select, Table, type Column } from '../ui';
@@ -22,6 +23,7 @@ const MAX_ROWS = 1000;
 
 interface Query {
   division: string;
+  category: string;
   page_size: number;
   include?: 'all';
   view?: 'public';
@@ -29,11 +31,21 @@ interface Query {
 }
 
 export function readBoard(hunt: string, query: Query) {
-  const params = { path: { hunt }, query: { ...query, division: query.division || undefined } };
+  const params = {
+    path: { hunt },
+    query: { ...query, division: query.division || undefined, category: query.category || undefined },
+  };
   return aged(api.GET('/v1/hunts/{hunt}/leaderboard', { params }));
 }
 
-export function Standings({ division, setDivision }: { division: string; setDivision: (division: string) => void }) {
+interface Props {
+  division: string;
+  setDivision: (division: string) => void;
+  category: string;
+  setCategory: (category: string) => void;
+}
+
+export function Standings({ division, setDivision, category, setCategory }: Props) {
   const hunt = useHunt();
   // The page may be on a projector already, so the real standings are shown only on request.
   const [view, setView] = useState<'public' | 'real'>('public');
@@ -41,7 +53,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
   const [explained, setExplained] = useState<string>();
   const compare = hunt.frozen && view === 'real';
   async function read(consistency?: 'stale') {
-    const common = { division, consistency };
+    const common = { division, category, consistency };
     const [board, frozen] = await Promise.all([
       readBoard(hunt.id, {
         ...common,
@@ -54,12 +66,16 @@ export function Standings({ division, setDivision }: { division: string; setDivi
     const data = { ...board.data, frozen: frozen && new Map(frozen.data.leaderboard.map((row) => [row.team, row])) };
     return { data, age: board.age };
   }
-  const query = useQuery(JSON.stringify([division, size, hunt.frozen, compare]), async () => (await read()).data, {
-    readStale: () => read('stale'),
-    on: ['leaderboard', 'hunt'],
-    spacing: 1500,
-    keep: true,
-  });
+  const query = useQuery(
+    JSON.stringify([division, category, size, hunt.frozen, compare]),
+    async () => (await read()).data,
+    {
+      readStale: () => read('stale'),
+      on: ['leaderboard', 'hunt'],
+      spacing: 1500,
+      keep: true,
+    },
+  );
   const { divisions = [], frozen, leaderboard = [], next_page_token: more } = query.data ?? {};
   // Teams that are on no leaderboard come last, so they are read only once all others are shown.
   const complete = !!query.data && !more;
@@ -72,7 +88,9 @@ export function Standings({ division, setDivision }: { division: string; setDivi
     { on: hunt.offline ? ['leaderboard'] : [], spacing: 5000 },
   );
   const claims = new Map(marksClaims ? teams.map((team) => [team.id, team.claimed_solves]) : []);
-  const others = unlistedOf(complete ? teams : []).filter((row) => !division || row.division === division);
+  const isSelected = (row: Result) =>
+    (!division || row.division === division) && (!category || row.categories?.includes(category));
+  const others = unlistedOf(complete ? teams : []).filter(isSelected);
   const listed = resultsOf(leaderboard);
   const rows = [...listed, ...others.filter(({ team }) => !listed.some((row) => row.team === team))];
   // Their figures are the real ones, which a freeze must hide.
@@ -168,6 +186,15 @@ export function Standings({ division, setDivision }: { division: string; setDivi
               }))}
               value={division}
               onChange={setDivision}
+            />
+          )}
+          {hunt.categories && (
+            <Select
+              compact
+              label={t.category}
+              options={categoryOptions(hunt, t.allCategories)}
+              value={category}
+              onChange={setCategory}
             />
           )}
         </>

@@ -28,9 +28,9 @@ export function resultsOf(rows: Row[]): Result[] {
 
 /** Returns the results of the teams that are on no leaderboard. */
 export function unlistedOf(teams: Team[]): Result[] {
-  return teams.flatMap(({ id, name, kind, status, division, score, solves }) => {
+  return teams.flatMap(({ id, name, kind, status, division, categories, score, solves }) => {
     const reason = status !== 'active' ? (status as Status) : kind === 'test' ? 'test' : undefined;
-    return reason ? { team: id, name, division, score, solves, status: reason } : [];
+    return reason ? { team: id, name, division, categories, score, solves, status: reason } : [];
   });
 }
 
@@ -43,8 +43,8 @@ export const timeCriteria = ({ ranking }: Rules) => ranking.filter((by): by is T
 /** Returns what a criterion compares, in milliseconds with their fraction, or undefined if the team has no such time. */
 function timeBy(by: TimeCriterion, row: Result, rules: Rules): number | undefined {
   if (by !== 'finish') {
-    const { elapsed, time_to_last_score: last_score, time_to_last_solve: last_solve, solve_time } = row;
-    const text = row.solves > 0 ? { elapsed, last_score, last_solve, solve_time }[by] : undefined;
+    const { elapsed, time_to_last_score: last_score, time_to_last_solve: last_solve, solve_time, release_time } = row;
+    const text = row.solves > 0 ? { elapsed, last_score, last_solve, solve_time, release_time }[by] : undefined;
     return text === undefined ? undefined : parseDuration(text);
   }
   if (!row.finished_at) return undefined;

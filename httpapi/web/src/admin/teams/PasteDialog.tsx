@@ -8,6 +8,7 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import { errorMessage, refresh, request, useHunt, UserError, type Schemas } from '../data';
 import { FormDialog, Select, TextArea, toast } from '../ui';
+import { categoryTitles } from './categories';
 import { divisionTitle } from './divisions';
 import { rememberPasted } from './order';
 import { entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
@@ -150,11 +151,13 @@ function Preview({ entries, columns, rejected, choose, warningOf }: PreviewProps
   const shown = [2, 1, 0]
     .flatMap((level) => entries.filter((entry) => urgency(entry) === level))
     .slice(0, PREVIEW_ROWS);
-  const options = fields.map((value) => ({ value, label: text.paste.fields[value] }));
+  const offered = fields.filter((field) => field !== 'categories' || hunt.categories || columns.includes(field));
+  const options = offered.map((value) => ({ value, label: text.paste.fields[value] }));
   function cell({ team, cells }: Entry, field: RosterField, i: number) {
     const start = timeOf(team.starts_at);
     if (field === 'starts_at' && start) return (start % MINUTE ? format.exactTime : format.time)(start, WITH_DATE);
     if (field === 'division' && team.division) return divisionTitle(hunt, team.division);
+    if (field === 'categories' && team.categories) return categoryTitles(hunt, team.categories);
     if (field === 'time_limit' && team.time_limit) return format.duration(parseDuration(team.time_limit));
     return cells[i];
   }

@@ -24,6 +24,7 @@ import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
+import { categoryTitles } from './categories';
 import { clueCount, divisionTitle } from './divisions';
 import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
@@ -87,9 +88,10 @@ export default function TeamPage() {
       />
     </>
   );
-  const subtitle = (team.division || team.kind !== 'normal' || team.status !== 'active') && (
+  const subtitle = (team.division || team.categories || team.kind !== 'normal' || team.status !== 'active') && (
     <>
       {team.division && <span>{text.division({ name: divisionTitle(hunt, team.division) })}</span>}
+      {team.categories && <bdi>{categoryTitles(hunt, team.categories)}</bdi>}
       <TeamChips team={team} />
     </>
   );

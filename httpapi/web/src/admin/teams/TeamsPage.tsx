@@ -26,6 +26,7 @@ import { api, body, useHunt, useQuery, type Team } from '../data';
 import { StartDialog } from '../live/schedule';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
+import { categoryTitles } from './categories';
 import { divisionTitle } from './divisions';
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
@@ -216,6 +217,11 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
     teams.some((team) => team.division) && {
       header: text.fields.division,
       cell: (team) => <bdi>{divisionTitle(hunt, team.division)}</bdi>,
+    },
+    teams.some((team) => team.categories) && {
+      header: text.fields.categories,
+      optional: true,
+      cell: (team) => <bdi>{categoryTitles(hunt, team.categories)}</bdi>,
     },
     teams.some((team) => team.starts_at) && {
       header: text.fields.start,

@@ -18,8 +18,12 @@ export function needsDivision(hunt: Pick<Hunt, 'document'>): boolean {
 
 /** Returns the id of the division that a text names, or undefined if the hunt declares others. */
 export function findDivision({ divisions }: Pick<Hunt, 'divisions'>, name: string): string | undefined {
-  if (!divisions?.length) return name;
+  return divisions?.length ? findDeclared(divisions, name) : name;
+}
+
+/** Returns the id of the division or category that has a text as its id or its title. */
+export function findDeclared(declared: { id: string; title: string }[], name: string): string | undefined {
   const same = (text: string) => text.normalize().toLowerCase() === name.normalize().toLowerCase();
-  const exact = divisions.find(({ id }) => id === name);
-  return (exact ?? divisions.find(({ title }) => same(title)) ?? divisions.find(({ id }) => same(id)))?.id;
+  const exact = declared.find(({ id }) => id === name);
+  return (exact ?? declared.find(({ title }) => same(title)) ?? declared.find(({ id }) => same(id)))?.id;
 }

@@ -6,7 +6,7 @@ import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';
-import { FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
+import { Checkbox, FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
 import { needsDivision } from './divisions';
 import { teamId } from './roster';
 import { MINUTE, timeOf, timestamp } from './starts';
@@ -37,14 +37,33 @@ function DivisionInput(props: { value: string; onChange: (division: string) => v
   return <Select label={text.fields.division} {...{ required, options }} {...props} />;
 }
 
+function CategoriesInput({ value, onChange }: { value: string[]; onChange: (categories: string[]) => void }) {
+  const { categories } = useHunt();
+  if (!categories) return null;
+  return (
+    <fieldset className="team-categories">
+      <legend>{text.fields.categories}</legend>
+      {categories.map(({ id, title }) => (
+        <Checkbox
+          key={id}
+          label={title}
+          value={value.includes(id)}
+          onChange={(on) => onChange(on ? [...value, id] : value.filter((other) => other !== id))}
+        />
+      ))}
+    </fieldset>
+  );
+}
+
 export function AddDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const [name, setName] = useState('');
   const [division, setDivision] = useState('');
+  const [categories, setCategories] = useState<string[]>();
   const [kind, setKind] = useState<Kind>('normal');
 
   async function submit(key: string) {
-    const team = { name: name.trim(), division: division.trim() || undefined, kind };
+    const team = { name: name.trim(), division: division.trim() || undefined, categories, kind };
     const params = { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } };
     const register = (id?: string) => api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, id } });
     // Names need not be unique. If the readable id is taken, the server chooses one.
@@ -57,14 +76,15 @@ export function AddDialog({ onClose }: { onClose: () => void }) {
     <FormDialog title={text.add.open} action={text.add.action} onSubmit={submit} onClose={onClose}>
       <Field label={text.fields.name} required maxLength={200} autoComplete="off" value={name} onChange={setName} />
       <DivisionInput value={division} onChange={setDivision} />
+      <CategoriesInput value={categories ?? []} onChange={setCategories} />
       <KindSelect value={kind} onChange={setKind} />
     </FormDialog>
   );
 }
 
 /** A team's editable fields. An empty text removes a value. */
-function profileOf({ name, kind, status, division = '', starts_at = '', time_limit = '' }: Team) {
-  return { name, kind, status, division, starts_at, time_limit };
+function profileOf({ name, kind, status, division = '', categories = [], starts_at = '', time_limit = '' }: Team) {
+  return { name, kind, status, division, categories, starts_at, time_limit };
 }
 
 type Profile = ReturnType<typeof profileOf>;
@@ -99,6 +119,7 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
       <Field label={text.fields.name} required maxLength={200} value={form.name} onChange={set('name')} />
       <DivisionInput value={form.division} onChange={set('division')} />
       {changesCourse && team.solves > 0 && <Callout tone="warn">{text.edit.moveWarning}</Callout>}
+      <CategoriesInput value={form.categories} onChange={(categories) => setEdits({ ...edits, categories })} />
       <div className="stack tight">
         <div className="pair team-times">
           <TimeInput

@@ -2,9 +2,10 @@
 
 import type { Hunt, Schemas } from '../../data/model';
 import { fromLocalTime, toLocalTime } from '../../i18n/zone';
+import { findCategories } from './categories';
 import { findDivision, needsDivision } from './divisions';
 
-export const fields = ['name', 'division', 'starts_at', 'time_limit', 'id', 'ignore'] as const;
+export const fields = ['name', 'division', 'categories', 'starts_at', 'time_limit', 'id', 'ignore'] as const;
 export type RosterField = (typeof fields)[number];
 
 export interface Roster {
@@ -17,13 +18,15 @@ export interface Entry {
   line: number;
   cells: string[];
   team: Schemas['NewTeam'] & { id: string };
-  problem?: 'no_name' | 'bad_id' | 'no_division' | 'bad_division' | 'bad_start' | 'bad_limit' | 'repeated';
+  problem?:
+    'no_name' | 'bad_id' | 'no_division' | 'bad_division' | 'bad_category' | 'bad_start' | 'bad_limit' | 'repeated';
 }
 
 const headers: [RegExp, RosterField][] = [
   [/^(team[ _]?)?names?$/, 'name'],
   [/^(team[ _]?)?id$/, 'id'],
   [/^(division|class|category|group)$/, 'division'],
+  [/^categories$/, 'categories'],
   [/^(start|starts_at|start[ _]time)$/, 'starts_at'],
   [/^(time[ _])?limit$/, 'time_limit'],
 ];
@@ -147,10 +150,10 @@ export function parseLimit(text: string): string | undefined {
   return /^(\d+(\.\d+)?[hms])+$/.test(compact) ? compact : undefined;
 }
 
-/** Returns a team for each row. A declared division is named by its id or its title. */
+/** Returns a team for each row. A declared division or category is named by its id or its title. */
 export function entriesOf(
   { columns, rows }: Roster,
-  hunt: Pick<Hunt, 'divisions' | 'document'>,
+  hunt: Pick<Hunt, 'divisions' | 'categories' | 'document'>,
   calendar: Calendar,
 ): Entry[] {
   const ids = new Set<string>();
@@ -158,13 +161,16 @@ export function entriesOf(
     const cell = (field: RosterField) => cells[columns.indexOf(field)] || undefined;
     const [name = '', named, start, limit] = (['name', 'division', 'starts_at', 'time_limit'] as const).map(cell);
     const division = named && findDivision(hunt, named);
+    const listed = cell('categories');
+    const categories = listed ? findCategories(hunt, listed) : undefined;
     const id = cell('id') ?? teamId(name, division);
     const times = { starts_at: start && parseStart(start, calendar), time_limit: limit && parseLimit(limit) };
-    const entry: Entry = { line, cells, team: { id, name, division, position: i + 1, ...times } };
+    const entry: Entry = { line, cells, team: { id, name, division, categories, position: i + 1, ...times } };
     if (!name) entry.problem = 'no_name';
     else if (!/^[a-z0-9][a-z0-9._-]{0,63}$/.test(id)) entry.problem = 'bad_id';
     else if (named && !division) entry.problem = 'bad_division';
     else if (!division && needsDivision(hunt)) entry.problem = 'no_division';
+    else if (listed && !categories) entry.problem = 'bad_category';
     else if (start && !times.starts_at) entry.problem = 'bad_start';
     else if (limit && !times.time_limit) entry.problem = 'bad_limit';
     else if (ids.has(id)) entry.problem = 'repeated';

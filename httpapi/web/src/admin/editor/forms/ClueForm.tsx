@@ -224,7 +224,7 @@ function Scoring({ clue }: { clue: Cursor }) {
   return (
     <f.Section
       title={catalog.scoring.title}
-      of={[scoring, clue.at('first_solves')]}
+      of={[scoring, clue.at('first_solves'), clue.at('tie_break')]}
       summary={kind ? summary : t.common.points({ n: points })}
     >
       <f.SelectField
@@ -258,6 +258,14 @@ function Scoring({ clue }: { clue: Cursor }) {
         at={clue.at('first_solves')}
         label={catalog.scoring.bonuses}
         placeholder={catalog.scoring.bonusesExample}
+      />
+      <f.Override
+        at={clue.at('tie_break')}
+        label={catalog.scoring.tieBreak}
+        hint={catalog.scoring.tieBreakHelp}
+        on={true}
+        off={false}
+        byDefault
       />
     </f.Section>
   );

@@ -30,23 +30,31 @@ interface Props {
   rounds: [string, string][];
 }
 
-function Division({ at, rounds, taken }: Props & { taken: (id: string) => boolean }) {
+type Taken = (id: string) => boolean;
+
+/**
+ * Returns the title of a division or a category. Lists of teams and results name one by its id, so that follows the
+ * title until it is saved and a team can have it.
+ */
+function titleWithId(at: Cursor, noun: string, saved: { id: string }[] | undefined, taken: Taken): Cursor {
   const id = at.at('id');
   const title = at.at('title');
-  const saved = useHunt().divisions?.some((division) => division.id === id.text);
-  // Lists of teams and results name a division by its id, so that follows the title until a team can have it.
-  const follows = !saved && (id.text === slug(title.text) || id.text.startsWith('division-'));
+  const isSaved = saved?.some((other) => other.id === id.text);
+  const follows = !isSaved && (id.text === slug(title.text) || id.text.startsWith(`${noun}-`));
   function setTitle(to: Value, source?: string) {
     const wanted = slug(asText(to));
     const free = wanted === id.text || (wanted && !taken(wanted));
-    at.update(
-      (old) => ({ ...asObject(old), title: to, ...(follows && { id: free ? wanted : newId('division') }) }),
-      source,
-    );
+    at.update((old) => ({ ...asObject(old), title: to, ...(follows && { id: free ? wanted : newId(noun) }) }), source);
   }
+  return title.with(title.value, setTitle);
+}
+
+function Division({ at, rounds, taken }: Props & { taken: Taken }) {
+  const id = at.at('id');
+  const title = titleWithId(at, 'division', useHunt().divisions, taken);
   return (
     <>
-      <f.TextField at={title.with(title.value, setTitle)} label={words.label} placeholder={words.example} />
+      <f.TextField at={title} label={words.label} placeholder={words.example} />
       <GroupProblems at={at} />
       <f.More of={[at.at('rounds'), at.at('limit'), id]}>
         <f.DurationField at={at.at('limit')} label={catalog.settings.limit} placeholder={words.sameLimit} />
@@ -81,5 +89,35 @@ function Rounds({ at, rounds }: Props) {
       ))}
       <p className="muted small">{words.roundsHelp}</p>
     </fieldset>
+  );
+}
+
+export function Categories({ hunt }: { hunt: Cursor }) {
+  const { title, help, name, add } = catalog.categories;
+  const categories = hunt.at('categories').optional;
+  const ids = categories.items.map((category) => category.at('id').text);
+  const summary = categories.items.map((category) => category.at('title').text || category.at('id').text).join(' · ');
+  return (
+    <f.Section title={title} of={[categories]} summary={summary || catalog.form.none}>
+      <p className="muted small">{help}</p>
+      <f.Items at={categories} name={name} add={{ label: add, item: () => ({ id: newId('category') }) }}>
+        {(category) => <Category at={category} taken={(id) => ids.includes(id)} />}
+      </f.Items>
+    </f.Section>
+  );
+}
+
+function Category({ at, taken }: { at: Cursor; taken: Taken }) {
+  const { label, example, idHelp } = catalog.categories;
+  const id = at.at('id');
+  const title = titleWithId(at, 'category', useHunt().categories, taken);
+  return (
+    <>
+      <f.TextField at={title} label={label} placeholder={example} />
+      <GroupProblems at={at} />
+      <f.More of={[id]}>
+        <f.IdField key={id.text} at={id} hint={idHelp} taken={taken} onRename={id.set} />
+      </f.More>
+    </>
   );
 }

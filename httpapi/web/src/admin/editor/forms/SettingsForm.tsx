@@ -8,7 +8,7 @@ import { asList, asObject, type Cursor, type Value } from '../json';
 import { clockDefaults } from '../places';
 import { Attempts } from './Attempts';
 import { Brand } from './Brand';
-import { Divisions } from './Divisions';
+import { Categories, Divisions } from './Divisions';
 import * as f from './fields';
 import { KeySettings } from './Keys';
 import { Languages } from './Languages';
@@ -111,6 +111,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           />
         </f.Section>
         <Divisions hunt={hunt} />
+        <Categories hunt={hunt} />
         <Stations hunt={hunt} />
         {revoked.value !== undefined && (
           <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>

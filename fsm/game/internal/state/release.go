@@ -1,0 +1,113 @@
+package state
+
+import "cairn/fsm"
+
+// The criterion ByReleaseTime sums, over a team's solves, the time from the clue's unlock to the solve.
+//
+// The unlock is the one that the team had, by the gate that was in force at the time; see gate.go. An edit that opens
+// a clue at once therefore counts from the edit, and one that postpones a clue changes nothing for the teams that
+// already have it.
+//
+// Unlocks follow the times of play, but a solve has its counted time; see queued.go. Unless claimed times count, a
+// team that was offline is thus charged until the server received its solve, and never less than with a signal.
+
+// releaseTime returns the microseconds that ByReleaseTime compares. It evaluates the gate of every solved clue.
+func (h *Ruleset) releaseTime(t *Team) (sum fsm.Time) {
+	unlocks := Unlocks{H: h, T: t}
+	for _, row := range t.Clues.Rows {
+		if !row.Ranked || !h.BreaksTies(uint32(row.Clue)) {
+			continue
+		}
+
+		// A clue counts from the team's start at the earliest. So does one that was not unlocked by the time of its
+		// solve, as when staff granted it or revoked the solve that had unlocked it: a time of 0 would be unearned.
+		us := h.solveTime(t, row.SolvedAt)
+		if released := unlocks.releasedAt(row.Clue); released <= row.SolvedAt {
+			us = min(us, h.truncate(h.Rules.Pauses.Between(released, row.SolvedAt)))
+		}
+		sum += us
+	}
+	return sum
+}
+
+// releasedAt returns when a gate, a purchase or an organizer unlocked a clue, or never.
+func (u *Unlocks) releasedAt(clue uint16) fsm.Time {
+	if at, imported := u.T.importedReleases()[uint32(clue)]; imported {
+		return at
+	}
+
+	// If the gate was open when the team registered, the clue counts from when its condition began to hold. Otherwise
+	// a team could solve what others have passed on, and register afterwards; and the play of an import, which precedes
+	// the registration, would take no time. Edits from before then are ignored, because a partition has none from
+	// before its first team.
+	at, g := u.firstOpenGate(clue, false)
+	if at == u.T.Admitted(u.H) {
+		at = u.opensFrom(g, 0)
+	}
+
+	if p := u.T.Progress(uint32(clue)); p.Forced {
+		at = min(at, p.ForcedAt)
+	}
+	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought {
+		at = min(at, purchase.At)
+	}
+	return at
+}
+
+// ExportedRelease returns the unlock that an archive must state for a solve of t, or 0 if the installed rules give it.
+// An archive has only the last version of the hunt, so a copy could not derive an unlock by an earlier gate.
+func (h *Ruleset) ExportedRelease(t *Team, clue uint32) fsm.Time {
+	if at, imported := t.importedReleases()[clue]; imported {
+		return at
+	}
+	p := t.Progress(clue)
+	if !h.RanksReleaseTime || len(h.Durable.Revisions) == 0 || !p.Solved {
+		return 0
+	}
+
+	const beforeAnyStart = 1 // such a clue counts from the team's start
+	if at := (&Unlocks{H: h, T: t}).releasedAt(uint16(clue)); at <= p.SolvedAt {
+		return max(at, beforeAnyStart)
+	}
+	return beforeAnyStart
+}
+
+// ImportRelease records a result of ExportedRelease other than 0.
+func (t *Team) ImportRelease(clue uint32, at fsm.Time) {
+	if t.importedReleases() == nil {
+		t.editRare().releases = map[uint32]fsm.Time{}
+	}
+	t.rare.releases[clue] = at
+}
+
+func (t *Team) importedReleases() map[uint32]fsm.Time {
+	if t.rare == nil {
+		return nil
+	}
+	return t.rare.releases
+}
+
+// visibleReleaseTime is releaseTime for the solves that a freeze shows; see VisibleTotal.
+func (h *Ruleset) visibleReleaseTime(visible, whole *Team) fsm.Time {
+	// The sum does not depend on the values of clues, so most queries can use the one that is stored.
+	var hidden []uint32
+	for _, row := range whole.Clues.Rows {
+		if _, shown := visible.Clues.Search(uint32(row.Clue)); row.Solved && !shown {
+			hidden = append(hidden, uint32(row.Clue))
+		}
+	}
+	if hidden == nil && visible.StartsAt == whole.StartsAt {
+		return whole.releaseTime
+	}
+
+	// Skips and pending photos unlock clues too, and visible lacks their rows. A hidden solve must unlock nothing,
+	// although it may have been played offline before the freeze.
+	frozen := *visible
+	frozen.Clues = whole.Clues.Clone()
+	for _, clue := range hidden {
+		p := frozen.Clues.Get(clue).Recorded()
+		p.Solved = false
+		frozen.Clues.Set(p)
+	}
+	return h.releaseTime(&frozen)
+}
