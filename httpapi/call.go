@@ -72,6 +72,10 @@ func (c *call) parse(params, body any) (err error) {
 		}
 	}
 
+	if err := c.checkRestored(); err != nil {
+		return err
+	}
+
 	if err := c.DecodeParams(params); err != nil {
 		return err
 	}
@@ -90,6 +94,30 @@ func (c *call) parse(params, body any) (err error) {
 	}
 
 	return c.DecodeBody(body)
+}
+
+// checkRestored rejects a team's action if its client does not know of the hunt's last restore. A phone sends its
+// queue as soon as it has a signal, and that must not overtake the actions that the restore has lost.
+func (c *call) checkRestored() error {
+	header := c.R.Header.Get(rest.RestoredHeader)
+	if header == "" || !slices.Contains(c.Route.Headers, rest.RestoredHeader) {
+		return nil
+	}
+
+	var known fsm.Time
+	if header != "never" {
+		at, err := time.Parse(time.RFC3339Nano, header)
+		if err != nil {
+			return problem.Invalid(rest.RestoredHeader, "must be the hunt's restored_at, or never")
+		}
+		known = fsm.Time(at.UnixMicro())
+	}
+
+	if restored := c.session.RestoredAt(); known < restored {
+		return fsm.Errorf(fsm.PreconditionFailed, "the hunt was restored from a backup at %v; read the team's state, "+
+			"send again what it lacks, and then repeat this request with the new restored_at", restored)
+	}
+	return nil
 }
 
 // language returns the languages that the caller prefers for a hunt's texts, in the form of Accept-Language.

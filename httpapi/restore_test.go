@@ -137,3 +137,49 @@ func TestRestoredRunKeepsItsPlace(t *testing.T) {
 	h.must(t, nil, "POST", restores, apitest.Admin, second)
 	h.must(t, nil, "POST", restores, apitest.Admin, first)
 }
+
+// What a phone needs in order to send again what a restore has lost.
+func TestPlayAfterARestore(t *testing.T) {
+	withTimedHunt(t, offlineRace("all", "claimed"), func(t *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		phone := h.at("5m").disconnect("red", "a")
+		restore := func() (restoredAt string) {
+			extract := h.extract(t, "h")
+			h.must(t, nil, "DELETE", "/v1/hunts/h", apitest.Organizer, "")
+			h.must(t, nil, "POST", restores, apitest.Admin, extract)
+			h.tokens["red"] = apitest.Organizer
+
+			var hunt struct {
+				RestoredAt string `json:"restored_at"`
+			}
+			h.get(&hunt, "", "")
+			return hunt.RestoredAt
+		}
+		h.at("20m")
+		first := restore()
+		h.at("30m")
+		second := restore()
+
+		// A client that has missed the last restore is stopped, whatever it sends.
+		for _, known := range []string{"never", first} {
+			for _, path := range []string{"/submissions", "/hints", "/skips", "/purchases", "/start"} {
+				h.wantText(h.play("red", path, `{}`, rest.RestoredHeader, known), "precondition_failed")
+			}
+		}
+		wrong := `{"clue":"home","answer":"no"}`
+		h.wantText(h.play("red", "/submissions", wrong, rest.RestoredHeader, "soon"), "must be the hunt's restored_at")
+		h.wantText(h.play("red", "/submissions", wrong, rest.RestoredHeader, second), "clue_locked")
+
+		// The proof of contact from before both restores still makes a claimed time count.
+		phone.guess("gate", "x", "@10m", `"verdict":"correct"`, `"played_at":"@10m"`)
+
+		// An erasure finds nothing of blue, but its phones may hold something. It leaves one event for them.
+		for range 2 {
+			h.must(t, nil, "POST", "/v1/hunts/h/erase", apitest.Organizer, `{"teams":["blue"]}`)
+		}
+		timeline := h.get(nil, "/teams/blue/timeline", apitest.Organizer).body
+		if n := strings.Count(timeline, `"erased"`); n != 1 {
+			t.Errorf("the timeline has %d erasures, want 1: %s", n, timeline)
+		}
+	})
+}

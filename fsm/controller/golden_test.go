@@ -184,6 +184,7 @@ func goldenResults() []Result {
 				3,
 				Run{"first", 2, "key", [32]byte{1}},
 				true, 2, "b", true,
+				0, 0,
 			}, Created: true, Changed: true,
 		},
 	}

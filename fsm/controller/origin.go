@@ -16,6 +16,15 @@ type Origin struct {
 	Restored fsm.Time `cbor:"4,keyasint,omitempty"`
 }
 
+// RestoredAt returns when a hunt was last restored from a backup, alone or with the whole cluster, or 0. Writes that
+// were acknowledged before that time may be lost.
+func (s *State) RestoredAt(h *Hunt) fsm.Time {
+	if cluster := s.backups.Origin.Restored; h.Created < cluster {
+		return max(h.Restored, cluster)
+	}
+	return h.Restored
+}
+
 // NewCluster describes the cluster that a backup is restored into.
 type NewCluster struct {
 	Cluster string

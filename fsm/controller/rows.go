@@ -99,6 +99,10 @@ type Hunt struct {
 	Backup string `cbor:"100,keyasint,omitempty" level:"2"` // the id of the backup of its RestoreHunt, if any
 	// Restoring is set while the data of that backup is incomplete. Nothing else may then write to the hunt.
 	Restoring bool `cbor:"101,keyasint,omitempty" level:"2"`
+	// Restored is the time of its RestoreHunt, if any. See also State.RestoredAt.
+	Restored fsm.Time `cbor:"140,keyasint,omitempty" level:"3"`
+	// FirstIncarnation is the Incarnation that a restored hunt had when it was created. It is 0 for any other.
+	FirstIncarnation fsm.Incarnation `cbor:"141,keyasint,omitempty" level:"3"`
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -30,6 +30,10 @@ type Erase struct {
 	Questions bool `cbor:"4,keyasint,omitempty"` // with the staff's replies
 	// Typed lists, for Positions, the clues whose typed answers are positions.
 	Typed []fsm.ClueID `cbor:"5,keyasint,omitempty"`
+	// Restored is when the hunt was last restored from a backup, or 0. Phones may hold data that the backup lacked,
+	// and send it again unless the timeline shows an erasure. The first erasure after that time therefore leaves its
+	// event even if it finds nothing.
+	Restored fsm.Time `cbor:"140,keyasint,omitempty" level:"3"`
 }
 
 func (cmd *Erase) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
@@ -46,13 +50,27 @@ func (cmd *Erase) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 	if err != nil {
 		return record{}, err
 	}
-	if w.changed == 0 {
+
+	if w.changed == 0 && !cmd.isFirstSinceRestore(t) {
 		w.journal = partition.Journal{}
 	} else {
 		// A full journal is erased without the event.
 		_ = w.keep(partition.Record{Kind: kindOf(cmd).number, Data: marshal(new(newRecord(now, &erased{})))})
 	}
 	return record{rewrite: w}, nil
+}
+
+// isFirstSinceRestore reports whether there was a restore, and t has had no erasure since.
+func (cmd *Erase) isFirstSinceRestore(t *state.Team) bool {
+	if cmd.Restored == 0 {
+		return false
+	}
+	for i := t.Journal.Len() - 1; i >= 0; i-- {
+		if stored := t.Journal.At(i); stored.Kind == kindOf(cmd).number {
+			return mustDecode(stored).at < cmd.Restored
+		}
+	}
+	return true
 }
 
 // rewriteJournal returns a copy of t's journal without the data.

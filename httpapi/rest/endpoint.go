@@ -89,6 +89,7 @@ const (
 const (
 	KeyHeader        = "Idempotency-Key"
 	SessionKeyHeader = "Cairn-Session-Key"
+	RestoredHeader   = "Cairn-Restored-At"
 )
 
 // StaffCookie is the name of the cookie that holds the session of staff.
@@ -130,7 +131,8 @@ func declareMove[In, Out any, Move interface {
 	op.Method = "POST"
 	op.Access = permission.Team
 	op.Keyed = true
-	op.Errors = game.Rejections(Move(nil))
+	op.Headers = []string{RestoredHeader}
+	op.Errors = append(game.Rejections(Move(nil)), fsm.PreconditionFailed)
 	op.Move = true
 	return declare[TeamPath, In, Out](op)
 }

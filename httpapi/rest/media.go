@@ -17,9 +17,9 @@ var (
 			"names it within 15 minutes.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
-			fsm.BudgetExceeded, fsm.Conflict,
+			fsm.BudgetExceeded, fsm.Conflict, fsm.PreconditionFailed,
 		},
-		Statuses: created, Idempotent: true,
+		Headers: []string{RestoredHeader}, Statuses: created, Idempotent: true,
 	})
 	DownloadMedia = declare[DownloadMediaParams, None, Raw](Operation{
 		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: permission.Read,

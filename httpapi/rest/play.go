@@ -34,9 +34,9 @@ var (
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.NotArrived, game.WouldFinish, fsm.KeyReused,
-			fsm.BudgetExceeded, fsm.Conflict,
+			fsm.BudgetExceeded, fsm.Conflict, fsm.PreconditionFailed,
 		},
-		Keyed: true, MaxBody: MaxBody,
+		Headers: []string{RestoredHeader}, Keyed: true, MaxBody: MaxBody,
 		Localized: true,
 	})
 	ListTeamSubmissions = declare[TeamPage, None, Submissions](Operation{

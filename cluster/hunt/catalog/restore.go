@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 
 	"cairn/fsm"
@@ -13,6 +14,18 @@ func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry control
 	if _, err := compile(entry, doc); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
 	}
+
+	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
+	// hunt's first incarnation. Until an upgrade is finalized, the hunt is restored without either.
+	marked := entry
+	marked.Restored = c.meta.Now()
+	marked.FirstIncarnation = cmp.Or(entry.FirstIncarnation, entry.Incarnation)
+	if err := c.meta.CheckLevel(ctx, &marked); err == nil {
+		entry = marked
+	} else if fsm.KindOf(err) != fsm.Conflict {
+		return nil, err
+	}
+
 	res, err := c.store(ctx, act, entry.ID, doc, func(hash [32]byte) controller.Command {
 		entry.Hash = hash
 		return &controller.RestoreHunt{Hunt: entry}

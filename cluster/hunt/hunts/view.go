@@ -151,6 +151,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 	v := newView(entry, sum, sum.Overview)
 	v.Stable = true
 	v.Public = catalog.IsPublic(entry, sum) // the summary has the document's setting, which a draft does not apply
+	v.RestoredAt = s.meta.State().RestoredAt(entry)
 
 	freeze := catalog.FreezeOf(entry, sum)
 	v.FreezeAt = freeze.From
@@ -161,6 +162,9 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 		v.Reason = entry.Reason
 		v.FinishClue = sum.Finish
 		v.Pauses = show.List(entry.Pauses, showPause)
+		if entry.State == "closed" {
+			v.StoppedAt = max(entry.Transitioned, entry.Opened) // a draft that was closed has never been open
+		}
 	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
 		v.Rounds = sum.InitialRounds
 	default: // the rounds appear when the hunt starts

@@ -67,6 +67,14 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		return err
 	}
 
+	// Until an upgrade is finalized, an erasure that finds nothing cannot leave an event; see game.Erase.Restored.
+	restored := session.RestoredAt()
+	if err := s.meta.CheckLevel(ctx, &game.Erase{Restored: restored}); fsm.KindOf(err) == fsm.Conflict {
+		restored = 0
+	} else if err != nil {
+		return err
+	}
+
 	// An erasure of all teams is one entry in the audit log. One of named teams has an entry for each.
 	typed := cluesWithPositions(session.Hunt().Document)
 	act := session.BulkAct("hunt.erase", e.Kinds())
@@ -87,6 +95,7 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 			Nicknames: e.Nicknames,
 			Questions: e.Questions,
 			Typed:     typed,
+			Restored:  restored,
 		})
 	}
 

@@ -30,9 +30,14 @@ func (s *Service) Contact(session *access.Session) (string, error) {
 }
 
 // stamp returns the time in decimal, a period, and a MAC of the hunt, the team and the time. The key of the MAC
-// survives rotations of the cluster key, which may happen while a phone is offline.
+// survives rotations of the cluster key, which may happen while a phone is offline. A stamp also survives a restore
+// of the hunt, after which phones send the lost actions again.
 func (s *Service) stamp(session *access.Session, at fsm.Time) string {
 	ref := session.Ref()
+	if h, _ := s.meta.State().Hunt(ref.ID); h.Incarnation == ref.Incarnation {
+		ref.Incarnation = cmp.Or(h.FirstIncarnation, h.Incarnation)
+	}
+
 	message := fmt.Appendf(nil, "\x00contact\x00%s %d %s %d", ref.ID, ref.Incarnation, session.Team(), int64(at))
 	mac := s.engine.Keyring().KeyedHash(message)
 	return fmt.Sprintf("%d.%s", int64(at), base64.RawURLEncoding.EncodeToString(mac))

@@ -51,6 +51,9 @@ type Overview struct {
 	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
 
 	HasPrizes bool `json:"has_prizes,omitempty"` // see listPrizes
+
+	StoppedAt  fsm.Time `json:"stopped_at,omitzero"`  // for organizers of a closed hunt: when it was last open
+	RestoredAt fsm.Time `json:"restored_at,omitzero"` // when it was last restored from a backup, which may have lost play
 }
 
 // Division is a declared group of teams.

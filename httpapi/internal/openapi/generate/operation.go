@@ -49,6 +49,9 @@ var requestHeaders = map[string]string{
 	rest.SessionKeyHeader: "At least 22 random characters. The session then works only with this header, or in a " +
 		"GET with the " +
 		"response's `proof` as a query parameter. Only such a session can create credentials.",
+	rest.RestoredHeader: "The hunt's `restored_at` as the client last saw it, or `never`. If the hunt was restored " +
+		"from a backup since, the request fails with `precondition_failed`, so that the client can first send what " +
+		"was lost.",
 	"Accept-Language": "The languages to choose the hunt's texts from. The default is the hunt's first.",
 	"If-Match":        "ETag of the version that was changed.",
 	"If-None-Match":   "ETag of a cached version. The response is 304 if it is current.",
