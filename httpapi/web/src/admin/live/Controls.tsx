@@ -22,7 +22,16 @@ import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
 import { endedAs } from './cells';
 import { PausesDialog } from './PausesDialog';
-import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, ScheduleDialog, setState, StartDialog } from './schedule';
+import {
+  EndDialog,
+  ExtendDialog,
+  FreezeDialog,
+  PauseDialog,
+  ReopenDialog,
+  ScheduleDialog,
+  setState,
+  StartDialog,
+} from './schedule';
 
 const t = live.clock;
 const dialogs = {
@@ -32,6 +41,7 @@ const dialogs = {
   extend: ExtendDialog,
   freeze: FreezeDialog,
   end: EndDialog,
+  reopen: ReopenDialog,
   pauses: PausesDialog,
   shift: ShiftDialog,
 };
@@ -86,9 +96,14 @@ export function Controls({ totals }: { totals?: Totals }) {
             {live.pause.action}
           </Button>
         )}
-        {(hunt.state === 'paused' || hunt.state === 'closed') && (
+        {hunt.state === 'paused' && (
           <Button variant={phase === 'paused' ? 'primary' : 'secondary'} icon={Play} busy={resuming} onClick={resume}>
-            {hunt.state === 'closed' ? live.resume.reopen : live.resume.action}
+            {live.resume.action}
+          </Button>
+        )}
+        {hunt.state === 'closed' && (
+          <Button icon={Play} onClick={() => setOpen('reopen')}>
+            {live.resume.reopen}
           </Button>
         )}
         {hunt.state !== 'closed' && (

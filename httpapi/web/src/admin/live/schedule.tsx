@@ -151,6 +151,44 @@ export function PauseDialog({ onClose }: Props) {
   );
 }
 
+/** The teams' clocks run on after End. That is right if only late phones are to report, but not if play continues. */
+export function ReopenDialog({ onClose }: Props) {
+  const t = live.reopen;
+  const { id, stopped_at, ends_at, pauses = [], offline } = useHunt();
+  useNow();
+
+  // Phones without a signal have played on, and a pause would take that time off their results.
+  const [asPause, setAsPause] = useState(!offline);
+
+  // A hunt that was ended during a pause is still in it. After the scheduled end no clock runs.
+  const from = timeOf(stopped_at);
+  const until = () => Math.min(serverClock.earliest(), timeOf(ends_at) || Infinity);
+  const hasGap = from < until() && pauses.every((pause) => pause.until);
+
+  // The pause comes first, so that no team is over its limit when play continues.
+  async function reopen() {
+    if (hasGap && asPause) {
+      const pause = { from: stopped_at!, until: timestamp(until()) };
+      await api.POST('/v1/hunts/{hunt}/pauses', { params: { path: { hunt: id } }, body: pause });
+    }
+    await setState(id, 'open');
+    toast(live.resume.done);
+  }
+  return (
+    <FormDialog title={t.title} action={live.resume.reopen} onSubmit={reopen} onClose={onClose}>
+      <p>{t.help}</p>
+      {hasGap && (
+        <Checkbox
+          label={t.pause({ time: format.time(from), duration: format.duration(until() - from) })}
+          hint={t.pauseHelp}
+          value={asPause}
+          onChange={setAsPause}
+        />
+      )}
+    </FormDialog>
+  );
+}
+
 export function ExtendDialog({ onClose }: Props) {
   const t = live.extend;
   // The times are computed from the hunt as it was at first, so that a retry does not add the minutes twice.

@@ -11,7 +11,7 @@ import { FormDialog, Select, TextArea, toast } from '../ui';
 import { categoryTitles } from './categories';
 import { divisionTitle } from './divisions';
 import { rememberPasted } from './order';
-import { entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
+import { dayOfStarts, entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
 import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';
 
 /** Teams in one request. It stays far below the size that a proxy accepts, and lets the dialog show progress. */
@@ -46,7 +46,7 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
   const roster = useMemo(() => parseRoster(pasted), [pasted]);
   const columns = chosen?.length === roster.columns.length ? chosen : roster.columns;
   const entries = useMemo(() => {
-    const day = Math.max(serverClock.now(), timeOf(hunt.starts_at) || 0);
+    const day = dayOfStarts(hunt, serverClock.now());
     return entriesOf({ ...roster, columns }, hunt, { day, zone: format.zone(), monthFirst: isMonthFirst() });
   }, [roster, columns, hunt.version]);
   const warningOf = ({ team }: Entry) => startProblem(timeOf(team.starts_at), hunt, serverClock.now());

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { entriesOf, isMonthFirst, parseLimit, parseRoster, parseStart, teamId } from './roster';
+import { dayOfStarts, entriesOf, isMonthFirst, parseLimit, parseRoster, parseStart, teamId } from './roster';
 
 const day = { day: new Date(2030, 4, 1).getTime(), monthFirst: false };
 const read = (text: string) => entriesOf(parseRoster(text), {}, day);
@@ -66,6 +66,34 @@ test.each([
 ])('in %s, %s in Berlin is %s in UTC', (locale, text, utc) => {
   const calendar = { day: Date.parse('2026-04-03T23:00Z'), zone: 'Europe/Berlin', monthFirst: isMonthFirst(locale) };
   expect(parseStart(text, calendar)).toBe(`${utc}:00.000Z`);
+});
+
+test.each([
+  ['00:10', '2026-03-20T12:00Z', '2026-03-28T23:10'],
+  ['03:10', '2026-03-20T12:00Z', '2026-03-29T01:10'], // the clocks have gone forward
+  ['23:40', '2026-03-20T12:00Z', '2026-03-28T22:40'],
+  ['23:10', '2026-03-20T12:00Z', '2026-03-28T22:10'],
+  ['23:40', '2026-03-28T23:05Z', '2026-03-28T22:40'],
+  ['00:10', '2026-03-28T23:05Z', '2026-03-28T23:10'],
+  ['15:00', '2026-04-02T08:00Z', '2026-04-02T13:00'],
+  ['28.3.2026 00:10', '2026-03-20T12:00Z', '2026-03-27T23:10'],
+])('in a hunt that starts at 23:30 in Berlin, %s pasted at %s is %s in UTC', (text, now, utc) => {
+  const day = dayOfStarts({ starts_at: '2026-03-28T23:30:00+01:00' }, Date.parse(now));
+  expect(parseStart(text, { day, zone: 'Europe/Berlin', monthFirst: false })).toBe(`${utc}:00.000Z`);
+});
+
+test.each([
+  ['60:00', '60m00s'],
+  ['90:30', '90m30s'],
+  ['6:00', '6h00m0s'],
+  ['24:00:00', '24h00m00s'],
+  ['48h', '48h'],
+  ['45:00', 'unclear_limit'],
+  ['24:00', 'unclear_limit'],
+  ['60:00:00', 'unclear_limit'],
+])('a limit of %s is %s', (text, want) => {
+  const [entry] = read(`name\tlimit\nOwls\t${text}`);
+  expect(entry!.problem ?? entry!.team.time_limit).toBe(want);
 });
 
 test('declared divisions are found by id or title', () => {

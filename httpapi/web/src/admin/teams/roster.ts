@@ -19,7 +19,15 @@ export interface Entry {
   cells: string[];
   team: Schemas['NewTeam'] & { id: string };
   problem?:
-    'no_name' | 'bad_id' | 'no_division' | 'bad_division' | 'bad_category' | 'bad_start' | 'bad_limit' | 'repeated';
+    | 'no_name'
+    | 'bad_id'
+    | 'no_division'
+    | 'bad_division'
+    | 'bad_category'
+    | 'bad_start'
+    | 'bad_limit'
+    | 'unclear_limit'
+    | 'repeated';
 }
 
 const headers: [RegExp, RosterField][] = [
@@ -99,12 +107,20 @@ export function teamId(name: string, division = ''): string {
 
 /** How the starts of a list are read. */
 export interface Calendar {
-  /** A time, in milliseconds, on the day of a start without a date. */
+  /** A start without a date is on the day of this time, in milliseconds, or on the next; see parseStart. */
   day: number;
   /** The zone of a start without an offset. The default is the browser's. */
   zone?: string;
   /** Whether 1/2/2030 is in January. */
   monthFirst: boolean;
+}
+
+const HALF_DAY = 12 * 3_600_000;
+
+/** Returns Calendar.day for a hunt. One that began last night is still on that day, also after midnight. */
+export function dayOfStarts(hunt: Pick<Hunt, 'starts_at'>, now: number): number {
+  const start = Date.parse(hunt.starts_at ?? '');
+  return start > now - HALF_DAY ? start : now;
 }
 
 /** Reports whether a locale writes the month before the day. The default is the browser's. */
@@ -131,21 +147,41 @@ export function parseStart(text: string, { day, zone, monthFirst }: Calendar): s
     /^(?:(.{6,14}?)(?:T|,? ))?(\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?([ap]m)?(Z|[+-]\d\d:\d\d)?$/i.exec(text) ?? [];
   const h = half ? (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0) : Number(hour);
   if (!(Number(hour) <= (half ? 12 : 23)) || Number(minute) > 59 || Number(second) > 59) return undefined;
-  const ymd = date ? parseDate(date, monthFirst) : toLocalTime(day, zone).slice(0, 10);
-  if (!ymd) return undefined;
-  const local = `${ymd}T${pad(h)}:${minute}:${pad(second)}`;
-  return new Date(offset ? local + offset.toUpperCase() : fromLocalTime(local, zone)).toJSON() ?? undefined;
+  const on = (ymd: string) => {
+    const local = `${ymd}T${pad(h)}:${minute}:${pad(second)}`;
+    return new Date(offset ? local + offset.toUpperCase() : fromLocalTime(local, zone)).toJSON() ?? undefined;
+  };
+  if (date) {
+    const ymd = parseDate(date, monthFirst);
+    return ymd && on(ymd);
+  }
+
+  // In a hunt that starts at 23:30, 00:10 is on the next day. 23:10 is more likely a mistake, which the preview marks.
+  const today = toLocalTime(day, zone).slice(0, 10);
+  const tomorrow = new Date(Date.parse(today) + 2 * HALF_DAY).toJSON().slice(0, 10);
+  return Date.parse(on(today)) < day - HALF_DAY ? on(tomorrow) : on(today);
 }
 
-/** Reads minutes, "1:30" as hours and minutes, or a duration of the API such as "1h30m". */
+/**
+ * Reports whether a limit with colons could be in minutes or in hours, as 45:00 and 24:00 could. A spreadsheet takes a
+ * typed 60:00 for hours and shows it as 60:00:00, so that is unclear too.
+ */
+function isUnclearLimit(text: string): boolean {
+  const [, first, seconds] = /^(\d+):[0-5]\d(:00)?$/.exec(text.replaceAll(' ', '')) ?? [];
+  return seconds ? Number(first) > 24 : Number(first) >= 10 && Number(first) < 60;
+}
+
+/** Reads minutes, "1:30" as hours and minutes, "60:00" as minutes and seconds, or a duration such as "1h30m". */
 export function parseLimit(text: string): string | undefined {
+  if (isUnclearLimit(text)) return undefined;
   const compact = text
     .replaceAll(' ', '')
     .replace(/,(?=\d\d?$)/, '.')
     .replace(/min$/, 'm');
-  const [, hours, minutes, seconds = '0'] = /^(\d+):([0-5]\d)(?::([0-5]\d))?$/.exec(compact) ?? [];
+  const [, first, second, third] = /^(\d+):([0-5]\d)(?::([0-5]\d))?$/.exec(compact) ?? [];
   if (!/[1-9]/.test(compact)) return undefined;
-  if (hours) return `${hours}h${minutes}m${seconds}s`;
+  if (first && !third && Number(first) >= 60) return `${first}m${second}s`;
+  if (first) return `${first}h${second}m${third ?? 0}s`;
   if (/^\d+(\.\d+)?$/.test(compact)) return `${compact}m`;
   return /^(\d+(\.\d+)?[hms])+$/.test(compact) ? compact : undefined;
 }
@@ -172,7 +208,7 @@ export function entriesOf(
     else if (!division && needsDivision(hunt)) entry.problem = 'no_division';
     else if (listed && !categories) entry.problem = 'bad_category';
     else if (start && !times.starts_at) entry.problem = 'bad_start';
-    else if (limit && !times.time_limit) entry.problem = 'bad_limit';
+    else if (limit && !times.time_limit) entry.problem = isUnclearLimit(limit) ? 'unclear_limit' : 'bad_limit';
     else if (ids.has(id)) entry.problem = 'repeated';
     ids.add(id);
     return entry;
