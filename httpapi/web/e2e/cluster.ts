@@ -73,6 +73,16 @@ export class Cluster {
     }
   }
 
+  /** Replaces a single node by one that is restored from a backup. */
+  async restore(backup: string): Promise<void> {
+    const node = this.nodes[0]!;
+    const data = join(this.dir, node.name);
+    await this.kill(node.http);
+    rmSync(data, { recursive: true });
+    await this.cli('backup', 'restore', backup, `--data=${data}`);
+    await this.heal();
+  }
+
   /** Deletes what earlier tests have left, because which tests share a cluster differs from run to run. */
   async deleteHunts(): Promise<void> {
     const { hunts } = await this.api<Schemas['Hunts']>('GET', '/hunts');

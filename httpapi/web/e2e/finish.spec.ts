@@ -19,11 +19,13 @@ test('a code that was queued offline does not finish without a question', async 
 
   const dialog = page.getByRole('dialog', { name: 'Finish the hunt?' });
   await expect(dialog).toContainText('a teammate’s phone has not sent yet');
-  await expect(dialog).toContainText('1 other clue is still open');
+  await expect(dialog).toContainText('2 other clues are still open');
+  await expect(dialog).toContainText('what you entered after it does not count: 1 guess');
   await phone.audit('finish-question');
+  expect(await verdicts(cluster, 'finish')).toEqual([]);
   await button(dialog, 'Cancel').click();
   await expect(dialog).toBeHidden();
-  expect(await verdicts(cluster, 'finish')).toEqual(['correct']);
+  await expect.poll(() => verdicts(cluster, 'finish')).toEqual(['correct']);
 
   await button(page, 'Send again').click();
   await button(dialog, 'Finish').click();
@@ -31,7 +33,7 @@ test('a code that was queued offline does not finish without a question', async 
   expect(await verdicts(cluster, 'finish')).toEqual(['correct', 'correct']);
 });
 
-test('offline guesses get their verdicts, a code waits for its clue, and a finish needs no clock', async ({
+test('offline guesses get their verdicts, an early code stays wrong, and a finish needs no clock', async ({
   cluster,
   device,
 }) => {
@@ -62,12 +64,14 @@ test('offline guesses get their verdicts, a code waits for its clue, and a finis
   await phone.setOnline(true);
 
   const sent = page.getByRole('list', { name: 'Saved guesses that were sent' }).getByRole('listitem');
-  await expect(sent).toHaveText([/freind.*The gate.*Not right/, /WELL-CODE-1234.*Kept for later/]);
+  await expect(sent).toHaveText([/freind.*The gate.*Not right/, /WELL-CODE-1234.*Not right/]);
   await phone.audit('delayed-guesses');
   await button(page, 'Got it').click();
-  await expect(sent).toHaveText([/Kept for later/]);
+  await expect(sent).toHaveCount(0);
   await answerGate('friend');
-  await expect(sent).toHaveText([/WELL-CODE-1234.*The well.*Correct!/]);
+  await expect(page.getByRole('link', { name: 'The well' })).toBeVisible();
+  expect(await verdicts(cluster, 'typo')).toEqual(['incorrect', 'incorrect', 'correct']);
+  await sendCode('WELL-CODE-1234');
 
   await page.getByRole('link', { name: 'See your results' }).click();
   await expect(page.getByRole('heading', { name: 'You made it!' })).toBeVisible();

@@ -116,13 +116,16 @@ test('a team plays to the end without a signal, while an answer is edited', asyn
   await publish(cluster, { brand, clues: [edited, second] });
   await phone.setOnline(true);
   await expect(main).toContainText('The organizers changed the hunt');
-  await expect(main).toContainText('The barrel · wine · Kept for later');
+  await expect(main).toContainText('The barrel · wine · Not counted');
   await expectReady(cluster, phone);
   expect(downloads()).toHaveLength(3);
   await button(page, 'Got it').click();
 
-  // The rest of the chain counts as soon as its first step does.
+  // Once the first step counts, the hint that was read is charged. The player sends the guess again.
   await solve(page, edited);
+  await expect.poll(() => cluster.api('GET', TEAM)).toMatchObject({ score: 8 });
+  expect(await verdicts(cluster, 'cellar')).toEqual(['incorrect', 'correct']);
+  await button(page, 'Send again').click();
   await expect.poll(() => verdicts(cluster, 'cellar')).toEqual(['incorrect', 'correct', 'correct']);
   expect(await cluster.api('GET', TEAM)).toMatchObject({ score: 18 });
 
@@ -286,6 +289,7 @@ test.describe('at length', () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await phone.audit('offline-rejudge');
     await solve(page, { ...door, answers: ['ash'] });
+    await button(page, 'Send again').click();
     await expect.poll(() => cluster.api('GET', TEAM)).toMatchObject({ score: 20 });
   });
 

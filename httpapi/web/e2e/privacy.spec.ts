@@ -49,7 +49,7 @@ for (const id of ['sign-out', 'erasure', 'expiry']) {
     const { page } = phone;
     await join(phone, id, code);
     const url = await sendPhoto(phone, id);
-    await expect.poll(() => tracesOf(page, url)).toEqual(['page', 'http', 'state', 'outbox']);
+    await expect.poll(() => tracesOf(page, url)).toEqual(['page', 'http', 'state', 'outbox', 'photos']);
 
     if (id === 'erasure') {
       await cluster.api('POST', `/hunts/${id}/erase`, { teams: ['otters'] });

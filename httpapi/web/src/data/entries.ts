@@ -14,16 +14,34 @@ export interface StoredEntry extends Entry {
   hasPhoto: boolean;
   /** The id of the photo, once it is uploaded. */
   media?: string;
-  /** Whether its outcome can depend on earlier guesses at other clues. */
-  dependent: boolean;
-  /** Once it met a cooldown: the order of the newest entry at that time. */
-  heldThrough?: number;
-  /** For a station code: the ids of the clues that were known to be open when it was queued. */
-  tried?: string[];
-  /** How often its code was queued again, or its photo uploaded again. */
-  resends?: number;
+  photoSize?: number;
+  /** Its upload had expired, and was repeated. */
+  reuploaded?: boolean;
   /** How often it was queued again after a rejection. */
   retries?: number;
+  /** It was made after this phone's finish, and was still queued when the server accepted that. */
+  afterFinish?: boolean;
+  /** Present once the server has accepted it. */
+  receipt?: Receipt;
+  /** If it is resent: the clue that the team had then, and whether it had the task. See awaitsClue. */
+  needs?: { clue: string; task: boolean };
+  /** It is accepted and not shown. It is kept only in case of a restore. */
+  hidden?: boolean;
+}
+
+/** Says when the server accepted an action. Times are in milliseconds by the server's clock. */
+export interface Receipt {
+  at: number;
+  /** The hunt's last restore that the action is known to have followed or survived, or 0. */
+  restoredAt: number;
+}
+
+/** Returns the fields to change in an entry, or undefined to leave it as it is. */
+type Change = (entry: StoredEntry) => Partial<StoredEntry> | undefined;
+
+/** Returns the order of an action that is made now. It does not rely on the clock, which may be set back. */
+export function nextOrder(entries: StoredEntry[]): number {
+  return Math.max(Date.now(), ...entries.map((e) => e.order + 1));
 }
 
 /** Safari cannot store a Blob in private browsing. */
@@ -45,7 +63,7 @@ export class EntryTable {
     return this.available && this.unsaved.size === 0;
   }
 
-  /** Returns the entries in order, with their photos. That of an accepted entry is empty: only the server keeps it. */
+  /** Returns the entries in order, with their photos. That of an accepted entry is empty, to save memory. */
   list(): Promise<StoredEntry[]> {
     return this.serially(async () => {
       await this.load();
@@ -55,13 +73,20 @@ export class EntryTable {
     });
   }
 
-  /** Adds an entry after all others. It resolves once the entry is on disk, or known not to be. */
-  add(fields: Omit<StoredEntry, 'owner' | 'order' | 'hasPhoto'>): Promise<void> {
+  /** Adds an entry, by default after all others. It resolves once the entry is on disk, or known not to be. */
+  add(fields: Omit<StoredEntry, 'owner' | 'order' | 'hasPhoto'>, order?: number): Promise<void> {
     return this.serially(async () => {
       await this.load();
       const { photo, ...guess } = fields.guess;
-      const order = Math.max(Date.now(), ...[...this.entries.values()].map((e) => e.order + 1));
-      const entry: StoredEntry = { ...fields, guess, owner: this.owner, order, hasPhoto: !!photo };
+      order ??= nextOrder([...this.entries.values()]);
+      const entry: StoredEntry = {
+        ...fields,
+        guess,
+        owner: this.owner,
+        order,
+        hasPhoto: !!photo,
+        photoSize: photo?.size,
+      };
       this.entries.set(entry.key, entry);
       if (photo) this.photos.set(entry.key, photo);
       await this.write(entry.key, async (db) => {
@@ -78,7 +103,15 @@ export class EntryTable {
 
   /** Changes an entry, unless another tab has removed it or has had it accepted. */
   update(key: string, change: Partial<StoredEntry>): Promise<void> {
-    const apply = (e?: StoredEntry) => (e && e.status !== 'accepted' ? { ...e, ...change } : undefined);
+    return this.modify(key, (e) => (e.status === 'accepted' ? undefined : change));
+  }
+
+  /** Changes an entry depending on its stored state, atomically. Clearing hasPhoto deletes its photo. */
+  modify(key: string, change: Change): Promise<void> {
+    const apply = (e?: StoredEntry) => {
+      const fields = e && change(e);
+      return fields && { ...e, ...fields };
+    };
     return this.serially(async () => {
       const changed = apply(this.entries.get(key));
       if (changed) this.entries.set(key, changed);
@@ -90,7 +123,7 @@ export class EntryTable {
           if (stored) await tx.store.put(stored);
         };
         await Promise.all([put(), tx.done]);
-        if (changed.hasPhoto && changed.status === 'accepted') await db.delete('photos', key);
+        if (changed.photoSize && !changed.hasPhoto) await db.delete('photos', key);
       });
     });
   }
@@ -110,7 +143,7 @@ export class EntryTable {
     try {
       await withDatabase(async (db) => {
         const stored: StoredEntry[] = await db.getAllFromIndex('outbox', 'owner', this.owner);
-        for (const { key } of stored.filter((e) => e.hasPhoto && !this.photos.has(e.key))) {
+        for (const { key } of stored.filter((e) => e.hasPhoto && e.status !== 'accepted' && !this.photos.has(e.key))) {
           const photo: StoredPhoto | undefined = await db.get('photos', key);
           if (photo) this.photos.set(key, new Blob([photo.bytes], { type: photo.type }));
         }
@@ -121,7 +154,13 @@ export class EntryTable {
     } catch {
       this.available = false;
     }
-    for (const key of this.photos.keys()) if (!this.entries.has(key)) this.photos.delete(key);
+
+    // The photo of an accepted entry is needed again only after a restore, and can then be read from the database.
+    for (const key of this.photos.keys()) {
+      const entry = this.entries.get(key);
+      const onDisk = this.available && !this.unsaved.has(key);
+      if (!entry?.hasPhoto || (entry.status === 'accepted' && onDisk)) this.photos.delete(key);
+    }
   }
 
   private async write(key: string, operation: (db: IDBPDatabase) => Promise<void>): Promise<void> {

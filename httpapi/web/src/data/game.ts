@@ -8,6 +8,7 @@ import { Cell } from './observable';
 import { deletePack, hasWorker, keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
+import type { ServerState } from './restore';
 import { rememberRun } from './runs';
 import type { paths } from './schema';
 import { teamIdentity } from './snapshot';
@@ -36,6 +37,9 @@ const ACTION_ATTEMPTS = 3;
 const SLOW_REQUEST = 120_000;
 /** How many milliseconds a start waits for the provisional state, so as not to show an older one first. */
 const REPLAY_TIMEOUT = 15_000;
+
+/** The state for an outbox that was stopped. The store's may be another team's by then. */
+const NO_TEAM: ServerState = { session: 'anonymous', clues: [], timeline: [] };
 
 /** The player's view of one hunt. Operations that need the server reject with an ApiError. */
 export class Game {
@@ -78,8 +82,9 @@ export class Game {
     this.connection.subscribe(() => {
       if (live) this.liveUntil = serverClock.now();
       live = this.connection.get() === 'live';
-      if (live) void this.current?.outbox.flush();
     });
+    const { current } = this.store.sync;
+    current.subscribe(() => void (current.get() && this.current?.outbox.flush()));
     const unsubscribe = reachable.subscribe(() => {
       this.keptMedia = undefined;
       if (reachable.get()) void this.current?.outbox.flush();
@@ -137,46 +142,59 @@ export class Game {
   /** Stores a guess and returns its key. The outcome appears in the outbox under that key. It works offline. */
   submit = async (guess: Guess) => {
     if (!this.current) throw new Error('no team has joined');
-    const { clues, player } = this.state.get();
-    const dependent = !guess.clue || clues.some((clue) => clue.id === guess.clue && clue.finish);
-    return this.current.outbox.add(guess, player, dependent, this.offline.get()?.originOf(guess));
+    return this.current.outbox.add(guess, this.state.get().player, this.offline.get()?.origin());
   };
 
-  /** Removes a guess from the outbox. A queued one may have reached the server already. */
+  /** Removes a guess from the player's view. A queued one may have reached the server already. */
   discard = async (key: string) => this.current?.outbox.discard(key);
 
-  /** Queues a code that was rejected with would_finish again, after all other guesses and with its original time. */
-  confirmFinish = async (key: string) => this.current?.outbox.confirmFinish(key);
+  /** Gives the player's answer for a code that would finish. Later guesses wait for it. */
+  answerFinish = async (key: string, confirmed: boolean) => this.current?.outbox.answerFinish(key, confirmed);
+
+  /** See Outbox.stopAwaitingClues. */
+  stopAwaitingClues = async () => this.current?.outbox.stopAwaitingClues();
 
   // Commands resolve once the state includes their effect. Their price may change, so only offline play queues them.
 
-  /** Makes a move of the team, such as `move('purchases', { clue })`. It adds the player's name. */
-  move = <Name extends MoveName>(name: Name, fields: MoveBody<Name>) =>
-    this.act((params, player) => {
+  /**
+   * Makes a move of the team, such as `move('start', {})`, after all queued guesses. It adds the player's name. If the
+   * outbox can send the move again after a restore, `kept` is the move in the outbox's form.
+   */
+  move = async <Name extends MoveName>(name: Name, fields: MoveBody<Name>, kept?: Guess) => {
+    if (!this.current) throw new Error('no team has joined');
+    const key = newKey();
+    const { player } = this.state.get();
+    const entry = kept && { key, guess: kept, player, origin: this.offline.get()?.origin() };
+
+    await this.current.outbox.sendInTurn((header) => {
       // The client cannot relate a path to a body if both are generic, so they pass as those of one move.
       const path = `${TEAM_PATH}/${name}` as `${typeof TEAM_PATH}/start`;
-      return body<unknown>(api.POST(path, { params, body: { ...fields, player } }));
-    });
+      const request = { params: this.teamParams(key, header), body: { ...fields, player: player || undefined } };
+      return this.act(() => body<unknown>(api.POST(path, request)));
+    }, entry);
+  };
 
   takeHint = async (clue: string, hint: string) => {
     if (await this.offline.get()?.buy({ clue, hint })) return;
-    await this.move('hints', { clue, hint });
+    await this.move('hints', { clue, hint }, { clue, hint });
   };
 
   skip = async (clue: string) => {
     if (await this.offline.get()?.buy({ clue, skip: true })) return;
-    await this.move('skips', { clue });
+    await this.move('skips', { clue }, { clue, skip: true });
   };
+
+  /** Spends keys on a clue. */
+  buy = (clue: string) => this.move('purchases', { clue }, { clue, buy: true });
 
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {
-    const question = JSON.stringify([text, clue]);
-    if (this.unsent?.question !== question) this.unsent = { question, key: newKey() };
-    await this.act(
-      (params, player) =>
-        body(api.POST('/v1/hunts/{hunt}/teams/{team}/requests', { params, body: { clue, text, player } })),
-      this.unsent.key,
-    );
+    const id = JSON.stringify([text, clue]);
+    if (this.unsent?.question !== id) this.unsent = { question: id, key: newKey() };
+
+    const question = { clue, text, player: this.state.get().player || undefined };
+    const params = this.teamParams(this.unsent.key);
+    await this.act(() => body(api.POST('/v1/hunts/{hunt}/teams/{team}/requests', { params, body: question })));
     this.unsent = undefined;
   };
 
@@ -206,19 +224,16 @@ export class Game {
     return this.persistently(() => body(api.POST('/v1/hunts/{hunt}/join', { params, body: join })));
   }
 
-  /** Sends a command of the team under one idempotency key, and waits for its effects. */
-  private async act<T>(
-    send: (
-      params: { path: { hunt: string; team: string }; header: { 'Idempotency-Key': string } },
-      player?: string,
-    ) => Promise<T>,
-    key = newKey(),
-  ): Promise<T> {
-    const { team, player } = this.state.get();
-    const params = { path: { hunt: this.hunt, team: team?.id ?? '' }, header: { 'Idempotency-Key': key } };
+  private teamParams(key: string, header = {}) {
+    const path = { hunt: this.hunt, team: this.state.get().team?.id ?? '' };
+    return { path, header: { 'Idempotency-Key': key, ...header } };
+  }
+
+  /** Sends a command of the team that has an idempotency key, and waits for its effects. */
+  private async act<T>(send: () => Promise<T>): Promise<T> {
     const effect = this.store.expectEffect();
     try {
-      const result = await this.persistently(() => send(params, player || undefined));
+      const result = await this.persistently(send);
       await effect();
       return result;
     } catch (error) {
@@ -250,17 +265,14 @@ export class Game {
     this.publish();
 
     // The end of a pause, an edit or an adjustment may allow a queued guess.
-    const { hunt, timeline = [] } = this.previous ?? {};
+    const { hunt, clues, timeline = [] } = this.previous ?? {};
     const adjusted = state.timeline.some((event, i) => event !== timeline[i] && event.type !== 'submission');
     if (this.previous && (adjusted || state.hunt !== hunt)) void this.current?.outbox.flush({ cooldowns: true });
+
+    // A restore, a reset, an erasure or the end of the session affects the actions that the outbox keeps.
+    const changed = state.timeline !== timeline || state.hunt !== hunt || state.clues.length !== clues?.length;
+    if (changed) void this.current?.outbox.reconcile();
     this.previous = state;
-
-    // Guesses that were not delivered are kept, so that they count if the team joins again.
-    const erasedAt = state.session === 'expired' ? Infinity : lastErasure(state.timeline);
-    if (erasedAt) void this.current?.outbox.forget((e) => e.status !== 'queued' && Date.parse(e.claimedAt) <= erasedAt);
-
-    const stations = state.clues.filter((clue) => clue.state === 'open' && clue.kinds.includes('code'));
-    this.current?.outbox.setStations(stations.map((clue) => clue.id));
 
     // On a first visit, the worker's downloads would compete with joining and with the first clues.
     if (state.session !== 'joined' && !hasWorker()) return;
@@ -322,8 +334,15 @@ export class Game {
     return deadlines.some((at) => Math.abs(Date.parse(at ?? '') - serverClock.now()) < SLOW_REQUEST);
   }
 
+  /** The state may lag behind a verdict, so a clue that it lacks is taken to be the finish. */
+  private endsPlay(id?: string): boolean {
+    const { hunt, clues } = this.state.get();
+    return !!hunt?.clock && !clues.some((clue) => clue.id === id && !clue.finish);
+  }
+
   private openOutbox(identity: string | undefined): void {
-    void this.current?.outbox.forget((entry) => entry.status !== 'queued');
+    // Guesses that were never delivered are kept, so that they count if the team joins again.
+    void this.current?.outbox.forget((entry) => entry.status !== 'queued' || !!entry.resent);
     this.current?.stop.abort();
     this.current = undefined;
     if (identity === undefined) return;
@@ -334,6 +353,9 @@ export class Game {
       team,
       owner: `${baseUrl} ${this.hunt} ${identity}`,
       stopped: stop.signal,
+      server: () => (stop.signal.aborted ? NO_TEAM : this.store.state.get()),
+      isCurrent: () => this.store.sync.current.get(),
+      endsPlay: (clue) => this.endsPlay(clue),
       submit: (key, guess) => this.store.sync.submit(team, key, guess),
       nearDeadline: () => this.nearDeadline(),
       verifySession: async () => {

@@ -11,7 +11,7 @@ export { ApiError, asApiError } from './api';
 export { useNow } from './live';
 export type { Game };
 export type * from './model';
-export { asShown, isMiss, isPurchase } from './outbox';
+export { asShown, awaitsConfirmation, isMiss, isPurchase } from './outbox';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
 export { serverClock } from './time';
 

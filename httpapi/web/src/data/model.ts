@@ -60,6 +60,8 @@ export interface Guess {
   /** With `offline: all`, the outbox also carries requests for a hint of the clue, and for its skip. */
   hint?: string;
   skip?: boolean;
+  /** A purchase of the clue with keys. It is never queued, except to send it again after a restore. */
+  buy?: boolean;
 }
 
 /** The outcome that the phone computed and showed before the server had an action. */
@@ -77,7 +79,7 @@ export interface Entry {
   claimedAt: string;
   /** accepted: the server judged it, whatever the verdict. rejected: it never will, under this key. */
   status: 'queued' | 'accepted' | 'rejected';
-  /** Present if accepted, except for a hint or a skip. */
+  /** Present if accepted, except for a hint, a skip or a purchase. */
   result?: Submission;
   /** If rejected, the reason. If queued, why the last attempt failed: offline, cooldown, hunt_paused, and so on. */
   problem?: Problem;
@@ -85,8 +87,8 @@ export interface Entry {
   notBefore?: number;
   /** It could not be sent at once, so the player may not have seen its verdict. */
   delayed?: boolean;
-  /** It is a delayed code that matched no open clue. It is sent again when a clue that takes a code unlocks. */
-  kept?: boolean;
+  /** The server had accepted it, and lost it in a restore from a backup. It was then queued again. */
+  resent?: boolean;
   provisional?: Provisional;
   /** The phone is still computing its provisional outcome. This is not stored. */
   judging?: boolean;
@@ -101,8 +103,6 @@ export interface Origin {
   phone: string;
   /** The time of the last event from the server, in milliseconds. */
   since: number;
-  /** It may depend on any earlier action, so it overtakes none. */
-  chained: boolean;
 }
 
 export interface OutboxState {
@@ -110,6 +110,8 @@ export interface OutboxState {
   entries: Entry[];
   /** False if the browser provides no storage, so that a reload would lose queued guesses. */
   durable: boolean;
+  /** The oldest queued action was lost in a restore, and waits until the team has its clue again. */
+  awaitsClue?: boolean;
 }
 
 /** A value that is refetched while it is shown. After an error it keeps the last data. */

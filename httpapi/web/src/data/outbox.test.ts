@@ -1,8 +1,19 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { REQUEST_TIMEOUT } from './api';
-import { LOCK_TIMEOUT, MAX_ACCEPTED, MAX_RESENDS, Outbox, type OutboxOptions } from './outbox';
+import { LOCK_TIMEOUT, Outbox, type OutboxOptions } from './outbox';
 import { MAX_BACKOFF } from './task';
-import { advance, htmlPage, json, networkError, openTab, problem, serve, settle, uniqueName } from './testing';
+import {
+  advance,
+  htmlPage,
+  json,
+  networkError,
+  openTab,
+  outboxOptions,
+  problem,
+  serve,
+  settle,
+  uniqueName,
+} from './testing';
 
 interface Attempt {
   key: string;
@@ -47,13 +58,12 @@ beforeEach(() => {
 
 function open(options: Partial<OutboxOptions> = {}) {
   const tab = openTab();
-  const defaults = { hunt: 'h', team: 'red', owner, verifySession: async () => true };
-  const outbox = new Outbox({ ...defaults, stopped: tab.signal, ...options });
+  const outbox = new Outbox({ ...outboxOptions(owner, tab.signal), ...options });
   return {
     outbox,
     close: () => tab.abort(),
-    add: (answer: string, clue = 'a') => outbox.add({ clue, answer }, 'Ann', false),
-    scan: (answer: string) => outbox.add({ answer }, 'Ann', true),
+    add: (answer: string, clue = 'a') => outbox.add({ clue, answer }, 'Ann'),
+    scan: (answer: string) => outbox.add({ answer }, 'Ann'),
     statuses: () => outbox.state.get().entries.map((entry) => entry.problem?.code ?? entry.status),
   };
 }
@@ -98,7 +108,7 @@ test('a guess is stored before it is sent, and survives a reload with its time a
   server.fault = () => (before.close(), networkError());
   const claimed = new Date().toISOString();
   await before.add('text');
-  await before.outbox.add({ clue: 'p', photo: new Blob(['pixels'], { type: 'image/jpeg' }) }, '', false);
+  await before.outbox.add({ clue: 'p', photo: new Blob(['pixels'], { type: 'image/jpeg' }) }, '');
   await advance(60_000);
 
   server.fault = undefined;
@@ -115,7 +125,7 @@ test('a guess is stored before it is sent, and survives a reload with its time a
 
 test('a photo is uploaded once, however often its guess is retried', async () => {
   server.fault = networkError;
-  await open().outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
+  await open().outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '');
   await advance(30_000);
   expect(server.attempts.length).toBeGreaterThan(1);
   expect(server.uploads).toHaveLength(1);
@@ -127,7 +137,7 @@ test.each([
 ])('a photo is uploaded once more if %d uploads have expired', async (expired, status) => {
   server.fault = networkError;
   const phone = open();
-  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
+  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '');
   await advance(30_000);
   server.fault = () => (server.uploads.length <= expired ? problem(400, 'invalid') : undefined);
   await advance(120_000);
@@ -199,32 +209,27 @@ describe('a cooldown', () => {
         : undefined;
   }
 
-  test('holds back its own clue and codes that were queued behind it, and nothing else', async () => {
+  test('holds back all later guesses', async () => {
     const phone = open();
-    server.fault = networkError;
-    await phone.add('a1');
-    await phone.scan('queued code');
-    await phone.add('a2');
-    await phone.add('b1', 'b');
-    await settle();
     coolDown(120_000);
-    await phone.outbox.flush();
-    await phone.add('c1', 'c');
-    const attempts = (await advance(119_000), server.attempts.length);
-    expect(server.answers()).toEqual(['b1', 'c1']);
+    await phone.add('a1');
+    await phone.scan('code');
+    await phone.add('b1', 'b');
+    await advance(119_000);
+    expect([server.attempts.length, server.answers()]).toEqual([1, []]);
     await advance(1000);
-    expect(server.answers()).toEqual(['b1', 'c1', 'a1', 'queued code', 'a2']);
-    expect(server.attempts).toHaveLength(attempts + 3);
+    expect(server.answers()).toEqual(['a1', 'code', 'b1']);
   });
 
-  test('does not hold back a code that is scanned while it is known', async () => {
+  test('holds back nothing once the player has removed its guess', async () => {
     const phone = open();
     coolDown(120_000);
-    await phone.add('a1');
+    const key = await phone.add('a1');
+    await phone.scan('code');
     await settle();
-    await phone.scan('new code');
-    await settle();
-    expect(server.answers()).toEqual(['new code']);
+    await phone.outbox.discard(key);
+    await advance(121_000);
+    expect(server.answers()).toEqual(['code']);
   });
 
   test('ends early if an organizer lifts it', async () => {
@@ -240,33 +245,43 @@ describe('a cooldown', () => {
   });
 });
 
-test('only the guesses that depend on a photo wait for its upload', async () => {
-  let finishUpload!: () => void;
-  const uploaded = new Promise<void>((resolve) => (finishUpload = resolve));
-  serve(async (request) => {
-    if (request.url.includes('/media')) await uploaded;
-    return server.handle(request);
+describe('a slow upload', () => {
+  async function startUpload() {
+    let finish!: () => void;
+    const uploaded = new Promise<void>((resolve) => (finish = resolve));
+    serve(async (request) => {
+      if (request.url.includes('/media')) await uploaded;
+      return server.handle(request);
+    });
+    const phone = open();
+    open();
+    const key = await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '');
+    await phone.scan('code');
+    await phone.add('other clue');
+    await advance(LOCK_TIMEOUT + 1000);
+    expect(server.answers()).toEqual([]);
+    return { finish, remove: () => phone.outbox.discard(key) };
+  }
+
+  test('holds back all later guesses, and another tab does not repeat it', async () => {
+    (await startUpload()).finish();
+    await advance(1000);
+    expect(server.answers()).toEqual([undefined, 'code', 'other clue']);
+    expect(server.uploads).toHaveLength(1);
   });
-  const phone = open();
-  open();
-  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
-  await phone.scan('code');
-  await phone.add('same clue', 'p');
-  await phone.add('other clue');
-  await advance(LOCK_TIMEOUT + 1000);
-  expect(server.answers()).toEqual(['other clue']);
-  finishUpload();
-  await advance(1000);
-  expect(server.answers()).toEqual(['other clue', undefined, 'code', 'same clue']);
-  expect(server.uploads).toHaveLength(1);
+
+  test('ends when the player removes its guess', async () => {
+    await (await startUpload()).remove();
+    await advance(1000);
+    expect(server.answers()).toEqual(['code', 'other clue']);
+  });
 });
 
-test('a photo is uploaded only after the actions that unlock its clue', async () => {
+test('a photo is uploaded only after the actions that may unlock its clue', async () => {
   const phone = open();
   server.fault = networkError;
   await phone.add('unlocks p');
-  const origin = { phone: 'p', since: 0, chained: true };
-  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false, origin);
+  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '');
   await advance(MAX_BACKOFF);
   expect(server.uploads).toEqual([]);
   server.fault = undefined;
@@ -274,63 +289,45 @@ test('a photo is uploaded only after the actions that unlock its clue', async ()
   expect(phone.statuses()).toEqual(['accepted', 'accepted']);
 });
 
-describe('a code that matches no open clue', () => {
-  async function scanOffline() {
+describe('a move that is not queued', () => {
+  test.each([
+    ['offline', networkError],
+    ['unsent_guesses', () => problem(429, 'cooldown', { retry_after_ms: 60_000 })],
+  ])('fails with %s instead of overtaking a guess', async (code, fault) => {
     const phone = open();
-    phone.outbox.setStations(['first']);
-    server.fault = networkError;
-    await phone.add('typo');
+    server.fault = fault;
+    await phone.scan('code');
+    const send = vi.fn(async () => {});
+    await expect(phone.outbox.sendInTurn(send)).rejects.toMatchObject({ code });
+    expect(send).not.toHaveBeenCalled();
+  });
+
+  test('is not overtaken by a guess', async () => {
+    const phone = open();
+    let respond!: () => void;
+    void phone.outbox.sendInTurn(() => new Promise<void>((resolve) => (respond = resolve)));
+    await settle();
     await phone.scan('code');
     await settle();
-    server.fault = undefined;
-    await advance(MAX_BACKOFF);
-    return phone;
-  }
-
-  test('is sent again when a station unlocks, also after a reload, until it matches', async () => {
-    (await scanOffline()).close();
-    const { outbox } = open();
-    outbox.setStations(['first']);
-    await settle();
-    expect(server.answers()).toEqual(['typo', 'code']);
-    server.fault = (attempt) =>
-      server.record(attempt) && json({ key: attempt.key, verdict: 'correct', clue: 'second' });
-    for (const station of ['second', 'third']) {
-      outbox.setStations([station]);
-      await settle();
-    }
-    expect(server.answers()).toEqual(['typo', 'code', 'code']);
-    expect(outbox.state.get().entries.map(({ result }) => result?.verdict)).toEqual(['incorrect', 'correct']);
-  });
-
-  test('is given up after a few stations', async () => {
-    const { outbox } = await scanOffline();
-    for (let station = 0; station < MAX_RESENDS + 2; station++) {
-      outbox.setStations([String(station)]);
-      await settle();
-    }
-    expect(server.answers()).toEqual(['typo', ...Array(1 + MAX_RESENDS).fill('code')]);
-  });
-
-  test('holds the place of a second visit, but not of a scan that a teammate has made too', async () => {
-    const { outbox, scan } = open();
-    server.fault = networkError;
-    for (const code of ['31', '32', '31']) await scan(code);
-    await settle();
-    const solved = { verdict: 'already_solved', clue: 'first' };
-    server.fault = ({ key, body }) => (body.answer === '31' ? json({ key, ...solved }) : undefined);
-    await advance(MAX_BACKOFF);
-    expect(outbox.state.get().entries.map(({ kept }) => kept)).toEqual([false, true, true]);
-  });
-
-  test('is not kept if the player saw the verdict at once', async () => {
-    const { outbox, scan } = open();
-    await scan('code');
-    await settle();
-    outbox.setStations(['second']);
+    expect(server.answers()).toEqual([]);
+    respond();
     await settle();
     expect(server.answers()).toEqual(['code']);
   });
+});
+
+test('a rejected guess is not retried once a later one was accepted, but a hint that was read is', async () => {
+  const { outbox, add, statuses } = open();
+  server.fault = ({ body }) => (body.answer === 'accepted' ? undefined : problem(409, 'hunt_over'));
+  await add('before');
+  await outbox.add({ clue: 'a', hint: 'h' }, '');
+  await add('accepted');
+  await add('after');
+  await settle();
+  server.fault = ({ key, body }) => json({ key, clue: body.clue });
+  await outbox.retry(() => true);
+  await settle();
+  expect(statuses()).toEqual(['hunt_over', 'accepted', 'accepted', 'accepted']);
 });
 
 describe('two tabs', () => {
@@ -393,9 +390,9 @@ test('without IndexedDB, guesses are still retried', async () => {
   vi.resetModules();
   const { Outbox } = await import('./outbox');
   const stopped = openTab().signal;
-  const outbox = new Outbox({ hunt: 'h', team: 'red', owner, verifySession: async () => true, stopped });
+  const outbox = new Outbox(outboxOptions(owner, stopped));
   server.fault = networkError;
-  await outbox.add({ answer: '1' }, '', false);
+  await outbox.add({ answer: '1' }, '');
   expect(outbox.state.get().durable).toBe(false);
   await settle();
   server.fault = undefined;
@@ -403,27 +400,42 @@ test('without IndexedDB, guesses are still retried', async () => {
   expect(server.answers()).toEqual(['1']);
 });
 
-test('only the latest accepted guesses are kept', async () => {
-  const phone = open();
-  for (let i = 0; i < MAX_ACCEPTED + 2; i++) await phone.add(String(i));
-  await phone.outbox.flush();
-  expect(phone.statuses()).toHaveLength(MAX_ACCEPTED);
-  expect(phone.outbox.state.get().entries[0]!.guess.answer).toBe('2');
-});
+describe('a code that would finish', () => {
+  async function scanFinish() {
+    const phone = open({ endsPlay: () => true });
+    server.fault = networkError;
+    const made = new Date().toISOString();
+    const key = await phone.scan('HOME');
+    await phone.add('late');
+    await settle();
+    server.fault = (attempt) => {
+      if (attempt.body.no_finish) return problem(409, 'would_finish');
+      server.record(attempt);
+      return json({ key: attempt.key, verdict: 'correct' });
+    };
+    await advance(2 * MAX_BACKOFF);
+    expect(phone.statuses()).toEqual(['would_finish', 'queued']);
+    return { ...phone, key, made };
+  }
 
-test('a code finishes only once it is confirmed, after all other guesses and with its original time', async () => {
-  const { outbox, add, scan, statuses } = open();
-  server.fault = ({ body }) => (body.no_finish ? problem(409, 'would_finish') : networkError());
-  const claimed_at = new Date().toISOString();
-  const key = await scan('HOME');
-  await add('late');
-  await advance(MAX_BACKOFF);
-  expect(statuses()).toEqual(['would_finish', 'offline']);
-  await outbox.confirmFinish(key);
-  server.fault = undefined;
-  await advance(MAX_BACKOFF);
-  expect(server.answers()).toEqual(['late', 'HOME']);
-  expect(server.recorded.get(key)!.body).toEqual({ ...server.attempts[0]!.body, claimed_at, no_finish: undefined });
+  test('keeps its position and its time if it is confirmed, and what follows claims no time', async () => {
+    const { outbox, key, made } = await scanFinish();
+    await Promise.all([outbox.answerFinish(key, true), outbox.answerFinish(key, false)]);
+    await settle();
+    expect([...server.recorded.values()].map(({ body }) => body)).toEqual([
+      { answer: 'HOME', player: 'Ann', claimed_at: made },
+      { answer: 'late', player: 'Ann', clue: 'a' },
+    ]);
+  });
+
+  test('is not sent again if it is declined', async () => {
+    const { outbox, key, made } = await scanFinish();
+    await outbox.answerFinish(key, false);
+    await outbox.answerFinish(key, true);
+    await settle();
+    expect(server.answers()).toEqual(['late']);
+    expect(server.attempts.at(-1)!.body.claimed_at).toBe(made);
+  });
 });
 
 test('near a deadline, a guess claims its time although it has not waited', async () => {
@@ -434,7 +446,7 @@ test('near a deadline, a guess claims its time although it has not waited', asyn
 
 test('a position that missed is not retried, and the next one replaces it under a new key', async () => {
   const { outbox, add, statuses } = open();
-  const checkIn = (lat: number) => outbox.add({ clue: 'pier', position: { lat, lon: 0, accuracy_m: 40 } }, '', false);
+  const checkIn = (lat: number) => outbox.add({ clue: 'pier', position: { lat, lon: 0, accuracy_m: 40 } }, '');
   server.fault = ({ body }) => problem(422, body.answer ? 'not_there' : 'poor_fix');
   await add('oak');
   await checkIn(1);

@@ -1,28 +1,37 @@
 /**
  * The outbox of one team. Invariants:
  *
- * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body,
- *    except that confirmFinish removes no_finish, and that claimed_at and its proof are added once the guess has waited.
- * 2. A guess stays queued until the server has recorded or definitively rejected it.
- * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown or for the upload of its
- *    photo; see nextToSend.
- * 4. A guess is sent only in the name of the team that made it.
+ * 1. An action is stored with its idempotency key before it is sent. Every attempt sends the same key and body, except
+ *    that answerFinish removes no_finish, and that claimed_at and its proof are added once the action has waited.
+ * 2. An action stays queued until the server has recorded or definitively rejected it, or the player removes it.
+ * 3. Only the oldest queued action is sent, whatever it waits for. Which clue a code solves depends on what came
+ *    before it, so any other order would make the result depend on the signal.
+ * 4. An action that has a verdict is sent again only if a restore has lost it, and then under the same key.
+ * 5. An action is sent only in the name of the team that made it.
  */
 
-import { api, asApiError, body, newKey, SESSION_ERRORS, withTimeout, type ApiError } from './api';
-import { openChannel, withLock } from './browser';
-import { EntryTable, type StoredEntry } from './entries';
+import { api, ApiError, asApiError, body, newKey, SESSION_ERRORS, withTimeout } from './api';
+import { openChannel, sleep, withLock } from './browser';
+import { EntryTable, nextOrder, type StoredEntry } from './entries';
 import type { Entry, Guess, Origin, OutboxState, Provisional, Schemas, Submission } from './model';
 import { Cell } from './observable';
+import {
+  asResent,
+  awaitsClue,
+  excessPhotos,
+  isRecorded,
+  obsolete,
+  restoredAt,
+  restoreHeader,
+  type ServerState,
+} from './restore';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
 
-/** How many accepted guesses are kept. The timeline has them all. */
-export const MAX_ACCEPTED = 20;
-/** How many accepted guesses that were delayed are kept in addition, until the player has seen their verdicts. */
-const MAX_DELAYED = 200;
-/** How often a delayed code that matched no clue is sent again. Each failure counts as a wrong code. */
-export const MAX_RESENDS = 3;
+/** How often a rejected action is queued again; see Outbox.retry. */
+const MAX_RETRIES = 3;
+/** How many milliseconds a move that cannot be queued waits for the queue to empty. */
+const TURN_TIMEOUT = 5000;
 /** Milliseconds after which the lock is taken from another tab, which may be frozen. */
 export const LOCK_TIMEOUT = 20_000;
 /** A guess that is this many milliseconds old when it is sent has waited, so it claims its time. */
@@ -37,12 +46,18 @@ export interface OutboxOptions {
   team: string;
   /** Distinguishes the team from one with the same id in a deleted hunt. */
   owner: string;
+  /** Returns the team's state as the server last sent it. */
+  server(): ServerState;
+  /** Whether that state is being kept current by a connection. */
+  isCurrent(): boolean;
   /** Asks the server whether the browser's session is still this team's. It is undefined if that is unknown. */
   verifySession(): Promise<boolean | undefined>;
   /** Sends a guess on the team's socket, or returns undefined if there is none. */
   submit?(key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined;
   /** Whether a deadline is so near that a slow request could miss it. Then every guess claims its time. */
   nearDeadline?(): boolean;
+  /** Whether the solve of a clue that the player has confirmed as the finish ends the team's play. */
+  endsPlay?(clue?: string): boolean;
   stopped: AbortSignal;
 }
 
@@ -51,9 +66,15 @@ export function isMiss({ problem }: Entry): boolean {
   return problem?.code === 'poor_fix' || problem?.code === 'not_there';
 }
 
-/** Whether an entry is a request for a hint or a skip. */
+/** Whether an entry is a request for a hint, a skip or a clue that costs keys. */
 export function isPurchase({ guess }: Entry): boolean {
-  return !!(guess.hint || guess.skip);
+  return !!(guess.hint || guess.skip || guess.buy);
+}
+
+/** Whether a queued code would finish, by the server or by the phone's engine, so that the player must be asked. */
+export function awaitsConfirmation({ status, guess, problem, provisional }: Entry): boolean {
+  const wouldFinish = [problem, provisional?.problem].some((outcome) => outcome?.code === 'would_finish');
+  return status === 'queued' && !guess.mayFinish && wouldFinish;
 }
 
 /** Returns an entry as the player sees it: until the server responds, it has its provisional outcome. */
@@ -70,26 +91,12 @@ function mustWait({ code, problem: { retry_after_ms: wait } }: ApiError): boolea
   return !!wait && (code === 'skip_not_available' || code === 'clue_locked');
 }
 
-/**
- * Whether a station code came too early, while the player could not be told and may have walked on. It did if it
- * matched no clue. If it matched only a solved one, it did if it follows another station's kept code: that makes it a
- * second visit, rather than a repeat of a teammate's scan.
- */
-function cameEarly(entry: StoredEntry, result: Submission, previous?: StoredEntry): boolean {
-  if (!entry.delayed || entry.guess.clue) return false;
-  if (entry.provisional?.result?.verdict === result.verdict) return false;
-  if (!result.clue) return true;
-  return result.verdict === 'already_solved' && !!previous?.kept && previous.guess.answer !== entry.guess.answer;
-}
-
 function needsUpload({ status, guess, media }: StoredEntry): boolean {
   return status === 'queued' && !!guess.photo && !media;
 }
 
-/** The server takes a photo only while its clue is open, so a chained one waits for the actions before it. */
-function nextToUpload(entries: StoredEntry[]): StoredEntry | undefined {
-  const queued = entries.filter((e) => e.status === 'queued');
-  return queued.find((e, i) => needsUpload(e) && (i === 0 || !e.origin?.chained));
+function firstQueued(entries: StoredEntry[]): StoredEntry | undefined {
+  return entries.find((e) => e.status === 'queued');
 }
 
 /** Runs work under a lock. After `wait` milliseconds the lock is taken from its holder, which may be frozen. */
@@ -103,67 +110,75 @@ async function exclusively<T>(name: string, wait: number, work: (lost: AbortSign
   return result;
 }
 
-/**
- * Returns the next entry to send. A cooldown holds back the guesses at its own clue only, so that the team can play on.
- * It also holds back dependent guesses that were queued before it was known: a station's code would be judged
- * incorrect if it overtook the answer that unlocks the station. A photo that is not uploaded yet holds back its own
- * clue and all dependent guesses. An action of offline play waits for all earlier ones.
- */
-export function nextToSend(entries: StoredEntry[], isHeld: (entry: StoredEntry) => boolean): StoredEntry | undefined {
-  const held: StoredEntry[] = [];
-  for (const entry of entries.filter((e) => e.status === 'queued')) {
-    const behind = (h: StoredEntry) =>
-      entry.provisional ||
-      entry.origin?.chained ||
-      h.guess.clue === entry.guess.clue ||
-      (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
-    if (!isHeld(entry) && !needsUpload(entry) && !held.some(behind)) return entry;
-    held.push(entry);
-  }
-  return undefined;
-}
-
 export class Outbox {
   readonly state = new Cell<OutboxState>({ entries: [], durable: true });
   private readonly table: EntryTable;
   private readonly sender: Task;
-  private readonly uploader: Task;
   private readonly notifyTabs: (added: boolean) => void;
   private failures = 0;
-  /** The keys of held entries to try again before their cooldown ends. */
-  private early = new Set<string>();
-  /** The ids of the open clues that take a code. */
-  private stations: string[] = [];
+  /** Whether to try a held action before its wait ends. */
+  private early = false;
+  private upload?: { key: string; abort: AbortController };
+  /** Resolves once no move is being sent by sendInTurn. */
+  private move: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly options: OutboxOptions) {
     this.table = new EntryTable(options.owner);
     this.sender = new Task(() => this.drainExclusively(), options.stopped);
-    this.uploader = new Task(() => this.uploadNext(), options.stopped);
     // Every tab tries to send a new guess, because the one that added it may be closed first.
-    const changed = (added: boolean) => void (added ? this.sender.run() : this.reload());
+    const changed = (added: boolean) => void this.reload().then(() => (added ? this.sender.run() : undefined));
     this.notifyTabs = openChannel(`cairn outbox ${options.owner}`, changed, options.stopped);
     void this.sender.run();
   }
 
   /** Stores a guess and returns its key. It replaces the same guess from a position that missed. */
-  async add(guess: Guess, player: string, dependent: boolean, origin?: Origin): Promise<string> {
+  async add(guess: Guess, player: string, origin?: Origin): Promise<string> {
     const [key, claimedAt] = [newKey(), new Date(serverClock.now()).toISOString()];
     const delayed = this.state.get().entries.some((e) => e.status === 'queued' && e.delayed);
-    const tried = guess.clue ? undefined : this.stations;
-    await this.table.add({ key, guess, player, dependent, claimedAt, delayed, tried, origin, status: 'queued' });
+    await this.table.add({ key, guess, player, claimedAt, delayed, origin, status: 'queued' });
     const same = (e: StoredEntry) => !e.hasPhoto && e.guess.clue === guess.clue && e.guess.answer === guess.answer;
     await this.forget((e) => e.key !== key && isMiss(e) && same(e));
-    await this.reload();
-    this.notifyTabs(true);
-    void this.sender.run();
+    await this.changed();
     return key;
   }
 
+  /**
+   * Sends a move that is never queued, because its price may change. It follows all queued actions, and later ones
+   * wait for it. If the queue does not empty, it rejects with offline or unsent_guesses, and nothing is sent.
+   *
+   * With `kept`, the move is sent again after a restore, like an accepted guess.
+   */
+  async sendInTurn<T>(
+    send: (header: ReturnType<typeof restoreHeader>) => Promise<T>,
+    kept?: Pick<StoredEntry, 'key' | 'guess' | 'player' | 'origin'>,
+  ): Promise<T> {
+    await Promise.race([this.sender.run(), sleep(TURN_TIMEOUT, this.options.stopped)]);
+    const server = this.options.server();
+    const entries = await this.reconcileWith(server);
+    const waiting = firstQueued(entries);
+    if (waiting) {
+      const code = waiting.problem?.code === 'offline' ? 'offline' : 'unsent_guesses';
+      throw new ApiError({ type: 'about:blank', title: 'Earlier guesses have not been sent', status: 0, code });
+    }
+
+    const [order, claimedAt] = [nextOrder(entries), new Date(serverClock.now()).toISOString()];
+    const sending = send(restoreHeader(server));
+    this.move = Promise.allSettled([this.move, sending]);
+    const result = await sending;
+
+    if (kept) {
+      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server) };
+      await this.table.add({ ...kept, claimedAt, receipt, status: 'accepted', hidden: true }, order);
+    }
+    return result;
+  }
+
+  /** Removes an entry from the player's view. An accepted one is still kept in case of a restore. */
   async discard(key: string): Promise<void> {
-    await this.table.remove(key);
-    await this.reload();
-    this.notifyTabs(false);
-    void this.sender.run();
+    const entry = (await this.table.list()).find((e) => e.key === key);
+    if (entry?.status === 'accepted') await this.table.modify(key, () => ({ hidden: true }));
+    else await this.table.remove(key);
+    await this.changed();
   }
 
   /** Records the outcome that the player was shown. */
@@ -173,11 +188,17 @@ export class Outbox {
     this.notifyTabs(false);
   }
 
-  /** Queues rejected entries again in their places, each at most MAX_RESENDS times. Their keys must not be spent. */
+  /**
+   * Queues rejected entries again, each at most MAX_RETRIES times. Their keys must not be spent. An action stays
+   * rejected if the server has accepted a later one. A hint is the exception: the player has read it, so it must be
+   * paid for, and its position in the order can only cost the team.
+   */
   async retry(selected: (entry: Entry) => boolean): Promise<void> {
-    const entries = (await this.table.list()).filter(
-      (e) => e.status === 'rejected' && (e.retries ?? 0) < MAX_RESENDS && selected(e),
-    );
+    const all = await this.table.list();
+    const lastAccepted = all.findLastIndex((e) => e.status === 'accepted');
+    const entries = all
+      .filter((e, i) => e.status === 'rejected' && !e.afterFinish && (i > lastAccepted || e.guess.hint))
+      .filter((e) => (e.retries ?? 0) < MAX_RETRIES && selected(e));
     for (const { key, retries = 0 } of entries) {
       await this.table.update(key, { status: 'queued', problem: undefined, retries: retries + 1 });
     }
@@ -193,108 +214,119 @@ export class Outbox {
     this.notifyTabs(false);
   }
 
-  /** Queues a code that was rejected with would_finish again. It goes last, because no guess counts after it. */
-  async confirmFinish(key: string): Promise<void> {
+  /** Decides on a code that would finish. If confirmed, it keeps its position and its time; otherwise it is rejected. */
+  async answerFinish(key: string, confirmed: boolean): Promise<void> {
+    await this.table.modify(key, (entry) => {
+      const { status, guess, problem, provisional } = entry;
+      if (status !== 'queued' || guess.mayFinish) return undefined;
+      if (confirmed) return { guess: { ...guess, mayFinish: true }, problem: undefined, provisional: undefined };
+      return { status: 'rejected', problem: provisional?.problem ?? problem };
+    });
+    await this.changed();
+  }
+
+  /** Sends without waiting for a backoff. With cooldowns, it also tries a held action, whose wait may have been lifted. */
+  flush({ cooldowns = false } = {}): Promise<void> {
+    this.early ||= cooldowns;
+    return this.sender.run();
+  }
+
+  /** Reads the entries from storage into the state. It returns the hidden ones too. */
+  async reload(): Promise<StoredEntry[]> {
     const entries = await this.table.list();
-    const entry = entries.find((e) => e.key === key && asShown(e).problem?.code === 'would_finish');
-    if (!entry) return;
-    const [guess, order] = [{ ...entry.guess, mayFinish: true }, entries.at(-1)!.order + 1];
-    await this.table.update(key, { guess, order, status: 'queued', problem: undefined, provisional: undefined });
+    const first = firstQueued(entries);
+    this.state.set({
+      entries: entries.filter((e) => !e.hidden),
+      durable: this.table.durable,
+      awaitsClue: !!first && awaitsClue(first, this.options.server()),
+    });
+
+    // A long upload holds back everything else, so it must end when the player removes its guess.
+    if (this.upload && !entries.some((e) => e.key === this.upload!.key)) this.upload.abort.abort();
+    return entries;
+  }
+
+  /** Applies a change of the server's state to the accepted actions, without cutting a backoff short. */
+  async reconcile(): Promise<void> {
+    const first = firstQueued(await this.reconcileWith(this.options.server()));
+    if (first?.needs && !first.problem) void this.sender.run();
+  }
+
+  /** Sends the actions that a restore has lost, even if their clues are locked again. */
+  async stopAwaitingClues(): Promise<void> {
+    for (const { key, needs } of await this.table.list()) {
+      if (needs) await this.table.update(key, { needs: undefined });
+    }
+    await this.changed();
+  }
+
+  /** Deletes what must no longer be kept, and queues again what a restore has lost. It returns all entries. */
+  private async reconcileWith(server: ServerState): Promise<StoredEntry[]> {
+    let entries = await this.reload();
+    const [deleted, photos] = [obsolete(entries, server, serverClock.now()), excessPhotos(entries)];
+    for (const { key } of deleted) await this.table.remove(key);
+    for (const { key } of photos) await this.table.modify(key, () => ({ hasPhoto: false }));
+
+    // A tab whose state is old has an earlier restoredAt than the receipts of other tabs, and leaves those alone.
+    const restored = restoredAt(server);
+    const predates = (e: StoredEntry) => e.status === 'accepted' && !!e.receipt && e.receipt.restoredAt < restored;
+    const unchecked = entries.filter(predates);
+    for (const { key } of unchecked) {
+      await this.table.modify(key, (entry) => {
+        if (!predates(entry)) return undefined;
+        if (isRecorded(entry, server.timeline)) return { receipt: { ...entry.receipt!, restoredAt: restored } };
+        return asResent(entry);
+      });
+    }
+
+    if (deleted.length + photos.length + unchecked.length > 0) {
+      entries = await this.reload();
+      this.notifyTabs(false);
+      if (unchecked.length > 0) void this.sender.run();
+    }
+    return entries;
+  }
+
+  /** Shows a change of the queue in all tabs, and sends what can be sent. */
+  private async changed(): Promise<void> {
     await this.reload();
     this.notifyTabs(true);
     void this.sender.run();
   }
 
-  /** Sets the ids of the open clues that take a code. If one is new, the codes that matched no clue are sent again. */
-  setStations(ids: string[]): void {
-    const unlocked = ids.some((id) => !this.stations.includes(id));
-    this.stations = ids;
-    if (unlocked) void this.sender.run();
-  }
-
-  /** Sends without waiting for a backoff. With cooldowns, it also tries held guesses, whose wait may have been lifted. */
-  flush({ cooldowns = false } = {}): Promise<void> {
-    if (cooldowns) this.early = new Set(this.state.get().entries.map((e) => e.key));
-    return this.sender.run();
-  }
-
-  /** Reads the entries from storage into the state. */
-  async reload(): Promise<StoredEntry[]> {
-    const entries = await this.table.list();
-    this.state.set({ entries, durable: this.table.durable });
-    return entries;
-  }
-
   /** Returns the milliseconds until the next attempt, if one is needed. */
   private async drainExclusively(): Promise<number | undefined> {
-    if (!(await this.reload()).some((e) => e.status === 'queued' || this.mayMatchNow(e))) return undefined;
-    return exclusively(`cairn outbox ${this.options.owner}`, LOCK_TIMEOUT, (lost) => this.drain(lost));
-  }
+    const first = firstQueued(await this.reconcileWith(this.options.server()));
+    this.early &&= !!first;
+    if (!first) return undefined;
 
-  private mayMatchNow({ kept, tried = [] }: StoredEntry): boolean {
-    return !!kept && this.stations.some((id) => !tried.includes(id));
-  }
-
-  /** Replaces a kept code by a new guess, because its key would only replay the verdict. */
-  private async resend({ key, guess, player, claimedAt, origin, resends = 0 }: StoredEntry): Promise<void> {
-    await this.table.add({
-      key: newKey(),
-      guess: { ...guess, mayFinish: false },
-      player,
-      claimedAt,
-      origin,
-      dependent: true,
-      delayed: true,
-      tried: this.stations,
-      resends: resends + 1,
-      status: 'queued',
-    });
-    await this.table.remove(key);
-  }
-
-  /** Uploads the oldest photo, while other guesses are sent. It returns the milliseconds until the next attempt. */
-  private async uploadNext(): Promise<number | undefined> {
-    const photo = nextToUpload(await this.table.list())?.guess.photo;
-    if (!photo) return undefined;
-    return exclusively(`cairn upload ${this.options.owner}`, uploadTimeout(photo), async () => {
-      const entry = nextToUpload(await this.table.list());
-      let retryIn: number | undefined;
-      try {
-        if (entry) await this.table.update(entry.key, { media: await this.upload(entry.guess.photo!) });
-      } catch (error) {
-        retryIn = await this.handleFailure(entry!, asApiError(error));
-      }
-      await this.reload();
-      this.notifyTabs(false);
-      if (retryIn === undefined) void this.sender.run();
-      return retryIn;
-    });
+    const wait = needsUpload(first) ? uploadTimeout(first.guess.photo!) : LOCK_TIMEOUT;
+    return exclusively(`cairn outbox ${this.options.owner}`, wait, (lost) => this.drain(lost));
   }
 
   private async drain(lost: AbortSignal): Promise<number | undefined> {
-    const isHeld = (e: StoredEntry) => (e.notBefore ?? 0) > serverClock.now() && !this.early.has(e.key);
     for (let retryIn: number | undefined; ;) {
-      const entries = await this.reload();
+      await this.move;
+      const server = this.options.server();
+      const entry = firstQueued(await this.reconcileWith(server));
       if (retryIn !== undefined || this.options.stopped.aborted) return retryIn;
       if (lost.aborted) return LOCK_TIMEOUT;
-      if (nextToUpload(entries)) void this.uploader.run();
-      const codes = entries.filter((e) => this.mayMatchNow(e));
-      for (const code of codes) await this.resend(code);
-      if (codes.length > 0) continue;
-      const entry = nextToSend(entries, isHeld);
-      if (!entry) {
-        const ends = entries.filter((e) => e.status === 'queued' && isHeld(e)).map((e) => e.notBefore!);
-        return ends.length > 0 ? Math.min(...ends) - serverClock.now() : undefined;
-      }
-      this.early.delete(entry.key);
+
+      // With a signal, the player answers this question before doing anything else. Later actions therefore wait.
+      if (!entry || awaitsConfirmation(entry)) return undefined;
+
+      // The team may have been reset or erased since the restore, which only a current state shows.
+      if (entry.resent && !this.options.isCurrent()) return undefined;
+      if (awaitsClue(entry, server)) return undefined;
+
+      const wait = this.early ? 0 : (entry.notBefore ?? 0) - serverClock.now();
+      if (wait > 0) return wait;
+      this.early = false;
+
       try {
-        const result = await this.send(entry);
+        if (needsUpload(entry)) await this.uploadPhoto(entry, server);
+        else await this.accept(entry, await this.send(entry, server), server);
         this.failures = 0;
-        const kept =
-          !!result &&
-          cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) &&
-          (entry.resends ?? 0) < MAX_RESENDS;
-        await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));
       }
@@ -302,16 +334,26 @@ export class Outbox {
     }
   }
 
-  private async send(entry: StoredEntry): Promise<Submission | undefined> {
-    const { key, guess, player, claimedAt, delayed, media, origin } = entry;
+  /** Sends an action that follows from a state of the server. If there was a restore since, the server rejects it. */
+  private async send(entry: StoredEntry, server: ServerState): Promise<Submission | undefined> {
+    const { key, guess, player, claimedAt, delayed, afterFinish, media, origin } = entry;
     const { hunt, team } = this.options;
-    const { photo, mayFinish, hint, skip, ...fields } = guess;
-    const no_finish = guess.clue || mayFinish ? undefined : true;
+    const { photo, mayFinish, hint, skip, buy, ...fields } = guess;
+    const params = { path: { hunt, team }, header: { 'Idempotency-Key': key, ...restoreHeader(server) } };
+
+    // The grace period of a finish is for the guesses of teammates. A claim would let this phone's own use it too,
+    // although with a signal they would have been rejected.
     const waited = delayed || serverClock.now() - Date.parse(claimedAt) >= WAITED;
-    const claimed_at = waited || this.options.nearDeadline?.() ? claimedAt : undefined;
+    const claimed_at = !afterFinish && (waited || this.options.nearDeadline?.()) ? claimedAt : undefined;
     const proof = claimed_at && origin ? { contact: origin.contact, phone: origin.phone } : {};
     const common = { player: player || undefined, claimed_at, ...proof };
-    const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
+
+    if (buy) {
+      const purchase = { clue: guess.clue!, player: common.player };
+      const { clue } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/purchases', { params, body: purchase }));
+      if (clue !== guess.clue) throw new Error('the response is not from a node');
+      return undefined;
+    }
     if (hint || skip) {
       const purchase = { ...common, clue: guess.clue! };
       const { clue } = hint
@@ -320,47 +362,84 @@ export class Outbox {
       if (clue !== guess.clue) throw new Error('the response is not from a node');
       return undefined;
     }
-    const sent = { ...fields, ...common, media, no_finish };
-    const result = await (this.options.submit?.(key, sent) ??
+
+    // A message on a socket has no header. It needs none if the socket's state has the same restore.
+    const sent = { ...fields, ...common, media, no_finish: guess.clue || mayFinish ? undefined : true };
+    const sameRestore = restoredAt(this.options.server()) === restoredAt(server);
+    const onSocket = sameRestore ? this.options.submit?.(key, sent) : undefined;
+    const result = await (onSocket ??
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', { params, body: sent })));
     if (result.key !== key) throw new Error('the response is not from a node'); // a captive portal may send JSON
     return result;
   }
 
-  private async upload(photo: Blob): Promise<string> {
+  private async uploadPhoto({ key, guess }: StoredEntry, server: ServerState): Promise<void> {
     const { hunt, team } = this.options;
-    const uploaded = api.POST('/v1/hunts/{hunt}/media', {
-      params: { path: { hunt }, query: { team } },
-      headers: { 'Content-Type': photo.type },
-      body: '',
-      bodySerializer: () => photo,
-      ...withTimeout(uploadTimeout(photo)),
-    });
-    return (await body(uploaded)).id;
+    const photo = guess.photo!;
+    const abort = new AbortController();
+    this.upload = { key, abort };
+    try {
+      const uploaded = api.POST('/v1/hunts/{hunt}/media', {
+        params: { path: { hunt }, query: { team }, header: restoreHeader(server) },
+        headers: { 'Content-Type': photo.type },
+        body: '',
+        bodySerializer: () => photo,
+        signal: abort.signal,
+        ...withTimeout(uploadTimeout(photo)),
+      });
+      const { id } = await body(uploaded);
+      if (!id) throw new Error('the response is not from a node');
+      await this.table.update(key, { media: id });
+    } catch (error) {
+      if (!abort.signal.aborted) throw error;
+    } finally {
+      this.upload = undefined;
+    }
   }
 
-  /** Records a failed attempt. It returns the milliseconds until the next one if no other guess may be sent before. */
+  private async accept(entry: StoredEntry, result: Submission | undefined, server: ServerState): Promise<void> {
+    // The later actions are marked first, so that closing the page between the two steps cannot skip that.
+    if (entry.guess.mayFinish && result?.verdict === 'correct' && this.options.endsPlay?.(result.clue)) {
+      const later = (await this.table.list()).filter((e) => e.status === 'queued' && e.order > entry.order);
+      for (const { key } of later) await this.table.update(key, { afterFinish: true });
+    }
+
+    const receipt = { at: Date.parse(result?.at ?? '') || serverClock.now(), restoredAt: restoredAt(server) };
+    await this.table.update(entry.key, {
+      status: 'accepted',
+      result,
+      receipt,
+      problem: undefined,
+      notBefore: undefined,
+    });
+  }
+
+  /** Records a failed attempt. It returns the milliseconds until the next one, unless the entry's state decides that. */
   private async handleFailure(entry: StoredEntry, error: ApiError): Promise<number | undefined> {
     const { problem } = error;
     if (mustWait(error)) {
       const notBefore = serverClock.now() + (problem.retry_after_ms ?? 1000);
-      const heldThrough = entry.heldThrough ?? (await this.table.list()).at(-1)?.order;
-      await this.table.update(entry.key, { problem, notBefore, heldThrough });
+      await this.table.update(entry.key, { problem, notBefore });
       await this.markDelayed();
       return undefined;
     }
-    if (error.code === 'invalid' && entry.media && !entry.resends) {
-      // The upload may have expired.
-      await this.table.update(entry.key, { media: undefined, resends: 1 });
+
+    // The upload may have expired, or have been lost in a restore.
+    if (error.code === 'invalid' && entry.media && entry.guess.photo && !entry.reuploaded) {
+      await this.table.update(entry.key, { media: undefined, reuploaded: true });
       return undefined;
     }
+
+    // If the engine has asked first, the player may have answered during this attempt.
     if (error.code === 'would_finish' && !entry.guess.mayFinish) {
-      // The player may have confirmed the finish during this attempt.
-      const entries = await this.table.list();
-      if (entries.some((e) => e.key === entry.key && e.guess.mayFinish)) return undefined;
+      await this.table.modify(entry.key, (e) =>
+        e.status === 'queued' && !e.guess.mayFinish ? { problem } : undefined,
+      );
+      return undefined;
     }
-    if (await this.isDefinitive(error)) {
-      await this.settle(entry, { status: 'rejected', problem });
+
+    if (await this.isDefinitive(entry, error)) {
+      await this.table.update(entry.key, { status: 'rejected', problem, notBefore: undefined });
       return undefined;
     }
     await this.table.update(entry.key, { problem, notBefore: undefined });
@@ -374,19 +453,14 @@ export class Outbox {
     }
   }
 
-  private async isDefinitive({ code, transient }: ApiError): Promise<boolean> {
+  private async isDefinitive({ resent }: StoredEntry, { code, transient }: ApiError): Promise<boolean> {
     if (transient || code === 'hunt_paused') return false;
+
+    // There was a restore, which the state will show once it has reconnected. The backup may also predate the start
+    // of the hunt or of the team, which staff then have to enter again.
+    if (code === 'precondition_failed' || (resent && code === 'hunt_not_open')) return false;
+
     if (!SESSION_ERRORS.includes(code)) return true;
     return (await this.options.verifySession()) === true && code !== 'unauthenticated';
-  }
-
-  private async settle(entry: StoredEntry, outcome: Partial<StoredEntry>): Promise<void> {
-    await this.table.update(entry.key, { ...outcome, notBefore: undefined });
-    const older = (await this.table.list()).filter((e) => e.status === 'accepted' && e.key !== entry.key);
-    const excess = [
-      ...older.filter((e) => !e.delayed).slice(0, 1 - MAX_ACCEPTED),
-      ...older.filter((e) => e.delayed).slice(0, 1 - MAX_DELAYED),
-    ];
-    for (const { key } of excess) await this.table.remove(key);
   }
 }

@@ -31,6 +31,8 @@ export interface SyncListener {
  */
 export class Sync {
   readonly connection = new Cell<Connection>('connecting');
+  /** Whether the connection has delivered the whole state, and has not ended or failed since. */
+  readonly current = new Cell(false);
   private team?: string;
   private watched: Schemas['Watch'] = { size: 0 };
   private session = new AbortController();
@@ -65,6 +67,7 @@ export class Sync {
     this.session.abort();
     this.session = new AbortController();
     this.polling = false;
+    this.current.set(false);
     this.showStatus();
     if (this.team && isVisible() && !this.stopped.aborted) void this.run(this.team, this.session.signal);
   }
@@ -77,7 +80,8 @@ export class Sync {
 
   /** Sends a guess on the team's socket, or returns undefined if there is none. It rejects with an ApiError. */
   submit(team: string, key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined {
-    if (!this.socket || team !== this.team) return undefined;
+    // The first state may show a restore, after which other guesses have to be sent first.
+    if (!this.socket || !this.current.get() || team !== this.team) return undefined;
     this.socket.send(JSON.stringify({ submit: { key, guess } }));
     const timer = setTimeout(() => this.restart(), REQUEST_TIMEOUT);
     return new Promise((resolve, reject) =>
@@ -117,6 +121,7 @@ export class Sync {
         socket.onopen = socket.onmessage = socket.onclose = null;
         socket.close();
         resolve(this.socket === socket);
+        if (this.socket === socket) this.current.set(false);
         this.socket = undefined;
         for (const settle of [...this.guesses.values()]) settle();
         this.showStatus();
@@ -140,17 +145,23 @@ export class Sync {
   private adopt(socket: WebSocket): void {
     this.socket = socket;
     this.polling = false;
+    this.current.set(false);
     if (this.watched.size > 0) this.watch(this.watched);
     reachable.set(true);
     this.showStatus();
   }
 
   private receive({ state, leaderboard, outdated, result, error }: Schemas['ServerMessage']): void {
-    if (state) this.listener.changes(state);
+    if (state) this.deliver(state);
     if (leaderboard) this.listener.leaderboard(leaderboard);
     if (outdated) this.listener.outdated(Date.parse(outdated.since));
     if (result) this.guesses.get(result.key)?.(result);
     if (error) this.listener.failed(new ApiError(error));
+  }
+
+  private deliver(changes: Changes): void {
+    this.listener.changes(changes);
+    if (!changes.more) this.current.set(true);
   }
 
   /** Polls until a time has passed and the copy is complete. After an error it waits for that time. */
@@ -164,11 +175,12 @@ export class Sync {
         const changes = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/changes', options));
         if (ended.aborted) return;
         if (!changes.version) throw new Error('the response is not from a node'); // a captive portal may send JSON
-        this.listener.changes(changes);
+        this.deliver(changes);
         more = !!changes.more;
       }
     } catch (error) {
       if (ended.aborted) return;
+      this.current.set(false);
       this.listener.failed(asApiError(error));
       await sleep(until - Date.now() + (asApiError(error).problem.retry_after_ms ?? 0), ended);
     }

@@ -3,6 +3,7 @@
 import 'fake-indexeddb/auto';
 import { afterEach, beforeEach, vi } from 'vitest';
 import { reachable } from './api';
+import type { OutboxOptions } from './outbox';
 
 export function json(body: unknown, status = 200): Response {
   const type = status < 400 ? 'application/json' : 'application/problem+json';
@@ -80,6 +81,19 @@ let tabs: AbortController[] = [];
 export function openTab(): AbortController {
   tabs.push(new AbortController());
   return tabs.at(-1)!;
+}
+
+/** Returns the options for the outbox of a team that has joined, in a hunt that was never restored. */
+export function outboxOptions(owner: string, stopped: AbortSignal): OutboxOptions {
+  return {
+    hunt: 'h',
+    team: 'red',
+    owner,
+    stopped,
+    server: () => ({ session: 'joined', clues: [], timeline: [] }),
+    isCurrent: () => true,
+    verifySession: async () => true,
+  };
 }
 
 let names = 0;

@@ -133,9 +133,10 @@ function Differences() {
 
   function dismiss() {
     setDismissed(all.map(({ id }) => id));
-    // Other rejected guesses stay, because they can be sent again.
+    // Other rejected guesses stay, because the player can send them again. So does a hint that is still to be paid.
     for (const { entry, reason } of shown) {
-      if (entry && ((isPurchase(entry) && reason !== 'locked') || reason === 'reset')) void game.discard(entry.key);
+      const unpaid = entry?.guess.hint && reason === 'locked';
+      if (entry && ((isPurchase(entry) && !unpaid) || reason === 'reset')) void game.discard(entry.key);
     }
   }
   return (
@@ -180,10 +181,10 @@ function Affected({ items }: { items: Difference[] }) {
 }
 
 function describeOutcome(entry: Entry): string {
-  const { result, provisional, kept } = entry;
+  const { result, provisional } = entry;
   if (result && result.verdict === provisional?.result?.verdict) {
     const now = t.common.points({ n: result.points });
     return t.offline.instead({ now, before: format.number(provisional.result.points) });
   }
-  return verdictStyle(kept ? 'kept' : (result?.verdict ?? rejection(entry))).label;
+  return verdictStyle(result?.verdict ?? rejection(entry)).label;
 }

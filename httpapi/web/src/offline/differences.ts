@@ -60,7 +60,8 @@ function reasonFor(entry: Entry, { hunt, team, clues, timeline }: GameState): Re
   if (problem?.code === 'clue_closed' || (shown?.ranked && result?.ranked === false && !isRepeat(entry))) return 'late';
   if (missed.some((event) => isCorrection(event) && event.clue === clueOf(entry))) return 'rejudge';
   if (isRepeat(entry) || problem?.code === 'attempts_exhausted') return 'teammate';
-  if (problem?.code === 'clue_locked' || problem?.code === 'not_arrived' || (entry.kept && !clue)) return 'locked';
+  const unknownCode = !!result && !result.clue && !clue;
+  if (problem?.code === 'clue_locked' || problem?.code === 'not_arrived' || unknownCode) return 'locked';
   if (problem?.code === 'not_found' || (shown && shown.hunt_version !== (result?.hunt_version ?? hunt?.version))) {
     return 'edit';
   }

@@ -2,7 +2,17 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import type { Connection, GameState } from '../data/model';
 import { Cell } from '../data/observable';
 import { asShown, Outbox } from '../data/outbox';
-import { advance, json, networkError, openTab, problem, serve, settle, uniqueName } from '../data/testing';
+import {
+  advance,
+  json,
+  networkError,
+  openTab,
+  outboxOptions,
+  problem,
+  serve,
+  settle,
+  uniqueName,
+} from '../data/testing';
 import type { Action, Output } from './engine';
 import { Overlay, SERVER_WAIT } from './overlay';
 import type { Base } from './storage';
@@ -62,7 +72,7 @@ function open(status: Connection) {
   if (status === 'offline') fault = networkError;
   const tab = openTab();
   const stopped = tab.signal;
-  const outbox = new Outbox({ hunt: 'h', team: 'red', owner, verifySession: async () => true, stopped });
+  const outbox = new Outbox(outboxOptions(owner, stopped));
   const inputs = { server: new Cell(trail(0)), connection: new Cell(status), base: new Cell(baseOf([])), outbox };
   /** Every score that the screen showed. */
   const scores: number[] = [];
@@ -77,8 +87,7 @@ function open(status: Connection) {
   };
   const overlay: Overlay = new Overlay({ ...inputs, stopped, evaluate, changed, reread });
   const play = async (...guesses: object[]) => {
-    for (const guess of guesses)
-      await outbox.add(guess, '', false, { contact: 'c', phone: 'p', since: 0, chained: false });
+    for (const guess of guesses) await outbox.add(guess, '', { contact: 'c', phone: 'p', since: 0 });
     await settle();
   };
   return { ...inputs, tab, overlay, scores, play };
@@ -153,7 +162,7 @@ test('a chain stays in order behind an upload and a wait, and ends with a finish
   await phone.play({ clue: '3' }, { answer: 'END' });
   const finish = () => asShown(phone.overlay.entries().at(-1)!);
   expect(finish().problem?.code).toBe('would_finish');
-  await phone.outbox.confirmFinish(finish().key);
+  await phone.outbox.answerFinish(finish().key, true);
   await settle();
   expect(finish().result?.verdict).toBe('correct');
 

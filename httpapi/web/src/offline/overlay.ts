@@ -162,7 +162,9 @@ export class Overlay {
 
   /** Returns the entries that a base may lack, except those on which the server has ruled otherwise. */
   private replayed(base: Base): Entry[] {
-    return this.entries().filter((entry) =>
+    // Only the server sells clues for keys.
+    const known = this.entries().filter((entry) => !entry.guess.buy);
+    return known.filter((entry) =>
       entry.status === 'queued'
         ? entry.provisional || entry.problem?.status !== 409
         : entry.status === 'accepted' && !base.accepted.includes(entry.key) && !isOverruled(entry),

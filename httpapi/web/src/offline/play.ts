@@ -93,18 +93,17 @@ export class OfflinePlay {
   }
 
   /** Returns what to store with an action that is made now. */
-  originOf({ clue }: Guess): Origin {
+  origin(): Origin {
     this.checkClock();
     const since = Date.parse(this.options.store.state.get().timeline.at(-1)?.at ?? '1970');
-    const chained = this.overlay.pending().length > 0 && !(this.overlay.isConnected() && this.hasTask(clue));
-    return { contact: this.pack.contact, phone: this.phone, since, chained };
+    return { contact: this.pack.contact, phone: this.phone, since };
   }
 
   /** Queues a hint or a skip if the phone can grant it, and resolves with true once the state has its effect. */
   async buy(purchase: Guess): Promise<boolean> {
     const { hunt, player } = this.options.store.state.get();
     if (hunt?.offline !== 'all' || !(await this.overlay.allows(purchase))) return false;
-    await this.options.outbox.add(purchase, player, true, this.originOf(purchase));
+    await this.options.outbox.add(purchase, player, this.origin());
     await this.overlay.update();
     return true;
   }
@@ -130,11 +129,6 @@ export class OfflinePlay {
     await this.options.outbox.reload();
   }
 
-  /** Reports whether the server has given the team a clue's task. */
-  private hasTask(id?: string): boolean {
-    return this.options.store.state.get().clues.some((clue) => clue.id === id && !clue.arrive);
-  }
-
   private follow(): void {
     const { store, outbox } = this.options;
     const { hunt, team, clues, timeline } = store.state.get();
@@ -153,15 +147,12 @@ export class OfflinePlay {
       void outbox.retry(({ delayed, problem }) => !!delayed && problem?.code === 'hunt_over');
     this.playing = playing;
 
-    // After the server has overruled one step, the rest of the chain counts once the team has made up for it.
-    const unlocked = ({ provisional, problem, guess }: Entry) => {
-      const clue = clues.find(({ id }) => id === guess.clue);
-      if (!provisional || !clue) return false;
-      if (problem?.code === 'not_arrived') return !clue.arrive;
-      // An upload names no clue, so its rejection may be that of another photo clue.
-      if (problem?.code === 'clue_closed') return !!guess.photo && clue.state === 'open';
-      return problem?.code === 'clue_locked';
+    // If the server overrules one step, it rejects the rest of the chain, and the player has to send those guesses
+    // again. A hint has been read, though, so the team pays for it as soon as it has the clue's task.
+    const unpaid = ({ provisional, problem, guess }: Entry) => {
+      const tooEarly = problem?.code === 'clue_locked' || problem?.code === 'not_arrived';
+      return !!guess.hint && !!provisional && tooEarly && clues.some(({ id, arrive }) => id === guess.clue && !arrive);
     };
-    if (outbox.state.get().entries.some(unlocked)) void outbox.retry(unlocked);
+    if (outbox.state.get().entries.some(unpaid)) void outbox.retry(unpaid);
   }
 }

@@ -49,7 +49,7 @@ function Offer({ offer, keys }: { offer: Schemas['Offer']; keys: number }) {
   const action = useAction({ not_enough_keys: t.keys.notEnough });
   const { id, title: clue, teaser, key_cost: n } = offer;
   async function buy() {
-    await game.move('purchases', { clue: id });
+    await game.buy(id);
     navigate(`clues/${id}`);
   }
   return (

@@ -8,6 +8,7 @@ import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
 import { Offline } from './Offline';
+import { Blocked, Restored } from './OutboxBanners';
 
 /** From this long before the deadline, in milliseconds, there is a warning about unsent guesses. */
 const WARNING_MS = 15 * 60_000;
@@ -22,6 +23,8 @@ export function Banners() {
   return (
     <div className="banners stack tight" aria-live="polite">
       {clock.deadline && !finished && <Unsent deadline={Date.parse(clock.deadline)} />}
+      <Restored />
+      <Blocked />
       {team.status === 'disqualified' && (
         <Callout tone="bad" title={t.banner.disqualified}>
           {t.banner.disqualifiedHelp}

@@ -44,7 +44,7 @@ export function News() {
         entry.guess,
         clues.find(({ id }) => id === entry.clue),
       );
-      const verdict = entry.kept ? 'kept' : (entry.result?.verdict ?? rejection(entry));
+      const verdict = entry.result?.verdict ?? rejection(entry);
       const text = t.toast.settled({ guess: subject, verdict: verdictStyle(verdict).label });
       show({ icon: Send, text, to: entry.clue ? `clues/${entry.clue}` : '' });
     },

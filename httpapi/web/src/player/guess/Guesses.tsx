@@ -93,13 +93,9 @@ export function RejectedGuesses() {
 /** The verdicts on guesses that waited on this phone, until the player dismisses them. */
 export function DelayedGuesses() {
   const game = useGame();
-  const { clues, phase } = usePlay();
-  const sent = useEntries().filter(
-    (entry) => entry.status === 'accepted' && entry.delayed && (entry.kept || !entry.provisional),
-  );
+  const { clues } = usePlay();
+  const sent = useEntries().filter((entry) => entry.status === 'accepted' && entry.delayed && !entry.provisional);
   if (sent.length === 0) return null;
-  const isKept = (entry: Entry) => entry.kept && phase !== 'ended';
-  const settled = sent.filter((entry) => !isKept(entry));
   return (
     <section className="card stack tight">
       <h2>{t.outbox.delayed}</h2>
@@ -112,23 +108,13 @@ export function DelayedGuesses() {
                 text={describeGuess(entry.guess, clue)}
                 by={clue?.title}
                 at={entry.claimedAt}
-                verdict={isKept(entry) ? 'kept' : entry.result?.verdict}
+                verdict={entry.result?.verdict}
               />
-              {isKept(entry) && (
-                <div className="row wrap">
-                  <p className="small grow">{t.verdict.keptHelp}</p>
-                  <Button variant="quiet" onClick={() => game.discard(entry.key)}>
-                    {t.outbox.discard}
-                  </Button>
-                </div>
-              )}
             </li>
           );
         })}
       </ul>
-      {settled.length > 0 && (
-        <Button onClick={() => settled.forEach(({ key }) => game.discard(key))}>{t.outbox.dismiss}</Button>
-      )}
+      <Button onClick={() => sent.forEach(({ key }) => game.discard(key))}>{t.outbox.dismiss}</Button>
     </section>
   );
 }

@@ -13,7 +13,7 @@ import { describePrice, solvers } from '../clues/summary';
 import { problemMessage } from '../errors';
 import { Prizes } from '../frame/Prizes';
 import { usePlay } from '../usePlay';
-import { describeGuess, rejection, verdictStyle, type ClueEntry } from './entries';
+import { describeGuess, rejection, useBlocker, verdictStyle, type ClueEntry } from './entries';
 import './guess.css';
 
 /** A solve is celebrated if it is this recent when it is shown. */
@@ -57,7 +57,7 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   const { result, problem, status } = entry;
   if (status === 'queued') return <Queued entry={entry} />;
   if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
-  const { label, ...style } = verdictStyle(entry.kept ? 'kept' : (result?.verdict ?? rejection(entry)));
+  const { label, ...style } = verdictStyle(result?.verdict ?? rejection(entry));
   const price = result?.verdict === 'incorrect' && result.clue && result.ranked ? clue?.wrong_answer : undefined;
   return (
     <Callout {...style} title={label}>
@@ -71,8 +71,7 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   );
 }
 
-function explain(result: Submission, { guess, kept }: ClueEntry, clue?: Clue): string | undefined {
-  if (kept) return t.verdict.keptHelp;
+function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string | undefined {
   switch (result.verdict) {
     case 'incorrect':
       if (!result.clue) return t.verdict.unknownCode;
@@ -92,10 +91,12 @@ function explain(result: Submission, { guess, kept }: ClueEntry, clue?: Clue): s
   }
 }
 
-function Queued({ entry: { problem, judging, notBefore = 0 } }: { entry: ClueEntry }) {
+function Queued({ entry: { key, problem, judging, notBefore = 0 } }: { entry: ClueEntry }) {
   const offline = useConnection() === 'offline';
   const wait = notBefore - useNow(1000);
-  if (judging || (!problem && !offline)) {
+  const blocker = useBlocker();
+  const behind = !!blocker && blocker.key !== key;
+  if (judging || (!problem && !offline && !behind)) {
     return (
       <p className="row muted">
         <Spinner /> {problem || offline ? t.offline.judging : t.verdict.sending}
@@ -108,6 +109,8 @@ function Queued({ entry: { problem, judging, notBefore = 0 } }: { entry: ClueEnt
     <Callout {...style} title={label}>
       {wait > 0 ? (
         <span aria-live="off">{t.verdict.queuedUntil({ time: format.clock(wait) })}</span>
+      ) : behind ? (
+        t.verdict.queuedBehind
       ) : byRule ? (
         problemMessage(problem.code)
       ) : (

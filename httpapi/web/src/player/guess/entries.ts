@@ -13,7 +13,18 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { useMemo } from 'preact/compat';
-import { asShown, isMiss, isPurchase, useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
+import {
+  asShown,
+  isMiss,
+  isPurchase,
+  useConnection,
+  useNow,
+  useOutbox,
+  type Clue,
+  type Entry,
+  type Guess,
+  type TeamEvent,
+} from '../../data';
 import { t } from '../../i18n';
 import type { Tone } from '../../ui/Callout';
 import { useTeamValue } from '../storage';
@@ -48,6 +59,20 @@ export function useEntries(): ClueEntry[] {
         }),
     [entries, origins],
   );
+}
+
+/** An upload that takes longer, in milliseconds, is reported as holding back the guesses after it. */
+const SLOW_UPLOAD = 10_000;
+
+/** Returns the entry that holds back later ones although there is a signal: it must wait, or its upload is slow. */
+export function useBlocker(): Entry | undefined {
+  const [first, next] = useOutbox().entries.filter((entry) => entry.status === 'queued');
+  const offline = useConnection() === 'offline';
+  const now = useNow(1000);
+  if (!first || !next || offline) return undefined;
+
+  const uploading = !!first.guess.photo && !first.problem && now - Date.parse(first.claimedAt) > SLOW_UPLOAD;
+  return uploading || (first.notBefore ?? 0) > now ? first : undefined;
 }
 
 /** The error of the estimate of the server's time, in milliseconds. */
@@ -91,9 +116,9 @@ const styles = {
 
 /** Returns what stands for the verdict of a guess without a result. */
 export function rejection(entry: Entry): string {
-  // Offline play sends such a guess again when its clue opens.
+  // Offline play sends such a hint again when its clue opens.
   const early = entry.problem?.code === 'clue_locked' || entry.problem?.code === 'not_arrived';
-  if (early && entry.provisional) return 'kept';
+  if (early && entry.provisional && entry.guess.hint) return 'kept';
   return isMiss(entry) ? entry.problem!.code : entry.status;
 }
 
@@ -104,7 +129,11 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
 }
 
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
-export function describeGuess({ answer, photo, media, hint, skip }: Guess & { media?: string }, clue?: Clue): string {
+export function describeGuess(
+  { answer, photo, media, hint, skip, buy }: Guess & { media?: string },
+  clue?: Clue,
+): string {
+  if (buy) return t.keys.unlock;
   if (hint || skip) return hint ? t.offline.hint : t.hints.skip;
   if (clue?.kinds.includes('video') && (photo || media)) return t.clues.kinds.video;
   if (photo || media) return t.guesses.photo;

@@ -1,0 +1,61 @@
+import { Hourglass, RotateCcw } from 'lucide-preact';
+import { useGame, useOutbox } from '../../data';
+import { format, t } from '../../i18n';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { describeGuess, useBlocker } from '../guess/entries';
+import { usePlay } from '../usePlay';
+
+/** Guesses are sent in order, so one that has to wait holds back the rest. The player may remove it instead. */
+export function Blocked() {
+  const game = useGame();
+  const { clues } = usePlay();
+  const blocker = useBlocker();
+  if (!blocker) return null;
+
+  const { key, notBefore } = blocker;
+  const clue = clues.find(({ id }) => id === blocker.guess.clue);
+  const guess = describeGuess(blocker.guess, clue);
+  return (
+    <Callout tone="warn" icon={Hourglass} title={t.outbox.blocked.title}>
+      <div className="stack tight">
+        <p>
+          {notBefore
+            ? t.outbox.blocked.wait({ guess, time: format.exactTime(notBefore) })
+            : t.outbox.blocked.upload({ guess })}
+        </p>
+        <Button onClick={() => game.discard(key)}>{t.outbox.blocked.remove}</Button>
+      </div>
+    </Callout>
+  );
+}
+
+/** Says that the server has lost some of this phone's actions in a restore, and that they are sent again. */
+export function Restored() {
+  const game = useGame();
+  const { entries, awaitsClue } = useOutbox();
+  const { phase } = usePlay();
+  const resent = entries.filter((entry) => entry.resent && entry.status !== 'rejected');
+  if (resent.length === 0) return null;
+
+  const queued = entries.filter((entry) => entry.status === 'queued');
+  const sending = resent.some((entry) => entry.status === 'queued');
+  const discard = (list: typeof entries) => list.forEach(({ key }) => void game.discard(key));
+
+  // A new start would run the team's clock from now, and the guesses would arrive within seconds of it. So they wait
+  // until staff have entered the real start, unless the team gives them up.
+  const notStarted = sending && phase === 'lobby';
+  const locked = awaitsClue && !notStarted;
+  const words = t.outbox.restored;
+  return (
+    <Callout tone={notStarted ? 'warn' : 'info'} icon={RotateCcw} title={words.title}>
+      <div className="stack tight">
+        <p>{notStarted ? words.notStarted : sending ? words.sending : words.sent({ n: resent.length })}</p>
+        {locked && <p>{words.locked}</p>}
+        {locked && <Button onClick={game.stopAwaitingClues}>{words.sendAnyway}</Button>}
+        {notStarted && <Button onClick={() => discard(queued)}>{words.discard}</Button>}
+        {!sending && <Button onClick={() => discard(resent)}>{t.outbox.dismiss}</Button>}
+      </div>
+    </Callout>
+  );
+}
