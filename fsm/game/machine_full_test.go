@@ -24,7 +24,7 @@ var (
 // adjustments, undos and cooldowns to interact often.
 func TestModelLongHistories(t *testing.T) {
 	outcomes := map[string]int{}
-	for seed := range uint64(50) {
+	for seed := range uint64(100) {
 		gen, m, naive := newGenerator(seeded(seed), 1, 3, 400, 30), newMachine(), &model{}
 		for n := 1; n <= 1_000; n++ {
 			now, op := gen.next()
