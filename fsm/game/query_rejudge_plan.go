@@ -2,7 +2,6 @@ package game
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"cairn/fsm"
@@ -76,8 +75,9 @@ type guessReplay struct {
 	lastDecision  uint32
 	actualUnlocks state.Unlocks
 
-	uses  map[uint32][]guessUse // by journal position
-	clues map[int]*replayedClue // by position in the rules
+	guesses []uint32              // the journal positions that have uses
+	uses    map[uint32][]guessUse // by journal position
+	clues   []*replayedClue       // by position in the rules; nil for a clue that no guess may count for
 }
 
 // guessUse is a clue that a guess may count for.
@@ -106,7 +106,7 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 		courses:       newCourseHistory(h, t, t.Division),
 		actualUnlocks: state.Unlocks{H: &h.Ruleset, T: t},
 		uses:          map[uint32][]guessUse{},
-		clues:         map[int]*replayedClue{},
+		clues:         make([]*replayedClue, len(h.Numbers)),
 	}
 	g.team.Wrong = slices.Clone(t.Wrong) // see count
 	g.work += t.Journal.Len() + len(h.Numbers)
@@ -132,7 +132,8 @@ func (g *guessReplay) plan(matched []Rejudge, now fsm.Time) ([]PlannedRejudge, *
 	}
 
 	var d guessDecoder
-	for _, seq := range slices.Sorted(maps.Keys(g.uses)) {
+	slices.Sort(g.guesses)
+	for _, seq := range g.guesses {
 		e, at := d.decode(g.actual, seq)
 		g.play(seq, e, at)
 		if g.work += guessSteps + len(g.uses[seq]); g.tooMuchWork() {
@@ -167,24 +168,30 @@ func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 		g.clues[i] = &replayedClue{counted: map[uint32]bool{}}
 		g.work += len(g.actual.Suspended()) / 4
 
-		uses := map[uint32]guessUse{}
 		suspended := g.actual.SuspendedGuesses(p)
-		for _, a := range p.Accepted.List() {
-			if !suspended[a.Seq] {
-				_, wrong := slices.BinarySearch(deref(cmd).Wrong, a.Seq)
-				uses[a.Seq] = guessUse{clue: i, part: a.Part, accepted: true, wrong: wrong && g.mayChange(i)}
-			}
-		}
+		isAccepted := func(seq uint32) bool { return p.HasAccepted(seq) && !suspended[seq] }
+		isRight := map[uint32]bool{}
 		for _, right := range deref(cmd).Right {
-			if accepted := uses[right.Seq].accepted; accepted || g.mayChange(i) {
-				uses[right.Seq] = guessUse{clue: i, part: right.Part, right: true, accepted: accepted}
+			isRight[right.Seq] = true
+			if accepted := isAccepted(right.Seq); accepted || g.mayChange(i) {
+				g.addUse(right.Seq, guessUse{clue: i, part: right.Part, right: true, accepted: accepted})
 			}
 		}
-		for _, seq := range slices.Sorted(maps.Keys(uses)) {
-			g.uses[seq] = append(g.uses[seq], uses[seq])
+		for _, a := range p.Accepted.List() {
+			if isAccepted(a.Seq) && !isRight[a.Seq] {
+				_, wrong := slices.BinarySearch(deref(cmd).Wrong, a.Seq)
+				g.addUse(a.Seq, guessUse{clue: i, part: a.Part, accepted: true, wrong: wrong && g.mayChange(i)})
+			}
 		}
 	}
 	return nil
+}
+
+func (g *guessReplay) addUse(seq uint32, use guessUse) {
+	if g.uses[seq] == nil {
+		g.guesses = append(g.guesses, seq)
+	}
+	g.uses[seq] = append(g.uses[seq], use)
 }
 
 // play decides which clue the guess at a journal position counts for, if any. at is the time of its record.
@@ -316,12 +323,11 @@ func (g *guessReplay) mayChange(i int) bool {
 
 // commands returns the commands that give each clue the guesses that count for it, if they have an effect.
 func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
-	for _, i := range slices.Sorted(maps.Keys(g.clues)) {
-		if !g.mayChange(i) {
+	for i, found := range g.clues {
+		if found == nil || !g.mayChange(i) {
 			continue
 		}
 
-		found := g.clues[i]
 		cmd := Rejudge{
 			Clue:     g.h.Rules.Clues[i].ID,
 			Mark:     mark,
