@@ -90,7 +90,8 @@ func (s *scene) disclosed(t *testing.T) (names []string) {
 // TestWhatIsShown lists every text that each viewer gets at each stage. It fails if Show discloses any other.
 func TestWhatIsShown(t *testing.T) {
 	const (
-		profile = " team.ID team.Name team.Division team.Prizes.ID team.Prizes.Title team.Prizes.Clue" +
+		profile = " team.ID team.Name team.Division team.Categories" +
+			" team.Prizes.ID team.Prizes.Title team.Prizes.Clue" +
 			" team.Prizes.Code team.Prizes.Ticket"
 		heading = profile + " NextChange hunt.Intro hunt.Rounds.Title hunt.Rounds.Description team.Clues.ID" +
 			" clue.Round clue.Title clue.Directions clue.Prizes team.Keys.Offers.Clue offer.Title offer.Teaser"

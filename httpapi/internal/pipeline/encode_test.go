@@ -10,6 +10,7 @@ import (
 	"testing/quick"
 
 	"cairn/cluster/admission"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -43,6 +44,8 @@ func fill(v reflect.Value, rng *rand.Rand, raw string, depth int) {
 	switch t := v.Type(); {
 	case t == rawMessageType:
 		v.SetBytes([]byte(raw))
+	case t == reflect.TypeFor[view.ClueIDs](): // its encoder relies on valid ids
+		v.Set(reflect.ValueOf(view.ClueIDs{"gate", "tower-2"}[:rng.Intn(3)]))
 	case t.Kind() == reflect.Struct:
 		for i := range v.NumField() {
 			fill(v.Field(i), rng, raw, depth-1)
