@@ -180,7 +180,8 @@ func TestEditMarksOutdatedTranslations(t *testing.T) {
 	h.cluster.Finalize()
 
 	var edited rest.Hunt
-	h.must(t, &edited, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(tree("Am Teich?", "Weide")), "If-Match", "*")
+	h.must(t, &edited, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(tree("Am Teich?", "Weide")),
+		"If-Match", "*")
 	var validated rest.Validation
 	h.must(t, &validated, "POST", "/v1/hunts:validate", apitest.Organizer, string(edited.Document))
 	if len(edited.Warnings) != 2 || len(validated.Warnings) != 2 || len(validated.Translations) != 2 {

@@ -158,7 +158,8 @@ func TestCategories(t *testing.T) {
 		h.wantText(h.try("GET", "/teams/b", ""), `"categories":["mixed","vet"]`)
 		h.wantText(h.try("GET", "/leaderboard/history?category=vet&top=1", ""), `"history":[{"team":"b"`)
 		h.wantText(h.try("GET", "/leaderboard?category=vet&format=csv", ""), "\r\n4,e,e,long,10,0,,,,,4,,,,vet\r\n")
-		csv := "solve_time,categories\r\n1,b,b,long,30,0,,,,,2,,,,mixed vet\r\n,tester,tester,,0,0,,,,test,,,,,mixed\r\n"
+		csv := "solve_time,categories\r\n1,b,b,long,30,0,,,,,2,,,,mixed vet\r\n" +
+			",tester,tester,,0,0,,,,test,,,,,mixed\r\n"
 		if a := h.try("GET", "/results?category=mixed", ""); !strings.HasSuffix(a.body, csv) {
 			t.Errorf("the results are %q", a.body)
 		}
@@ -207,7 +208,8 @@ func TestForkedCoursesAreOneClass(t *testing.T) {
 		}
 
 		var root iofElement
-		if err := xml.Unmarshal([]byte(h.organize("GET", "/results?format=iof&category=elite", "").body), &root); err != nil {
+		results := h.organize("GET", "/results?format=iof&category=elite", "").body
+		if err := xml.Unmarshal([]byte(results), &root); err != nil {
 			t.Fatal(err)
 		}
 		const want = `elite Elite
@@ -224,7 +226,8 @@ cem 10:00:00+00:00 10:05:00+00:00 300 #3 OK right right [r 60]`
 func TestByteOrderMark(t *testing.T) {
 	withTimedHunt(t, race, func(t *testing.T, h *timedHunt) {
 		for query, want := range map[string]string{
-			"": "rank,", "bom=true": "\ufeffrank,", "bom=true&format=clues": "\ufeffrank,", "bom=true&format=iof": "<?xml",
+			"": "rank,", "bom=true": "\ufeffrank,", "bom=true&format=clues": "\ufeffrank,",
+			"bom=true&format=iof": "<?xml",
 		} {
 			if a := h.organize("GET", "/results?"+query, ""); !strings.HasPrefix(a.body, want) {
 				t.Errorf("with %q the results begin with %.20q", query, a.body)

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	long     = flag.Bool("long", os.Getenv("CAIRN_LONG") != "", "run the long form of TestSameBytes: a million commands")
+	long     = flag.Bool("long", os.Getenv("CAIRN_LONG") != "", "run TestSameBytes with a million commands")
 	onlySeed = flag.Uint64("seed", 0, "run TestSameBytes with the seed that it printed")
 )
 

@@ -72,7 +72,9 @@ func (h smallHunt) source() string {
 		len(h.clues)-1, h.startKeys)
 	b.WriteString("rounds: [{id: r, order: fixed}]\nclues:\n")
 	for i, c := range h.clues {
-		fields := []string{fmt.Sprintf("id: c%d, key_cost: %d, gives_keys: %d, points: %d", i, c.cost, c.gives, c.points)}
+		fields := []string{
+			fmt.Sprintf("id: c%d, key_cost: %d, gives_keys: %d, points: %d", i, c.cost, c.gives, c.points),
+		}
 		add := func(has bool, format string, args ...any) {
 			if has {
 				fields = append(fields, fmt.Sprintf(format, args...))
