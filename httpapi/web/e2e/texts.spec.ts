@@ -12,9 +12,9 @@ test('a hunt is translated in the editor and in a spreadsheet', async ({ cluster
     await page.getByLabel(/is written in|Another language/).selectOption({ label: language });
     await button(page, 'Add').click();
   }
-  await page.getByLabel('Language being edited').selectOption({ label: 'German (3 missing)' });
+  await page.getByLabel('Language being edited').selectOption({ label: 'German (4 to do)' });
   await field('title').fill('Hafenrunde');
-  await button(page, 'Next missing').click();
+  await button(page, 'Next to do').click();
   await expect(field('clues[0].title')).toBeFocused();
   await field('clues[0].prompt').fill('Welcher Baum ist es?');
   await field('clues[0].answers[0].value').fill('Eiche');
@@ -30,7 +30,7 @@ test('a hunt is translated in the editor and in a spreadsheet', async ({ cluster
   expect(texts).toContain('oak,Eiche');
   await chooseFile(page, 'Import translations', Buffer.from(texts.replace('Tree,', 'Tree,Baum')), 'text/csv');
   await expect(page.getByText('Imported 1 translation')).toBeVisible();
-  await expect(button(page, 'Next missing')).toBeHidden();
+  await expect(button(page, 'Next to do')).toBeHidden();
 });
 
 test('the brand of a private hunt is shown to a card, and in print', async ({ cluster, organizer, device }) => {
