@@ -111,7 +111,8 @@ func (n *node) playHunt() *hunt {
 
 	var teams, guesses strings.Builder
 	for i := range manyTeams {
-		fmt.Fprintln(&teams, encode(object{"id": fmt.Sprint("t", i), "name": fmt.Sprint(i, prose(180))}))
+		team := object{"id": fmt.Sprint("t", i), "name": fmt.Sprint(i, prose(180)), "categories": []string{"open"}}
+		fmt.Fprintln(&teams, encode(team))
 		for j := range 6 {
 			fmt.Fprintln(&guesses, encode(object{
 				"key": fmt.Sprint(j), "team": fmt.Sprint("t", i), "clue": fmt.Sprint("c", (i+j/2)%200),
@@ -168,6 +169,7 @@ func (n *node) create(id string, doc object) *hunt {
 	doc["brand"] = object{"logo": mediaID(logo)}
 	doc["photos"] = object{"slideshow": true, "feed": true}
 	doc["prizes"] = []object{{"id": "prize", "title": "A prize", "clue": "won", "count": 10}}
+	doc["categories"] = []object{{"id": "open"}}
 	doc["clues"] = append(doc["clues"].([]object), commonClues()...)
 
 	h := &hunt{id: id, document: encode(doc)}

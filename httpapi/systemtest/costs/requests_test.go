@@ -30,6 +30,7 @@ var queryValues = map[string][]string{
 	"search":        {"absent"},
 	"answer":        {"absent"},
 	"division":      {"absent"},
+	"category":      {"open"},
 	"action":        {"absent"},
 	"actor":         {"absent"},
 	"target":        {"absent"},
