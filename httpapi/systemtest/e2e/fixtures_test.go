@@ -71,7 +71,7 @@ func (f *fixture) restoreBackup(t *testing.T, dir string, conf local.Config) {
 		t.Fatalf("restore: %v: %s", err, out)
 	}
 	c := launchWith(t, conf)
-	f.compare(c, everyPath, "version") // a restore skips versions
+	f.compare(c, everyPath, "version", "restored_at") // a restore skips versions, and records its own time
 	f.playOn(c)
 }
 

@@ -93,7 +93,7 @@ func (f *fixture) restoreHunts(t *testing.T, dir string) {
 	for _, h := range s.Hunts {
 		c.mustCLI("backup", "restore-hunt", path, string(h.ID))
 	}
-	f.compare(c, everyPath, "version")
+	f.compare(c, everyPath, "version", "restored_at")
 	rejoined := *f
 	rejoined.TeamToken = firstString(c.mustSend("POST", "/v1/hunts/log-open/join", `{"code":"`+f.JoinCode+`"}`), "token")
 	rejoined.playOn(c)
