@@ -18,6 +18,7 @@ var levels = [...]string{
 		"prizes, keys, answers by team, interactive clues, five replicas and single sign-on",
 	3: "a reserve for admins beyond the cluster's limits, outdated translations, voucher codes that are unique " +
 		"across runs, test teams that ignore dates, results by a team's current division, rejudging in order, " +
+		"late play, reports of phones, previews of places, " +
 		"the times of restores, categories, clues that break no tie, and the ranking by release time",
 }
 

@@ -72,7 +72,9 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 
-		tx.KeepBlob(upload)
+		if len(rec.events) > 0 { // RecordLate may store nothing
+			tx.KeepBlob(upload)
+		}
 		if evicts {
 			h.evict(tx, c.Team, now)
 		}
@@ -102,7 +104,11 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		}
 	}
 	if rec.cell != nil {
-		tx.SetCell(*rec.cell, TagPage)
+		var tags partition.Tags // no subscriber shows the reports of phones
+		if rec.cell.Name != phonesCell {
+			tags = TagPage
+		}
+		tx.SetCell(*rec.cell, tags)
 		h.chargeCells(tx)
 	}
 	if len(rec.events) == 0 {

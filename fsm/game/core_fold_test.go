@@ -232,6 +232,11 @@ var arbitraryOthers = []*rapid.Generator[Command]{
 		c.Kind = c.Kind % (view.AdjustUnsolve + 1)
 	}),
 	arbitrary(func(*Tick) {}),
+	arbitrary(func(c *RecordLate) {
+		c.Kind %= lateKinds
+		c.Form %= view.Forms
+	}),
+	arbitrary(func(c *DecideLate) { c.IDs = append(c.IDs, 2, 3) }),
 	arbitrary(func(c *RecordPrize) { c.Prize = "mug" }),
 	arbitrary(func(c *ClaimPrize) { c.Team = mugOwner.Team }),
 	arbitrary(func(c *AckWinners) { c.Team = mugOwner.Team }),

@@ -23,6 +23,8 @@ import (
 //     It ranks only in the second case. In the code, "queued" always means such an action with a Contact; see
 //     state.Queued.
 //
+// What is received later still is rejected, and kept for staff to accept; see rule_late.go.
+//
 // The record always has the time at which the action was received, so journals stay in order.
 
 // Contact is a time at which a phone was connected before it queued an action. The proposer has verified it, so
@@ -41,6 +43,8 @@ func codeContact(c *wire.Codec, contact *Contact) {
 type timeClaim struct {
 	at      fsm.Time // 0 if it says nothing
 	contact Contact
+	// accepted means that the action is late play, whose time staff vouch for.
+	accepted bool
 }
 
 func (c timeClaim) hasContact() bool { return c.at > 0 && c.contact.Phone != 0 }
@@ -51,6 +55,13 @@ func (c timeClaim) earliest() fsm.Time { return min(max(c.at, c.contact.At), rul
 // timing returns the times of an action on a clue, for a record of time at.
 func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.Time) state.Timing {
 	timing := state.Timing{Received: at}
+	if c.accepted && c.hasContact() { // it needs no grace period
+		timing.Accepted = true
+		timing.Contact = c.contact.At
+		timing.Queued = h.AcceptTimeClaim(t, clue, c.contact.Phone, c.earliest(), now)
+		return timing
+	}
+
 	claimed := c.at
 	if c.hasContact() {
 		timing.Contact = c.contact.At

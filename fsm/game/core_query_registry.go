@@ -53,4 +53,8 @@ func init() {
 	registerQuery(Reader.GetCheckpoint)
 	registerQuery(Reader.PreviewRejudges)
 	registerQuery(Reader.PlanRejudges)
+	registerQuery(Reader.PreviewTeam)
+	registerQuery(Reader.ScanLatePlay)
+	registerQuery(Reader.ListLateActions)
+	registerQuery(Reader.PlanLatePlay)
 }

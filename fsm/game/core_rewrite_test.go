@@ -74,10 +74,19 @@ func (h *history) next() (fsm.Time, operation) {
 	return now, op
 }
 
-// staffCommand returns a decision or a rejudge that fits a team, which random ones seldom do.
+// staffCommand returns a decision, a rejudge or late play that fits a team, which random ones seldom do.
 func (h *history) staffCommand(t *state.Team, version uint64) Command {
 	e := partition.Envelope{
 		Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.ID, Key: h.gen.key(),
+	}
+	if n := len(t.Late()); n > 0 && h.gen.one(4) {
+		return &DecideLate{Envelope: e, IDs: []uint32{t.Late()[h.gen.pick(n)].Seq}, Accepted: h.gen.one(2)}
+	}
+	if h.gen.one(4) {
+		return &RecordLate{
+			Envelope: e, Kind: LateKind(h.gen.pick(int(lateKinds))), Clue: h.gen.clue(), Answer: "late", Player: "Ada",
+			ClaimedAt: t.Created + 1,
+		}
 	}
 	if n := len(t.Items); n > 0 && h.gen.one(2) {
 		return h.gen.inboxCommand(e, t.Items[n-1-h.gen.pick(min(n, 3))].Seq)

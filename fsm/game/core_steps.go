@@ -63,7 +63,7 @@ func (h *hunt) unlockSteps() int { return len(h.Numbers) + len(h.encoded)/rulesB
 
 // countScore counts the computation of a team's totals from its solves and charges.
 func (r Reader) countScore(t *state.Team) {
-	r.count(teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections) + len(t.Wrong)/4)
+	r.count(teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections) + len(t.Wrong)/4 + len(t.Queued()))
 }
 
 // countAllTeams counts a visit to each team, and the computation of its totals if scored is set.

@@ -85,6 +85,7 @@ type outcome struct {
 	Item             *view.Item
 	Change           *view.ClueChange
 	Shifted          *bool
+	Stored           *bool // of a RecordLate
 	Created          bool
 	ConsistencyCheck bool
 }
@@ -114,6 +115,8 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Item, err = DecodeResult[view.Item](res.Body)
 		case *Rejudge:
 			o.Change, err = DecodeResult[view.ClueChange](res.Body)
+		case *RecordLate:
+			o.Stored, err = DecodeResult[bool](res.Body)
 		case *ShiftStart:
 			o.Shifted, err = DecodeResult[bool](res.Body)
 		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam, *ImportVisits, *SetPageState, *RestoreTeam:

@@ -12,6 +12,7 @@ func TestEveryTextIsRedactedOrShown(t *testing.T) {
 	shown := strings.Fields(`registered.name registered.division patched.name patched.division started.player
 		submitted.reply submitted.answer submitted.player submitted.media hintTaken.hint hintTaken.player
 		skipped.player purchased.player adjusted.reason undone.reason asked.text asked.player decided.text
+		lateRecorded.answer lateRecorded.player lateRecorded.media
 		prizeRecorded.prize registered.categories patched.categories`)
 	h := populated(t, 1, 1).hunt("h", 1)
 	var check func(event, field string, v reflect.Value)

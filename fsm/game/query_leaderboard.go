@@ -1,7 +1,12 @@
 package game
 
 import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
@@ -67,5 +72,15 @@ func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
 		return nil, nil
 	}
 	r.countAllTeams(true)
-	return h.Solves(q.Cutoff), nil
+	if q.Cutoff == 0 && len(q.Without) == 0 {
+		return h.Solves(), nil
+	}
+
+	cutoff := cmp.Or(q.Cutoff, fsm.Never)
+	return h.RecountSolves(cutoff, func(t *state.Team) *state.Team {
+		if _, excluded := slices.BinarySearch(q.Without, t.ID); excluded {
+			return nil
+		}
+		return r.withoutBackdating(t, cutoff)
+	}), nil
 }

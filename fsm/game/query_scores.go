@@ -15,6 +15,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 		return nil, err
 	}
 
+	actual := t
 	v := r.valuer()
 	if v != nil {
 		t = v.Public(t)
@@ -25,6 +26,15 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	var points []view.ScorePoint
 	var last int64
 	steps := scoreChanges(t, l.scoreRecords())
+	if l.cutoff != 0 && r.hidesBackdated() && actual.HasBackdated(l.cutoff) {
+		// A judge or a rejudge may have made a solve of a backdated guess. The public team then lacks that solve.
+		steps = slices.DeleteFunc(steps, func(s scoreChange) bool {
+			solve := find[*solved](s.record)
+			hiddenSolve := solve != nil && s.at >= l.cutoff && !t.Progress(solve.clue).Solved
+			return hiddenSolve || actual.IsBackdated(s.seq, l.cutoff)
+		})
+	}
+
 	stride := 1
 	if h.LateAfter(t) != fsm.Never { // the late penalty visits every solve, so a long history is sampled
 		stride += len(steps) * t.Clues.Len() / state.MaxWork

@@ -13,6 +13,13 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 		return none, err
 	}
 	now := r.now()
+
+	// A late guess is recorded whatever its clue, so its photo must be stored too.
+	if len(q.Clues) > 0 && q.ClaimedAt != 0 && r.m.Level() >= 3 {
+		if h.isLate(t, "", q.ClaimedAt, false, now) || h.isLate(t, "", q.ClaimedAt, true, now) {
+			return none, nil
+		}
+	}
 	if err := h.CheckOpen(t, now, now); err != nil {
 		return none, err
 	}
@@ -24,7 +31,7 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 			continue
 		}
 		rejection = h.checkSolvable(t, i, now)
-		if rejection == nil {
+		if rejection == nil || r.m.Level() >= 3 && h.isLate(t, clue, q.ClaimedAt, false, now) {
 			return none, nil
 		}
 	}

@@ -80,6 +80,10 @@ type Adjust struct {
 	Value  int64      `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team
 	At     fsm.Time   `cbor:"5,keyasint,omitempty"` // a past time of an AdjustSolve or AdjustUnlock, or 0
+
+	// KeepCharges is for an AdjustSolve that moves a solve to the time that its guess claims. The clue's hints and
+	// wrong answers preceded that guess, so they remain due although they now count after the solve.
+	KeepCharges bool `cbor:"150,keyasint,omitempty" level:"3"`
 }
 
 func (cmd *Adjust) validate() *fsm.Error {
@@ -105,6 +109,8 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		Change:   state.Change{Kind: cmd.Kind, Value: cmd.Value},
 		reason:   cmd.Reason,
 		playedAt: cmd.At,
+
+		keepsCharges: cmd.KeepCharges,
 	}
 	if cmd.At != 0 {
 		if err := h.CheckRepair(t, cmd.At, now); err != nil {
@@ -189,6 +195,8 @@ type adjusted struct {
 	state.Change
 	reason   string
 	playedAt fsm.Time // see Adjust.At
+
+	keepsCharges bool `level:"3"`
 }
 
 func (e *adjusted) code(c *wire.Codec) {
@@ -202,12 +210,18 @@ func (e *adjusted) code(c *wire.Codec) {
 	c.Require(checkAdjustment(e.Kind, e.HasClue, e.Value) == nil, "invalid adjustment")
 	wire.String(c, &e.reason)
 	wire.Signed(c, &e.playedAt)
+	wire.Added(c, 1, &e.keepsCharges, wire.Bool)
 }
 
 // retime moves playedAt, because the solve that follows is moved too.
 func (e *adjusted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.playedAt = move(e.playedAt) }
 
-func (e *adjusted) rescore(l *scoreLedger, _ fsm.Time) { l.adjust(e.Change, 1) }
+func (e *adjusted) rescore(l *scoreLedger, _ fsm.Time) {
+	l.adjust(e.Change, 1)
+	if e.keepsCharges && l.t.Adjustment(e.id) == nil { // the record has not been folded yet
+		l.t.Adjustments = append(slices.Clip(l.t.Adjustments), state.Adjustment{KeepsCharges: true})
+	}
+}
 
 func (e *adjusted) points() int64 { return e.ValueIf(view.AdjustPoints) }
 
@@ -226,6 +240,7 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 
 	// a.Before keeps the progress that the adjustment overwrites, for an Undo.
 	a := state.Adjustment{Change: e.Change, At: cmp.Or(e.playedAt, at), Seq: uint32(t.Journal.Len())}
+	a.KeepsCharges = e.keepsCharges
 	p := t.Progress(e.Clue)
 	switch e.Kind {
 	case view.AdjustSolve: // the only way to play a clue that staff judge
@@ -305,6 +320,7 @@ func (e *adjusted) fields(f *field.Walker) {
 	f.Require("value", checkAdjustment(e.Kind, e.HasClue, e.Value) == nil)
 	field.Bounded(f, "reason", &e.reason, MaxReason)
 	f.Time("played_at", &e.playedAt)
+	f.Visit("keeps_charges", &e.keepsCharges)
 }
 
 func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {

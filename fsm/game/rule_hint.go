@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"time"
@@ -52,6 +53,7 @@ type TakeHint struct {
 
 	VerifiedAt      fsm.Time `cbor:"4,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
 	VerifiedContact Contact  `cbor:"5,keyasint,omitempty" json:"-" level:"2"`
+	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-" level:"3"` // as in Submit
 }
 
 // Inputs implements Move.
@@ -82,7 +84,7 @@ func (cmd *TakeHint) terms(h *hunt, t *state.Team, i int, timing state.Timing) v
 }
 
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact}
+	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted}
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
@@ -113,6 +115,8 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
+	case cmd.isLate(h, t, i, claim, timing, now):
+		return record{}, cmp.Or(over, fsm.Errorf(fsm.ClueClosed, "clue %s has closed", cmd.Clue))
 	case taken && (free || over != nil || !h.PrecedesHint(t, p.Clue, rule.ID, timing)):
 		// Taking a hint again has no effect. The exception is a queued request that was played before the team
 		// paid, whose event replaces that charge; see hintTaken.earlier.
@@ -141,7 +145,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		player:      cmd.Player,
 		free:        free,
 		earlier:     taken,
-		whileClosed: h.Rules.State == rules.Closed,
+		whileClosed: h.ClosedBy(timing.Played()),
 		queued:      queued{timing.Queued},
 	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.Counted()) {
@@ -149,6 +153,23 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		e.penalty = time.Duration(terms.Penalty)
 	}
 	return newRecord(now, e), nil
+}
+
+// isLate reports whether a phone took the hint of clue i of the rules in time and for a price, and it arrives after
+// the grace period. It would now be free, although staff may yet accept the guesses that followed it. So it is
+// rejected, and becomes late play like them.
+func (cmd *TakeHint) isLate(h *hunt, t *state.Team, i int, claim timeClaim, timing state.Timing, now fsm.Time) bool {
+	if h.level() < 3 || !claim.hasContact() || t.Kind == view.Test || claim.earliest() >= h.Deadline(t, cmd.Clue, now) {
+		return false
+	}
+	closed := h.Missed(h.Rules.Clues[i].Closes, timing.GraceClaim, timing.Counted())
+	if !closed && h.CheckTiming(t, timing, now) == nil {
+		return false
+	}
+
+	timing.Queued.PlayedAt = claim.earliest()
+	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), timing)
+	return !p.Solved && !p.Skipped && (!t.HasHint(p.Clue, cmd.Hint) || h.PrecedesHint(t, p.Clue, cmd.Hint, timing))
 }
 
 func (cmd *TakeHint) matches(h *hunt, rec *record) bool {

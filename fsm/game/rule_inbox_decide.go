@@ -285,7 +285,9 @@ func (e *decided) charge(t *state.Team) state.Charge {
 	rec := recordAt(t, e.item)
 	photo := find[*submitted](rec)
 	at := cmp.Or(photo.graceClaim, photo.queued.CountedTime(rec.at))
-	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: photo.clue, Paid: state.Price{Cost: -e.bonus}}
+	return state.Charge{
+		Kind: state.ChargeBonus, At: at, Clue: photo.clue, Source: e.item, Paid: state.Price{Cost: -e.bonus},
+	}
 }
 
 // describe omits the judge, whom only the staff see.

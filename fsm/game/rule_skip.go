@@ -46,6 +46,7 @@ type SkipClue struct {
 
 	VerifiedAt      fsm.Time `cbor:"3,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
 	VerifiedContact Contact  `cbor:"4,keyasint,omitempty" json:"-" level:"2"`
+	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-" level:"3"` // as in Submit
 }
 
 // Inputs implements Move.
@@ -62,7 +63,7 @@ func (cmd *SkipClue) validate() *fsm.Error {
 }
 
 func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact}
+	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted}
 	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}

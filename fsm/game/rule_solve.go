@@ -227,7 +227,8 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the revocation matches no solve")
 	}
 
-	c := state.Correction{At: at}
+	// Within the record of a guess, only earlierSolve revokes a solve.
+	c := state.Correction{At: at, Clue: uint16(e.clue), ByClaim: t.IsSubmission(uint32(t.Journal.Len()))}
 	if p.Grant != state.GrantCorrection {
 		c.PlayAt = p.SolvedAt
 	}

@@ -106,6 +106,8 @@ type Submit struct {
 	Form view.Form `level:"2"`
 	// Contact is ignored without ClaimedAt, and with At.
 	Contact Contact `level:"2"`
+	// Accepted marks late play that staff have accepted. It counts at ClaimedAt.
+	Accepted bool `level:"3"`
 }
 
 // Target is a clue that a station's code solves, with the fields of Submit that depend on it.
@@ -140,6 +142,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 	})
 	wire.Added(c, 1, &cmd.Form, codeForm)
 	wire.Added(c, 2, &cmd.Contact, codeContact)
+	wire.Added(c, 3, &cmd.Accepted, wire.Bool)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -171,7 +174,7 @@ func (cmd *Submit) timeClaim() timeClaim {
 	if cmd.At != 0 {
 		return timeClaim{at: cmd.ClaimedAt}
 	}
-	return timeClaim{cmd.ClaimedAt, cmd.Contact}
+	return timeClaim{cmd.ClaimedAt, cmd.Contact, cmd.Accepted}
 }
 
 // decide turns the outcome of matching, which knows nothing about the team, into a verdict for this team. It returns
@@ -351,14 +354,21 @@ func (cmd *Submit) checkJudgeable() *fsm.Error {
 	}
 }
 
-// namedUpload returns the upload that a submission names, or the zero Blob. The node that received
-// the submission has found the upload, but it may have expired since.
+// namedUpload returns the upload that a guess names, or the zero Blob. The node that received
+// the guess has found the upload, but it may have expired since.
 func namedUpload(tx *partition.Tx, cmd Command) (partition.Blob, *fsm.Error) {
-	s, ok := cmd.(*Submit)
-	if !ok || len(s.Media) != hex.EncodedLen(sha256.Size) {
+	var media string
+	switch cmd := cmd.(type) {
+	case *Submit:
+		media = cmd.Media
+	case *RecordLate:
+		media = cmd.Media
+	}
+
+	if len(media) != hex.EncodedLen(sha256.Size) {
 		return partition.Blob{}, nil
 	}
-	if hash, err := hex.DecodeString(s.Media); err == nil {
+	if hash, err := hex.DecodeString(media); err == nil {
 		if b, found := tx.Blob([sha256.Size]byte(hash)); found {
 			return b, nil
 		}

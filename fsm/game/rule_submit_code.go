@@ -44,8 +44,12 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 		if cmd.ClaimedAt > 0 {
 			claimed = max(cmd.ClaimedAt, unlockedAt) // as in Ruleset.GraceClaim
 		}
+		counted := cmd.time(now)
+		if cmd.Accepted {
+			counted = claimed
+		}
 		p := t.Progress(h.Numbers[i])
-		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, cmd.time(now))
+		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, counted)
 		away := t.Away(&h.Rules.Clues[i], &p)
 		isArrival := target.Match == Arrived
 

@@ -115,22 +115,7 @@ func ownSolves(h *hunt, t *state.Team) (solves []state.Progress) {
 // recordMove appends a record for each change that planMove has found. The move itself has been folded.
 func (h *hunt) recordMove(tx *partition.Tx, t *state.Team, changes []movedSolve, now fsm.Time) {
 	for _, after := range changes {
-		rule := &h.Rules.Clues[h.Index[h.ClueID(after.Clue)]]
-		was := t.Progress(after.Clue)
-		e := &rejudged{
-			clue:     was.Clue,
-			before:   state.Completion(rule, was),
-			after:    state.Completion(rule, state.Progress{Accepted: was.Accepted}),
-			accepted: was.Accepted.List(),
-			moved:    true,
-		}
-
-		effects := revocation(was)
-		if after.Solved {
-			e.after = view.CompletionSolved
-			effects = append(effects, h.restoreSolve(t, after, now))
-		}
-		rec := h.rejudgeRecord(t, e, effects, now)
+		rec := h.movedSolveRecord(t, after, now)
 		h.setScoreAfter(t, &rec)
 
 		tags := h.tags(&rec)
@@ -138,4 +123,24 @@ func (h *hunt) recordMove(tx *partition.Tx, t *state.Team, changes []movedSolve,
 		// planMove has checked that there is room.
 		_ = tx.AppendUnkeyed(kindOf((*Rejudge)(nil)).number, h.scratch.encode(&rec), tags)
 	}
+}
+
+// movedSolveRecord returns the record of one change of planMove.
+func (h *hunt) movedSolveRecord(t *state.Team, after movedSolve, now fsm.Time) record {
+	rule := &h.Rules.Clues[h.Index[h.ClueID(after.Clue)]]
+	was := t.Progress(after.Clue)
+	e := &rejudged{
+		clue:     was.Clue,
+		before:   state.Completion(rule, was),
+		after:    state.Completion(rule, state.Progress{Accepted: was.Accepted}),
+		accepted: was.Accepted.List(),
+		moved:    true,
+	}
+
+	effects := revocation(was)
+	if after.Solved {
+		e.after = view.CompletionSolved
+		effects = append(effects, h.restoreSolve(t, after, now))
+	}
+	return h.rejudgeRecord(t, e, effects, now)
 }

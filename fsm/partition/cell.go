@@ -76,7 +76,7 @@ func (j *Journal) CellsSize() int {
 // bytes returns the team's part of Size.Bytes.
 func (j *Journal) bytes() int64 { return int64(len(j.log) + j.CellsSize()) }
 
-// SetCell stores a copy of c, which must have a name, for a team that exists.
+// SetCell stores a copy of c, which must have a name, for a team that exists. Without tags it notifies no subscriber.
 func (tx *Tx) SetCell(c Cell, tags Tags) {
 	j := tx.journal
 	c = Cell{strings.Clone(c.Name), c.Version, slices.Clone(c.Data), slices.Clone(c.Writes)}
@@ -105,7 +105,10 @@ func (tx *Tx) setCells(next *cells, tags Tags) {
 	tx.hunt.bytes -= tx.journal.bytes()
 	tx.journal.cells = next
 	tx.hunt.bytes += tx.journal.bytes()
-	tx.Notify(tags)
+	tx.changed = true
+	if tags != 0 {
+		tx.Notify(tags)
+	}
 }
 
 // readCells reads the rest of a team's frame in a snapshot.

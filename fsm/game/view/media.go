@@ -57,6 +57,8 @@ type CheckAnyClueOpen struct {
 	Team       fsm.TeamID   `cbor:"1,keyasint,omitempty"`
 	Generation uint32       `cbor:"2,keyasint,omitempty"` // of the team's token; 0 for an organizer
 	Clues      []fsm.ClueID `cbor:"3,keyasint,omitempty"`
+	// ClaimedAt is when a queued photo was taken, or 0. A photo that would be late play is admitted too.
+	ClaimedAt fsm.Time `cbor:"150,keyasint,omitempty"`
 }
 
 func (CheckAnyClueOpen) Number() Number[struct{}] { return 27 }

@@ -16,7 +16,7 @@ type Entry struct {
 	Seq        uint32     `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
 	At         fsm.Time   `cbor:"2,keyasint,omitempty"`
 	Type       EntryType  `cbor:"3,keyasint,omitempty"`
-	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's or prize's id, or the adjustment's kind
+	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, a hint's or prize's id, or a kind of adjustment or action
 	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`
 	Text       string     `cbor:"6,keyasint,omitempty"`  // the abbreviated answer, or the organizer's reason
 	Player     string     `cbor:"7,keyasint,omitempty"`  // abbreviated
@@ -64,6 +64,9 @@ const (
 	EntryAdjustment        EntryType = "adjustment"
 	EntryUndo              EntryType = "undo"
 	EntryRejudged          EntryType = "rejudged"
+	EntryLate              EntryType = "late"
+	EntryLateAccepted      EntryType = "late_accepted"
+	EntryLateDismissed     EntryType = "late_dismissed"
 	EntryReset             EntryType = "reset"
 	EntryErased            EntryType = "erased"
 	EntryExpired           EntryType = "expired"

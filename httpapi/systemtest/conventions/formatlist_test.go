@@ -28,7 +28,7 @@ var storedTypes = map[string][]string{
 	"fsm/controller": {
 		"logEntry", "metadata", "Partition", "Hunt", "document", "noticeList", "sessionList", "Backups",
 	},
-	"fsm/game":                {"storedState"},
+	"fsm/game":                {"storedState", "phoneReport"},
 	"fsm/game/internal/state": {"History"},
 	"fsm/game/rules":          {"Hunt"},
 	"fsm/partition": {

@@ -176,20 +176,27 @@ func (h *Hunt) clueStats(n uint32) view.ClueStats {
 	return s
 }
 
-// Solves returns the result of view.ListSolves.
-func (h *Hunt) Solves(cutoff fsm.Time) (out []view.ClueSolves) {
-	clues := h.Tally.clues
-	if cutoff != 0 { // the statistics include later solves, so they are counted again
-		clues = newTally(&h.Ruleset).clues
-		for t := range h.AllTeams() {
-			for i := range t.Clues.Rows {
-				if row := &t.Clues.Rows[i]; row.Counts(cutoff) && t.Competes() {
-					clues[row.Clue].add(t, row, 0, 1)
-				}
+// Solves returns the result of view.ListSolves for all teams, without a cutoff.
+func (h *Hunt) Solves() []view.ClueSolves { return h.listSolves(h.Tally.clues) }
+
+// RecountSolves is Solves for the solves before a cutoff, which may be never. Each team is replaced with the result
+// of shown, and left out if that is nil.
+func (h *Hunt) RecountSolves(cutoff fsm.Time, shown func(*state.Team) *state.Team) []view.ClueSolves {
+	clues := newTally(&h.Ruleset).clues
+	for t := range h.AllTeams() {
+		if t = shown(t); t == nil || !t.Competes() {
+			continue
+		}
+		for i := range t.Clues.Rows {
+			if row := &t.Clues.Rows[i]; row.Counts(cutoff) {
+				clues[row.Clue].add(t, row, 0, 1)
 			}
 		}
 	}
+	return h.listSolves(clues)
+}
 
+func (h *Hunt) listSolves(clues []clueTally) (out []view.ClueSolves) {
 	for i, n := range h.Numbers {
 		c := &clues[n]
 		rule := &h.Rules.Clues[i]

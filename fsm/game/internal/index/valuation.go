@@ -17,6 +17,9 @@ import (
 // query. A frozen leaderboard is the same with a cutoff, which hides later events and teams that registered later.
 // The indexes know of neither, so a leaderboard is then a scan of all teams.
 type Valuer struct {
+	// HidesBackdated makes Public hide what arrives from the cutoff on, whatever time it claims.
+	HidesBackdated bool
+
 	h       *Hunt
 	cutoff  fsm.Time // or never
 	ended   bool     // play has ended, as far as the cutoff shows
@@ -97,7 +100,12 @@ func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 }
 
 // Public returns t as others see it.
-func (v *Valuer) Public(t *state.Team) *state.Team { return v.TeamBefore(t, v.cutoff) }
+func (v *Valuer) Public(t *state.Team) *state.Team {
+	if v.HidesBackdated {
+		t = v.h.WithoutBackdating(t, v.cutoff)
+	}
+	return v.TeamBefore(t, v.cutoff)
+}
 
 // ApplyTo changes the view of t to the valuation. The team's own totals include its events
 // after the cutoff, but its position is the one on the leaderboard.

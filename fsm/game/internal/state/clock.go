@@ -104,8 +104,8 @@ func (h *Ruleset) finish(t *Team) Progress {
 	return t.countedProgress(h.finishClue)
 }
 
-// finishedPlay reports whether t has ended its play by finishing. Without a clock, a team plays on afterwards.
-func (h *Ruleset) finishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h.finish(t).Solved }
+// FinishedPlay reports whether t has ended its play by finishing. Without a clock, a team plays on afterwards.
+func (h *Ruleset) FinishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h.finish(t).Solved }
 
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
 // its time penalties. It is 0 if the team has not finished.
@@ -151,7 +151,7 @@ func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
 	switch r := h.Rules; {
 	case r.State == rules.Draft:
 		return view.ClockWaiting
-	case h.finishedPlay(t):
+	case h.FinishedPlay(t):
 		return view.ClockFinished
 	case r.Over(now) || expired && r.Clock.LatePer == 0:
 		return view.ClockOver

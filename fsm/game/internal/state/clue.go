@@ -104,7 +104,7 @@ func (h *Ruleset) HintTerms(
 	t *Team, clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time,
 ) view.Hint {
 	r := h.Rules
-	if p.Solved || p.Skipped || now >= h.LastAnswer(clue) || r.State == rules.Closed {
+	if p.Solved || p.Skipped || now >= h.LastAnswer(clue) || h.ClosedBy(now) {
 		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
 

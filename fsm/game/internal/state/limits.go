@@ -89,6 +89,7 @@ const (
 	purchaseMemory   = 56
 	releaseMemory    = 40
 	queuedMemory     = 56
+	lateMemory       = 16
 	wrongMemory      = 10
 	adjustmentMemory = 88
 	correctionMemory = 24
@@ -120,7 +121,7 @@ func (t *Team) EstimateMemory() int64 {
 	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
 	n += wrongMemory*len(t.Wrong) + queuedMemory*len(t.Queued()) + purchaseMemory*len(t.Purchases())
 	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections) + RequestMemory*len(t.Retired)
-	n += len(t.Categories()) + releaseMemory*len(t.importedReleases())
+	n += len(t.Categories()) + releaseMemory*len(t.importedReleases()) + lateMemory*len(t.Late())
 	if t.Division != "" {
 		n += divisionMemory + len(t.Division)
 	}

@@ -47,7 +47,10 @@ type Charge struct {
 	Hint string // of a ChargeHint
 	Clue uint32
 	Seq  uint32 // journal position, from 1; 0 for a ChargeBonus
-	Kind ChargeKind
+	// Source is the position of the record whose arrival a freeze compares, if that is not Seq: the photo of a
+	// ChargeBonus, or the first purchase of a hint that another phone's has replaced.
+	Source uint32
+	Kind   ChargeKind
 
 	InGrace bool // a wrong answer that met a deadline by its claim
 	// IfSolved marks a hint that was free because the hunt was closed. It is due if the hunt is opened again and
@@ -147,7 +150,8 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	}
 
 	prices := s.prices(c.Clue)
-	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus
+	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus &&
+		!t.keepsCharges(solves, &solve)
 	inGrace := c.InGrace || c.playTime(t) < s.Ends
 	if prices.Revoked || afterSolve || !s.DuringHunt(t, inGrace, c.At) || !t.Counts(c.Clue) {
 		return Price{}
@@ -168,6 +172,15 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	case ChargeBonus:
 	}
 	return c.Paid
+}
+
+// keepsCharges reports whether a solve was moved by an adjustment that leaves all charges of its clue due.
+func (t *Team) keepsCharges(solves *ProgressTable, solve *ProgressRow) bool {
+	if len(t.Adjustments) == 0 {
+		return false
+	}
+	a := t.Adjustment(solves.expand(solve).SolvedBy)
+	return a != nil && a.KeepsCharges
 }
 
 // awaitsSolve reports whether a charge is due only once its clue is solved.

@@ -102,20 +102,11 @@ func (h *Ruleset) StrikeTime(r *rules.Clue, t *Team, p Progress, played fsm.Time
 // moved claimed forward to the phone's last contact. A claim that is not believed is no error: the action then
 // counts as played now.
 func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
-	// Move the claim forward to the first time at which the action was possible: after the team's start, the
-	// phone's previous action and the clue's unlock, and outside a pause.
-	at := max(claimed, h.firstPlay(t), t.lastAction(phone))
+	// A phone's actions keep their order.
+	at := h.firstPossible(t, clue, max(claimed, t.lastAction(phone)), fsm.Never, now)
 	var closes fsm.Time
-	if i, ok := h.Index[clue]; ok {
-		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
-			at = max(at, unlocked, h.lastServerCharge(t, h.Numbers[i]))
-			closes = h.Rules.Clues[i].Closes
-		}
-	}
-	for _, p := range h.Rules.Pauses {
-		if p.From <= at && at < p.Until {
-			at = p.Until
-		}
+	if i, ok := h.Index[clue]; ok && h.Rules.Clues[i].Closes != 0 && h.UnlockedAt(t, i) <= now {
+		closes = h.Rules.Clues[i].Closes
 	}
 
 	// After these grace periods, hints are free and results may be public.
@@ -135,6 +126,23 @@ func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed
 	return Queued{Phone: phone, PlayedAt: at, Counts: counts}
 }
 
+// firstPossible moves a claim forward to the first time at which an action on a clue was possible: after the team's
+// start and the clue's unlock, and outside a pause. It ignores the charges from a deadline on.
+func (h *Ruleset) firstPossible(t *Team, clue fsm.ClueID, claimed, deadline, now fsm.Time) fsm.Time {
+	at := max(claimed, h.firstPlay(t))
+	if i, ok := h.Index[clue]; ok {
+		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
+			at = max(at, unlocked, h.lastServerCharge(t, h.Numbers[i], deadline))
+		}
+	}
+	for _, p := range h.Rules.Pauses {
+		if p.From <= at && at < p.Until {
+			at = p.Until
+		}
+	}
+	return at
+}
+
 // inAnyGrace reports whether a claim meets any deadline of t that now has passed. That includes the closing
 // of another clue, which the action may unlock.
 func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
@@ -143,7 +151,7 @@ func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
 			return true
 		}
 	}
-	if h.finishedPlay(t) && h.inGrace(h.finishReceived(t), claimed, now) {
+	if h.FinishedPlay(t) && h.inGrace(h.finishReceived(t), claimed, now) {
 		return true
 	}
 	return h.inGrace(h.limitAt(t), claimed, now) || h.inGrace(h.Rules.Ends, claimed, now)
@@ -161,12 +169,12 @@ func (t *Team) lastAction(phone uint32) fsm.Time {
 
 // lastServerCharge returns when t last paid for something about a clue that only the server could reveal, or 0.
 // A solve that claimed an earlier time would make it free.
-func (h *Ruleset) lastServerCharge(t *Team, clue uint32) (at fsm.Time) {
+func (h *Ruleset) lastServerCharge(t *Team, clue uint32, deadline fsm.Time) (at fsm.Time) {
 	if h.Rules.OfflineAll {
 		return 0
 	}
 	for c := range h.Scoring.Charges(t) {
-		if c.Clue == clue {
+		if c.Clue == clue && c.At < deadline {
 			at = max(at, c.playTime(t))
 		}
 	}
@@ -212,6 +220,7 @@ func (c *Charge) Replace(charges []Charge) []Charge {
 		return charges
 	}
 	c.At = min(c.At, charges[i].At)
+	c.Source = cmp.Or(charges[i].Source, charges[i].Seq)
 	return slices.Delete(charges, i, i+1)
 }
 
@@ -232,8 +241,8 @@ func (pt *ProgressTable) playedAt(r *ProgressRow) fsm.Time {
 	return pt.overflow[i].PlayedAt()
 }
 
-// countsAsClaimed reports whether p is a solve whose counted time is a phone's claim.
-func (p *Progress) countsAsClaimed() bool { return p.Offline && p.ClaimedAt == p.SolvedAt }
+// CountsAsClaimed reports whether p is a solve whose counted time is a phone's claim.
+func (p *Progress) CountsAsClaimed() bool { return p.Offline && p.ClaimedAt == p.SolvedAt }
 
 // claimedSolves returns how many of t's solves count at a claimed time.
 func (t *Team) claimedSolves() (n uint32) {
@@ -241,7 +250,7 @@ func (t *Team) claimedSolves() (n uint32) {
 		return 0
 	}
 	for p := range t.Clues.All() {
-		if p.countsAsClaimed() {
+		if p.CountsAsClaimed() {
 			n++
 		}
 	}
@@ -264,7 +273,7 @@ func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time {
 		if row.SolvedAt <= at || row.Ranked != finish.Ranked || row.Grant != GrantPlay {
 			continue
 		}
-		if h.BreaksTies(uint32(row.Clue)) && (finish.countsAsClaimed() || solves.expand(row).AfterFinish) {
+		if h.BreaksTies(uint32(row.Clue)) && (finish.CountsAsClaimed() || solves.expand(row).AfterFinish) {
 			at = row.SolvedAt
 		}
 	}
@@ -283,7 +292,7 @@ func (h *Ruleset) finishReceived(t *Team) fsm.Time {
 
 // FinishGraceEnd returns when the grace period after t's finish ends, or 0 if there is none.
 func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
-	if !h.finishedPlay(t) || h.Rules.Clock.Grace == 0 || h.Rules.State == rules.Closed {
+	if !h.FinishedPlay(t) || h.Rules.Clock.Grace == 0 || h.Rules.State == rules.Closed {
 		return 0
 	}
 	return h.after(h.finishReceived(t), h.Rules.Clock.Grace)
@@ -292,7 +301,7 @@ func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
 // InFinishGrace reports whether an action that is received after t's finish still counts: it claims to precede the
 // receipt of the finish, its clue was unlocked by then, and the grace period has not ended.
 func (h *Ruleset) InFinishGrace(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) bool {
-	if claimed <= 0 || !h.finishedPlay(t) {
+	if claimed <= 0 || !h.FinishedPlay(t) {
 		return false
 	}
 	if i, ok := h.Index[clue]; ok {

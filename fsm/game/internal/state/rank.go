@@ -31,8 +31,7 @@ func (h *Ruleset) StandingIf(t *Team, ended bool) Standing {
 
 // EndedBy reports whether no play counts from a time on.
 func (h *Ruleset) EndedBy(at fsm.Time) bool {
-	closed := h.Rules.State == rules.Closed && h.Durable.Closed <= at
-	return closed || h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
+	return h.ClosedBy(at) || h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
 }
 
 // placing returns the class of t, which precedes all criteria in its rank key. Guests, and teams that are over time

@@ -10,6 +10,7 @@ import (
 // rareState is the part of a team that most teams do not need. It keeps Team within its size class.
 type rareState struct {
 	queued      []QueuedRecord
+	late        []LateAction
 	packVersion uint64
 	purchases   map[uint32]Purchase // by clue number
 	suspended   []Progress          // see Team.Suspended

@@ -35,6 +35,7 @@ type Timing struct {
 	Queued      Queued   // its time of play; zero without a contact
 	GraceClaim  fsm.Time // the claimed time, if that makes it meet a deadline; see Ruleset.GraceClaim
 	AfterFinish bool     // it counts although the team has finished; see InFinishGrace
+	Accepted    bool     // it is late play that staff have accepted; see AcceptTimeClaim
 }
 
 // Played returns the time of play; see Queued.
@@ -45,7 +46,7 @@ func (timing Timing) Counted() fsm.Time { return timing.Queued.CountedTime(timin
 
 // CheckTiming is CheckPlay for an action that may have been queued.
 func (h *Ruleset) CheckTiming(t *Team, timing Timing, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, timing.Received, now); err != nil {
+	if err := h.checkOpen(t, timing, now); err != nil {
 		return err
 	}
 	return h.checkClock(t, timing)
@@ -53,6 +54,11 @@ func (h *Ruleset) CheckTiming(t *Team, timing Timing, now fsm.Time) *fsm.Error {
 
 // CheckOpen is the part of CheckPlay that also applies to starting the team's clock.
 func (h *Ruleset) CheckOpen(t *Team, at, now fsm.Time) *fsm.Error {
+	return h.checkOpen(t, Timing{Received: at}, now)
+}
+
+func (h *Ruleset) checkOpen(t *Team, timing Timing, now fsm.Time) *fsm.Error {
+	at := timing.Received
 	switch r := h.Rules; {
 	case t.Status == view.Disqualified:
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.ID)
@@ -60,7 +66,7 @@ func (h *Ruleset) CheckOpen(t *Team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is not open yet")
 	case r.State == rules.Paused:
 		return fsm.Errorf(fsm.HuntPaused, "the hunt is paused; try again when it resumes")
-	case r.State == rules.Closed:
+	case r.State == rules.Closed && (!timing.Accepted || h.ClosedBy(timing.Played())):
 		return fsm.Errorf(fsm.HuntOver, "the hunt is closed")
 	case at > now:
 		return fsm.Errorf(fsm.Invalid, "at is in the future: %v; the current time is %v", at, now)
@@ -85,7 +91,7 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
 	case h.Rules.Ended(at):
 		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.Ends)
-	case h.finishedPlay(t) && at > h.finishTime(&t.Clues):
+	case h.FinishedPlay(t) && at > h.finishTime(&t.Clues):
 		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finishTime(&t.Clues))
 	}
 	return nil
@@ -99,7 +105,7 @@ func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
-	case h.finishedPlay(t) && !timing.AfterFinish:
+	case h.FinishedPlay(t) && !timing.AfterFinish && (!timing.Accepted || timing.Played() >= h.finishTime(&t.Clues)):
 		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
 	case h.OutOfTime(t, timing):
 		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
@@ -161,7 +167,7 @@ func (h *Ruleset) GraceClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time
 // CheckAnswerTime is CheckTiming for an answer. A team
 // that has finished may repeat the finish clue, as each teammate does on reaching it.
 func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, timing Timing, now fsm.Time) *fsm.Error {
-	if err := h.CheckOpen(t, timing.Received, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
+	if err := h.checkOpen(t, timing, now); err != nil || clue == h.Rules.Finish && h.FinishedPlay(t) {
 		return err
 	}
 	return h.checkClock(t, timing)

@@ -80,6 +80,10 @@ func (s *Scoring) points(clue uint32) int64 {
 type Correction struct {
 	At     fsm.Time
 	PlayAt fsm.Time // of the solve or guess; 0 for a GrantCorrection
+
+	// ByClaim means that a queued guess has moved the solve of Clue from PlayAt to an earlier time.
+	ByClaim bool
+	Clue    uint16
 }
 
 // Totals summarize the events of a team that count.

@@ -144,6 +144,9 @@ type Adjustment struct {
 	At     fsm.Time // when it takes effect
 	Seq    uint32   // position in the journal, from 1
 	Undone bool
+
+	KeepsCharges bool // see game.Adjust
+
 	Before []Progress // the clues that it has reset, unsolved or solved earlier, as they were
 }
 

@@ -1,0 +1,106 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// A frozen leaderboard shows what counts before a cutoff. Where claimed times count, an action that arrives during the
+// freeze can count before it. That would let any phone change the frozen leaderboard, and reveal play that the freeze
+// is meant to hide. Such an action is called backdated, and is hidden like any other that arrives during the freeze.
+
+// IsBackdated reports whether the record at a journal position arrived from a cutoff on, and counts before it.
+func (t *Team) IsBackdated(seq uint32, cutoff fsm.Time) bool {
+	q := t.queuedAt(seq)
+	return q.Counts && q.PlayedAt < cutoff && cutoff <= t.RecordTime(seq)
+}
+
+// HasBackdated reports whether IsBackdated holds for any record.
+func (t *Team) HasBackdated(cutoff fsm.Time) bool {
+	for _, q := range slices.Backward(t.Queued()) {
+		if t.RecordTime(q.Seq) < cutoff {
+			break
+		}
+		CountSteps(1)
+		if q.Counts && q.PlayedAt < cutoff {
+			return true
+		}
+	}
+	return false
+}
+
+// WithoutBackdating returns a copy of t whose backdated actions count at their arrival, or t itself if it has none.
+// The cutoff may be never.
+func (h *Ruleset) WithoutBackdating(t *Team, cutoff fsm.Time) *Team {
+	if !t.HasBackdated(cutoff) {
+		return t
+	}
+	frozen := *t
+
+	// Wrong answers take their times from this list, and all charges their time of play.
+	queued := slices.Clone(t.Queued())
+	for i, q := range queued {
+		if t.IsBackdated(q.Seq, cutoff) {
+			queued[i].PlayedAt = t.RecordTime(q.Seq)
+		}
+	}
+	frozen.SetQueued(queued)
+
+	frozen.Clues = t.Clues.Clone()
+	frozen.Charges = slices.Clone(t.Charges)
+	for i := range frozen.Charges {
+		c := &frozen.Charges[i]
+		received := t.RecordTime(cmp.Or(c.Source, c.Seq))
+		switch {
+		case received >= cutoff:
+			c.At = received
+		case c.Kind == ChargeHint && t.IsBackdated(c.Seq, cutoff): // it has replaced a charge from before the freeze
+			c.Seq = c.Source
+			c.At = t.CountedTime(c.Seq)
+		}
+
+		// A skip unlocks clues, which matters to the time from their release.
+		if c.Kind == ChargeSkip && received >= cutoff {
+			p := frozen.Clues.Get(c.Clue)
+			p.SkippedAt = received
+			frozen.Clues.Set(p)
+		}
+	}
+
+	frozen.undoBackdatedMoves(cutoff)
+	for p := range frozen.Clues.All() {
+		guess := p.Accepted.Last()
+		if p.Solved && p.SolvedBy == 0 && guess != 0 && t.RecordTime(guess) >= cutoff {
+			p.SolvedAt = max(p.SolvedAt, t.RecordTime(guess))
+			frozen.Clues.Set(p)
+		}
+	}
+
+	if h.RanksReleaseTime {
+		frozen.releaseTime = h.releaseTime(&frozen)
+	}
+	return &frozen
+}
+
+// undoBackdatedMoves gives each solve the time that it had at the cutoff, if a teammate's claim has moved it since.
+// t must have its own copy of Clues.
+func (t *Team) undoBackdatedMoves(cutoff fsm.Time) {
+	isBackdated := func(c Correction) bool { return c.ByClaim && c.At >= cutoff }
+	moved := map[uint16]bool{}
+	for _, c := range t.Corrections {
+		p := t.Clues.Get(uint32(c.Clue))
+		if !isBackdated(c) || moved[c.Clue] || !p.CountsAsClaimed() || p.Accepted.Len() == 0 {
+			continue
+		}
+		moved[c.Clue] = true
+
+		guess := p.Accepted.Last()
+		p.SolvedAt = c.PlayAt
+		p.ClaimedAt = min(c.PlayAt, t.PlayTime(guess))
+		p.Offline = p.ClaimedAt < t.RecordTime(guess)
+		t.Clues.Set(p)
+	}
+	t.Corrections = slices.DeleteFunc(slices.Clone(t.Corrections), isBackdated)
+}

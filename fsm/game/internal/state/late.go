@@ -1,0 +1,84 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// LateAction is a record of a team's journal whose claimed time counts only if staff accept it.
+type LateAction struct {
+	Seq      uint32 // journal position, from 1
+	Decision LateDecision
+}
+
+// LateDecision is what staff have decided about a LateAction.
+type LateDecision uint8
+
+const (
+	LateUndecided LateDecision = iota
+	LateDismissed
+	LateAccepted
+)
+
+// Late returns the actions that arrived too late, and the guesses whose claims staff have decided on, oldest first.
+func (t *Team) Late() []LateAction {
+	if t.rare == nil {
+		return nil
+	}
+	return t.rare.late
+}
+
+func (t *Team) searchLate(seq uint32) (int, bool) {
+	return slices.BinarySearchFunc(t.Late(), seq, func(a LateAction, seq uint32) int { return cmp.Compare(a.Seq, seq) })
+}
+
+// LateDecision returns the decision about the record at a journal position.
+func (t *Team) LateDecision(seq uint32) LateDecision {
+	if i, found := t.searchLate(seq); found {
+		return t.Late()[i].Decision
+	}
+	return LateUndecided
+}
+
+// SetLateDecision replaces the result of LateDecision, and adds the record to Late.
+func (t *Team) SetLateDecision(seq uint32, d LateDecision) {
+	i, found := t.searchLate(seq)
+	if found {
+		t.Late()[i].Decision = d
+		return
+	}
+	t.AddWork((len(t.Late()) - i) * lateMemory / BytesPerWork)
+	t.editRare().late = slices.Insert(t.Late(), i, LateAction{seq, d})
+}
+
+// Deadline returns when t's play ends or has ended, without a grace period, or never. If the team has unlocked the
+// clue by now, the clue's closing counts too. The clue may be empty or unknown.
+func (h *Ruleset) Deadline(t *Team, clue fsm.ClueID, now fsm.Time) fsm.Time {
+	deadline := cmp.Or(h.end(), fsm.Never)
+	if h.Rules.Clock.LatePer == 0 {
+		deadline = min(deadline, h.limitAt(t))
+	}
+	if h.FinishedPlay(t) {
+		deadline = min(deadline, h.finishTime(&t.Clues))
+	}
+	if i, ok := h.Index[clue]; ok && h.UnlockedAt(t, i) <= now {
+		deadline = min(deadline, cmp.Or(h.Rules.Clues[i].Closes, fsm.Never))
+	}
+	return deadline
+}
+
+// ClosedBy reports whether the hunt is closed, and was so at a time.
+func (h *Ruleset) ClosedBy(at fsm.Time) bool {
+	return h.Rules.State == rules.Closed && h.Durable.Closed <= at
+}
+
+// AcceptTimeClaim is BoundTimeClaim for a claim that staff have accepted. It counts however late it is received, but
+// is still moved forward to the first time at which the action was possible.
+func (h *Ruleset) AcceptTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed, now fsm.Time) Queued {
+	// What the team did after its deadline, such as reading the hints that are then free, does not delay the action.
+	at := h.firstPossible(t, clue, claimed, h.Deadline(t, clue, now), now)
+	return Queued{Phone: phone, PlayedAt: min(at, now), Counts: at < now}
+}

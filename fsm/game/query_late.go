@@ -1,0 +1,297 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// maxLateScanSteps is the work at which a step of ScanLatePlay ends, which bounds how long it delays Apply.
+const maxLateScanSteps = 1 << 16
+
+func (r Reader) ScanLatePlay(q view.ScanLatePlay) (scan view.LateScan, _ error) {
+	h := r.hunt
+	if h == nil {
+		return scan, nil
+	}
+
+	steps := 0
+	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
+		if id == q.After {
+			return true
+		}
+		steps += teamSteps
+		if t.Status == view.Disqualified { // nothing that it did can count
+			return true
+		}
+
+		if actions := h.lateActions(t, q.Restored, &steps); len(actions) > 0 {
+			actions = slices.DeleteFunc(actions, func(a view.LateAction) bool { return a.Dismissed })
+			scan.Teams = append(scan.Teams, view.LateTeam{Team: id, Name: t.Name, Undecided: len(actions)})
+		}
+		if t.Kind != view.Test {
+			h.scanPhones(&scan, t, r.now(), &steps)
+			h.scanClaims(&scan, t, &steps)
+		}
+
+		if steps >= maxLateScanSteps {
+			scan.Next = id
+		}
+		return scan.Next == ""
+	})
+	r.count(steps)
+	return scan, nil
+}
+
+func (r Reader) ListLateActions(q view.ListLateActions) ([]view.LateAction, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	steps := 0
+	defer func() { r.count(steps) }()
+	return h.lateActions(t, q.Restored, &steps), nil
+}
+
+// lateActions returns the result of ListLateActions, and adds its work to steps.
+func (h *hunt) lateActions(t *state.Team, restored fsm.Time, steps *int) (actions []view.LateAction) {
+	for _, seq := range unjudgedActions(t, steps) {
+		rec := recordAt(t, seq)
+		e := find[*lateRecorded](rec)
+		actions = append(actions, view.LateAction{
+			ID:             seq,
+			Type:           e.kind.String(),
+			Clue:           e.clue,
+			Answer:         abbreviate(e.answer),
+			Media:          e.media,
+			Player:         abbreviate(e.player),
+			ClaimedAt:      e.claimedAt,
+			At:             rec.at,
+			AfterSolutions: e.afterSolutions,
+		})
+	}
+
+	// After a restore, phones send what the server has lost. Unless claimed times count, those solves now count from
+	// the time of that, through no fault of the team.
+	if restored != 0 && t.LastEvent >= restored {
+		for _, solve := range h.delayedSolves(t, steps) {
+			resent := solve.ClaimedAt < restored && restored <= solve.At
+			if resent && t.LateDecision(solve.ID) != state.LateAccepted {
+				actions = append(actions, solve)
+			}
+		}
+	}
+
+	slices.SortStableFunc(actions, func(a, b view.LateAction) int { return cmp.Compare(a.ID, b.ID) })
+	for i := range actions {
+		actions[i].Dismissed = t.LateDecision(actions[i].ID) == state.LateDismissed
+	}
+	return actions
+}
+
+// unjudgedActions returns the journal positions of t's late actions that are neither accepted nor judged. An action has
+// been judged if a later record has its idempotency key: the hunt was reopened and the phone sent it again, or its
+// acceptance was interrupted.
+func unjudgedActions(t *state.Team, steps *int) (seqs []uint32) {
+	for _, a := range t.Late() {
+		if a.Decision != state.LateAccepted && isLateRecord(t, a.Seq) {
+			seqs = append(seqs, a.Seq)
+		}
+	}
+	*steps += len(t.Late())
+	if len(seqs) == 0 {
+		return nil
+	}
+
+	judged := map[string]bool{}
+	for i := int(seqs[0]); i < t.Journal.Len(); i++ {
+		if stored := t.Journal.At(i); isMove(stored.Kind) {
+			judged[string(stored.Key)] = true
+		}
+	}
+	*steps += teamSteps*(t.Journal.Len()-int(seqs[0])) + entrySteps*len(seqs)
+	return slices.DeleteFunc(seqs, func(seq uint32) bool { return judged[string(t.Journal.At(int(seq-1)).Key)] })
+}
+
+// delayedSolves returns t's own solves that count later than their guesses claim. Each has the id of its guess.
+func (h *hunt) delayedSolves(t *state.Team, steps *int) (solves []view.LateAction) {
+	var d guessDecoder
+	*steps += guessSteps * t.Clues.Len()
+	for p := range t.Clues.All() {
+		seq := p.Accepted.Last()
+		if !p.Solved || p.SolvedBy != 0 || seq == 0 {
+			continue
+		}
+
+		// Staff accept a time by granting the solve, which a judge could then no longer reject.
+		if it := t.Item(seq); it != nil && it.Outcome != view.ItemAccepted {
+			continue
+		}
+		if e, at := d.decode(t, seq); e.claimedAt != 0 && e.claimedAt < p.SolvedAt {
+			solves = append(solves, view.LateAction{
+				ID:        seq,
+				Type:      "solve",
+				Clue:      h.ClueID(p.Clue),
+				Answer:    abbreviate(e.answer),
+				Media:     e.media,
+				Player:    abbreviate(e.player),
+				ClaimedAt: e.claimedAt,
+				At:        at,
+			})
+		}
+	}
+	return solves
+}
+
+// silentAfter is the age at which a report no longer shows that its phone is connected. The app reports every minute.
+const silentAfter = 120 * time.Second
+
+// scanPhones adds t's phones to a scan. Once the team's play is over, a phone is silent unless it has reported since.
+func (h *hunt) scanPhones(scan *view.LateScan, t *state.Team, now fsm.Time, steps *int) {
+	reports := phoneReports(t)
+	if len(reports) == 0 {
+		return
+	}
+	*steps += entrySteps*len(reports) + t.Clues.Len()
+
+	since := h.Deadline(t, "", now)
+	if since > now {
+		since = now - state.Micros(silentAfter)
+	}
+	scan.Phones += len(reports)
+	for _, r := range reports {
+		if r.At < since {
+			scan.Silent = append(scan.Silent,
+				view.SilentPhone{Team: t.ID, Name: t.Name, Player: r.Player, ReportedAt: r.At})
+		}
+	}
+}
+
+// A claim is implausible if the solve took less than minSolveTime, or if the phone has named a time that precedes its
+// last contact or the clue's unlock by more than clockTolerance. A claim that passes may still be false.
+const (
+	minSolveTime   = time.Second
+	clockTolerance = 10 * time.Second
+)
+
+// scanClaims adds the first implausible solve of t to a scan.
+func (h *hunt) scanClaims(scan *view.LateScan, t *state.Team, steps *int) {
+	if !h.Rules.Clock.ClaimedTimes || len(t.Queued()) == 0 {
+		return
+	}
+	*steps += h.unlockSteps() + guessSteps*t.Clues.Len()
+
+	var d guessDecoder
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	for i, n := range h.Numbers {
+		p := t.Progress(n)
+		if !p.Ranked || !p.CountsAsClaimed() || p.Accepted.Len() == 0 {
+			continue
+		}
+
+		e, at := d.decode(t, p.Accepted.Last())
+		unlockedAt := unlocks.At(i)
+		tooFast := p.SolvedAt-unlockedAt < state.Micros(minSolveTime)
+		impossible := e.claimedAt != 0 && h.Rules.Pauses.Between(e.claimedAt, p.SolvedAt) > state.Micros(clockTolerance)
+		if tooFast || impossible {
+			scan.Implausible = append(scan.Implausible, view.ImplausibleSolve{
+				Team: t.ID, Name: t.Name, Clue: h.ClueID(n), UnlockedAt: unlockedAt, PlayedAt: p.SolvedAt, At: at,
+			})
+			return
+		}
+	}
+}
+
+// PlanLatePlay is the query for the commands that accept some of a team's late actions, in the order of play. An id may
+// also be that of any guess whose solve counts later than it claims. Other ids are ignored.
+//
+// Guesses have yet to be matched, and an Adjust has no idempotency key. The query fails with TooLarge if the commands
+// exceed maxPlanBytes.
+type PlanLatePlay struct {
+	Team   fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	IDs    []uint32   `cbor:"2,keyasint,omitempty"` // of view.LateAction
+	Reason string     `cbor:"3,keyasint,omitempty"` // of each Adjust
+}
+
+// maxPlanBytes keeps a plan within one message between nodes.
+const maxPlanBytes = 1 << 20
+
+func (PlanLatePlay) Number() view.Number[[]PlannedCommand] { return 152 }
+
+// FeatureLevel implements feature.Leveled.
+func (PlanLatePlay) FeatureLevel() feature.Level { return 3 }
+
+func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkLateIDs(q.IDs); err != nil {
+		return nil, err
+	}
+
+	steps := 0
+	defer func() { r.count(steps) }()
+	ids := slices.Sorted(slices.Values(q.IDs))
+	chosen := func(id uint32) bool {
+		_, found := slices.BinarySearch(ids, id)
+		return found
+	}
+
+	type timedCommand struct {
+		at fsm.Time
+		Command
+	}
+	var commands []timedCommand
+
+	// The actions of one phone keep their order, even if its clock was set back.
+	latest := map[uint32]fsm.Time{}
+	for _, seq := range unjudgedActions(t, &steps) {
+		if !chosen(seq) {
+			continue
+		}
+		e := find[*lateRecorded](recordAt(t, seq))
+		latest[e.phone] = max(latest[e.phone], e.claimedAt)
+		if cmd := e.command(latest[e.phone]); cmd != nil {
+			*cmd.Header() = partition.Envelope{Key: string(t.Journal.At(int(seq - 1)).Key)}
+			commands = append(commands, timedCommand{latest[e.phone], cmd})
+		}
+	}
+	for _, solve := range h.delayedSolves(t, &steps) {
+		if chosen(solve.ID) {
+			commands = append(commands, timedCommand{solve.ClaimedAt, &Adjust{
+				Kind: view.AdjustSolve, Clue: solve.Clue, At: solve.ClaimedAt, Reason: q.Reason, KeepCharges: true,
+			}})
+		}
+	}
+
+	// One phone's solve may have unlocked what another phone played next.
+	slices.SortStableFunc(commands, func(a, b timedCommand) int { return cmp.Compare(a.at, b.at) })
+	size := 0
+	for _, c := range commands {
+		plan = append(plan, Plan(c.Command))
+		if size += len(plan[len(plan)-1].Body); size > maxPlanBytes {
+			return nil, fsm.Errorf(fsm.TooLarge,
+				"the late guesses of team %s are too long; accept fewer at a time", t.ID)
+		}
+	}
+	return plan, nil
+}
+
+// DoesNotCount reports whether an error of a command of PlanLatePlay is final: the action would have been rejected
+// with a signal too. After any other error it can still be accepted.
+func DoesNotCount(err error) bool {
+	switch fsm.KindOf(err) {
+	case fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, fsm.AttemptsExhausted, fsm.PoorFix, fsm.NotThere,
+		HintNotAvailable, SkipNotAvailable, fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.KeyReused:
+		return true
+	default:
+		return false
+	}
+}

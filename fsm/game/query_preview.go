@@ -1,0 +1,171 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// PlannedCommand is a command that has not been proposed. Of its envelope it has only the idempotency key.
+type PlannedCommand struct {
+	Kind partition.Kind `cbor:"1,keyasint,omitempty"`
+	Key  string         `cbor:"2,keyasint,omitempty"`
+	Body []byte         `cbor:"3,keyasint,omitempty"`
+}
+
+// Plan is the inverse of PlannedCommand.Decode.
+func Plan(cmd Command) PlannedCommand {
+	c := Encode(cmd)
+	return PlannedCommand{Kind: c.Kind, Key: c.Key, Body: c.Body}
+}
+
+// Decode returns the command with an envelope, whose key it replaces unless it has none.
+func (p PlannedCommand) Decode(e partition.Envelope) (Command, error) {
+	if p.Key != "" {
+		e.Key = p.Key
+	}
+	return Decode(&partition.Command{Kind: p.Kind, Envelope: e, Body: p.Body})
+}
+
+// PreviewTeam is the query for what a team would be after some commands of an organizer. It applies them to a copy of
+// the team, with the code that would commit them. It serves rejudges, moves to another division and late play.
+//
+// The commands must only append to the journal, and guesses must be matched against Version. The query fails with the
+// first rejection, and with TooLarge if it exceeds state.MaxWork.
+type PreviewTeam struct {
+	Team     fsm.TeamID       `cbor:"1,keyasint,omitempty"`
+	Version  uint64           `cbor:"2,keyasint,omitempty"`
+	Commands []PlannedCommand `cbor:"3,keyasint,omitempty"`
+	// Late means that they are from PlanLatePlay, so a rejection that DoesNotCount is no error.
+	Late bool `cbor:"4,keyasint,omitempty"`
+}
+
+// TeamPreview is the result of PreviewTeam.
+type TeamPreview struct {
+	// Rows has the team's row on the leaderboard under the scope's valuation, unless it has none.
+	Rows []view.Row `cbor:"1,keyasint,omitempty"`
+	// Solves is the result of ListSolves for a partition with only this team.
+	Solves []view.ClueSolves `cbor:"2,keyasint,omitempty"`
+	// Changes are the ranked solves that it would gain or lose, or that would move in time, in the hunt's order.
+	Changes []view.ClueChange `cbor:"3,keyasint,omitempty"`
+}
+
+func (PreviewTeam) Number() view.Number[TeamPreview] { return 153 }
+
+// FeatureLevel implements feature.Leveled.
+func (PreviewTeam) FeatureLevel() feature.Level { return 3 }
+
+func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
+	if err := r.checkVersion(q.Version); err != nil {
+		return TeamPreview{}, err
+	}
+	h, actual, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return TeamPreview{}, err
+	}
+
+	now := r.now()
+	copied, t := h.copyTeam(actual, now)
+	copied.scratch.level = feature.Latest // the sender has checked the cluster's level
+	steps := entrySteps*t.Journal.Len() + teamSteps*(len(h.Durable.Dict)+len(h.Rules.Prizes))
+	defer func() { r.count(steps + copied.scratch.steps) }()
+
+	for _, planned := range q.Commands {
+		cmd, err := planned.Decode(partition.Envelope{Team: t.ID, Version: h.Version})
+		if err != nil {
+			return TeamPreview{}, fsm.Errorf(fsm.Internal, "cannot decode a planned command: %v", err)
+		}
+		if rejected := copied.simulate(cmd, t, now); rejected != nil && !(q.Late && DoesNotCount(rejected)) {
+			return TeamPreview{}, rejected
+		}
+
+		steps += entrySteps + 4*h.unlockSteps() + t.Clues.Len() + len(t.Charges) + t.Journal.Len()/teamSteps
+		if steps+copied.scratch.steps > state.MaxWork {
+			return TeamPreview{}, fsm.Errorf(fsm.TooLarge, "too much of team %s changes for a preview", t.ID)
+		}
+	}
+
+	scan := copied.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1}, copied.Valuer(r.scope.Valuation, now))
+	return TeamPreview{Rows: scan.Rows, Solves: copied.Solves(), Changes: h.changedSolves(actual, t)}, nil
+}
+
+// copyTeam returns a hunt with the same rules and only a copy of t. The rules are shared, and must not be changed.
+func (h *hunt) copyTeam(t *state.Team, now fsm.Time) (*hunt, *state.Team) {
+	copied := emptyHunt()
+	copied.Ruleset = h.Ruleset
+	copied.Rescore()
+
+	journal := new(partition.Journal)
+	for i := range t.Journal.Len() {
+		stored := t.Journal.At(i)
+		if err := journal.AppendReserved(stored.Kind, string(stored.Key), stored.Data); err != nil {
+			panic("game: copying a journal: " + err.Error())
+		}
+		if err := copied.fold(now, t.ID, journal, i < t.Journal.Len()-1); err != nil {
+			panic("game: folding a journal again: " + err.Error())
+		}
+	}
+	return copied, journal.Derived.(*state.Team)
+}
+
+// simulate is Execute for the result of copyTeam.
+func (h *hunt) simulate(cmd Command, t *state.Team, now fsm.Time) *fsm.Error {
+	if err := cmd.validate(); err != nil {
+		return err
+	}
+	rec, err := cmd.decide(h, t, now)
+	if err != nil || len(rec.events) == 0 {
+		return err
+	}
+
+	appendRecord := func(kind partition.Kind, rec *record) {
+		if err = t.Journal.Append(kind, "", marshal(rec)); err != nil {
+			return
+		}
+		if err := h.Fold(now, t.ID, t.Journal); err != nil {
+			panic("game: folding a decided record: " + err.Error())
+		}
+	}
+	appendRecord(kindOf(cmd).number, &rec)
+	for _, after := range rec.moved {
+		if err == nil {
+			appendRecord(kindOf((*Rejudge)(nil)).number, new(h.movedSolveRecord(t, after, now)))
+		}
+	}
+	return err
+}
+
+// changedSolves compares the ranked solves of two states of a team.
+func (h *hunt) changedSolves(before, after *state.Team) (changes []view.ClueChange) {
+	completion := func(p state.Progress) view.Completion {
+		if p.Ranked {
+			return view.CompletionSolved
+		}
+		return view.CompletionNone
+	}
+
+	for _, n := range h.Numbers {
+		was := before.Progress(n)
+		p := after.Progress(n)
+		if was.Ranked == p.Ranked && (!p.Ranked || was.SolvedAt == p.SolvedAt) {
+			continue
+		}
+
+		change := view.ClueChange{
+			Changed: true,
+			Team:    after.ID,
+			Name:    after.Name,
+			Clue:    h.ClueID(n),
+			Before:  completion(was),
+			After:   completion(p),
+			Points:  p.Award - was.Award,
+		}
+		if p.Ranked {
+			change.At = p.SolvedAt
+		}
+		changes = append(changes, change)
+	}
+	return changes
+}

@@ -1,0 +1,180 @@
+package game
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+func lateSeeds() int {
+	if os.Getenv("CAIRN_LONG") != "" {
+		return 1_000
+	}
+	return 60
+}
+
+// sendQueued sends an action as a node does, and reports whether it was recorded as late.
+func sendQueued(t *testing.T, m *machine, now fsm.Time, cmd Command) (late bool) {
+	rejection := applyAt(t, m, now, cmd).Err
+	if rejection == nil {
+		return false
+	}
+	record := NewRecordLate(cmd, rejection.Kind)
+	return record != nil && *applyAt(t, m, now, record).Stored
+}
+
+// acceptLate accepts all late actions of the team of machineWithTeam. It returns what the preview had predicted.
+// Matching is imitated by looking the guess up in sent.
+func acceptLate(t *testing.T, m *machine, now fsm.Time, sent []Command) TeamPreview {
+	r := m.At(now).of("h", 1)
+	var ids []uint32
+	for _, action := range must(r.ListLateActions(view.ListLateActions{Team: "red"})) {
+		ids = append(ids, action.ID)
+	}
+
+	var commands []Command
+	preview := PreviewTeam{Team: "red", Version: r.hunt.Version, Late: true}
+	for _, planned := range must(r.PlanLatePlay(PlanLatePlay{Team: "red", IDs: ids})) {
+		cmd := must(planned.Decode(to("red", "")))
+		if guess, ok := cmd.(*Submit); ok {
+			original := sent[slices.IndexFunc(sent, func(c Command) bool { return c.Header().Key == guess.Key })].(*Submit)
+			guess.Version = r.hunt.Version
+			guess.Match = original.Match
+			guess.Digest = original.Digest
+		}
+		commands = append(commands, cmd)
+		preview.Commands = append(preview.Commands, Plan(cmd))
+	}
+
+	before := m.Hash()
+	predicted := must(r.PreviewTeam(preview))
+	if m.Hash() != before {
+		t.Fatal("the preview has changed the state")
+	}
+	for _, cmd := range commands {
+		if o := applyAt(t, m, now, cmd); o.Err != nil && !DoesNotCount(o.Err) {
+			t.Fatalf("%+v: %v", cmd, o.Err)
+		}
+	}
+	applyAt(t, m, now, &DecideLate{Envelope: to("red", ""), IDs: ids, Accepted: true})
+	return predicted
+}
+
+// Two phones play apart, and at least one returns only after the hunt was closed. Its play earns nothing until staff
+// accept it. The team then has what it would have had with a signal, and what the preview has shown.
+func TestAcceptedLatePlayCountsAsPlayed(t *testing.T) {
+	recorded := 0
+	for seed := range uint64(lateSeeds()) {
+		g := newHistory(seed).gen
+		r := branchedHunt(g)
+		queues, online := playApart(t, g, r)
+		sent := slices.Concat(queues[0], queues[1])
+		for _, cmd := range sent {
+			if guess, ok := cmd.(*Submit); ok && guess.Answer == "" {
+				guess.Answer = "right"
+			}
+		}
+
+		// A phone that returns in time counts at its claimed times only if the hunt says so.
+		m := machineWithTeam(t, r)
+		now := online.LogTime() + state.Micros(time.Second)
+		late := sent
+		if r.Clock.ClaimedTimes && g.one(2) {
+			for _, cmd := range queues[0] {
+				sendQueued(t, m, now, cmd)
+			}
+			late = queues[1]
+		}
+
+		closed := *r
+		closed.State = rules.Closed
+		now += state.Micros(time.Second)
+		applyAt(t, m, now, partition.InstallHunt("h", 1, 2, fsm.Layout{}, uncompressed(&closed)))
+		before := mergedOf(m, r)
+		now += state.Micros(g.seconds(7200))
+		for _, cmd := range late {
+			cmd.Header().Version = 2
+			if sendQueued(t, m, now, cmd) {
+				recorded++
+			}
+		}
+		if got := mergedOf(m, r); !reflect.DeepEqual(got, before) {
+			t.Fatalf("seed %d: late play has changed the team from %+v to %+v", seed, before, got)
+		}
+
+		m = restored(t, m)
+		predicted := acceptLate(t, m, now+1, sent)
+		withTimes := *r
+		withTimes.Clock.ClaimedTimes = true
+		if got, want := mergedOf(m, &withTimes), mergedOf(online, &withTimes); !reflect.DeepEqual(got, want) {
+			t.Fatalf("seed %d:\n got %+v\nwant %+v", seed, got, want)
+		}
+
+		reader := m.of("h", 1)
+		if rows := must(reader.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1})).Rows; !slices.Equal(rows, predicted.Rows) {
+			t.Fatalf("seed %d: the row is %+v, but the preview had %+v", seed, rows, predicted.Rows)
+		}
+		if left := must(reader.ScanLatePlay(view.ScanLatePlay{})).Teams; left != nil {
+			t.Fatalf("seed %d: late play is left: %+v", seed, left)
+		}
+		if err := m.Check(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+	}
+	if recorded < 1_000 {
+		t.Errorf("only %d actions were late", recorded)
+	}
+}
+
+// Whatever phones claim during a freeze, nothing changes that the public sees.
+func TestClaimsDoNotChangeAFrozenLeaderboard(t *testing.T) {
+	moved := 0
+	for seed := range uint64(lateSeeds()) {
+		g := newHistory(seed).gen
+		r := branchedHunt(g)
+		r.Clock.ClaimedTimes = true
+		r.Ranking = append(r.Ranking, rules.ByLastSolve, rules.BySolveTime, rules.ByReleaseTime)
+		for i := range r.Clues {
+			r.Clues[i].Bonuses = 1
+		}
+		queues, online := playApart(t, g, r)
+
+		m := machineWithTeam(t, r)
+		now := online.LogTime() + state.Micros(time.Second)
+		for _, cmd := range queues[0] {
+			applyAt(t, m, now, cmd)
+		}
+
+		cutoff := now + 1
+		public := func() string {
+			frozen := m.Under(&view.Valuation{Cutoff: cutoff}).of("h", 1)
+			return fmt.Sprintf("%+v\n%+v\n%+v\n%+v",
+				must(frozen.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1})),
+				must(frozen.ListSolves(view.ListSolves{Cutoff: cutoff})),
+				must(frozen.ListScores(view.ListScores{Team: "red", Limit: 1000})),
+				must(frozen.ListLatestSolves(view.ListLatestSolves{Cutoff: cutoff, Limit: 100})))
+		}
+		want := public()
+		for _, cmd := range queues[1] {
+			o := applyAt(t, m, cutoff, cmd)
+			if o.Submission != nil && o.Submission.Verdict == view.VerdictAlreadySolved {
+				moved++
+			}
+			if got := public(); got != want {
+				t.Fatalf("seed %d, after %T %+v:\n got %s\nwant %s", seed, cmd, cmd, got, want)
+			}
+		}
+	}
+	if moved < 100 {
+		t.Errorf("only %d guesses were for a teammate's solve", moved)
+	}
+}

@@ -1,0 +1,79 @@
+package view
+
+import "cairn/fsm"
+
+// LateAction is something that a team says it did in time, and that counts at that time only if staff accept it.
+type LateAction struct {
+	ID uint32 `cbor:"1,keyasint,omitempty" json:"id"` // its position in the team's timeline
+	// Type is guess, hint or skip for an action that arrived too late to be judged. It is solve for a guess that
+	// was sent again after a restore, and that counts at the time of that.
+	Type      string     `cbor:"2,keyasint,omitempty" json:"type" enum:"guess,hint,skip,solve"`
+	Clue      fsm.ClueID `cbor:"3,keyasint,omitempty" json:"clue,omitempty"`   // as the phone named it; absent for a code
+	Answer    string     `cbor:"4,keyasint,omitempty" json:"answer,omitempty"` // the first 64 bytes of a guess
+	Media     string     `cbor:"5,keyasint,omitempty" json:"media,omitempty"`  // the id of a photo or a video
+	Player    string     `cbor:"6,keyasint,omitempty" json:"player,omitempty"` // the first 64 bytes of the player's name
+	ClaimedAt fsm.Time   `cbor:"7,keyasint,omitempty" json:"claimed_at"`       // when the phone says that it was made
+	At        fsm.Time   `cbor:"8,keyasint,omitempty" json:"at"`               // when it arrived
+
+	// AfterSolutions is true if the team could read the solutions when it arrived.
+	AfterSolutions bool `cbor:"9,keyasint,omitempty" json:"after_solutions,omitempty"`
+	// Dismissed is true if staff have decided against it. It can still be accepted.
+	Dismissed bool `cbor:"10,keyasint,omitempty" json:"dismissed,omitempty"`
+}
+
+// LateTeam is a team with late actions that staff have not accepted.
+type LateTeam struct {
+	Team      fsm.TeamID   `cbor:"1,keyasint,omitempty" json:"team"`      // the team's id
+	Name      string       `cbor:"2,keyasint,omitempty" json:"name"`      // the team's name
+	Undecided int          `cbor:"3,keyasint,omitempty" json:"undecided"` // the number of its actions that are not dismissed
+	Actions   []LateAction `cbor:"4,keyasint,omitempty" json:"actions"`   // in the order of their arrival
+}
+
+// SilentPhone is a phone that may hold play which the server has not received.
+type SilentPhone struct {
+	Team       fsm.TeamID `cbor:"1,keyasint,omitempty" json:"team"`             // the team's id
+	Name       string     `cbor:"2,keyasint,omitempty" json:"name"`             // the team's name
+	Player     string     `cbor:"3,keyasint,omitempty" json:"player,omitempty"` // the first 64 bytes of the player's name
+	ReportedAt fsm.Time   `cbor:"4,keyasint,omitempty" json:"reported_at"`      // when it last had nothing left to send
+}
+
+// ImplausibleSolve is a solve that counts at a time which its phone has claimed, and which is hard to believe.
+type ImplausibleSolve struct {
+	Team       fsm.TeamID `cbor:"1,keyasint,omitempty" json:"team"`        // the team's id
+	Name       string     `cbor:"2,keyasint,omitempty" json:"name"`        // the team's name
+	Clue       fsm.ClueID `cbor:"3,keyasint,omitempty" json:"clue"`        // the clue's id
+	UnlockedAt fsm.Time   `cbor:"4,keyasint,omitempty" json:"unlocked_at"` // when the team got the clue
+	PlayedAt   fsm.Time   `cbor:"5,keyasint,omitempty" json:"played_at"`   // when the solve counts
+	At         fsm.Time   `cbor:"6,keyasint,omitempty" json:"at"`          // when the guess arrived
+}
+
+// LateScan is one step of a scan over a partition's teams.
+type LateScan struct {
+	Teams       []LateTeam         `cbor:"1,keyasint,omitempty"` // without their actions
+	Phones      int                `cbor:"2,keyasint,omitempty"` // that have reported
+	Silent      []SilentPhone      `cbor:"3,keyasint,omitempty"`
+	Implausible []ImplausibleSolve `cbor:"4,keyasint,omitempty"` // at most one for each team
+	Next        fsm.TeamID         `cbor:"5,keyasint,omitempty"` // where to continue; empty at the end
+}
+
+// ScanLatePlay examines a bounded number of the teams whose ids follow After.
+type ScanLatePlay struct {
+	After    fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Restored fsm.Time   `cbor:"2,keyasint,omitempty"` // when the hunt was last restored from a backup, or 0
+}
+
+func (ScanLatePlay) Number() Number[LateScan] { return 150 }
+
+// ListLateActions returns the late actions of a team that staff have not accepted, in the order of their arrival.
+type ListLateActions struct {
+	Team     fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Restored fsm.Time   `cbor:"2,keyasint,omitempty"` // as in ScanLatePlay
+}
+
+func (ListLateActions) Number() Number[[]LateAction] { return 151 }
+
+// PhoneReport is the response to a phone's report.
+type PhoneReport struct {
+	At       fsm.Time `cbor:"1,keyasint,omitempty" json:"at"`       // when the server received it
+	Replayed bool     `cbor:"2,keyasint,omitempty" json:"replayed"` // always false, because only the latest report is kept
+}
