@@ -20,6 +20,7 @@ var unaudited = map[string]string{
 	"rehearseHunt":     "it stores nothing",
 	"tryGuess":         "it stores nothing",
 	"previewClue":      "it stores nothing",
+	"previewResults":   "it stores nothing",
 	"importHunt":       "it only converts a file",
 	"checkConsistency": "it only compares replicas",
 	"signIn":           "it grants nothing beyond its token",
@@ -80,6 +81,7 @@ var randomID = regexp.MustCompile(`/[0-9a-f]{16}$`)
 // auditScript calls it, or is listed in unaudited.
 func TestEveryRouteIsAudited(t *testing.T) {
 	several := map[string]uint64{"importArchive": 2, "importResults": 20, "rejudgeHunt": 2, "restoreHunt": 2} // changes
+	several["decideLatePlay"] = 2
 	var (
 		last    *server
 		before  uint64

@@ -32,6 +32,7 @@ const examplePhoto = "\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01\x00\x0
 // exampleScript is a day of a small hunt. Each line has a method, a path below /v1 and a body. H is
 // the hunt's path, and T that of team red. $NAME is the id in the response to the line that ends
 // with "> NAME". The first exchange of each operation is its example, unless its line begins with -.
+// A line that begins with ! must be rejected as late play.
 const exampleScript = `
 POST /cluster/consistency-checks {"partitions": [0]}
 POST /imports?name=stations.csv title,lat,lon,points\nThe Tower,47.3717,8.5423,30
@@ -68,6 +69,7 @@ POST H/prizes:redeem {"ticket": "$TICKET"}
 GET H/prizes
 GET H/prizes/mug/winners
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
+POST H/results/preview {"rejudge": {"clue": "gate", "accept": "cast iron"}}
 POST H/judges {"name": "Grace", "ttl": "12h"}
 GET H/judges
 POST H/displays {"name": "Assembly hall"}
@@ -135,6 +137,12 @@ GET /hunts/museum/visits
 GET /hunts/forest/teams/owls/pack > PACK
 GET /hunts/forest/teams/owls/checkpoint
 PUT /hunts/forest/teams/owls/pack/receipt {"pack": "$PACK"}
+POST /hunts/forest/teams/owls/reports {"phone": "f3Jq8xZb", "player": "Ada"}
+-POST /hunts/forest/state {"state": "closed"}
+!POST /hunts/forest/teams/owls/submissions {"clue": "oak", "answer": "K7QX-M4PD-2R", "claimed_at": "2026-01-01T11:40:00Z", "player": "Ada"}
+GET /hunts/forest/late_play
+POST /hunts/forest/teams/owls/late_play {"decision": "accept", "actions": [3]}
+-POST /hunts/forest/state {"state": "open"}
 -POST /hunts/forest/media the bundle > BUNDLE
 GET /hunts/forest/media/$BUNDLE/page
 -PUT /hunts/forest {"id": "forest", "clues": [{"id": "dial", "page": "$BUNDLE", "answers": ["north"]}]}
@@ -177,7 +185,7 @@ GET /tokens
 `
 
 var (
-	exampleLine = regexp.MustCompile(`^(-?)(\w+) (\S+) ?(.*?)(?: ?> (\w+))?$`)
+	exampleLine = regexp.MustCompile(`^([-!]?)(\w+) (\S+) ?(.*?)(?: ?> (\w+))?$`)
 	firstID     = regexp.MustCompile(`"id":"([^"]+)"`)
 	joinCode    = regexp.MustCompile(`"join_code":"([^"]+)"`)
 	prizeTicket = regexp.MustCompile(`"ticket":"([^"]+)"`)
@@ -202,8 +210,11 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		expand := func(s string) string { return os.Expand(s, func(name string) string { return values[name] }) }
 		path := regexp.MustCompile(`^H`).ReplaceAllString(regexp.MustCompile(`^T`).ReplaceAllString(m[3], "H/teams/red"), "/hunts/old-town")
 		path, body := "/v1"+expand(path), expand(strings.ReplaceAll(m[4], `\n`, "\n"))
-		a := s.must(t, nil, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i),
+		a := s.do(t, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i),
 			"X-Forwarded-Proto", "https") // without HTTPS, the hunt's check-in would get a warning
+		if late := line[0] == '!'; late != strings.Contains(a.body, `"late":true`) || !late && a.status >= 300 {
+			t.Fatalf("%s: %d %s", line, a.status, a.body)
+		}
 		values[m[5]] = a.body
 		if json.Valid([]byte(a.body)) && m[5] != "" {
 			values[m[5]] = firstID.FindStringSubmatch(a.body)[1]
@@ -226,7 +237,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 func TestExamples(t *testing.T) {
 	examples := signInExamples(t)
 	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {
-		if _, recorded := examples[id]; !recorded && line[0] != '-' {
+		if _, recorded := examples[id]; !recorded && line[0] != '-' && line[0] != '!' {
 			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}
 		}
 	})

@@ -38,10 +38,11 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 	}
 
 	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
-		Picture: p.Picture,
-		Team:    p.Team,
-		Size:    c.R.ContentLength,
-		Body:    unloadingReader{in, c.session},
+		Picture:   p.Picture,
+		ClaimedAt: timeOrZero(p.ClaimedAt),
+		Team:      p.Team,
+		Size:      c.R.ContentLength,
+		Body:      unloadingReader{in, c.session},
 	})
 	if err != nil {
 		return nil, err

@@ -187,7 +187,7 @@ func TestQueuedPlayAfterChanges(t *testing.T) {
 			h.at("30m")
 			phone.guess("gate", "x", "@5m", `"correct"`)
 			phone.guess("oak", "x", "@25m", `"correct"`)
-			h.wantRows(h.tokens["red"], "", "1 red 10")
+			h.wantRows(h.tokens["red"], "") // both have arrived during the freeze
 			h.wantRows(apitest.Organizer, "", "1 red 30")
 		},
 	} {

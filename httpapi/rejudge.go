@@ -29,11 +29,7 @@ func rejectDryRunInURL(c *call) error {
 }
 
 func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
-	r := organize.Rejudge{
-		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke},
-		Accept:         in.Accept,
-		Team:           in.Team,
-	}
+	r := rejudgeOf(&in)
 	l := c.listing(fmt.Sprint(r.RejudgeOptions, r.Accept))
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return nil, err
@@ -56,6 +52,14 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 		out.NextPageToken = rejudgeToken(l, out.HuntVersion, step.Next)
 	}
 	return &out, nil
+}
+
+func rejudgeOf(in *rest.NewRejudge) organize.Rejudge {
+	return organize.Rejudge{
+		RejudgeOptions: organize.RejudgeOptions{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke},
+		Accept:         in.Accept,
+		Team:           in.Team,
+	}
 }
 
 // rejudgeToken returns the page token of the next step. It has the hunt's version, so that a step can detect an edit

@@ -73,6 +73,10 @@ POST   /v1/hunts/maze/webhooks                          a    f     f    f    f  
 GET    /v1/hunts/maze/webhooks                          a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/webhooks/none                     a    f     f    f    f        n    n      n     f
 GET    /v1/hunts/maze/progress                          a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/late_play                         a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/late_play               a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams/red/reports                 a    f     y    f    f        y    y      y     f
+POST   /v1/hunts/maze/results/preview                   a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f
@@ -256,6 +260,9 @@ var matrixBodies = map[string]string{
 	"POST /v1/cluster/partitions/9/split":       `{"at":100}`,
 	"POST /v1/cluster/partitions/0/transfer":    `{"to":"n1"}`,
 	"POST /v1/cluster/partitions/9/transfer":    `{"to":"n1"}`,
+	"POST /v1/hunts/maze/teams/red/late_play":   `{"decision":"accept","actions":[2]}`,
+	"POST /v1/hunts/maze/teams/red/reports":     `{"phone":"a"}`,
+	"POST /v1/hunts/maze/results/preview":       `{"rejudge":{}}`,
 	"POST /v1/hunts/maze/rejudge":               `{"dry_run":true}`,
 	"POST /v1/cluster/recover":                  `{}`,
 	"POST /v1/cluster/consistency-checks":       `{}`,

@@ -34,7 +34,8 @@ func routes(a *api) []route {
 		archiveRoutes, auditRoutes, backupRoutes, batchRoutes, draftRoutes, erasureRoutes, eventRoutes,
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
-		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, pageRoutes(a),
+		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, lateRoutes,
+		pageRoutes(a),
 	)
 
 	// A move needs a handler of its own only if its response is more than the command's result.

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"io"
+	"time"
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
@@ -46,6 +47,9 @@ type UploadMediaParams struct {
 	Team fsm.TeamID `query:"team"`
 	// Whether a file of the hunt is shown as a picture. It then loses its metadata, such as its position.
 	Picture bool `query:"picture"`
+	// When a phone took a photo that it has queued. If its guess would be kept as late play, the photo is stored
+	// although the team has no open clue.
+	ClaimedAt time.Time `query:"claimed_at"`
 }
 
 // MediaPath names a file.

@@ -30,7 +30,8 @@ var (
 		ID: "submitGuess", Method: "POST", Path: teamPath + "/submissions", Access: permission.Play,
 		Summary: "Submit an answer, a code, a check-in or a photo",
 		Doc: "A wrong guess is a 200 response with its verdict. Every verdict is recorded, and a retry with the " +
-			"same key gets the same response from any node. Errors are not recorded.",
+			"same key gets the same response from any node. Errors are not recorded, except for a queued guess that " +
+			"arrives too late: its problem has `late`, and staff can accept it.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.NotArrived, game.WouldFinish, fsm.KeyReused,

@@ -134,16 +134,13 @@ func (g *Guess) Command(e partition.Envelope) game.Submit {
 	return cmd
 }
 
-// maxPhone limits game.Offline.Phone, in bytes.
-const maxPhone = 64
-
 // CheckClaim validates the form of what a phone says about a queued action.
 func CheckClaim(claim game.Offline) error {
 	if claim.ClaimedAt != nil && *claim.ClaimedAt <= 0 {
 		return Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
 	}
-	if len(claim.Phone) > maxPhone {
-		return Invalid("phone", fmt.Sprintf("must have at most %d bytes", maxPhone))
+	if len(claim.Phone) > game.MaxPhoneID {
+		return Invalid("phone", fmt.Sprintf("must have at most %d bytes", game.MaxPhoneID))
 	}
 	return nil
 }
@@ -162,3 +159,13 @@ func MissedPlace(s *view.Submission) error {
 		return nil
 	}
 }
+
+// LateError is the rejection of an action that has arrived too late, and is kept for staff to decide.
+type LateError struct{ Rejection *fsm.Error }
+
+func (e *LateError) Error() string {
+	return e.Rejection.Msg + "; this is kept as late play, which the organizers can accept"
+}
+
+// Unwrap gives the error the kind of the rejection.
+func (e *LateError) Unwrap() error { return fsm.Errorf(e.Rejection.Kind, "%s", e.Error()) }

@@ -39,7 +39,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 
 	// A phone that has missed a response uploads its photo again, even if that photo has solved the last photo
 	// clue. A file that the team already has needs no quota, so an empty one admits exactly such repetitions.
-	closedErr := s.requirePhotoClue(ctx, session)
+	closedErr := s.requirePhotoClue(ctx, session, u.ClaimedAt)
 	if fsm.KindOf(closedErr) == fsm.ClueClosed {
 		quota = partition.BlobUsage{}
 	} else if closedErr != nil {
@@ -203,7 +203,7 @@ func (s *Service) photoExpiry(session *access.Session) fsm.Time {
 }
 
 // requirePhotoClue returns an error if the caller is a team that has no open photo clue.
-func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session) error {
+func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session, claimedAt fsm.Time) error {
 	if !session.Who().IsTeam() {
 		return nil
 	}
@@ -212,7 +212,7 @@ func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session)
 	}
 
 	version := session.Hunt().Version
-	rejection := s.checkPhotoClues(ctx, session)
+	rejection := s.checkPhotoClues(ctx, session, claimedAt)
 	if rejection == nil {
 		return nil
 	}
@@ -224,11 +224,11 @@ func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session)
 	if session.Hunt().Version == version {
 		return rejection
 	}
-	return s.checkPhotoClues(ctx, session)
+	return s.checkPhotoClues(ctx, session, claimedAt)
 }
 
-func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session) error {
-	check := view.CheckAnyClueOpen{Team: session.Team(), Generation: session.Generation()}
+func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session, claimedAt fsm.Time) error {
+	check := view.CheckAnyClueOpen{Team: session.Team(), Generation: session.Generation(), ClaimedAt: claimedAt}
 	for i := range session.Hunt().Document.Clues {
 		if c := &session.Hunt().Document.Clues[i]; c.TakesUpload() {
 			check.Clues = append(check.Clues, c.ID)

@@ -45,6 +45,8 @@ type Upload struct {
 	Body io.Reader
 	// Picture removes the metadata from a file of the hunt, which is otherwise kept byte for byte.
 	Picture bool
+	// ClaimedAt is when a phone took a photo that it has queued, or 0; see view.CheckAnyClueOpen.
+	ClaimedAt fsm.Time
 
 	Bulk *audit.Act // of the import that the file belongs to, if any
 }

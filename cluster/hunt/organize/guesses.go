@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -18,28 +19,31 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Guesses rejudges, lists and counts the guesses of all teams. Its operations need permission.Organize. It is
-// safe for concurrent use.
+// Guesses rejudges, lists and counts the guesses of all teams, and accepts late ones. Its operations need
+// permission.Organize. It is safe for concurrent use.
 //
 // Partitions only return bounded pages of guesses. Matching runs on the node that received
 // the request, so it never holds the lock of a state machine. Every cursor consists of team
 // ids and times, and is therefore valid on any node, after a failover, and for any
 // partition table.
 type Guesses struct {
-	engine  engine.Engine
-	catalog *catalog.Catalog
+	engine    engine.Engine
+	catalog   *catalog.Catalog
+	standings *standings.Service
 
 	wrongAnswers  *countCache[WrongAnswers]
 	sharedAnswers *countCache[SharedAnswers]
 }
 
 // NewGuesses returns the service of a node. For rejected, see admission.PoolConfig.
-func NewGuesses(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Guesses {
+func NewGuesses(
+	e engine.Engine, catalog *catalog.Catalog, standings *standings.Service, rejected func(reason string),
+) *Guesses {
 	running := admission.NewPool(admission.PoolConfig{
 		Name: "counts of wrong answers", Size: maxRunningCounts, Rejected: rejected,
 	})
 	return &Guesses{
-		engine: e, catalog: catalog,
+		engine: e, catalog: catalog, standings: standings,
 		wrongAnswers:  newCountCache(e.Go, running, source.CountWrongAnswers),
 		sharedAnswers: newCountCache(e.Go, running, source.FindSharedAnswers),
 	}
@@ -64,25 +68,35 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 		return nil, err
 	}
 
-	if err := checkClue(session.Hunt(), r.Clue); err != nil {
-		return nil, err
-	}
-	if err := checkOneTeam(r); err != nil {
-		return nil, err
-	}
 	if r.Version != 0 && r.Version != session.Hunt().Version {
 		return nil, game.ErrEdited
 	}
 
-	matcher, err := s.accept(ctx, session, r)
+	src, err := s.rejudgeSource(ctx, session, r)
 	if err != nil {
 		return nil, err
 	}
-	src := s.source(session, matcher)
-	src.Team = r.Team
 	src.Act = session.BulkAct("hunt.rejudge",
 		audit.Details(audit.Labeled("clue", r.Clue), audit.Flag(r.Revoke, "revoke")))
 	return src.Rejudge(ctx, r.RejudgeOptions, r.From)
+}
+
+// rejudgeSource checks a request, and returns the version of the hunt that it judges by; see accept.
+func (s *Guesses) rejudgeSource(ctx context.Context, session *access.Session, r Rejudge) (source, error) {
+	if err := checkClue(session.Hunt(), r.Clue); err != nil {
+		return source{}, err
+	}
+	if err := checkOneTeam(r); err != nil {
+		return source{}, err
+	}
+	matcher, err := s.accept(ctx, session, r)
+	if err != nil {
+		return source{}, err
+	}
+
+	src := s.source(session, matcher)
+	src.Team = r.Team
+	return src, nil
 }
 
 // checkOneTeam returns Invalid if a request names a team that it cannot be limited to.

@@ -56,8 +56,10 @@ func (s *Service) propose(ctx context.Context, session *access.Session, key stri
 	}
 	*move.Header() = session.Envelope(key, game.AuditAction(move), auditDetail(move.Inputs()))
 
-	_, err := call.ProposeInto(ctx, s.engine, admission.Player, move, result)
-	return err
+	if _, err := call.ProposeInto(ctx, s.engine, admission.Player, move, result); err != nil {
+		return s.recordLate(ctx, session, move, err)
+	}
+	return nil
 }
 
 // auditDetail names what a move concerns. It omits the player, because the audit log holds no personal data.

@@ -50,7 +50,7 @@ func (s *Service) Submit(
 
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err != nil {
-		return result, err
+		return result, s.recordLate(ctx, session, &cmd, err)
 	}
 
 	// Teams of all partitions compete for a prize, so the team's own partition can only report it as pending.

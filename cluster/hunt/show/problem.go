@@ -19,6 +19,7 @@ type Problem struct {
 	RetryAfterMS  int64        `json:"retry_after_ms,omitempty"`  // milliseconds to wait before a retry
 	AvailableAt   *fsm.Time    `json:"available_at,omitempty"`    // for hint_not_available and skip_not_available: when the wait ends
 	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"` // for cooldown: when the wait ends
+	Late          bool         `json:"late,omitempty"`            // the queued action was kept as late play, which staff can accept
 }
 
 // FieldError is an error or a warning about one part of a request.
@@ -65,6 +66,7 @@ func ProblemOf(err error) *Problem {
 	if e, ok := errors.AsType[*input.FieldError](err); ok {
 		p.Errors = []FieldError{{Path: e.Path, Detail: e.Detail}}
 	}
+	_, p.Late = errors.AsType[*input.LateError](err)
 	if kind == fsm.Cooldown || kind == fsm.NotThere {
 		p.NextAttemptAt = Time(disclosed.At)
 	} else {

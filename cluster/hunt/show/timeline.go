@@ -23,7 +23,7 @@ type Event struct {
 	Hint       string          `json:"hint,omitempty"`       // the id of a hint that was taken
 	Player     string          `json:"player,omitempty"`     // the first 64 bytes of the player's name
 	Adjustment string          `json:"adjustment,omitempty"` // the id of the adjustment that was made or undone
-	Kind       string          `json:"kind,omitempty"`       // the kind of that adjustment
+	Kind       string          `json:"kind,omitempty"`       // the kind of that adjustment; for late play: guess, hint or skip
 	Value      json.RawMessage `json:"value,omitempty"`      // the value of that adjustment
 	Reason     string          `json:"reason,omitempty"`     // the explanation that staff gave
 	Points     int64           `json:"points"`               // its effect on the score
@@ -99,6 +99,10 @@ func EventOf(e *view.Entry) Event {
 		out.After = e.Detail
 		out.Answer = e.Text
 		out.GuessedAt = Time(e.GuessedAt)
+	case view.EntryLate:
+		out.Kind = e.Detail
+		out.Answer = e.Text
+		out.Media = e.Media
 	case view.EntryPurchase:
 		out.KeyCost = e.Value
 	case view.EntryHint:

@@ -54,20 +54,9 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
 	defer cancel()
 
-	// The result is held in memory, so the teams are counted before any row is read.
-	stats, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
-	if err != nil {
+	if err := s.checkResultTeams(ctx, session); err != nil {
 		return nil, err
 	}
-	teams := 0
-	for _, part := range stats {
-		teams += part.Registered
-	}
-	if teams > MaxResultTeams {
-		return nil, fsm.Errorf(fsm.TooLarge,
-			"results are limited to %d teams; read the leaderboard and the teams in pages", MaxResultTeams)
-	}
-
 	board, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
 		BoardQuery{Unlisted: true, Consistency: engine.Strong})
 	if err != nil {
@@ -84,6 +73,23 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 		return listed || category != "" && !r.Categories.Has(category)
 	})
 	return append(board.Results(Selection{Category: category}), others...), nil
+}
+
+// checkResultTeams enforces MaxResultTeams. Results are held in memory, so teams are counted before any row is read.
+func (s *Service) checkResultTeams(ctx context.Context, session *access.Session) error {
+	stats, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
+	if err != nil {
+		return err
+	}
+	teams := 0
+	for _, part := range stats {
+		teams += part.Registered
+	}
+	if teams > MaxResultTeams {
+		return fsm.Errorf(fsm.TooLarge,
+			"results are limited to %d teams; read the leaderboard and the teams in pages", MaxResultTeams)
+	}
+	return nil
 }
 
 // Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.

@@ -46,7 +46,12 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			if err != nil && (in.DryRun || len(all.Changes) == 0) {
 				return err
 			}
-			return errors.Join(err, a.Print(all, func(p *term.Page) { rejudgeReport(p, all, in.DryRun) }))
+			return errors.Join(err, a.Print(all, func(p *term.Page) {
+				rejudgeReport(p, all, in.DryRun)
+				if in.DryRun && len(all.Changes) > 0 {
+					printRejudgedPlaces(ctx, c, p, fsm.HuntID(args[0]), in)
+				}
+			}))
 		}),
 	}
 
@@ -75,6 +80,19 @@ func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool) {
 	}
 	p.Printf("%s %s of %s, by version %d of the hunt.\n",
 		verb, term.Thousands(len(teams)), term.Count(r.Progress.Total, "team"), r.HuntVersion)
+}
+
+// printRejudgedPlaces adds the changed places to a dry run. A hunt may be too large for that, which is no failure of
+// the dry run.
+func printRejudgedPlaces(ctx context.Context, c *client.Client, p *term.Page, hunt fsm.HuntID, in rest.NewRejudge) {
+	p.Printf("\n")
+	preview, err := client.Call(ctx, c, rest.PreviewResults, rest.HuntPath{Hunt: hunt},
+		rest.NewResultsPreview{Rejudge: &in})
+	if err != nil {
+		p.Printf("The changed places cannot be shown: %v\n", err)
+		return
+	}
+	placesText(p, preview)
 }
 
 // rejudgeText describes a change of a team's state of a clue.

@@ -280,7 +280,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Prizes", `.*/prizes.*`, "List winners, hand prizes over and take them back."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
-	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
+	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|results/preview|time.*)|.*/adjustments.*|.*/late_play`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},
 	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
 	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, tokens, keys, backups and the audit log."},

@@ -1,0 +1,141 @@
+package organize
+
+import (
+	"context"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// Each preview finds the commands that its correction would propose, and passes them to standings.Service.Preview.
+// The session must be Fresh. Until an upgrade is finalized, the error is Conflict.
+
+// PreviewRejudge returns the effect of all steps of a rejudge. It ignores the request's cursor.
+func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r Rejudge) (*standings.Preview, error) {
+	if err := s.checkPreview(ctx, session); err != nil {
+		return nil, err
+	}
+	r.DryRun = true
+	src, err := s.rejudgeSource(ctx, session, r)
+	if err != nil {
+		return nil, err
+	}
+	src.replays = true
+
+	var teams []game.PreviewTeam
+	for after := fsm.TeamID(""); ; {
+		b, err := src.nextBatch(ctx, after)
+		if err != nil {
+			return nil, err
+		}
+		plans, err := src.plan(ctx, r.RejudgeOptions, b)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, p := range plans {
+			q := game.PreviewTeam{Team: p.Team, Version: src.Version}
+			for i := range p.commands {
+				q.Commands = append(q.Commands, game.Plan(&p.commands[i]))
+			}
+			if len(q.Commands) > 0 {
+				teams = append(teams, q)
+			}
+		}
+
+		if len(teams) > standings.MaxPreviewTeams {
+			return nil, standings.ErrPreviewTooLarge
+		}
+		if after = b.until; after == "" {
+			return s.standings.Preview(ctx, session, teams)
+		}
+	}
+}
+
+// PreviewMove returns the effect of moving a team to another division.
+func (s *Guesses) PreviewMove(
+	ctx context.Context, session *access.Session, team fsm.TeamID, division string,
+) (*standings.Preview, error) {
+	if err := s.checkPreview(ctx, session); err != nil {
+		return nil, err
+	}
+	if !fsm.ValidID(string(team)) {
+		return nil, input.Invalid("move.team", "must be the id of a team")
+	}
+	if err := input.CleanDivision(&division); err != nil {
+		return nil, err
+	}
+
+	move := game.Plan(&game.PatchTeam{Division: &division})
+	return s.standings.Preview(ctx, session,
+		[]game.PreviewTeam{{Team: team, Version: session.Version(), Commands: []game.PlannedCommand{move}}})
+}
+
+// LateActions names some late actions of a team.
+type LateActions struct {
+	Team    fsm.TeamID
+	Actions []uint32
+}
+
+// PreviewLate returns the effect of AcceptLate for at most standings.MaxLateRows distinct teams.
+func (s *Guesses) PreviewLate(
+	ctx context.Context, session *access.Session, accepted []LateActions,
+) (*standings.Preview, error) {
+	if err := s.checkPreview(ctx, session); err != nil {
+		return nil, err
+	}
+	if len(accepted) > standings.MaxLateRows {
+		return nil, fsm.Errorf(fsm.TooLarge, "late_play: may have at most %d teams", standings.MaxLateRows)
+	}
+
+	var teams []game.PreviewTeam
+	seen := map[fsm.TeamID]bool{}
+	for _, each := range accepted {
+		if !fsm.ValidID(string(each.Team)) || seen[each.Team] {
+			return nil, input.Invalid("late_play", "must name each team by its id, and only once")
+		}
+		seen[each.Team] = true
+
+		plan, err := s.planLate(ctx, session, each.Team, each.Actions, "")
+		if err != nil {
+			return nil, err
+		}
+		if err := matchPlan(ctx, session, each.Team, plan); err != nil {
+			return nil, err
+		}
+		teams = append(teams, game.PreviewTeam{Team: each.Team, Version: session.Version(), Commands: plan, Late: true})
+	}
+	return s.standings.Preview(ctx, session, teams)
+}
+
+// matchPlan replaces the guesses of a plan with matched ones.
+func matchPlan(ctx context.Context, session *access.Session, team fsm.TeamID, plan []game.PlannedCommand) error {
+	matcher := session.Hunt().Matcher
+	for i, planned := range plan {
+		cmd, err := planned.Decode(partition.Envelope{Team: team})
+		if err != nil {
+			return fsm.Errorf(fsm.Internal, "cannot decode a planned command: %v", err)
+		}
+		if guess, ok := cmd.(*game.Submit); ok {
+			if err := admission.Pay(ctx, matcher.Cost(guess.Answer)); err != nil {
+				return err
+			}
+			matcher.Match(guess)
+			plan[i] = game.Plan(guess)
+		}
+	}
+	return nil
+}
+
+func (s *Guesses) checkPreview(ctx context.Context, session *access.Session) error {
+	if err := session.Require(permission.Organize); err != nil {
+		return err
+	}
+	return s.engine.Metadata().CheckLevel(ctx, game.PreviewTeam{})
+}

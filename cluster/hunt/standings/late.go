@@ -1,0 +1,149 @@
+package standings
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// Limits of a LatePlay report.
+const (
+	MaxLateRows = 100 // of each list
+	// maxLateActions is the number of actions at which the list of teams ends.
+	maxLateActions = 5_000
+)
+
+// LatePlay is what may still change a hunt's results because of phones without a signal. The API's type of the same
+// name describes the fields.
+type LatePlay struct {
+	Teams     []view.LateTeam
+	Undecided int
+
+	Phones       int
+	Silent       int
+	SilentPhones []view.SilentPhone
+
+	Implausible []view.ImplausibleSolve
+}
+
+// LatePlay scans all teams. It needs permission.Organize.
+func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LatePlay, error) {
+	report, err := s.scanLatePlay(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+
+	var reads errgroup.Group
+	reads.SetLimit(scanReaders)
+	for i := range report.Teams {
+		t := &report.Teams[i]
+		reads.Go(func() (err error) {
+			t.Actions, _, err = call.ReadTeam(ctx, s.engine, session.Scope(), t.Team, engine.Default,
+				view.ListLateActions{Team: t.Team, Restored: session.RestoredAt()})
+			return call.IgnoreNotFound(err)
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return nil, err
+	}
+
+	// A team's actions may have been decided since the scan.
+	listed := 0
+	report.Teams = slices.DeleteFunc(report.Teams, func(t view.LateTeam) bool {
+		full := listed >= maxLateActions
+		listed += len(t.Actions)
+		return full || len(t.Actions) == 0
+	})
+	return report, nil
+}
+
+// UndecidedLatePlay returns LatePlay.Undecided. It needs permission.Organize.
+func (s *Service) UndecidedLatePlay(ctx context.Context, session *access.Session) (teams int, _ error) {
+	report, err := s.scanLatePlay(ctx, session)
+	if err != nil {
+		return 0, err
+	}
+	return report.Undecided, nil
+}
+
+// scanLatePlay returns a report without the teams' actions.
+func (s *Service) scanLatePlay(ctx context.Context, session *access.Session) (*LatePlay, error) {
+	if err := session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
+
+	// Until an upgrade is finalized no late play is recorded, and an older node would fail the query.
+	all := &LatePlay{
+		Teams:        []view.LateTeam{},
+		SilentPhones: []view.SilentPhone{},
+		Implausible:  []view.ImplausibleSolve{},
+	}
+	if err := s.meta.CheckLevel(ctx, new(game.RecordLate)); fsm.KindOf(err) == fsm.Conflict {
+		return all, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	scanPartition := func(read engine.ReadFunc) (part LatePlay, _ error) {
+		q := view.ScanLatePlay{Restored: session.RestoredAt()}
+		for {
+			scan, _, err := call.Read(read, session.ScopeNow(), q)
+			part.add(latePlayOf(&scan))
+			if q.After = scan.Next; err != nil || q.After == "" {
+				return part, err
+			}
+		}
+	}
+
+	parts, _, err := engine.Gather(ctx, s.engine, session.Ref(), engine.Default, scanPartition)
+	for _, part := range parts {
+		all.add(part)
+	}
+	return all, err
+}
+
+func latePlayOf(scan *view.LateScan) LatePlay {
+	p := LatePlay{
+		Teams:        scan.Teams,
+		Phones:       scan.Phones,
+		Silent:       len(scan.Silent),
+		SilentPhones: scan.Silent,
+		Implausible:  scan.Implausible,
+	}
+	for _, t := range scan.Teams {
+		p.Undecided += min(t.Undecided, 1)
+	}
+	return p
+}
+
+// add merges the report of other teams into p.
+func (p *LatePlay) add(other LatePlay) {
+	p.Undecided += other.Undecided
+	p.Phones += other.Phones
+	p.Silent += other.Silent
+
+	p.Teams = firstRows(append(p.Teams, other.Teams...), func(a, b view.LateTeam) int {
+		return cmp.Or(min(b.Undecided, 1)-min(a.Undecided, 1), cmp.Compare(a.Team, b.Team))
+	})
+	p.SilentPhones = firstRows(append(p.SilentPhones, other.SilentPhones...), func(a, b view.SilentPhone) int {
+		return cmp.Or(cmp.Compare(a.ReportedAt, b.ReportedAt), cmp.Compare(a.Team, b.Team))
+	})
+	p.Implausible = firstRows(append(p.Implausible, other.Implausible...), func(a, b view.ImplausibleSolve) int {
+		return cmp.Or(cmp.Compare(a.PlayedAt, b.PlayedAt), cmp.Compare(a.Team, b.Team))
+	})
+}
+
+func firstRows[T any](rows []T, compare func(a, b T) int) []T {
+	slices.SortFunc(rows, compare)
+	return rows[:min(len(rows), MaxLateRows)]
+}

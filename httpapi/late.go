@@ -1,0 +1,85 @@
+package httpapi
+
+import (
+	"strconv"
+
+	"cairn/cluster/hunt/organize"
+	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/standings"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+var lateRoutes = []route{
+	bind(rest.GetLatePlay, getLatePlay),
+	bind(rest.DecideLatePlay, decideLatePlay),
+	bind(rest.PreviewResults, previewResults),
+}
+
+func getLatePlay(c *call, _ rest.HuntPath, _ rest.None) (*rest.LatePlay, error) {
+	report, err := c.game.Standings.LatePlay(c.Ctx, c.session)
+	return (*rest.LatePlay)(report), err
+}
+
+func decideLatePlay(c *call, _ rest.TeamPath, in rest.NewLateDecision) (*rest.LateDecision, error) {
+	switch {
+	case len(in.Actions) == 0:
+		return nil, problem.Invalid("actions", "must list the ids of late actions")
+	case in.Decision == "dismiss":
+		return &rest.LateDecision{}, c.game.Guesses.DismissLate(c.Ctx, c.session, in.Actions)
+	case in.Decision != "accept":
+		return nil, problem.Invalid("decision", "must be accept or dismiss")
+	}
+
+	accepted, err := c.game.Guesses.AcceptLate(c.Ctx, c.session, in.Actions, in.Reason)
+	if err != nil {
+		return nil, err
+	}
+	out := &rest.LateDecision{Counted: accepted.Counted, Rejected: accepted.Rejected}
+	for _, id := range accepted.Adjustments {
+		out.Adjustments = append(out.Adjustments, strconv.FormatUint(uint64(id), 10))
+	}
+	return out, nil
+}
+
+func previewResults(c *call, _ rest.HuntPath, in rest.NewResultsPreview) (*rest.ResultsPreview, error) {
+	var preview *standings.Preview
+	var err error
+	switch rejudge, move, late := in.Rejudge != nil, in.Move != nil, in.LatePlay != nil; {
+	case rejudge && !move && !late:
+		preview, err = c.game.Guesses.PreviewRejudge(c.Ctx, c.session, rejudgeOf(in.Rejudge))
+	case move && !rejudge && !late:
+		preview, err = c.game.Guesses.PreviewMove(c.Ctx, c.session, in.Move.Team, in.Move.Division)
+	case late && !rejudge && !move:
+		teams := show.List(in.LatePlay, func(t *rest.LateActions) organize.LateActions {
+			return organize.LateActions(*t)
+		})
+		preview, err = c.game.Guesses.PreviewLate(c.Ctx, c.session, teams)
+	default:
+		err = problem.Invalid("", "send exactly one of rejudge, move and late_play")
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	return &rest.ResultsPreview{
+		Places:       show.List(preview.Places[:min(len(preview.Places), rest.MaxPreviewRows)], restPlaceChange),
+		TotalPlaces:  len(preview.Places),
+		Changes:      show.List(preview.Changes[:min(len(preview.Changes), rest.MaxPreviewRows)], restRejudgeChange),
+		TotalChanges: len(preview.Changes),
+	}, nil
+}
+
+func restPlaceChange(c *standings.PlaceChange) rest.PlaceChange {
+	place := func(r standings.Result) rest.Place {
+		return rest.Place{
+			Rank:         r.Rank,
+			Division:     r.Division,
+			DivisionRank: r.DivisionRank,
+			Status:       r.Status,
+			Score:        r.Score,
+			Solves:       r.Solves,
+		}
+	}
+	return rest.PlaceChange{Team: c.After.Team, Name: c.After.Name, Before: place(c.Before), After: place(c.After)}
+}

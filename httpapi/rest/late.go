@@ -1,0 +1,131 @@
+package rest
+
+import (
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// Endpoints for play that arrives too late, and for previews of the results.
+var (
+	GetLatePlay = declare[HuntPath, None, LatePlay](Operation{
+		ID: "getLatePlay", Method: "GET", Path: huntPath + "/late_play", Access: permission.Organize,
+		Summary: "List the play that arrived too late, and the phones that have not reported",
+		Doc: "A guess, hint or skip that a phone had queued is rejected if it arrives after the grace period, or after " +
+			"the hunt was closed. If it claims a time before the deadline, it is kept without a verdict until staff " +
+			"accept or dismiss it. After a restore, the solves that phones sent again are listed too, unless they " +
+			"count at their claimed times. Every request scans all teams.",
+	})
+	DecideLatePlay = declare[TeamPath, NewLateDecision, LateDecision](Operation{
+		ID: "decideLatePlay", Method: "POST", Path: teamPath + "/late_play", Access: permission.Organize,
+		Summary: "Accept or dismiss late actions of a team; repeating it has no effect",
+		Doc: "Accepted actions are judged in the order of their claimed times, by the hunt's current version, and " +
+			"count at those times. Cooldowns do not apply. The `seq` of any guess in the timeline may be accepted " +
+			"too: if its solve counts later than it claims, an adjustment moves the solve, and what the team paid " +
+			"for that clue stays paid. If the request fails halfway, repeat it.",
+		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.Conflict, fsm.BudgetExceeded},
+		Idempotent: true, MaxBody: MaxBody,
+	})
+	ReportPhone = declareMove[game.ReportPhone, view.PhoneReport](Operation{
+		ID: "reportPhone", Path: teamPath + "/reports",
+		Summary: "Report that a phone is connected and has nothing left to send",
+		Doc: "In a hunt with `offline`, the player app sends this every minute while it is open, and once more when " +
+			"the team's play is over. Staff then see which phones may still hold play.",
+	})
+	PreviewResults = declare[HuntPath, NewResultsPreview, ResultsPreview](Operation{
+		ID: "previewResults", Method: "POST", Path: huntPath + "/results/preview", Access: permission.Organize,
+		Summary: "Show the places that a rejudge, a move to another division or late play would change",
+		Doc: "Nothing is changed. The places ignore a freeze, and follow dynamic values and bonuses. The preview of a " +
+			"rejudge reads all guesses in one request, so give it a long `Cairn-Timeout` in a large hunt.",
+		Errors:     []fsm.Kind{fsm.Conflict},
+		Idempotent: true, MaxBody: maxPreviewBody, Fresh: true,
+	})
+)
+
+// maxPreviewBody fits the ids of all actions in a LatePlay.
+const maxPreviewBody = 64 << 10
+
+// MaxPreviewRows limits each list of a ResultsPreview.
+const MaxPreviewRows = 1000
+
+// LatePlay is what may still change a hunt's results because of phones without a signal.
+type LatePlay struct {
+	// Teams have late actions that staff have not accepted. Those with undecided ones come first, and at most 100 are
+	// listed: decide on these to see the next.
+	Teams []view.LateTeam `json:"teams"`
+	// Undecided is the number of teams, listed or not, that have an action which is neither accepted nor dismissed.
+	Undecided int `json:"undecided"`
+
+	// Phones is the number of phones that have ever reported.
+	Phones int `json:"phones"`
+	// Silent counts those that have not reported for two minutes or, if their team's play is over, since then.
+	Silent int `json:"silent"`
+	// SilentPhones are the 100 of them that have been silent longest.
+	SilentPhones []view.SilentPhone `json:"silent_phones"`
+
+	// Implausible has one solve for each of at most 100 teams. It counts at a claimed time that is less than a second
+	// after the clue's unlock, or the phone has named a time that is provably too early.
+	Implausible []view.ImplausibleSolve `json:"implausible"`
+}
+
+// NewLateDecision is a request to accept or dismiss late actions.
+type NewLateDecision struct {
+	Decision string   `json:"decision" enum:"accept,dismiss"` // a dismissed action can still be accepted
+	Actions  []uint32 `json:"actions"`                        // their ids; those that name nothing to decide are ignored
+	Reason   string   `json:"reason,omitempty"`               // what the team reads about a solve that is moved
+}
+
+// LateDecision is the effect of a NewLateDecision. A dismissal has none.
+type LateDecision struct {
+	Counted     int      `json:"counted"`               // actions that now count at their claimed times, right or wrong
+	Rejected    int      `json:"rejected"`              // actions that would have been rejected with a signal too
+	Adjustments []string `json:"adjustments,omitempty"` // the ids of the adjustments that have moved solves
+}
+
+// NewResultsPreview describes one correction. Exactly one of its fields must be present.
+type NewResultsPreview struct {
+	Rejudge  *NewRejudge   `json:"rejudge,omitempty"`  // its dry_run and page_token are ignored
+	Move     *TeamMove     `json:"move,omitempty"`     // a team's move to another division
+	LatePlay []LateActions `json:"late_play,omitzero"` // the late actions to accept, of at most 100 teams
+}
+
+// TeamMove is the move of a team to another division.
+type TeamMove struct {
+	Team     fsm.TeamID `json:"team"`     // the team's id
+	Division string     `json:"division"` // the new division; empty for none
+}
+
+// LateActions names some late actions of a team.
+type LateActions struct {
+	Team    fsm.TeamID `json:"team"`    // the team's id
+	Actions []uint32   `json:"actions"` // the ids of its late actions
+}
+
+// ResultsPreview is the effect that a correction would have. Each list has at most 1,000 elements.
+type ResultsPreview struct {
+	// Places are the teams whose rank, status, division or score would change, in the order of the new leaderboard.
+	Places      []PlaceChange `json:"places"`
+	TotalPlaces int           `json:"total_places"` // the number of such teams
+	// Changes are the solves that would begin or cease to count, or move in time, ordered by team. They have no answer.
+	Changes      []RejudgeChange `json:"changes"`
+	TotalChanges int             `json:"total_changes"` // the number of such solves
+}
+
+// PlaceChange is a team's place before and after a correction.
+type PlaceChange struct {
+	Team   fsm.TeamID `json:"team"`   // the team's id
+	Name   string     `json:"name"`   // the team's name
+	Before Place      `json:"before"` // as it is now
+	After  Place      `json:"after"`  // as it would be
+}
+
+// Place is where a team stands in the results.
+type Place struct {
+	Rank         int    `json:"rank,omitempty"`                                       // among all teams; absent with a status
+	Division     string `json:"division,omitempty"`                                   // the team's division
+	DivisionRank int    `json:"division_rank,omitempty"`                              // among the teams of that
+	Status       string `json:"status,omitempty" enum:"over_time,not_finished,guest"` // why it has no rank
+	Score        int64  `json:"score"`                                                // its points
+	Solves       uint32 `json:"solves"`                                               // the number of its ranked solves
+}
