@@ -66,11 +66,13 @@ test('a runner who was entered for the wrong course is moved, and rejudged', asy
   await button(page, 'Edit').click();
   await dialog.getByRole('combobox', { name: 'Division' }).selectOption('Long');
   await expect(dialog.getByText('Only the course of this division will count.')).toBeVisible();
+  await expect(dialog.getByRole('row', { name: 'Kim' })).toContainText('Long');
   await desk.audit('team-move');
   await button(dialog, 'Save').click();
 
   const changes = dialog.getByRole('list', { name: 'What would change' }).getByRole('listitem');
   await expect(changes).toHaveText([/The beech/, /The quarry/, /Finish/]);
+  await expect(dialog.getByRole('table', { name: 'Places that would change' })).toContainText('Kim');
   await desk.audit('team-rejudge');
   await button(dialog, 'Rejudge').click();
   await expect(page.getByText('Rejudged: 3 changes.')).toBeVisible();

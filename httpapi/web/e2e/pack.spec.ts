@@ -148,10 +148,10 @@ test('play that arrives after the end counts once the hunt is reopened', async (
 
   await cluster.api('POST', '/hunts/cellar/state', { state: 'closed' });
   await phone.setOnline(true);
-  await expect(main).toContainText('The barrel · wine · Not counted');
+  await expect(main).toContainText('The barrel · wine · Sent late');
   await cluster.api('POST', '/hunts/cellar/state', { state: 'open' });
   await expect.poll(() => cluster.api('GET', TEAM)).toMatchObject({ score: 20 });
-  await expect(main).not.toContainText('too late');
+  await expect(main).not.toContainText('Sent late');
 });
 
 test.describe('at length', () => {

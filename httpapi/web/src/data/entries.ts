@@ -21,11 +21,11 @@ export interface StoredEntry extends Entry {
   retries?: number;
   /** It was made after this phone's finish, and was still queued when the server accepted that. */
   afterFinish?: boolean;
-  /** Present once the server has accepted it. */
+  /** Present once the server has accepted it, or has kept it as late play. */
   receipt?: Receipt;
   /** If it is resent: the clue that the team had then, and whether it had the task. See awaitsClue. */
   needs?: { clue: string; task: boolean };
-  /** It is accepted and not shown. It is kept only in case of a restore. */
+  /** It is accepted or late, and not shown. It is kept only in case of a restore. */
   hidden?: boolean;
 }
 

@@ -38,6 +38,7 @@ class Server {
   uploads = new Set<string>();
   restoredAt?: string;
   started = true;
+  closed = false;
   private cooldownEnd = 0;
   private ticks = 0;
 
@@ -89,9 +90,14 @@ class Server {
 
     const key = request.headers.get('Idempotency-Key')!;
     const known = this.journal.find((record) => record.key === key);
-    if (known) return json(known);
+    if (known && known.type !== 'late') return json(known);
 
     const { clue, answer, media, hint, no_finish, claimed_at }: Body = await request.json();
+    if (this.closed) {
+      if (claimed_at && !known) this.record(key, { type: 'late', answer });
+      return problem(409, 'hunt_over', { late: !!claimed_at });
+    }
+
     const solves = this.solves();
     const finish = solves[ROUTE.length - 1];
     if (finish && !(Date.parse(claimed_at ?? '') <= Date.parse(finish.at))) return problem(409, 'hunt_over');
@@ -322,6 +328,24 @@ describe('after a restore', () => {
     await bob.outbox.stopAwaitingClues();
     await settle();
     expect(server.history()).toEqual(['submission 32 incorrect']);
+  });
+
+  test('after the end, lost actions become late play, which a second restore does not lose either', async () => {
+    const server = new Server();
+    const phone = new Phone(server);
+    await phone.play({ answer: '31' }, { answer: '32' });
+    server.closed = true;
+    for (let i = 0; i < 2; i++) {
+      server.restore(0);
+      await phone.drain();
+      expect(server.history()).toEqual(['late 31', 'late 32']);
+      expect(phone.entries().map(({ problem }) => problem?.late)).toEqual([true, true]);
+    }
+
+    vi.setSystemTime(Date.now() + 1000);
+    server.record('decision', { type: 'late_dismissed' });
+    await phone.sync();
+    expect(phone.entries()).toEqual([]);
   });
 
   test('lost actions wait for a lost start', async () => {

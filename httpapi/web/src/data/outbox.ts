@@ -13,12 +13,14 @@
 import { api, ApiError, asApiError, body, newKey, SESSION_ERRORS, withTimeout } from './api';
 import { openChannel, sleep, withLock } from './browser';
 import { EntryTable, nextOrder, type StoredEntry } from './entries';
-import type { Entry, Guess, Origin, OutboxState, Provisional, Schemas, Submission } from './model';
+import type { Entry, Guess, Origin, OutboxState, Problem, Provisional, Schemas, Submission } from './model';
 import { Cell } from './observable';
 import {
   asResent,
   awaitsClue,
   excessPhotos,
+  isDecided,
+  isLate,
   isRecorded,
   obsolete,
   restoredAt,
@@ -176,7 +178,7 @@ export class Outbox {
   /** Removes an entry from the player's view. An accepted one is still kept in case of a restore. */
   async discard(key: string): Promise<void> {
     const entry = (await this.table.list()).find((e) => e.key === key);
-    if (entry?.status === 'accepted') await this.table.modify(key, () => ({ hidden: true }));
+    if (entry && (entry.status === 'accepted' || isLate(entry))) await this.table.modify(key, () => ({ hidden: true }));
     else await this.table.remove(key);
     await this.changed();
   }
@@ -200,7 +202,7 @@ export class Outbox {
       .filter((e, i) => e.status === 'rejected' && !e.afterFinish && (i > lastAccepted || e.guess.hint))
       .filter((e) => (e.retries ?? 0) < MAX_RETRIES && selected(e));
     for (const { key, retries = 0 } of entries) {
-      await this.table.update(key, { status: 'queued', problem: undefined, retries: retries + 1 });
+      await this.table.update(key, { status: 'queued', problem: undefined, hidden: false, retries: retries + 1 });
     }
     if (entries.length > 0) void this.sender.run();
   }
@@ -269,7 +271,8 @@ export class Outbox {
 
     // A tab whose state is old has an earlier restoredAt than the receipts of other tabs, and leaves those alone.
     const restored = restoredAt(server);
-    const predates = (e: StoredEntry) => e.status === 'accepted' && !!e.receipt && e.receipt.restoredAt < restored;
+    const predates = (e: StoredEntry) =>
+      (e.status === 'accepted' || isLate(e)) && !!e.receipt && e.receipt.restoredAt < restored;
     const unchecked = entries.filter(predates);
     for (const { key } of unchecked) {
       await this.table.modify(key, (entry) => {
@@ -279,7 +282,11 @@ export class Outbox {
       });
     }
 
-    if (deleted.length + photos.length + unchecked.length > 0) {
+    // Once the organizers have decided on late play, the timeline says so.
+    const decided = entries.filter((e) => !e.hidden && !predates(e) && isDecided(e, server.timeline));
+    for (const { key } of decided) await this.table.update(key, { hidden: true });
+
+    if (deleted.length + photos.length + unchecked.length + decided.length > 0) {
       entries = await this.reload();
       this.notifyTabs(false);
       if (unchecked.length > 0) void this.sender.run();
@@ -328,7 +335,7 @@ export class Outbox {
         else await this.accept(entry, await this.send(entry, server), server);
         this.failures = 0;
       } catch (error) {
-        retryIn = await this.handleFailure(entry, asApiError(error));
+        retryIn = await this.handleFailure(entry, asApiError(error), server);
       }
       this.notifyTabs(false);
     }
@@ -373,14 +380,18 @@ export class Outbox {
     return result;
   }
 
-  private async uploadPhoto({ key, guess }: StoredEntry, server: ServerState): Promise<void> {
+  private async uploadPhoto({ key, guess, claimedAt, afterFinish }: StoredEntry, server: ServerState): Promise<void> {
     const { hunt, team } = this.options;
     const photo = guess.photo!;
     const abort = new AbortController();
     this.upload = { key, abort };
     try {
       const uploaded = api.POST('/v1/hunts/{hunt}/media', {
-        params: { path: { hunt }, query: { team }, header: restoreHeader(server) },
+        params: {
+          path: { hunt },
+          query: { team, claimed_at: afterFinish ? undefined : claimedAt },
+          header: restoreHeader(server),
+        },
         headers: { 'Content-Type': photo.type },
         body: '',
         bodySerializer: () => photo,
@@ -415,7 +426,7 @@ export class Outbox {
   }
 
   /** Records a failed attempt. It returns the milliseconds until the next one, unless the entry's state decides that. */
-  private async handleFailure(entry: StoredEntry, error: ApiError): Promise<number | undefined> {
+  private async handleFailure(entry: StoredEntry, error: ApiError, server: ServerState): Promise<number | undefined> {
     const { problem } = error;
     if (mustWait(error)) {
       const notBefore = serverClock.now() + (problem.retry_after_ms ?? 1000);
@@ -439,12 +450,24 @@ export class Outbox {
     }
 
     if (await this.isDefinitive(entry, error)) {
-      await this.table.update(entry.key, { status: 'rejected', problem, notBefore: undefined });
+      await this.reject(entry, problem, server);
       return undefined;
     }
     await this.table.update(entry.key, { problem, notBefore: undefined });
     await this.markDelayed();
     return backoff(this.failures++, problem.retry_after_ms);
+  }
+
+  private async reject({ key }: StoredEntry, problem: Problem, server: ServerState): Promise<void> {
+    await this.table.update(key, { status: 'rejected', problem, notBefore: undefined });
+    if (!problem.late) return;
+
+    // The server keeps late play for the organizers, so a restore can lose it like an accepted action. It unlocks no
+    // clue, so the actions after it must not wait for theirs.
+    await this.table.update(key, { receipt: { at: serverClock.earliest(), restoredAt: restoredAt(server) } });
+    for (const later of await this.table.list()) {
+      if (later.needs) await this.table.update(later.key, { needs: undefined });
+    }
   }
 
   private async markDelayed(): Promise<void> {

@@ -7,7 +7,7 @@
 
 import { parseDuration } from '../i18n/format';
 import type { StoredEntry } from './entries';
-import type { GameState, TeamEvent } from './model';
+import type { Entry, GameState, TeamEvent } from './model';
 
 /** How many accepted actions are kept, for how many milliseconds, and how many bytes of their photos and videos. */
 export const MAX_ACCEPTED = 200;
@@ -39,8 +39,22 @@ function lastEvent(timeline: TeamEvent[], ...types: TeamEvent['type'][]): number
   return event ? Date.parse(event.at) : -Infinity;
 }
 
+/** Reports whether an action arrived too late, and the server keeps it for the organizers to decide. */
+export function isLate({ status, problem }: Entry): boolean {
+  return status === 'rejected' && !!problem?.late;
+}
+
+/** Reports whether the organizers have accepted or dismissed late play of the team since an action became such. */
+export function isDecided(entry: StoredEntry, timeline: TeamEvent[]): boolean {
+  const decidedAt = lastEvent(timeline, 'late_accepted', 'late_dismissed');
+  return isLate(entry) && !!entry.receipt && entry.receipt.at <= decidedAt;
+}
+
 /** Reports whether the timeline has an accepted action, or the same hint, skip or purchase by a teammate. */
-export function isRecorded({ guess, result }: StoredEntry, timeline: TeamEvent[]): boolean {
+export function isRecorded({ status, guess, result }: StoredEntry, timeline: TeamEvent[]): boolean {
+  // Late play cannot be told apart in the timeline. If the server still has it, sending it again has no effect.
+  if (status === 'rejected') return false;
+
   // A submission's number is used again after a restore, but not its time, which has microseconds.
   if (result) return timeline.some(({ type, at }) => type === 'submission' && at === result.at);
 
@@ -49,11 +63,12 @@ export function isRecorded({ guess, result }: StoredEntry, timeline: TeamEvent[]
 }
 
 /** Returns the changes that queue an accepted action again. */
-export function asResent({ guess, result }: StoredEntry): Partial<StoredEntry> {
-  const clue = guess.buy ? undefined : (guess.clue ?? result?.clue);
+export function asResent({ status, guess, result }: StoredEntry): Partial<StoredEntry> {
+  const clue = guess.buy || status === 'rejected' ? undefined : (guess.clue ?? result?.clue);
   return {
     status: 'queued',
     result: undefined,
+    problem: undefined,
     resent: true,
     delayed: true,
     hidden: false,
@@ -87,7 +102,7 @@ export function obsolete(entries: StoredEntry[], { session, hunt, timeline }: Se
 
     const madeAt = Date.parse(claimedAt);
     if (Math.min(madeAt, receipt?.at ?? Infinity) <= erasedAt) return true;
-    if (status === 'rejected') return session === 'expired';
+    if (status === 'rejected' && !isLate(entry)) return session === 'expired';
 
     const acceptedAt = receipt?.at ?? madeAt;
     return acceptedAt <= resetAt || now - acceptedAt > maxAge || excess.has(entry);

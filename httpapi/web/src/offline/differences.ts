@@ -2,7 +2,8 @@
 
 import type { Entry, GameState, TeamEvent } from '../data/model';
 
-export type Reason = 'reset' | 'edit' | 'rejudge' | 'teammate' | 'finished' | 'late' | 'locked' | 'points' | 'other';
+export type Reason =
+  'reset' | 'edit' | 'rejudge' | 'teammate' | 'finished' | 'late' | 'kept' | 'locked' | 'points' | 'other';
 
 export interface Difference {
   /** Identifies it, so that it can be dismissed. */
@@ -56,6 +57,7 @@ function reasonFor(entry: Entry, { hunt, team, clues, timeline }: GameState): Re
   const clue = clues.find(({ id }) => id === clueOf(entry));
   const missed = timeline.filter((event) => wasMissed(event, entry));
   if (missed.some(({ type }) => type === 'reset')) return 'reset';
+  if (problem?.late) return 'kept';
   if (problem?.code === 'hunt_over') return team?.finished_at ? 'finished' : 'late';
   if (problem?.code === 'clue_closed' || (shown?.ranked && result?.ranked === false && !isRepeat(entry))) return 'late';
   if (missed.some((event) => isCorrection(event) && event.clue === clueOf(entry))) return 'rejudge';

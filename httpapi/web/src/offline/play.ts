@@ -13,6 +13,7 @@ import { stored } from '../player/storage';
 import { ClockGuard, type ClockReading } from './clock';
 import { localMediaId, Overlay } from './overlay';
 import { Pack } from './pack';
+import { Reporter } from './reporter';
 
 /** Milliseconds between two checks of the phone's clock. */
 const CLOCK_INTERVAL = 5000;
@@ -32,11 +33,14 @@ export class OfflinePlay {
   /** Resolves once the overlay has what was played before this page was opened. */
   readonly restored: Promise<void>;
   private readonly phone: string;
+  private readonly reporter: Reporter;
   private readonly checkClock: () => void;
   /** What the last checkpoint was requested for. */
   private causes: unknown[] = [];
   /** Whether the server's last state let the team play. */
   private playing = false;
+  /** Whether the outbox's state has what earlier pages have left. */
+  private outboxRead = false;
 
   constructor(private readonly options: PlayOptions) {
     const { owner, store, outbox, changed, stopped } = options;
@@ -78,6 +82,15 @@ export class OfflinePlay {
       reread: () => store.reread(),
       evaluate: (base, actions) => this.pack.evaluate(base, actions),
     });
+    this.reporter = new Reporter({
+      phone: this.phone,
+      server: () => server.get(),
+      isDrained: () =>
+        this.outboxRead &&
+        this.overlay.isConnected() &&
+        outbox.state.get().entries.every((entry) => entry.status !== 'queued'),
+      stopped,
+    });
     for (const input of [server, connection, outbox.state]) {
       stopped.addEventListener(
         'abort',
@@ -110,6 +123,7 @@ export class OfflinePlay {
 
   private async restore(): Promise<void> {
     const [entries] = await Promise.all([this.options.outbox.reload(), this.pack.restored]);
+    this.outboxRead = true;
     this.follow();
     if (entries.some((entry) => entry.provisional)) await this.overlay.update();
   }
@@ -127,6 +141,7 @@ export class OfflinePlay {
     if (!isVisible()) return;
     await this.pack.restore();
     await this.options.outbox.reload();
+    this.reporter.check();
   }
 
   private follow(): void {
@@ -139,6 +154,7 @@ export class OfflinePlay {
     const changed = causes.some((cause, i) => cause !== this.causes[i]);
     if (changed && (connected || this.causes.length === 0)) this.pack.refresh();
     this.causes = causes;
+    this.reporter.check();
 
     // What arrived too late can count once the organizers reopen or extend the hunt.
     const stopped = team?.clock?.state === 'finished' || team?.clock?.state === 'over';

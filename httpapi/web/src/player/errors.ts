@@ -1,5 +1,6 @@
 import { useState } from 'preact/compat';
 import { asApiError } from '../data';
+import type { Problem } from '../data/model';
 import { t } from '../i18n';
 
 /** An error whose message is from the catalog and says what to do. */
@@ -10,6 +11,11 @@ type Messages = Partial<Record<string, string>>;
 /** Returns the message for a code of the API. The server's own text is not shown, because it is not translated. */
 export function problemMessage(code = '', overrides: Messages = {}): string {
   return overrides[code] ?? (t.errors as Messages)[code] ?? t.errors.internal;
+}
+
+/** Returns the reason why an action of the outbox was rejected. */
+export function rejectionMessage(problem?: Problem): string {
+  return problem?.late ? t.offline.reasons.kept : problemMessage(problem?.code);
 }
 
 /** Tracks an operation that a tap starts. The overrides replace the general messages for some of the API's codes. */

@@ -8,6 +8,7 @@ import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { useHunt } from '../data';
+import { LatePlayNotice, useLatePlay } from '../results/LatePlay';
 import { useRoute } from '../route';
 import { PackSummary } from '../teams/Packs';
 import { Page } from '../ui';
@@ -27,6 +28,8 @@ const views = ['grid', 'guesses', 'map', 'notices'] as const;
 
 /** The teams that the grid has at first. */
 const FIRST_ROWS = 50;
+/** Late play can wait for the results, so this page looks for it seldom. */
+const LATE_POLL_MS = 30_000;
 
 export default function LivePage() {
   const hunt = useHunt();
@@ -39,6 +42,7 @@ export default function LivePage() {
   // Every report scans all teams, so one serves both the totals and the view.
   const limit = { grid: rows, map: 500, guesses: 1, notices: 1 }[view];
   const progress = useProgress({ division: limit > 1 ? division : '', limit });
+  const late = useLatePlay(LATE_POLL_MS);
 
   return (
     <Page
@@ -64,6 +68,7 @@ export default function LivePage() {
       <AsOf time={progress.asOf} />
       <Controls totals={progress.data?.totals} />
       <PackSummary />
+      <LatePlayNotice report={late.data} />
       <div className="live-views">
         <Segmented
           label={t.views.label}

@@ -12,6 +12,7 @@ import { Link } from '../../ui/router';
 import { api, editHunt, useHunt, useNow, useQuery, UserError, type HuntDocument, type Schemas } from '../data';
 import { RehearsalFindings } from '../editor/Rehearsal';
 import { listItems } from '../inbox/items';
+import { SilentPhones, useLatePlay } from '../results/LatePlay';
 import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
@@ -263,6 +264,16 @@ export function FreezeDialog({ onClose }: Props) {
   );
 }
 
+function PhonesAway() {
+  const { data: report } = useLatePlay();
+  if (report?.silent) return <SilentPhones report={report} />;
+  return (
+    <Callout tone="info">
+      {!!report?.phones && live.end.reported({ n: report.phones })} {live.end.offline}
+    </Callout>
+  );
+}
+
 export function EndDialog({ totals, onClose }: Props) {
   const t = live.end;
   const { id, frozen, document, place_requires, offline } = useHunt();
@@ -290,7 +301,7 @@ export function EndDialog({ totals, onClose }: Props) {
         {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals}
       </p>
       {playing > 0 && <Callout tone="warn">{t.playing({ n: playing })}</Callout>}
-      {offline && <Callout tone="warn">{t.offline}</Callout>}
+      {offline && <PhonesAway />}
       {place_requires === 'finish' && !!totals?.not_back && (
         <Callout tone="warn" title={t.unfinished({ n: totals.not_back })}>
           {t.unfinishedHelp}

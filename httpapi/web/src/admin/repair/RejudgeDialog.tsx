@@ -3,8 +3,9 @@ import { t as common, format } from '../../i18n';
 import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
-import { api, body, errorMessage, useHunt, UserError } from '../data';
+import { api, body, errorMessage, useHunt, UserError, type Schemas } from '../data';
 import { useClues } from '../live/clues';
+import { ChangedPlaces, usePreview } from '../results/Preview';
 import { Checkbox, FormDialog, Select, toast } from '../ui';
 import { effectOf, notStarted, runSteps, type Outcome } from './rejudge';
 import './repair.css';
@@ -97,6 +98,9 @@ export function RejudgeDialog({ clue: initial = '', accept, team, onClose }: Pro
         )}
       </div>
       {preview.total > 0 && <Changes outcome={preview} titleOf={clue ? undefined : titleOf} />}
+      {preview.done && preview.total > 0 && !applied && (
+        <RejudgedPlaces clue={clue || undefined} {...{ accept, team, revoke }} />
+      )}
     </FormDialog>
   );
 }
@@ -141,7 +145,16 @@ function Summary({ outcome: { total, counts } }: { outcome: Outcome }) {
   );
 }
 
-function Changes({ outcome: { changes, total }, titleOf }: { outcome: Outcome; titleOf?: (clue: string) => string }) {
+function RejudgedPlaces(rejudge: Schemas['NewRejudge']) {
+  return <ChangedPlaces preview={usePreview({ rejudge })} />;
+}
+
+interface ChangesProps {
+  outcome: Pick<Outcome, 'changes' | 'total'>;
+  titleOf?: (clue: string) => string;
+}
+
+export function Changes({ outcome: { changes, total }, titleOf }: ChangesProps) {
   return (
     <ul className="rejudge-changes plain divided" aria-label={t.preview} tabIndex={0}>
       {changes.map((change) => (

@@ -15,6 +15,7 @@ import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
 import { Exports, Feeds } from './Exports';
+import { ImplausibleTimes, LatePlayNotice, SilentPhones, useLatePlay } from './LatePlay';
 import './results.css';
 import { Reveal } from './Reveal';
 import { readBoard, Standings } from './Standings';
@@ -31,6 +32,7 @@ export default function ResultsPage() {
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
   const [presented, setPresented] = useState<Row[]>();
   const [confirming, setConfirming] = useState(false);
+  const late = useLatePlay().data;
   const [opening, publishing] = [useAction(), useAction()];
 
   async function present() {
@@ -71,6 +73,9 @@ export default function ResultsPage() {
     >
       <Alert>{opening.error}</Alert>
       <UnjudgedPhotos hunt={hunt.id} />
+      <LatePlayNotice report={late} withDismissed />
+      {over && <SilentPhones report={late} ended />}
+      <ImplausibleTimes report={late} />
       {hunt.frozen && (
         <Callout tone="info" icon={Snowflake} title={t.frozen({ time: format.time(hunt.freeze_at!) })}>
           {over ? t.heldHelp : t.frozenHelp}

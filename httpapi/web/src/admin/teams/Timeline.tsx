@@ -5,6 +5,7 @@ import {
   Eraser,
   Flag,
   Gift,
+  Hourglass,
   Image,
   KeyRound,
   Lightbulb,
@@ -53,6 +54,9 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   adjustment: [SlidersHorizontal, 'accent'],
   undo: [Undo2, 'accent'],
   rejudged: [Scale, 'accent'],
+  late: [Hourglass, 'warn'],
+  late_accepted: [Check, 'accent'],
+  late_dismissed: [X, 'accent'],
   question: [MessageCircleQuestion, 'info'],
   question_answered: [MessageSquare, 'info'],
   photo_accepted: [Check, 'good'],
@@ -78,7 +82,7 @@ function describe(
   type Sentences = Partial<Record<string, string | ((_: typeof values) => string)>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
-  const values = { clue, prize, hasClue: !!clue, amount, n: key_cost, form: form ?? 'photo' };
+  const values = { clue, prize, hasClue: !!clue, amount, n: key_cost, form: form ?? 'photo', kind };
   if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
   if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
   if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);

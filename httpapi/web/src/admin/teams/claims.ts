@@ -4,6 +4,7 @@ import type { Team, TeamEvent } from '../../data/model';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { api, body } from '../data';
+import { decideLatePlay } from '../results/LatePlay';
 import { attempt, toast } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
 import { readEvents } from './shared';
@@ -26,41 +27,27 @@ export const describeClaim = (claim: string, at: string) =>
 export const isSolve = (team: Team, event: TeamEvent) =>
   timeOf(team.clues?.find(({ id }) => id === event.clue)?.solved_at) === timeOf(event.at);
 
-/** Returns a team's solves that arrived late, as the claimed time of each clue. */
-async function readClaims(hunt: string, id: string): Promise<Map<string, string>> {
+/** Returns the positions of the guesses whose solves count later than they claim. */
+async function readDelayedSolves(hunt: string, id: string): Promise<number[]> {
   const [team, events] = await Promise.all([
     body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params: { path: { hunt, team: id } } })),
     readEvents(hunt, id),
   ]);
-  const claims = new Map<string, string>();
-  for (const event of events) {
-    const claim = delayedClaim(event);
-    if (claim && isSolve(team, event)) claims.set(event.clue!, claim);
-  }
-  return claims;
+  return events.filter((event) => delayedClaim(event) && isSolve(team, event)).map(({ seq }) => seq);
 }
 
 /**
- * Moves all of a team's solves that arrived late to their claimed times. Guesses wait for a signal together, and any
- * one that stayed at its arrival would still be the team's last solve.
+ * Moves all of a team's delayed solves to their claimed times. Guesses wait for a signal together, and any one that
+ * stayed at its arrival would still be the team's last solve.
  */
 export function acceptClaims(hunt: string, team: string): Promise<boolean> {
   return attempt(async () => {
-    const claims = await readClaims(hunt, team);
-    const adjustments: string[] = [];
-    // One that is rejected shows its error, and does not keep the others from moving.
-    for (const [clue, at] of claims) {
-      await attempt(async (key) => {
-        const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
-        const adjustment = { kind: 'solve', clue, at, reason: text.claim.reason } as const;
-        const { id } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
-        adjustments.unshift(id);
-      });
-    }
+    const guesses = await readDelayedSolves(hunt, team);
+    const { adjustments = [] } = guesses.length > 0 ? await decideLatePlay(hunt, team, 'accept', guesses) : {};
     async function undo(key: string) {
-      for (const id of adjustments) await undoAdjustment(hunt, team, id, `${key}-${id}`);
+      for (const id of adjustments.toReversed()) await undoAdjustment(hunt, team, id, `${key}-${id}`);
     }
-    if (claims.size === 0) toast(text.claim.none);
-    else if (adjustments.length > 0) toast(text.claim.done({ n: adjustments.length }), { undo });
+    if (adjustments.length === 0) toast(text.claim.none);
+    else toast(text.claim.done({ n: adjustments.length }), { undo });
   });
 }

@@ -4,7 +4,7 @@ import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
-import { problemMessage } from '../errors';
+import { rejectionMessage } from '../errors';
 import { usePlay } from '../usePlay';
 import { describeGuess, isPastArrival, isRecordedBy, rejection, useEntries, verdictStyle } from './entries';
 import './guess.css';
@@ -72,8 +72,9 @@ export function Guesses({ clue }: { clue: Clue }) {
 export function RejectedGuesses() {
   const { clues } = usePlay();
   const clueOf = (id?: string) => clues.find((clue) => clue.id === id);
-  // Offline play has its own explanation for a clue that the team has lost again.
-  const explained = (entry: Entry) => entry.provisional && entry.guess.clue && !clueOf(entry.guess.clue);
+  // Offline play has its own explanation for late play, and for a clue that the team has lost again.
+  const explained = (entry: Entry) =>
+    entry.provisional && (entry.problem?.late || (entry.guess.clue && !clueOf(entry.guess.clue)));
   const rejected = useEntries().filter(
     (entry) => entry.status === 'rejected' && !explained(entry) && needsAttention(entry, clueOf(entry.clue)),
   );
@@ -134,9 +135,9 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
         at={entry.claimedAt}
         verdict={rejection(entry)}
       />
-      {entry.status === 'rejected' && (
+      {entry.status === 'rejected' && showClue && <p className="small">{rejectionMessage(entry.problem)}</p>}
+      {entry.status === 'rejected' && !entry.problem?.late && (
         <>
-          {showClue && <p className="small">{problemMessage(entry.problem?.code)}</p>}
           {sender.feedback}
           <div className="row">
             {phase === 'playing' && !isPurchase(entry) && (

@@ -10,7 +10,7 @@ import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
 import { describePrice, solvers } from '../clues/summary';
-import { problemMessage } from '../errors';
+import { problemMessage, rejectionMessage } from '../errors';
 import { Prizes } from '../frame/Prizes';
 import { usePlay } from '../usePlay';
 import { describeGuess, rejection, useBlocker, verdictStyle, type ClueEntry } from './entries';
@@ -62,7 +62,7 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   return (
     <Callout {...style} title={label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
-      <p>{result ? explain(result, entry, clue) : problemMessage(problem?.code)}</p>
+      <p>{result ? explain(result, entry, clue) : rejectionMessage(problem)}</p>
       {price && (
         <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)({ price: describePrice(price) })}</p>
       )}

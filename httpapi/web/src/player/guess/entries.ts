@@ -111,11 +111,14 @@ const styles = {
   not_there: { tone: 'warn', icon: MapPin },
   queued: { tone: 'warn', icon: CloudUpload },
   kept: { tone: 'info', icon: Hourglass },
+  late: { tone: 'info', icon: Hourglass },
   rejected: { tone: 'bad', icon: TriangleAlert },
 } as const;
 
 /** Returns what stands for the verdict of a guess without a result. */
 export function rejection(entry: Entry): string {
+  if (entry.status === 'rejected' && entry.problem?.late) return 'late';
+
   // Offline play sends such a hint again when its clue opens.
   const early = entry.problem?.code === 'clue_locked' || entry.problem?.code === 'not_arrived';
   if (early && entry.provisional && entry.guess.hint) return 'kept';

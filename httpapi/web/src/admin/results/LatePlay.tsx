@@ -1,0 +1,235 @@
+/** What phones without a signal may still do to the results. */
+
+import { Hourglass, WifiOff } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { results, teams as teamText } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Callout, Chip } from '../../ui/Callout';
+import { Link } from '../../ui/router';
+import { api, body, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
+import { clueTitle } from '../teams/shared';
+import { Checkbox, FormDialog, toast } from '../ui';
+import { ChangedPlaces, usePreview } from './Preview';
+import './preview.css';
+
+const t = results.late;
+
+type Report = Schemas['LatePlay'];
+type Action = Schemas['LateAction'];
+
+/** The phones or teams that a notice names. */
+const MAX_NAMED = 8;
+/** The longest time that the server allows a request, in seconds. */
+const TIMEOUT = 60;
+
+/** No event announces late play or a phone's report, so they are polled. */
+export function useLatePlay(interval = 5000): Live<Report> {
+  const { id: hunt } = useHunt();
+  const read = () => body(api.GET('/v1/hunts/{hunt}/late_play', { params: { path: { hunt } } }));
+  return useQuery(hunt, read, { on: ['hunt'], interval });
+}
+
+export function decideLatePlay(hunt: string, team: string, decision: 'accept' | 'dismiss', actions: number[]) {
+  const request = {
+    params: { path: { hunt, team } },
+    headers: { 'Cairn-Timeout': `${TIMEOUT}s` },
+    body: { decision, actions, reason: teamText.claim.reason },
+    ...withTimeout((TIMEOUT + 5) * 1000),
+  };
+  return body(api.POST('/v1/hunts/{hunt}/teams/{team}/late_play', request));
+}
+
+/** Says that late play waits for a decision, and opens the dialog for it. */
+export function LatePlayNotice({ report, withDismissed }: { report?: Report; withDismissed?: boolean }) {
+  const [deciding, setDeciding] = useState<Report>();
+  const review = (
+    <Button variant={report?.undecided ? 'secondary' : 'quiet'} onClick={() => setDeciding(report)}>
+      {t.review}
+    </Button>
+  );
+  return (
+    <>
+      {!!report?.undecided && (
+        <Callout tone="warn" icon={Hourglass} title={t.waiting({ n: report.undecided })}>
+          <div className="stack tight">
+            <p>{t.waitingHelp}</p>
+            <div className="row">{review}</div>
+          </div>
+        </Callout>
+      )}
+      {withDismissed && report?.undecided === 0 && report.teams.length > 0 && (
+        <p className="row wrap muted small">
+          {t.dismissedTeams({ n: report.teams.length })} {review}
+        </p>
+      )}
+      {deciding && <LatePlayDialog report={deciding} onClose={() => setDeciding(undefined)} />}
+    </>
+  );
+}
+
+/** Actions of one team that are accepted or left out together. */
+interface Group {
+  key: string;
+  team: string;
+  name: string;
+  actions: Action[];
+  afterSolutions: boolean;
+  dismissed: boolean;
+}
+
+function groupsOf({ teams }: Report): Group[] {
+  const groups = new Map<string, Group>();
+  for (const { team, name, actions } of teams) {
+    for (const action of actions) {
+      const { after_solutions: afterSolutions = false, dismissed = false } = action;
+      const key = `${team} ${afterSolutions} ${dismissed}`;
+      if (!groups.has(key)) groups.set(key, { key, team, name, actions: [], afterSolutions, dismissed });
+      groups.get(key)!.actions.push(action);
+    }
+  }
+  return [...groups.values()];
+}
+
+function byTeam(groups: Group[]): Schemas['LateActions'][] {
+  return [...new Set(groups.map(({ team }) => team))].map((team) => ({
+    team,
+    actions: groups.filter((group) => group.team === team).flatMap(({ actions }) => actions.map(({ id }) => id)),
+  }));
+}
+
+/** The report is the one that was read before the dialog opened, so that nothing is decided unseen. */
+function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => void }) {
+  const { id: hunt } = useHunt();
+  const groups = groupsOf(report);
+  const [choices, setChoices] = useState<Record<string, boolean>>({});
+  const isChosen = (group: Group) => choices[group.key] ?? !(group.afterSolutions || group.dismissed);
+
+  const accepted = byTeam(groups.filter(isChosen));
+  const dismissed = byTeam(groups.filter((group) => !isChosen(group) && !group.dismissed));
+  const preview = usePreview({ late_play: accepted });
+
+  async function decide() {
+    let rejected = 0;
+    for (const { team, actions } of accepted)
+      rejected += (await decideLatePlay(hunt, team, 'accept', actions)).rejected;
+    for (const { team, actions } of dismissed) await decideLatePlay(hunt, team, 'dismiss', actions);
+
+    const done = accepted.length > 0 ? t.accepted({ n: accepted.length }) : t.dismissedAll;
+    toast(rejected > 0 ? `${done} ${t.rejected({ n: rejected })}` : done);
+  }
+  return (
+    <FormDialog
+      wide
+      title={t.title}
+      action={accepted.length === 0 ? t.dismiss : dismissed.length === 0 ? t.accept : t.acceptSome}
+      disabled={accepted.length + dismissed.length === 0}
+      onSubmit={decide}
+      onClose={onClose}
+    >
+      <p className="muted">{t.help}</p>
+      <ul className="late-teams plain divided" aria-label={t.title}>
+        {groups.map((group) => (
+          <LateGroup
+            key={group.key}
+            group={group}
+            chosen={isChosen(group)}
+            onChange={(chosen) => setChoices({ ...choices, [group.key]: chosen })}
+          />
+        ))}
+      </ul>
+      {groups.some(({ afterSolutions }) => afterSolutions) && <Callout tone="warn">{t.afterSolutionsHelp}</Callout>}
+      {accepted.length > 0 && <ChangedPlaces preview={preview} />}
+    </FormDialog>
+  );
+}
+
+function LateGroup(props: { group: Group; chosen: boolean; onChange: (chosen: boolean) => void }) {
+  const hunt = useHunt();
+  const { name, actions, afterSolutions, dismissed } = props.group;
+  const claims = actions.map(({ claimed_at }) => Date.parse(claimed_at));
+  const hint = t.times({
+    from: format.time(Math.min(...claims)),
+    until: format.time(Math.max(...claims)),
+    arrived: format.time(actions.at(-1)!.at),
+  });
+  return (
+    <li>
+      <div className="row wrap">
+        <div className="grow">
+          <Checkbox label={name} hint={hint} value={props.chosen} onChange={props.onChange} />
+        </div>
+        {actions.some(({ type }) => type === 'solve') && <Chip tone="info">{t.afterRestore}</Chip>}
+        {afterSolutions && <Chip tone="warn">{t.afterSolutions}</Chip>}
+        {dismissed && <Chip>{t.dismissed}</Chip>}
+      </div>
+      <details className="disclosure">
+        <summary>{t.actions({ n: actions.length })}</summary>
+        <ol className="late-actions plain">
+          {actions.map(({ id, type, clue, answer, media, player, claimed_at }) => (
+            <li key={id}>
+              <time className="muted numeric" dateTime={claimed_at}>
+                {format.exactTime(claimed_at)}
+              </time>
+              <bdi>{clue ? clueTitle(hunt, clue) : t.types.code}</bdi>
+              {answer ? (
+                <bdi className="mono">{answer}</bdi>
+              ) : (
+                <em>{t.types[type === 'hint' || type === 'skip' ? type : media ? 'photo' : 'checkIn']}</em>
+              )}
+              {player && <bdi className="muted">{player}</bdi>}
+            </li>
+          ))}
+        </ol>
+      </details>
+    </li>
+  );
+}
+
+/** Names the phones that may hold play which the server has not received. */
+export function SilentPhones({ report, ended }: { report?: Report; ended?: boolean }) {
+  if (!report?.silent) return null;
+  const more = report.silent - MAX_NAMED;
+  return (
+    <Callout tone="warn" icon={WifiOff} title={t.silent.title({ n: report.silent })}>
+      <ul className="named-list">
+        {report.silent_phones.slice(0, MAX_NAMED).map(({ name, player, reported_at }, i) => (
+          <li key={i}>
+            <bdi>{name}</bdi>
+            {player && <bdi> ({player})</bdi>}: {t.silent.since({ time: format.time(reported_at) })}
+          </li>
+        ))}
+        {more > 0 && <li>{t.more({ n: more })}</li>}
+      </ul>
+      <p>{ended ? t.silent.afterEnd : t.silent.beforeEnd}</p>
+    </Callout>
+  );
+}
+
+export function ImplausibleTimes({ report }: { report?: Report }) {
+  const hunt = useHunt();
+  if (!report?.implausible.length) return null;
+  const more = report.implausible.length - MAX_NAMED;
+  return (
+    <Callout tone="warn" title={t.implausible.title}>
+      <ul className="named-list">
+        {report.implausible.slice(0, MAX_NAMED).map(({ team, name, clue, unlocked_at, played_at, at }) => (
+          <li key={team}>
+            <Link to={`h/${hunt.id}/teams/${team}`}>
+              <bdi>{name}</bdi>
+            </Link>
+            {': '}
+            {t.implausible.solve({
+              clue: clueTitle(hunt, clue),
+              unlocked: format.exactTime(unlocked_at),
+              played: format.exactTime(played_at),
+              arrived: format.exactTime(at),
+            })}
+          </li>
+        ))}
+        {more > 0 && <li>{t.more({ n: more })}</li>}
+      </ul>
+      <p>{t.implausible.help}</p>
+    </Callout>
+  );
+}
