@@ -82,7 +82,7 @@ func (h *history) staffCommand(t *state.Team, version uint64) Command {
 	if n := len(t.Late()); n > 0 && h.gen.one(4) {
 		return &DecideLate{Envelope: e, IDs: []uint32{t.Late()[h.gen.pick(n)].Seq}, Accepted: h.gen.one(2)}
 	}
-	if h.gen.one(4) {
+	if h.offline && h.gen.one(3) {
 		return &RecordLate{
 			Envelope: e, Kind: LateKind(h.gen.pick(int(lateKinds))), Clue: h.gen.clue(), Answer: "late", Player: "Ada",
 			ClaimedAt: t.Created + 1,
@@ -157,6 +157,8 @@ func TestRewrites(t *testing.T) {
 			before, old := results{}, teamOf(h, id)
 			switch op.(type) {
 			case *Erase, *Expire, *ResetTeam, *DeleteTeam:
+				// The command also advances the time, and the end of play can take ranks away.
+				applyAt(t, h.machine, now, &Tick{Envelope: *op.Header()})
 				before = resultsOf(h.machine, h.ref)
 			}
 			_, installs := op.(*partition.Command)

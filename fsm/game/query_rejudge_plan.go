@@ -324,7 +324,7 @@ func (g *guessReplay) mayChange(i int) bool {
 // commands returns the commands that give each clue the guesses that count for it, if they have an effect.
 func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
 	for i, found := range g.clues {
-		if found == nil || !g.mayChange(i) {
+		if found == nil || !g.mayChange(i) || g.isConfirmed(i) {
 			continue
 		}
 
@@ -363,6 +363,16 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 	// If the rejudge is interrupted, the team should not have a solve without the earlier ones that led to it.
 	slices.SortStableFunc(plan, func(a, b PlannedRejudge) int { return cmp.Compare(a.Change.At, b.Change.At) })
 	return plan, nil
+}
+
+// isConfirmed reports whether the replay has found for clue i of the rules what is true of most: the one guess that has
+// solved it still does, and nothing else counts. Its command would then have no effect.
+func (g *guessReplay) isConfirmed(i int) bool {
+	was := g.actual.Progress(g.h.Numbers[i])
+	guess := was.Accepted.Last()
+	ordinarySolve := was.Solved && was.Accepted.Len() == 1 && g.decisions[was.Clue] == staffDecisions{} &&
+		g.h.Rules.Clues[i].Parts.Needed == 0 && was.SolvedAt == g.actual.CountedTime(guess)
+	return ordinarySolve && len(g.clues[i].counted) == 1 && g.clues[i].counted[guess]
 }
 
 func errRejudgeTooLarge(t *state.Team) *fsm.Error {

@@ -46,6 +46,9 @@ func (h *history) nextOfAnyKind() (fsm.Time, operation) {
 		part := JournalPart{Records: []partition.Record{recordOfEvent(&registered{name: "Restored"})}}
 		return now, &RestoreTeam{Envelope: e, IfVersion: current.Version - uint64(g.pick(2)), Part: part}
 	case 9:
+		if g.one(4) {
+			return now, &ReportPhone{Envelope: e, Phone: fmt.Sprint(g.pick(3)), Player: "Ada"}
+		}
 		return now, &SkipClue{Envelope: e, Clue: g.clue()}
 	}
 	if s, ok := op.(*Submit); ok && s.Match == Pending {
