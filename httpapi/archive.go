@@ -127,7 +127,19 @@ func (c *call) withArchive(
 func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error) {
 	return withZip(c, in, func(ctx context.Context, file *io.SectionReader) (*rest.RestoredHunt, error) {
 		r, err := c.game.Archives.Restore(ctx, c.session, file)
-		return (*rest.RestoredHunt)(r), err
+		if err != nil {
+			return nil, err
+		}
+		return &rest.RestoredHunt{
+			Hunt:      r.Hunt,
+			Backup:    r.Backup,
+			Restored:  r.Restored,
+			State:     r.State,
+			Teams:     r.Teams,
+			Files:     r.Files,
+			HasPrizes: r.HasPrizes,
+			Removals:  rest.Removals(r.Removals),
+		}, nil
 	})
 }
 

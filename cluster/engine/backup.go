@@ -5,6 +5,8 @@ import (
 	"io"
 
 	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
@@ -16,6 +18,8 @@ type HuntBackup struct {
 	Cipher     *atrest.Cipher   // of the cluster that took the backup
 	States     []partition.Hunt // of the partitions that have installed it
 	Blobs      []partition.Blob // the permanent references
+	Began      fsm.Time         // when the backup was started
+	Audit      []audit.Record   // of the partitions, about all hunts that have had the id
 	// ReadFiles calls write with the content of each of the Blobs that the backup contains. If reading the content
 	// fails, write must return that error, and may then be called for the same file again.
 	ReadFiles func(write func(hash [sha256.Size]byte, content io.Reader) error) error

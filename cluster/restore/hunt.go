@@ -3,11 +3,13 @@ package restore
 import (
 	"context"
 	"io"
+	"math"
 	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/store/blob"
 )
 
@@ -28,6 +30,14 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 
 	entry.Backup = c.manifest.ID
 	b := &engine.HuntBackup{Entry: entry, Controller: c.controller, Cipher: atrest.New(c.secrets.DocumentKey)}
+	b.Began = fsm.TimeOf(c.manifest.Started)
+
+	var pages []audit.Page
+	for _, p := range c.partitions {
+		pages = append(pages, p.audit)
+	}
+	b.Audit = audit.Merge(pages, math.MaxInt).Records
+
 	// read has listed the files of all hunts. Only this hunt's are needed.
 	clear(c.needed)
 	for _, p := range c.partitions {

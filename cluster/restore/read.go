@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"cairn/cluster/auth"
 	"cairn/cluster/internal/identity"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/feature"
 	"cairn/fsm/partition"
@@ -102,6 +104,7 @@ type archivedPartition struct {
 	hunts []partition.HuntContents
 	state *partition.Frozen // only at depth load
 	hunt  partition.Hunt    // the state of Source.hunt, or nil
+	audit audit.Page        // about Source.hunt
 }
 
 func read(ctx context.Context, s Source, d depth) (*contents, error) {
@@ -213,6 +216,9 @@ func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Rea
 	p.hunts = m.Contents()
 	if in, ok := m.Installed(c.source.hunt); ok {
 		p.hunt = m.Hunt(c.source.hunt, in.Incarnation)
+	}
+	if c.source.hunt != "" {
+		p.audit = m.Audit(&audit.Query{Hunt: fsm.HuntRef{ID: c.source.hunt}, Limit: math.MaxInt})
 	}
 	if c.depth == load {
 		p.state = m.Freeze()

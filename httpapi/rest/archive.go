@@ -42,7 +42,8 @@ var (
 		Summary: "Restore one hunt from a backup",
 		Doc: "`cairn backup restore-hunt` extracts the body from a backup; its format may change with any release. " +
 			"The hunt cannot be used until it is complete. Repeating the request completes an interrupted one, and " +
-			"otherwise has no effect. It is a conflict if another hunt has the id.",
+			"otherwise has no effect. It is a conflict if another hunt has the id. What the audit log shows to have " +
+			"been erased, deleted or revoked after the backup does not return.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Idempotent: true,
 	})
@@ -133,6 +134,21 @@ type RestoredHunt struct {
 	Teams     int        `json:"teams"`      // the number of its teams in the backup
 	Files     int        `json:"files"`      // the number of its files and photos in the backup
 	HasPrizes bool       `json:"has_prizes"` // whether it has prizes, which a restore suspends
+
+	Removals Removals `json:"removals"` // what was erased, deleted or revoked after the backup, and stays so
+}
+
+// Removals says what a restore has done about the erasures, deletions and revoked join codes that followed its backup.
+type Removals struct {
+	// Complete is false if the cluster may not know of all: the backup is of another cluster, or the audit log has
+	// dropped records since. Erased data, deleted teams and revoked join codes may then be back.
+	Complete bool `json:"complete"`
+
+	ErasedTeams  int          `json:"erased_teams"`   // teams whose personal data was erased again, or has expired
+	ResetTeams   int          `json:"reset_teams"`    // teams that were reset again
+	DeletedTeams int          `json:"deleted_teams"`  // teams that stay deleted
+	DeletedFiles int          `json:"deleted_files"`  // files and photos that stay deleted
+	NewJoinCodes []fsm.TeamID `json:"new_join_codes"` // teams whose code in the backup was revoked; they need new cards
 }
 
 // CTFtimeFeed is a leaderboard as the minimal standings feed of https://ctftime.org/json-scoreboard-feed.

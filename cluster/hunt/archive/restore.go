@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
@@ -38,6 +39,11 @@ type extract struct {
 	Notices  []controller.Notice `cbor:"4,keyasint,omitempty"`
 	Game     game.Backup         `cbor:"5,keyasint,omitempty"` // its join codes are not encrypted
 	Blobs    []partition.Blob    `cbor:"6,keyasint,omitempty"`
+
+	// These identify the backup's place in the audit log; see laterRemovals.
+	Cluster  string         `cbor:"7,keyasint,omitempty"`
+	Began    fsm.Time       `cbor:"8,keyasint,omitempty"`
+	Removals []audit.Record `cbor:"9,keyasint,omitempty"`
 
 	files map[string]*zip.File `cbor:"-"`
 }
@@ -78,6 +84,9 @@ func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 		Notices:  b.Controller.Notices(b.Entry.Incarnation),
 		Game:     *state,
 		Blobs:    b.Blobs,
+		Cluster:  b.Controller.Cluster(),
+		Began:    b.Began,
+		Removals: backedUpRemovals(b),
 	})
 	if _, err := w.Write(encoded); err != nil {
 		return err
@@ -117,7 +126,7 @@ func (s *Service) readExtract(in *io.SectionReader) (*extract, error) {
 		return nil, err
 	}
 
-	return x, x.Game.Transfer(s.meta.Now(), func(plain joincode.Sealed) joincode.Sealed {
+	return x, x.Game.Transfer(0, func(plain joincode.Sealed) joincode.Sealed {
 		if plain == "" {
 			return ""
 		}
@@ -133,10 +142,12 @@ type RestoredHunt struct {
 	State        string
 	Teams, Files int
 	HasPrizes    bool
+	Removals     Removals
 }
 
-// Restore creates the hunt of a result of WriteExtract. The hunt cannot be used until it is complete, and repeating
-// the call completes it. It is a Conflict if another hunt has the id. It needs permission.Admin.
+// Restore creates the hunt of a result of WriteExtract, without what the cluster knows to have been erased, deleted or
+// revoked since. The hunt cannot be used until it is complete, and repeating the call completes it. It is a Conflict if
+// another hunt has the id. It needs permission.Admin.
 func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.SectionReader) (*RestoredHunt, error) {
 	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
@@ -159,7 +170,20 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	}); err != nil {
 		return nil, err
 	}
+
+	// The deleted hunt's records are final only now that no hunt with its id can be used.
+	backedUpTeams := x.Game.Teams
+	removals, err := s.repeatRemovals(ctx, h, x)
+	if err != nil {
+		return nil, err
+	}
+
 	if h.Restoring {
+		// The teams' retention periods start again.
+		sameCode := func(code joincode.Sealed) joincode.Sealed { return code }
+		if err := x.Game.Transfer(s.meta.Now(), sameCode); err != nil {
+			return nil, err
+		}
 		session.SetHunt(h)
 		if err := s.completeRestore(ctx, session, x); err != nil {
 			return nil, err
@@ -171,9 +195,10 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		Backup:    h.Backup,
 		Restored:  h.Restoring,
 		State:     h.State,
-		Teams:     x.Game.Teams,
+		Teams:     backedUpTeams,
 		Files:     len(x.files) - 1, // without extractName
 		HasPrizes: h.HasPrizes,
+		Removals:  removals,
 	}, nil
 }
 

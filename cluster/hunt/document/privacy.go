@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
 
@@ -103,3 +104,16 @@ func (d *Document) warnPrivacy(w *Problems) {
 			"and their photos erased before you have judged them", retain)
 	}
 }
+
+// CluesWithPositions returns the clues for which a typed guess can be a position.
+func (d *Document) CluesWithPositions() (ids []fsm.ClueID) {
+	for i := range d.Clues {
+		if c := &d.Clues[i]; c.HasKind(answer.Coordinates) || c.HasKind(answer.Geo) {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
+// AuditDetail returns the detail of the audit record of an expiry. A restore compares it with that of its backup.
+func (r Retention) AuditDetail() string { return "retain " + r.String() }

@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/partition"
 )
 
@@ -64,6 +65,8 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	b.Began = e.now
+	b.Audit = e.partition.Audit(&audit.Query{Hunt: fsm.HuntRef{ID: id}, Limit: audit.MaxPage}).Records
 	for _, h := range e.partition.Contents() {
 		if h.Hunt.ID == id {
 			b.States = append(b.States, e.partition.Hunt(id, h.Hunt.Incarnation))

@@ -13,8 +13,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -46,7 +44,7 @@ type Erasure struct {
 	Delayed                   bool // some copies of the files remain until the garbage collection removes them
 }
 
-// Kinds lists the kinds of data that e erases.
+// Kinds lists the kinds of data that e erases. It is the detail of the audit record, from which a restore repeats e.
 func (e *Erasure) Kinds() string {
 	return audit.Details(audit.Flag(e.Photos, "photos"), audit.Flag(e.Positions, "positions"),
 		audit.Flag(e.Nicknames, "nicknames"), audit.Flag(e.Questions, "questions"))
@@ -76,7 +74,7 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 	}
 
 	// An erasure of all teams is one entry in the audit log. One of named teams has an entry for each.
-	typed := cluesWithPositions(session.Hunt().Document)
+	typed := session.Hunt().Document.CluesWithPositions()
 	act := session.BulkAct("hunt.erase", e.Kinds())
 	var cmds []game.Command
 	for _, team := range teams {
@@ -167,14 +165,4 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 
 	err := workers.Wait()
 	return total, err
-}
-
-// cluesWithPositions returns the clues for which a typed guess can be a position.
-func cluesWithPositions(doc *document.Document) (ids []fsm.ClueID) {
-	for i := range doc.Clues {
-		if c := &doc.Clues[i]; c.HasKind(answer.Coordinates) || c.HasKind(answer.Geo) {
-			ids = append(ids, c.ID)
-		}
-	}
-	return ids
 }

@@ -107,9 +107,9 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 		Actor:  audit.Actor{Role: audit.RoleNode},
 		Hunt:   ref,
 		Action: "hunt.expire",
-		Detail: "retain " + h.Document.Privacy.Retain.String(),
+		Detail: h.Document.Privacy.Retain.AuditDetail(),
 	}
-	typed := cluesWithPositions(h.Document)
+	typed := h.Document.CluesWithPositions()
 	var cmds []game.Command
 	for _, team := range due {
 		cmds = append(cmds, &game.Expire{

@@ -49,6 +49,8 @@ func TestRestoreHunt(t *testing.T) {
 			t.Errorf("%s: %+v", id, r)
 		}
 	}
+	revoked := firstString(c.mustSend("GET", hunt+"/teams/t3", ""), "join_code")
+	c.mustSend("POST", hunt+"/teams/t3/join_code", "")
 	c.mustCLI("hunt", "delete", "live", "--yes")
 	c.mustCLI("partitions", "split", "1")
 	c.mustCLI("operator", "rotate-keys")
@@ -68,7 +70,13 @@ func TestRestoreHunt(t *testing.T) {
 	if !r.Restored || r.Teams != teams || r.Files != 1 {
 		t.Errorf("restored %+v", r)
 	}
-	before.compare(c, everyPath, "version", "next_page_token")
+	if !r.Removals.Complete || fmt.Sprint(r.Removals.NewJoinCodes) != "[t3]" {
+		t.Errorf("repeated %+v", r.Removals)
+	}
+	if firstString(c.mustSend("GET", hunt+"/teams/t3", ""), "join_code") == revoked {
+		t.Error("a revoked join code is back")
+	}
+	before.compare(c, everyPath, "version", "next_page_token", "restored_at", "join_code")
 	token := firstString(c.mustSend("POST", hunt+"/join", `{"code":"`+joinCode+`"}`), "token")
 	for _, tt := range []struct{ team, token, guess, want string }{
 		{last, token, `{"answer":"` + stationCode + `"}`, `"correct"`},
@@ -91,7 +99,9 @@ func (f *fixture) restoreHunts(t *testing.T, dir string) {
 	var s restore.Summary
 	failOn(t, json.Unmarshal([]byte(c.mustCLI("backup", "inspect", path, "-o", "json")), &s))
 	for _, h := range s.Hunts {
-		c.mustCLI("backup", "restore-hunt", path, string(h.ID))
+		if out := c.mustCLI("backup", "restore-hunt", path, string(h.ID)); !strings.Contains(out, "MAY BE BACK") {
+			t.Errorf("the backup is of another cluster, but there is no warning: %s", out)
+		}
 	}
 	f.compare(c, everyPath, "version", "restored_at")
 	rejoined := *f

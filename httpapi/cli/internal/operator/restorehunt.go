@@ -2,8 +2,10 @@ package operator
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -23,7 +25,10 @@ func backupRestoreHunt(a *command.App) *cobra.Command {
 		Short: "Restore one deleted hunt into the running cluster",
 		Long: `Restore one hunt as the backup has it, with its teams, results, files and notices. Team
 cards and station sheets work again, but players must join again. The hunt's own staff
-tokens and its webhooks are not restored. Data that was erased after the backup returns.
+tokens and its webhooks are not restored.
+
+What was erased, reset, deleted or revoked after the backup stays so, if this cluster's audit
+log has it. Otherwise the command says what may be back.
 
 An existing hunt is never replaced. If the command is interrupted, the hunt cannot be used
 until it has been run again. "cairn backup inspect" lists the hunts of a backup.` + backupSources,
@@ -104,8 +109,35 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string) {
 	} else {
 		p.Printf("Hunt %s has already been restored from this backup. Nothing was changed.\n", r.Hunt)
 	}
+
+	var repeated []string
+	for _, removal := range []struct {
+		count      int
+		noun, what string
+	}{
+		{r.Removals.ErasedTeams, "team", "erased"},
+		{r.Removals.ResetTeams, "team", "reset"},
+		{r.Removals.DeletedTeams, "team", "deleted"},
+		{r.Removals.DeletedFiles, "file", "deleted"},
+	} {
+		if removal.count > 0 {
+			repeated = append(repeated, term.Count(removal.count, removal.noun)+" "+removal.what)
+		}
+	}
+	if len(repeated) > 0 {
+		p.Printf("Repeated from after the backup: %s.\n", strings.Join(repeated, ", "))
+	}
+
 	p.Printf("\nAfter a restore:\n")
-	p.Printf("  - Repeat the erasures, deletions of teams and changes of join codes since the backup.\n")
+	if !r.Removals.Complete {
+		p.Printf("  - This cluster's audit log does not cover all the time since the backup. Erased nicknames,\n" +
+			"    photos, positions and questions, deleted or reset teams, and revoked team cards MAY BE BACK.\n" +
+			"    Repeat those changes.\n")
+	}
+	if teams := r.Removals.NewJoinCodes; len(teams) > 0 {
+		p.Printf("  - The cards of these teams were revoked after the backup. Print their new ones: %s.\n",
+			strings.Trim(fmt.Sprint(teams), "[]"))
+	}
 	p.Printf("  - Players join again with their team cards. Invite the hunt's staff, and add its webhooks, again.\n")
 	if r.HasPrizes {
 		p.Printf("  - Prizes are suspended until \"cairn prize resume\". Use --skip for those won since the backup.\n")

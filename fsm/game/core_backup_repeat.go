@@ -1,0 +1,145 @@
+package game
+
+import (
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// A backup has data that may have been erased since, and join codes that may have been revoked. Repeat applies those
+// commands to the backup itself, before any of it is stored. A restore that stops halfway has then stored nothing that
+// should be gone.
+
+// Repetition is a command that was applied after a backup was taken.
+type Repetition struct {
+	// Command is an Erase, an Expire, a ResetTeam, a DeleteTeam or a ReplaceJoinCode. Its envelope is ignored.
+	Command Command
+	Team    fsm.TeamID // empty for every team
+	At      fsm.Time   // when it was applied
+
+	// Retain is the retention period that an Expire has applied. The backup may predate the hunt's end, so a team is
+	// taken to have expired if it had not played for that long.
+	Retain time.Duration
+}
+
+// Repeated is the effect of a Repetition on one team.
+type Repeated struct {
+	Command      Command
+	Team         fsm.TeamID
+	RemovesFiles bool // the team's files must not be restored
+}
+
+// Repeat applies commands to the journals, in the order of the list. installed are the hunt's encoded rules in the
+// backup. A command for a team that the backup lacks has no effect.
+func (b *Backup) Repeat(installed []byte, list []Repetition) (effects []Repeated, _ error) {
+	if len(list) == 0 || b.Teams == 0 {
+		return nil, nil
+	}
+	decoded, err := NewHunt(b.History)
+	if err != nil {
+		return nil, err
+	}
+	r, err := rules.Decode(installed)
+	if err != nil {
+		return nil, err
+	}
+	h := decoded.(*hunt)
+	if err := h.SetRules(list[0].At, 1, r); err != nil {
+		return nil, err
+	}
+
+	journals := b.Journals
+	b.Journals = nil
+	for _, j := range journals {
+		team := backupTeam{id: j.Team, ruleset: &h.Ruleset}
+		for _, part := range j.Parts {
+			team.records = append(team.records, part.Records...)
+			if part.Cell != nil {
+				team.cells = append(team.cells, *part.Cell)
+			}
+		}
+
+		existed := team.exists()
+		for _, rep := range list {
+			if rep.Team != "" && rep.Team != j.Team || !team.exists() {
+				continue
+			}
+			effect, err := team.apply(rep)
+			if err != nil {
+				return nil, fsm.Errorf(fsm.Invalid, "repeat a change of team %s: %v", j.Team, err)
+			}
+			if effect != nil {
+				effects = append(effects, *effect)
+			}
+		}
+
+		if existed && !team.exists() {
+			b.Teams--
+		}
+		if len(team.records) > 0 {
+			b.addJournal(j.Team, team.records, team.cells)
+		}
+	}
+	return effects, nil
+}
+
+// backupTeam is a journal of a Backup.
+type backupTeam struct {
+	id      fsm.TeamID
+	ruleset *state.Ruleset
+	records []partition.Record
+	cells   []partition.Cell
+}
+
+// exists reports whether the journal is a team's, rather than a tombstone or a prize's ledger.
+func (b *backupTeam) exists() bool {
+	return len(b.records) > 0 && find[*registered](mustDecode(b.records[0])) != nil
+}
+
+// apply does to the journal what execute does to one in a partition. It returns nil if that is nothing.
+func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
+	h := emptyHunt()
+	h.Ruleset = *b.ruleset
+	var journal partition.Journal
+	at := rep.At
+	for _, stored := range b.records {
+		at = max(at, mustDecode(stored).at) // the clocks of partitions differ
+		if err := journal.AppendReserved(stored.Kind, string(stored.Key), stored.Data); err != nil {
+			return nil, err
+		}
+		if err := h.fold(at, b.id, &journal, true); err != nil {
+			return nil, err
+		}
+	}
+
+	if _, expires := rep.Command.(*Expire); expires {
+		h.Rules = new(*h.Rules)
+		h.Rules.State = rules.Closed
+		h.Rules.Ends = 1
+		h.Rules.Retain = max(rep.Retain, time.Microsecond)
+	}
+	rec, err := rep.Command.decide(h, journal.Derived.(*state.Team), at)
+	if err != nil {
+		return nil, err
+	}
+	w := deref(rec.rewrite)
+	if len(rec.events) == 0 && w.journal.Len() == 0 && w.visitor == nil {
+		return nil, nil
+	}
+
+	if rec.rewrite != nil {
+		b.records = recordsOf(&w.journal) // which is empty for a visitor who is deleted
+	}
+	if len(rec.events) > 0 {
+		added := partition.Record{Kind: kindOf(rep.Command).number, Data: marshal(&rec)}
+		b.records = append(slices.Clip(b.records), added)
+	}
+	if w.removePages || w.visitor != nil {
+		b.cells = nil
+	}
+	return &Repeated{Command: rep.Command, Team: b.id, RemovesFiles: w.removeFiles || w.visitor != nil}, nil
+}
