@@ -3,8 +3,10 @@ package httpapi_test
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -306,4 +308,80 @@ func TestOnlyOrganizersNameUndeclaredDivisions(t *testing.T) {
 		register("", `{"name":"B","division":"`+division+`"}`).is(t, 400, "a player's division "+division)
 	}
 	register("", `{"name":"B"}`).is(t, 201, "a player without a division")
+}
+
+// The skip would unlock the finish without the long course.
+func TestMoveDoesNotCarryASkipPastTheCourse(t *testing.T) {
+	const home = `{"id":"home","unlock":{"any":["s1","l3"]},`
+	withTimedHunt(t, strings.Replace(twoCourses, home,
+		`{"id":"last","unlock":{"any":["s1","l3"]},"skip":{},"answers":["x"]},{"id":"home","unlock":"last",`, 1,
+	), func(_ *testing.T, h *timedHunt) {
+		h.run("quick", "short", 1, "a")
+		h.at("2m").play("quick", "/skips", `{"clue":"last"}`)
+		h.at("3m").wantScan("quick", "post-code-f", "correct home")
+		h.wantText(h.try("PATCH", "/teams/quick", `{"division":"long"}`), "conflict", "has skipped clue last")
+
+		h.adjust("quick", `"kind":"unlock","clue":"last","at":"@2m"`)
+		h.organize("PATCH", "/teams/quick", `{"division":"long"}`)
+	})
+}
+
+// Each case corrects a hunt in which a team has scanned the stations a, b and b, at the place of b.
+func TestRejudgeOfScans(t *testing.T) {
+	hunt := func(clues string) string {
+		clues = regexp.MustCompile(`@([a-c])`).ReplaceAllString(clues, `"answers":[{"kind":"code","station":"$1"}]`)
+		return `"stations":[{"id":"a","code":"post-code-a"},{"id":"b","code":"post-code-b","lat":50,"lon":8},
+			{"id":"c","code":"post-code-c"}],"clues":` + clues
+	}
+	for name, tt := range map[string]struct{ wrong, right, want string }{
+		"a scan that was only an arrival solves a clue": {
+			`[{"id":"task","arrive":{"station":"b"},"answers":["x"]},{"id":"post",@c}]`,
+			`[{"id":"task","arrive":{"station":"b"},"answers":["x"]},{"id":"post",@b}]`,
+			"post 3m0s",
+		},
+		"a scan is the arrival that a later one needs": {
+			`[{"id":"stolen",@c},{"id":"post","unlock":"stolen","arrive":{"station":"a"},@b}]`,
+			`[{"id":"post","arrive":{"station":"a"},@b}]`,
+			"post 2m0s",
+		},
+		"a scan at a locked clue has kept its position": {
+			`[{"id":"stolen",@c},{"id":"post","unlock":"stolen","location":{"required_within_m":50},@b}]`,
+			`[{"id":"post","location":{"required_within_m":50},@b}]`,
+			"post 2m0s",
+		},
+		"a revoked clue unlocks nothing": {
+			`[{"id":"extra",@a},{"id":"first",@c},{"id":"post","unlock":{"at_least":1},@b}]`,
+			`[{"id":"first",@c},{"id":"post","unlock":{"at_least":1},@b}],"revoked_clues":["extra"]`,
+			"",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTimedHunt(t, hunt(tt.wrong), func(t *testing.T, h *timedHunt) {
+				h.add("red")
+				for i, station := range []string{"a", "b", "b"} {
+					scan := `{"answer":"post-code-` + station + `","position":{"lat":50,"lon":8,"accuracy_m":5}}`
+					a := h.at(fmt.Sprint(i+1, "m")).play("red", "/submissions", scan)
+					if strings.Contains(a.body, "incorrect") && strings.Contains(a.body, "position") {
+						t.Errorf("the response shows that the code is real: %s", a.body)
+					}
+				}
+				h.wantRejudge(`{"revoke":true}`)
+
+				h.update(hunt(tt.right))
+				h.rejudge(`{"revoke":true}`)
+				var team rest.Team
+				h.get(&team, "/teams/red", apitest.Organizer)
+				var got []string
+				for _, c := range team.Clues {
+					if c.SolvedAt != nil {
+						after := time.Duration(*c.SolvedAt-timeAt("0m")) * time.Microsecond
+						got = append(got, fmt.Sprint(c.ID, " ", after))
+					}
+				}
+				if strings.Join(got, ", ") != tt.want {
+					t.Errorf("the solves are %q, want %q", got, tt.want)
+				}
+			})
+		})
+	}
 }

@@ -1,12 +1,23 @@
 package httpapi_test
 
 import (
+	"bytes"
+	"image"
+	"image/png"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -181,5 +192,170 @@ func TestPlayAfterARestore(t *testing.T) {
 		if n := strings.Count(timeline, `"erased"`); n != 1 {
 			t.Errorf("the timeline has %d erasures, want 1: %s", n, timeline)
 		}
+	})
+}
+
+// removalHunt has teams with a nickname and a photo each. It returns the photos' ids and the join codes.
+func removalHunt(h *timedHunt, teams ...string) (photos, codes map[string]string) {
+	photos, codes = map[string]string{}, map[string]string{}
+	h.add(teams...)
+	for _, team := range teams {
+		var picture bytes.Buffer
+		pixels := image.NewGray(image.Rect(0, 0, len(team), 1))
+		copy(pixels.Pix, team)
+		if err := png.Encode(&picture, pixels); err != nil {
+			h.t.Fatal(err)
+		}
+		var uploaded struct{ ID string }
+		h.must(h.t, &uploaded, "POST", "/v1/hunts/h/media", h.tokens[team], picture.String(),
+			"Content-Type", "image/png")
+		h.post(nil, "/teams/"+team+"/submissions", h.tokens[team],
+			`{"clue":"selfie","media":"`+uploaded.ID+`","player":"Ada"}`)
+
+		var shown rest.Team
+		h.get(&shown, "/teams/"+team, apitest.Organizer)
+		photos[team], codes[team] = uploaded.ID, shown.JoinCode
+	}
+	return photos, codes
+}
+
+// wantKept compares which of a team's nickname, photo and join code a hunt has.
+func (h *timedHunt) wantKept(team, photo, code, want string) {
+	h.t.Helper()
+	got := audit.Details(
+		audit.Flag(strings.Contains(h.try("GET", "/teams/"+team+"/timeline", "").body, "Ada"), "nickname"),
+		audit.Flag(h.try("GET", "/media/"+photo+"?team="+team, "").status == 200, "photo"),
+		audit.Flag(h.do(h.t, "POST", "/v1/hunts/h/join", "", `{"code":"`+code+`"}`).status == 200, "code"),
+	)
+	if got != want {
+		h.t.Errorf("%s has %q, want %q", team, got, want)
+	}
+}
+
+func (h *timedHunt) deleteAndRestore(extract string) rest.Removals {
+	h.t.Helper()
+	h.organize("DELETE", "", "")
+	var r rest.RestoredHunt
+	h.must(h.t, &r, "POST", restores, apitest.Admin, extract)
+	return r.Removals
+}
+
+const selfie = `"clues":[{"id":"selfie","answers":[{"kind":"photo"}]}]`
+
+func TestRestoreKeepsRemovals(t *testing.T) {
+	withTimedHunt(t, selfie, func(t *testing.T, h *timedHunt) {
+		want := map[string]string{
+			"kept":    "nickname, photo, code",
+			"early":   "nickname, photo, code",
+			"erased":  "code",
+			"unnamed": "photo, code",
+			"reset":   "code",
+			"deleted": "",
+			"card":    "nickname, photo",
+			"token":   "nickname, photo",
+			"file":    "nickname, code",
+		}
+		photos, codes := removalHunt(h, slices.Sorted(maps.Keys(want))...)
+		var early rest.Team
+		h.organize("POST", "/teams/early/join_code", "").decode(t, &early) // at the very time of the backup
+		codes["early"] = early.JoinCode
+		extract := h.extract(t, "h")
+
+		h.at("10m")
+		h.organize("POST", "/erase", `{"teams":["erased"]}`)
+		h.organize("POST", "/erase", `{"teams":["unnamed"],"nicknames":true}`)
+		h.organize("POST", "/teams/reset/reset", "")
+		h.organize("DELETE", "/teams/deleted", "")
+		h.organize("POST", "/teams/card/join_code", "")
+		h.organize("POST", "/teams/token/token", "")
+		h.organize("DELETE", "/media/"+photos["file"], "")
+
+		// The first attempt stores the journals and then fails.
+		h.at("20m").organize("DELETE", "", "")
+		h.cluster.Fault = func(op string) error {
+			if op == "PutBlob" {
+				return fsm.Errorf(fsm.Conflict, "injected")
+			}
+			return nil
+		}
+		h.wantText(h.do(t, "POST", restores, apitest.Admin, extract), "injected")
+		h.cluster.Fault = nil
+		for range 2 { // the response may be lost
+			h.wantText(h.do(t, "POST", restores, apitest.Admin, extract),
+				`"removals":{"complete":true,"erased_teams":2,"reset_teams":1,`,
+				`"deleted_teams":1,"deleted_files":4,"new_join_codes":["card","token"]}`)
+		}
+		for team, kept := range want {
+			h.wantKept(team, photos[team], codes[team], kept)
+		}
+
+		// Phones discard what precedes these events, so they must have their original times.
+		for team, event := range map[string]string{"erased": "erased", "reset": "reset"} {
+			h.tokens[team] = apitest.Organizer
+			if last := h.lastEvent(team); string(last.Type) != event || last.At != timeAt("10m") {
+				t.Errorf("the timeline of %s ends with %+v", team, last)
+			}
+		}
+		var card rest.Team
+		h.get(&card, "/teams/card", apitest.Organizer)
+		h.wantKept("card", photos["card"], card.JoinCode, "nickname, photo, code")
+
+		// A second restore of the backup keeps what was erased after the first one too.
+		h.at("30m").organize("POST", "/erase", `{"nicknames":true}`)
+		h.deleteAndRestore(extract)
+		h.wantKept("kept", photos["kept"], codes["kept"], "photo, code")
+		h.wantKept("deleted", photos["deleted"], codes["deleted"], "")
+
+		// What happens to an unrelated hunt with the same id does not count.
+		h.organize("DELETE", "", "")
+		h.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, testDocument(selfie))
+		h.add("kept")
+		h.organize("DELETE", "/teams/kept", "")
+		if r := h.deleteAndRestore(extract); !r.Complete || r.DeletedTeams != 1 {
+			t.Errorf("after an unrelated hunt: %+v", r)
+		}
+		h.wantKept("kept", photos["kept"], codes["kept"], "photo, code")
+		if r := h.deleteAndRestore(extract); r.Complete {
+			t.Errorf("it is unknown which hunt the last restore brought back, but: %+v", r)
+		}
+	})
+}
+
+func TestRestoreKeepsAnExpiry(t *testing.T) {
+	withTimedHunt(t, `"privacy":{"retain":"1h"},`+selfie, func(t *testing.T, h *timedHunt) {
+		oldPhotos, oldCodes := removalHunt(h.at("0m"), "old")
+		photos, codes := removalHunt(h.at("50m"), "active")
+		extract := h.extract(t, "h")
+
+		ref := fsm.HuntRef{ID: "h", Incarnation: h.cluster.HuntBackup("h").Entry.Incarnation}
+		act := &audit.Act{
+			Key: audit.Key{At: timeAt("70m"), ID: "1"}, Hunt: ref, Action: "hunt.expire",
+			Detail: document.Retention{Period: time.Hour}.AuditDetail(),
+		}
+		envelope := partition.Envelope{Hunt: "h", Incarnation: ref.Incarnation, Team: "old", Act: act}
+		expire := call.Encode(admission.Bulk, &game.Expire{Envelope: envelope, Now: timeAt("70m")})
+		if _, err := h.at("70m").cluster.Propose(t.Context(), expire); err != nil {
+			t.Fatal(err)
+		}
+
+		h.at("80m").deleteAndRestore(extract)
+		h.wantKept("old", oldPhotos["old"], oldCodes["old"], "")
+		h.wantKept("active", photos["active"], codes["active"], "nickname, photo, code")
+	})
+}
+
+// A scan that is sent again must not count for a clue that a timer has unlocked in the meantime.
+func TestScanCountsOnlyForItsFirstClue(t *testing.T) {
+	withTimedHunt(t, `"stations":[{"id":"a","code":"post-code-a"}],"clues":[
+		{"id":"later","unlock":{"at":"@10m"},"answers":[{"kind":"code","station":"a"}]},
+		{"id":"first","answers":[{"kind":"code","station":"a"}]}]`, func(_ *testing.T, h *timedHunt) {
+		h.at("20m").add("red")
+		scan := func(clue string) response {
+			return h.play("red", "/submissions", `{"answer":"post-code-a","counted_for":"`+clue+`"}`)
+		}
+		h.wantText(scan("-"), `"verdict":"incorrect"`)
+		h.wantText(scan("first"), `"verdict":"correct"`, `"clue":"first"`)
+		h.wantText(scan("first"), `"verdict":"already_solved"`)
+		h.wantText(scan("No clue"), "must be the id of a clue")
 	})
 }

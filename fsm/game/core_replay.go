@@ -76,6 +76,18 @@ func (r *replay) solvedAt(clue uint32) fsm.Time {
 // wasUnlocked reports whether the installed rules, had they always applied, had given the team clue i of the rules by
 // a time of play. With orEarlierRules it is enough that the rules of that time had.
 func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
+	r.evaluate()
+	return r.current.HadBy(i, played) || orEarlierRules && r.historical.HadBy(i, played)
+}
+
+// wasReached is wasUnlocked under any rules, without regard to the clue's own solve or skip.
+func (r *replay) wasReached(i int, played fsm.Time) bool {
+	r.evaluate()
+	return r.current.ReachedBy(i, played) || r.historical.ReachedBy(i, played)
+}
+
+// evaluate prepares the unlocks for one question, and counts the work.
+func (r *replay) evaluate() {
 	if !r.evaluated {
 		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, CurrentOnly: true}
 		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team}
@@ -83,7 +95,6 @@ func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
 		r.work += (r.h.unlockSteps() + len(r.team.Charges) + len(r.team.Wrong)) / 4
 	}
 	r.work += guessSteps
-	return r.current.HadBy(i, played) || orEarlierRules && r.historical.HadBy(i, played)
 }
 
 // wasPlaying reports whether the team's clock had allowed a guess at a clue: the team had neither run out of time nor

@@ -97,11 +97,15 @@ func (h *modelHunt) wasPossible(past *modelTeam, s modelOwnSolve) bool {
 	if h.finished(past) && !s.afterFinish && s.clue != h.rules.Finish && h.finish(past.solved).At < s.At {
 		return false
 	}
+	return h.wasUnlocked(past, s.clue, s.At)
+}
 
+// wasUnlocked reports whether the current rules, or those of the time, had unlocked a clue for past.
+func (h *modelHunt) wasUnlocked(past *modelTeam, clue fsm.ClueID, at fsm.Time) bool {
 	defer func() { h.currentOnly = false }()
 	for _, h.currentOnly = range []bool{false, true} {
 		past.unlocks = modelUnlocks{}
-		if h.unlockedAt(past, h.clueIndex(s.clue)) <= max(s.At, past.Created, h.opened, h.start(past)) {
+		if h.unlockedAt(past, h.clueIndex(clue)) <= max(at, past.Created, h.opened, h.start(past)) {
 			return true
 		}
 	}
@@ -117,9 +121,9 @@ func (h *modelHunt) clueIndex(id fsm.ClueID) int {
 	return -1
 }
 
-// move suspends and resumes the solves of a team that has just got another division.
-func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
-	past := *t
+// replayMove returns the solves that a team keeps in the division that it has just got, and the team with only those.
+func (h *modelHunt) replayMove(t *modelTeam) (kept map[fsm.ClueID]*modelSolve, past modelTeam) {
+	past = *t
 	past.solved = maps.Clone(t.solved)
 	for _, rule := range h.rules.Clues {
 		delete(past.solved, rule.ID)
@@ -128,10 +132,9 @@ func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
 		}
 	}
 
-	kept := map[fsm.ClueID]*modelSolve{}
+	kept = map[fsm.ClueID]*modelSolve{}
 	for _, s := range h.ownSolves(t) {
-		then, own := h.division(&modelTeam{Team: view.Team{Division: t.divisions[s.lastGuess()-1]}}), h.division(t)
-		sameCourse := then.Limit == own.Limit && slices.Equal(then.Rounds, own.Rounds)
+		sameCourse := h.wasOnCourse(t, s.lastGuess())
 		if kept[s.clue] == nil && (sameCourse || t.grant(s.clue) != nil || h.wasPossible(&past, s)) {
 			kept[s.clue] = &s.modelSolve
 			if earlier := past.solved[s.clue]; earlier == nil || s.At < earlier.At {
@@ -139,7 +142,38 @@ func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
 			}
 		}
 	}
+	return kept, past
+}
 
+// wasOnCourse reports whether the team had its present course at a position of its timeline.
+func (h *modelHunt) wasOnCourse(t *modelTeam, seq uint32) bool {
+	then, own := h.division(&modelTeam{Team: view.Team{Division: t.divisions[seq-1]}}), h.division(t)
+	return then.Limit == own.Limit && slices.Equal(then.Rounds, own.Rounds)
+}
+
+// hasUnreachableSkip reports whether a team has skipped a clue that it could not have reached in another division.
+func (h *modelHunt) hasUnreachableSkip(before *modelTeam, c *PatchTeam) bool {
+	t := *before
+	t.Division, t.divisionOnly = *c.Division, true
+	t.Kind = *cmp.Or(c.Kind, &t.Kind)
+	t.StartsAt, t.TimeLimit = *cmp.Or(c.StartsAt, &t.StartsAt), *cmp.Or(c.TimeLimit, &t.TimeLimit)
+	_, past := h.replayMove(&t)
+
+	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
+		if e.Type != "skip" || h.clueIndex(e.Clue) < 0 || !t.inDivision(e.Clue) || h.wasOnCourse(&t, e.Seq) {
+			return false
+		}
+		without := past
+		without.skips, without.solved = maps.Clone(past.skips), maps.Clone(past.solved)
+		delete(without.skips, e.Clue)
+		delete(without.solved, e.Clue)
+		return !h.wasUnlocked(&without, e.Clue, t.skips[e.Clue].at)
+	})
+}
+
+// move suspends and resumes the solves of a team that has just got another division.
+func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
+	kept, _ := h.replayMove(t)
 	for i := range h.rules.Clues {
 		rule := &h.rules.Clues[i]
 		was, after := t.solved[rule.ID], kept[rule.ID]

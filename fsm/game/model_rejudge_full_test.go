@@ -55,7 +55,7 @@ func TestModelRejudges(t *testing.T) {
 				Hunt: ref.ID, Incarnation: h.inc, Team: id, Key: fmt.Sprint("rejudge-", n),
 			}, h.version)
 			h.teams[id].scan(gen, c)
-			preview, _ := m.PreviewRejudges(ref, []TeamRejudges{{id, []Rejudge{*c}}})
+			preview, _ := m.PreviewRejudges(ref, []TeamRejudges{{Team: id, Clues: []Rejudge{*c}}})
 			got := run(naive.now, c)
 			if got.Err != nil {
 				outcomes[got.Err.Kind.String()]++

@@ -289,6 +289,11 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 		if h.declared(*c.Categories) != *c.Categories {
 			return rejected(fsm.Invalid)
 		}
+	}
+	if c.Division != nil && *c.Division != t.Division && h.hasUnreachableSkip(t, c) {
+		return rejected(fsm.Conflict)
+	}
+	if c.Categories != nil {
 		t.Categories = *c.Categories
 	}
 	if c.Name != nil {

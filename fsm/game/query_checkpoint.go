@@ -153,6 +153,7 @@ func redactEvent(h *hunt, e event, removed removedParts) {
 		e.Retired = slices.DeleteFunc(e.Retired, func(r state.Request) bool { return !isMove(r.Kind()) })
 	case *submitted:
 		e.part = removed.number(h.partsOf(e.clue).IDs, e.part)
+		e.position = e.shownPosition()
 	case *lateRecorded: // the form and the position show what kind of clue it was sent for
 		*e = lateRecorded{kind: e.kind, answer: e.answer, media: e.media, player: e.player, claimedAt: e.claimedAt}
 	case *rejudged:

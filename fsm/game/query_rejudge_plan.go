@@ -7,6 +7,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -16,7 +17,8 @@ import (
 //
 // Each command of Teams lists in Right all guesses that match one clue, whether or not they count, and in Wrong the
 // accepted ones that no longer match. The replay decides which of the former count: a code counts for one clue, and
-// only while that is unlocked and the team's clock runs.
+// only while that is unlocked and the team's clock runs. A scan may instead be the arrival at a clue. Arrivals that the
+// replay finds decide which scans count, but are not recorded.
 //
 // Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or those of
 // its time say so. With Revoke and for all clues, only the installed rules decide.
@@ -52,7 +54,7 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 		}
 
 		g := newGuessReplay(h, t, &q)
-		planned, rejected := g.plan(each.Clues, r.logTime())
+		planned, rejected := g.plan(&each, r.logTime())
 		r.count(g.work)
 		if rejected != nil {
 			return nil, rejected
@@ -75,7 +77,10 @@ type guessReplay struct {
 	lastDecision  uint32
 	actualUnlocks state.Unlocks
 
-	guesses []uint32              // the journal positions that have uses
+	arrivals map[uint32][]int // by journal position: the clues whose station it scans, as positions in the rules
+	arrived  map[int]bool     // by position in the rules: the arrivals so far
+
+	guesses []uint32              // the journal positions that have uses or arrivals
 	uses    map[uint32][]guessUse // by journal position
 	clues   []*replayedClue       // by position in the rules; nil for a clue that no guess may count for
 }
@@ -105,6 +110,8 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 		strict:        q.Revoke && q.Clue == "",
 		courses:       newCourseHistory(h, t, t.Division),
 		actualUnlocks: state.Unlocks{H: &h.Ruleset, T: t},
+		arrivals:      map[uint32][]int{},
+		arrived:       map[int]bool{},
 		uses:          map[uint32][]guessUse{},
 		clues:         make([]*replayedClue, len(h.Numbers)),
 	}
@@ -123,24 +130,57 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 }
 
 // plan replays the guesses, and returns the commands that have an effect.
-func (g *guessReplay) plan(matched []Rejudge, now fsm.Time) ([]PlannedRejudge, *fsm.Error) {
-	if len(matched) == 0 {
+func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudge, *fsm.Error) {
+	if len(matched.Clues) == 0 {
 		return nil, nil
 	}
-	if err := g.findUses(matched); err != nil {
+	if err := g.findUses(matched.Clues); err != nil {
 		return nil, err
+	}
+	for _, a := range matched.Arrivals {
+		if !g.actual.IsSubmission(a.Seq) {
+			return nil, errOutdatedScan()
+		}
+		if i, exists := g.h.Index[a.Clue]; exists {
+			g.guesses = append(g.guesses, a.Seq)
+			g.arrivals[a.Seq] = append(g.arrivals[a.Seq], i)
+		}
 	}
 
 	var d guessDecoder
 	slices.Sort(g.guesses)
-	for _, seq := range g.guesses {
+	for _, seq := range slices.Compact(g.guesses) {
 		e, at := d.decode(g.actual, seq)
-		g.play(seq, e, at)
-		if g.work += guessSteps + len(g.uses[seq]); g.tooMuchWork() {
+		timing := state.Timing{
+			Received: at, Queued: e.queued.Queued, GraceClaim: e.graceClaim, AfterFinish: e.afterFinish,
+		}
+		g.play(seq, e, timing)
+
+		// As in withArrivals, a scan serves all open clues of its station, also those that it has just unlocked.
+		for _, i := range g.arrivals[seq] {
+			g.arrived[i] = g.arrived[i] || g.awaitsArrival(i, seq, timing)
+		}
+		if g.work += guessSteps + len(g.uses[seq]) + len(g.arrivals[seq]); g.tooMuchWork() {
 			return nil, errRejudgeTooLarge(g.actual)
 		}
 	}
-	return g.commands(matched[0].Mark, now)
+	return g.commands(matched.Clues[0].Mark, now)
+}
+
+// isAway reports whether the team had yet to arrive at clue i of the rules, before the guess at a journal position.
+func (g *guessReplay) isAway(i int, seq uint32) bool {
+	p := g.actual.Progress(g.h.Numbers[i])
+	rule := &g.h.Rules.Clues[i]
+	return rule.Arrive != rules.NoArrival && !g.arrived[i] && (g.actual.Away(rule, &p) || seq <= p.Arrival)
+}
+
+// awaitsArrival reports whether a scan of the station of clue i of the rules would have been the arrival there.
+func (g *guessReplay) awaitsArrival(i int, seq uint32, timing state.Timing) bool {
+	p := g.actual.Progress(g.h.Numbers[i])
+	played := timing.Played()
+	done := g.solvedAt(p.Clue) <= played || p.Skipped && p.SkippedAt < played
+	closed := g.h.Missed(g.h.Rules.Clues[i].Closes, timing.GraceClaim, timing.Counted())
+	return !done && !closed && g.isAway(i, seq) && g.wasUnlocked(i, played, !g.strict)
 }
 
 // findUses lists the clues that each guess has been accepted for or matches, in the order of the rules. It leaves out
@@ -194,9 +234,8 @@ func (g *guessReplay) addUse(seq uint32, use guessUse) {
 	g.uses[seq] = append(g.uses[seq], use)
 }
 
-// play decides which clue the guess at a journal position counts for, if any. at is the time of its record.
-func (g *guessReplay) play(seq uint32, e *submitted, at fsm.Time) {
-	timing := state.Timing{Received: at, Queued: e.queued.Queued, GraceClaim: e.graceClaim, AfterFinish: e.afterFinish}
+// play decides which clue the guess at a journal position counts for, if any.
+func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 	played := timing.Played()
 
 	// A code that stays accepted is used up, unless an earlier guess has made it unnecessary. If it no longer matches
@@ -214,10 +253,21 @@ func (g *guessReplay) play(seq uint32, e *submitted, at fsm.Time) {
 		return
 	}
 
-	// As in resolveClue, a code counts for the first clue that needs it. If none does, it may still have been played
-	// before a teammate's solve, which the clue's command finds out.
+	// As in resolveClue, a code counts for the first clue that needs it, as its answer or as the arrival. If none does,
+	// it may still have been played before a teammate's solve, which the clue's command finds out.
+	firstArrival := len(g.clues)
+	for _, i := range g.arrivals[seq] {
+		if i < firstArrival && g.awaitsArrival(i, seq, timing) {
+			firstArrival = i
+			taken = true
+		}
+	}
+
 	var spare *guessUse
 	for j, use := range g.uses[seq] {
+		if use.clue > firstArrival {
+			break
+		}
 		needed := g.isNeeded(use, e, played)
 		betterSpare := spare == nil || use.accepted
 		if use.wrong || g.stays(use, e) || !needed && !betterSpare || !g.wasPossible(use, seq, e, timing) {
@@ -268,8 +318,7 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 	// A code without a clue is recorded whatever the state of its clue. Any other guess shows that the team had the
 	// clue, under the rules and in the division of that time.
 	if e.clue != p.Clue && !use.accepted {
-		away := g.actual.Away(rule, &p) || seq < p.Arrival
-		if away || p.Skipped && p.SkippedAt < played {
+		if g.isAway(use.clue, seq) || p.Skipped && p.SkippedAt < played {
 			return false
 		}
 	} else if !g.strict && !g.courses.onOtherCourse(seq) {

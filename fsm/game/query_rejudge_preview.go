@@ -13,6 +13,15 @@ import (
 type TeamRejudges struct {
 	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	Clues []Rejudge  `cbor:"2,keyasint,omitempty"`
+
+	// Arrivals are for PlanRejudges, in the order of the journal.
+	Arrivals []ScannedArrival `cbor:"180,keyasint,omitempty"`
+}
+
+// ScannedArrival is a recorded guess that matches the station at which a team arrives for a clue.
+type ScannedArrival struct {
+	Seq  uint32     `cbor:"1,keyasint,omitempty"` // position in the journal, from 1
+	Clue fsm.ClueID `cbor:"2,keyasint,omitempty"`
 }
 
 // Of returns the command of a clue, or nil.

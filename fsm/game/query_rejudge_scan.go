@@ -98,7 +98,7 @@ func chooseGuess(
 ) (g view.RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
 	g = view.RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
-	if e.verdict == view.VerdictArrived {
+	if e.verdict == view.VerdictArrived && !(s.Arrivals && e.implicit) {
 		return g, false
 	}
 

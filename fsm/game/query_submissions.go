@@ -143,7 +143,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 // of the hunt. An equal digest is not enough, because all check-ins at a clue have the same one.
 func (cmd *Submit) repeatsMiss(t *state.Team, clue uint32) bool {
 	for e := range sameAnswers(t, new(guessDecoder), clue, cmd.Digest, cmd.Answer) {
-		same := e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media
+		same := e.answer == cmd.Answer && e.shownPosition() == cmd.Position && e.media == cmd.Media
 		advanced := e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial ||
 			e.verdict == view.VerdictPending || e.verdict == view.VerdictArrived
 		if same && e.version == cmd.Version && !advanced && !e.erased {

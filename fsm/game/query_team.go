@@ -132,7 +132,7 @@ func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress
 	show := func(seq uint32) {
 		e := find[*submitted](mustDecode(t.Journal.At(int(seq - 1))))
 		v.Accepted = append(v.Accepted, view.Guess{
-			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
+			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.shownPosition(), Media: e.media,
 			Player: abbreviate(e.player),
 		})
 	}

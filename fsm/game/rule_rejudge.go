@@ -47,7 +47,7 @@ type Rejudge struct {
 	// accepted does not count for this clue.
 	Rivals []fsm.ClueID `cbor:"6,keyasint,omitempty"`
 
-	// Replayed means that PlanRejudges has chosen Right, so the clue was unlocked for each of those guesses.
+	// Replayed means that PlanRejudges has chosen Right, so the team had the clue's task for each of those guesses.
 	Replayed bool `cbor:"110,keyasint,omitempty" level:"3"`
 }
 
@@ -177,7 +177,8 @@ func (r *review) candidates() (list []state.Acceptance) {
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
 		// A code without a clue is recorded even if its clue is locked, or the team has yet to arrive.
-		tooEarly := e.clue != r.was.Clue && (unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
+		tooEarly := !r.Replayed && e.clue != r.was.Clue &&
+			(unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
 		tooLate := r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at))
 		barred := g.Seq < unsolvedAt || taken[g.Seq] || tooEarly || tooLate
 		if !barred || r.was.HasAccepted(g.Seq) {

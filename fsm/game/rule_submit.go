@@ -108,7 +108,13 @@ type Submit struct {
 	Contact Contact `level:"2"`
 	// Accepted marks late play that staff have accepted. It counts at ClaimedAt.
 	Accepted bool `level:"3"`
+	// CountedFor is the only clue that a code without Clue can count for, or CountedForNone. A phone sets it when it
+	// sends a scan again that a restore has lost, because other clues of the station may have been unlocked since.
+	CountedFor fsm.ClueID `level:"3"`
 }
+
+// CountedForNone is the Submit.CountedFor of a code that matched no open clue. It is not a valid id.
+const CountedForNone fsm.ClueID = "-"
 
 // Target is a clue that a station's code solves, with the fields of Submit that depend on it.
 type Target struct {
@@ -143,6 +149,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.Added(c, 1, &cmd.Form, codeForm)
 	wire.Added(c, 2, &cmd.Contact, codeContact)
 	wire.Added(c, 3, &cmd.Accepted, wire.Bool)
+	wire.Added(c, 4, &cmd.CountedFor, wire.String)
 }
 
 func (cmd *Submit) validate() *fsm.Error {

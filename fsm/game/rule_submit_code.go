@@ -32,7 +32,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 	for n := 0; n <= len(cmd.Others) && best < advances; n++ {
 		target := cmd.target(n)
 		i, exists := h.Index[target.Clue]
-		if !exists {
+		if !exists || !cmd.mayCountFor(target.Clue) {
 			continue
 		}
 		unlockedAt := unlocks.At(i)
@@ -79,6 +79,8 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 	return cmd.Target
 }
 
+func (cmd *Submit) mayCountFor(clue fsm.ClueID) bool { return cmp.Or(cmd.CountedFor, clue) == clue }
+
 // Targets returns the clues that a matched submission may be for.
 func (cmd *Submit) Targets() []Target { return append([]Target{cmd.target(0)}, cmd.Others...) }
 
@@ -91,14 +93,15 @@ func (cmd *Submit) target(n int) Target {
 }
 
 // decideUnknownCode completes e for a code that belongs to no unlocked clue. It
-// uses nothing that the leader derived from the Target, so the code of a locked
+// shows nothing that the leader derived from the Target, so the code of a locked
 // clue cannot be told from one that does not exist, except by checkTimedUnlock.
 func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now fsm.Time) *fsm.Error {
 	if cmd.Target == "" && cmd.Match == Malformed {
 		return cmd.checkJudgeable()
 	}
 	for n := range 1 + len(cmd.Others) {
-		if err := cmd.timeClaim().checkTimedUnlock(h, t, cmd.target(n).Clue, now); err != nil {
+		clue := cmd.target(n).Clue
+		if err := cmd.timeClaim().checkTimedUnlock(h, t, clue, now); err != nil && cmd.mayCountFor(clue) {
 			return err
 		}
 	}
@@ -108,7 +111,9 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 	cooldown := &h.Rules.CodeCooldown
 	e.clue = state.NoClue
 	e.verdict = view.VerdictIncorrect
-	e.position = view.Position{} // the leader has kept it only if the Target uses it
+	if h.level() < 3 { // see shownPosition
+		e.position = view.Position{}
+	}
 	if repeated, _ := cmd.repeats(h, t, state.NoClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
 		e.startCooldown(h, t, &rules.Clue{Cooldown: *cooldown}, t.Progress(state.NoClue))
@@ -127,4 +132,13 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *state.Team, now fsm.Time) *fsm.
 		return state.WaitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil
+}
+
+// shownPosition returns the position that the team may see. The leader keeps that of a code only if one of its clues
+// uses it. If that clue was locked, a rejudge may need the position, but it would reveal that the code is real.
+func (e *submitted) shownPosition() view.Position {
+	if e.clue == state.NoClue {
+		return view.Position{}
+	}
+	return e.position
 }

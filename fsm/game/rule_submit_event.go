@@ -137,7 +137,7 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		wrong := state.WrongAnswer{Seq: seq, Clue: uint16(e.clue), InGrace: e.graceClaim != 0}
 		t.Wrong = append(partition.Grow(t.Wrong, 1), wrong)
 	}
-	if e.position.Valid {
+	if e.shownPosition().Valid {
 		t.Located = seq
 	}
 	if e.needsReview() {

@@ -15,7 +15,7 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
 	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.ClueID(e.clue) == cmd.Clue)
 	// A position that the clue does not use is dropped, and an edit may come between two attempts.
-	samePosition := e.position == cmd.Position || !e.position.Valid || !cmd.Position.Valid
+	samePosition := e.position == cmd.Position || !e.shownPosition().Valid || !cmd.Position.Valid
 	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
 }
 
@@ -50,7 +50,7 @@ func (h *hunt) submission(key string, rec *record) view.Submission {
 		ClaimedAt: e.claimedAt,
 		InGrace:   e.graceClaim != 0,
 		PlayedAt:  e.queued.CountedTime(0),
-		Position:  e.position,
+		Position:  e.shownPosition(),
 		Media:     e.media,
 		Distance:  e.distance,
 		Found:     e.found,

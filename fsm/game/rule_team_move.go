@@ -19,6 +19,9 @@ import (
 // possible on that course. Solves that were made on the new course are not questioned, so moving a team and moving it
 // back changes nothing.
 //
+// A skip unlocks what a solve would, but cannot be suspended. If the team has skipped a clue that it could not have
+// reached on the new course, the move is rejected.
+//
 // A move matches no guess again. A team that has played the new course by mistake gets those solves by a rejudge.
 
 // movedSolve is the solve that a clue has after a move. It is unsolved if the move only suspends one.
@@ -50,6 +53,21 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		if unquestioned || r.wasPlaying(p.Clue, timing) && r.wasUnlocked(i, p.PlayedAt(), true) {
 			kept[p.Clue] = p
 			r.solve(p.Clue, p.PlayedAt())
+		}
+		if r.tooMuchWork() {
+			return nil, errMoveTooLarge(t)
+		}
+	}
+
+	for _, c := range t.Charges {
+		i, exists := h.Index[h.ClueID(c.Clue)]
+		if c.Kind != state.ChargeSkip || !exists || !moved.Counts(c.Clue) || !courses.onOtherCourse(c.Seq) {
+			continue
+		}
+		if at := t.Progress(c.Clue).SkippedAt; !r.wasReached(i, at) {
+			return nil, fsm.Errorf(fsm.Conflict, "team %s has skipped clue %s, which it could not have reached in "+
+				"that division; to move it, first unlock that clue for it as of %v, or reset it",
+				t.ID, h.ClueID(c.Clue), at)
 		}
 		if r.tooMuchWork() {
 			return nil, errMoveTooLarge(t)

@@ -45,8 +45,9 @@ var (
 	UpdateTeam = declare[TeamPath, TeamPatch, Team](Operation{
 		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: permission.Organize,
 		Summary: "Change a team",
-		Doc:     "Fields that are absent keep their values.",
-		Errors:  []fsm.Kind{fsm.BudgetExceeded},
+		Doc: "Fields that are absent keep their values. A move to another division is a conflict if the team has " +
+			"skipped a clue that it could not have reached there.",
+		Errors:  []fsm.Kind{fsm.BudgetExceeded, fsm.Conflict},
 		MaxBody: MaxBody,
 	})
 	RotateTeamToken = declare[TeamPath, None, TeamCreated](Operation{

@@ -26,6 +26,10 @@ type Guess struct {
 	// with would_finish and not recorded, so that the client can ask the player first.
 	NoFinish bool `json:"no_finish,omitempty"`
 
+	// CountedFor is for a code without a clue that is sent again after a restore: the clue in its first response, or
+	// "-" if that had none. The code then counts for no other clue, even if one has been unlocked since.
+	CountedFor fsm.ClueID `json:"counted_for,omitempty"`
+
 	// Contact is the stamp of the latest checkpoint that the phone had when the guess was made. With it, timers and
 	// unlocks run from claimed_at, but from no earlier than the stamp. An invalid stamp is ignored.
 	Contact string `json:"contact,omitempty"`
@@ -96,6 +100,10 @@ func (g *Guess) Check() error {
 	}
 
 	switch {
+	case g.CountedFor != "" && g.Clue != "":
+		return Invalid("counted_for", "is only for a code without a clue")
+	case g.CountedFor != "" && g.CountedFor != game.CountedForNone && !fsm.ValidID(string(g.CountedFor)):
+		return Invalid("counted_for", `must be the id of a clue, or "-"`)
 	case g.NoFinish && g.Clue != "":
 		return Invalid("no_finish", "is only for a code without a clue")
 	case g.Media != "" && g.Answer != "":
@@ -127,6 +135,8 @@ func (g *Guess) Command(e partition.Envelope) game.Submit {
 		Media:    g.Media,
 		Player:   g.Player,
 		NoFinish: g.NoFinish,
+
+		CountedFor: g.CountedFor,
 	}
 	if g.ClaimedAt != nil {
 		cmd.ClaimedAt = *g.ClaimedAt

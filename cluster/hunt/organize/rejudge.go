@@ -129,7 +129,7 @@ type teamPlan struct {
 
 // plan returns a plan for each team of a batch, ordered by team.
 func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPlan, error) {
-	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue}
+	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue, Arrivals: s.replays}
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
 	}
@@ -187,6 +187,12 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 		}
 
 		outcome := s.match(t.Team, g)
+		for _, target := range outcome.Targets() {
+			if s.replays && g.Clue == "" && target.Match == game.Arrived {
+				out.Arrivals = append(out.Arrivals, game.ScannedArrival{Seq: g.Seq, Clue: target.Clue})
+			}
+		}
+
 		rightFor := s.rightTargets(g, &outcome)
 		for _, target := range rightFor {
 			cmd := commandFor(target.Clue)
@@ -267,6 +273,7 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 		byTeam := map[fsm.TeamID]*teamPlan{}
 		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
 			p := plans[0]
+			size += len(p.Arrivals)
 			for i := range p.Clues {
 				size += 1 + len(p.Clues[i].Right) + len(p.Clues[i].Rivals)
 			}

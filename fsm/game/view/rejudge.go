@@ -15,6 +15,9 @@ type ScanGuesses struct {
 	After   uint32     `cbor:"4,keyasint,omitempty"` // records of that team to skip; see WholeTeam
 	Until   fsm.TeamID `cbor:"5,keyasint,omitempty"` // the last team; empty for all
 	Version uint64     `cbor:"6,keyasint,omitempty"` // of the hunt; the partition must have it, except for ScanWrong
+
+	// Arrivals adds the codes without a clue that counted only as an arrival. After an edit they may solve a clue.
+	Arrivals bool `cbor:"180,keyasint,omitempty"`
 }
 
 func (ScanGuesses) Number() Number[GuessPage] { return 22 }

@@ -249,7 +249,12 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 	}
 	if u.solves == nil {
 		for _, row := range u.T.Clues.Rows {
-			u.solves = append(u.solves, u.T.countedProgress(uint32(row.Clue)).doneAt())
+			at := u.T.countedProgress(uint32(row.Clue)).doneAt()
+			// Revoking a clue locks nothing again. But under the installed rules alone, it could not have been solved.
+			if u.CurrentOnly && u.H.Scoring.prices(uint32(row.Clue)).Revoked {
+				at = fsm.Never
+			}
+			u.solves = append(u.solves, at)
 		}
 		slices.Sort(u.solves)
 	}

@@ -23,8 +23,10 @@ export interface StoredEntry extends Entry {
   afterFinish?: boolean;
   /** Present once the server has accepted it, or has kept it as late play. */
   receipt?: Receipt;
-  /** If it is resent: the clue that the team had then, and whether it had the task. See awaitsClue. */
-  needs?: { clue: string; task: boolean };
+  /** If it is resent: the clue that the team had then, whether it had the task, and its solves. See awaitsClue. */
+  needs?: { clue?: string; task?: boolean; solves?: number };
+  /** If it is a resent code without a clue: the clue that it had counted for, or "-" for none. */
+  countedFor?: string;
   /** It is accepted or late, and not shown. It is kept only in case of a restore. */
   hidden?: boolean;
 }
@@ -34,6 +36,8 @@ export interface Receipt {
   at: number;
   /** The hunt's last restore that the action is known to have followed or survived, or 0. */
   restoredAt: number;
+  /** If the action must not overtake the solves of teammates: how many solves the team had before it. */
+  solves?: number;
 }
 
 /** Returns the fields to change in an entry, or undefined to leave it as it is. */

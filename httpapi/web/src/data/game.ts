@@ -264,10 +264,12 @@ export class Game {
     this.followOffline(state);
     this.publish();
 
-    // The end of a pause, an edit or an adjustment may allow a queued guess.
+    // The end of a pause, an edit or an adjustment may allow a queued guess. Without a session nothing does. Each
+    // attempt then reads the hunt again, which must not cause the next attempt at once.
     const { hunt, clues, timeline = [] } = this.previous ?? {};
     const adjusted = state.timeline.some((event, i) => event !== timeline[i] && event.type !== 'submission');
-    if (this.previous && (adjusted || state.hunt !== hunt)) void this.current?.outbox.flush({ cooldowns: true });
+    const mayBeAllowed = this.previous && state.session === 'joined' && (adjusted || state.hunt !== hunt);
+    if (mayBeAllowed) void this.current?.outbox.flush({ cooldowns: true });
 
     // A restore, a reset, an erasure or the end of the session affects the actions that the outbox keeps.
     const changed = state.timeline !== timeline || state.hunt !== hunt || state.clues.length !== clues?.length;

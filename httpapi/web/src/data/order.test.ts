@@ -5,6 +5,8 @@ import type { StoredEntry } from './entries';
 import type { Clue, Guess, Hunt, TeamEvent } from './model';
 import { awaitsConfirmation, Outbox } from './outbox';
 import {
+  asResent,
+  awaitsClue,
   excessPhotos,
   MAX_ACCEPTED,
   MAX_ACCEPTED_AGE,
@@ -386,4 +388,17 @@ describe('what is kept is limited', () => {
     const photos = [3, 2, 1].map((age) => entry(age, { hasPhoto: true, photoSize: MAX_ACCEPTED_BYTES / 2 }));
     expect(excessPhotos(photos)).toEqual([photos[0]]);
   });
+});
+
+test('a lost scan keeps its clue, and a lost finish waits for the solves of teammates', () => {
+  const resend = (entry: object) => ({ ...entry, ...asResent(entry as StoredEntry) }) as StoredEntry;
+  const state = (solves: number) => ({ team: { solves }, clues: [{ id: 'home' }] }) as ServerState;
+
+  expect(resend({ guess: { answer: '33' }, result: { verdict: 'incorrect' } }).countedFor).toBe('-');
+  const finish = resend({ guess: { answer: 'f' }, result: { clue: 'home' }, receipt: { solves: 2 } });
+  expect([finish.countedFor, awaitsClue(finish, state(1)), awaitsClue(finish, state(2))]).toEqual([
+    'home',
+    true,
+    false,
+  ]);
 });

@@ -169,7 +169,8 @@ export class Outbox {
     const result = await sending;
 
     if (kept) {
-      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server) };
+      const solves = kept.guess.buy ? server.team?.solves : undefined;
+      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server), solves };
       await this.table.add({ ...kept, claimedAt, receipt, status: 'accepted', hidden: true }, order);
     }
     return result;
@@ -343,7 +344,7 @@ export class Outbox {
 
   /** Sends an action that follows from a state of the server. If there was a restore since, the server rejects it. */
   private async send(entry: StoredEntry, server: ServerState): Promise<Submission | undefined> {
-    const { key, guess, player, claimedAt, delayed, afterFinish, media, origin } = entry;
+    const { key, guess, player, claimedAt, delayed, afterFinish, media, origin, countedFor } = entry;
     const { hunt, team } = this.options;
     const { photo, mayFinish, hint, skip, buy, ...fields } = guess;
     const params = { path: { hunt, team }, header: { 'Idempotency-Key': key, ...restoreHeader(server) } };
@@ -371,7 +372,8 @@ export class Outbox {
     }
 
     // A message on a socket has no header. It needs none if the socket's state has the same restore.
-    const sent = { ...fields, ...common, media, no_finish: guess.clue || mayFinish ? undefined : true };
+    const no_finish = guess.clue || mayFinish ? undefined : true;
+    const sent = { ...fields, ...common, media, no_finish, counted_for: countedFor };
     const sameRestore = restoredAt(this.options.server()) === restoredAt(server);
     const onSocket = sameRestore ? this.options.submit?.(key, sent) : undefined;
     const result = await (onSocket ??
@@ -410,12 +412,14 @@ export class Outbox {
 
   private async accept(entry: StoredEntry, result: Submission | undefined, server: ServerState): Promise<void> {
     // The later actions are marked first, so that closing the page between the two steps cannot skip that.
-    if (entry.guess.mayFinish && result?.verdict === 'correct' && this.options.endsPlay?.(result.clue)) {
+    const finishes = entry.guess.mayFinish && result?.verdict === 'correct' && this.options.endsPlay?.(result.clue);
+    if (finishes) {
       const later = (await this.table.list()).filter((e) => e.status === 'queued' && e.order > entry.order);
       for (const { key } of later) await this.table.update(key, { afterFinish: true });
     }
 
-    const receipt = { at: Date.parse(result?.at ?? '') || serverClock.now(), restoredAt: restoredAt(server) };
+    const solves = finishes ? result.solves - 1 : entry.receipt?.solves;
+    const receipt = { at: Date.parse(result?.at ?? '') || serverClock.now(), restoredAt: restoredAt(server), solves };
     await this.table.update(entry.key, {
       status: 'accepted',
       result,

@@ -17,7 +17,7 @@ export const MAX_ACCEPTED_BYTES = 32 << 20;
 const CLOCK_MARGIN = 60_000;
 
 /** What the outbox needs of the server's state. It is never the provisional one. */
-export type ServerState = Pick<GameState, 'session' | 'hunt' | 'clues' | 'timeline'>;
+export type ServerState = Pick<GameState, 'session' | 'hunt' | 'team' | 'clues' | 'timeline'>;
 
 /** Without a session the hunt may show a restore, but there is no timeline to say what it has lost. */
 function lastRestore({ session, hunt }: ServerState): string | undefined {
@@ -63,7 +63,7 @@ export function isRecorded({ status, guess, result }: StoredEntry, timeline: Tea
 }
 
 /** Returns the changes that queue an accepted action again. */
-export function asResent({ status, guess, result }: StoredEntry): Partial<StoredEntry> {
+export function asResent({ status, guess, result, receipt, countedFor }: StoredEntry): Partial<StoredEntry> {
   const clue = guess.buy || status === 'rejected' ? undefined : (guess.clue ?? result?.clue);
   return {
     status: 'queued',
@@ -73,16 +73,22 @@ export function asResent({ status, guess, result }: StoredEntry): Partial<Stored
     delayed: true,
     hidden: false,
     reuploaded: false,
-    needs: clue ? { clue, task: result?.verdict !== 'arrived' } : undefined,
+    needs: { clue, task: result?.verdict !== 'arrived', solves: receipt?.solves },
+    // A timer or a teammate may have unlocked another clue of the station since.
+    countedFor: result && !guess.clue ? (result.clue ?? '-') : countedFor,
   };
 }
 
 /**
  * Reports whether a lost action must wait, because its clue is locked again. A teammate's phone may still have to
  * send what unlocked it. If the action went first, it would be rejected, or be recorded as a wrong code.
+ *
+ * A finish and a purchase also wait for the team's other solves. The finish would shut those out, and a purchase may
+ * need their keys.
  */
-export function awaitsClue({ needs }: StoredEntry, { clues }: ServerState): boolean {
-  return !!needs && !clues.some(({ id, arrive }) => id === needs.clue && !(needs.task && arrive));
+export function awaitsClue({ needs = {} }: StoredEntry, { clues, team }: ServerState): boolean {
+  const locked = !!needs.clue && !clues.some(({ id, arrive }) => id === needs.clue && !(needs.task && arrive));
+  return locked || (team?.solves ?? 0) < (needs.solves ?? 0);
 }
 
 /** Returns the entries to delete. An action that the server has never had stays until it is sent. */
