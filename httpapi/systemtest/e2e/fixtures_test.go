@@ -61,6 +61,17 @@ func (f *fixture) serveDirectory(t *testing.T, dir string, conf local.Config) {
 	f.playOn(c)
 	c.mustCLI("operator", "finalize")
 	f.compare(c, everyPath)
+
+	// Results must not change by upgrading. A partition applies the new level only from its next command on, and ranks
+	// its teams again only for a new version of the hunt. A pause from before all play causes both.
+	isLeaderboard := func(path string) bool { return strings.HasSuffix(path, "/leaderboard") }
+	for path := range f.Responses {
+		if isLeaderboard(path) {
+			c.mustSend("POST", strings.TrimSuffix(path, "/leaderboard")+"/pauses",
+				`{"from": "2019-01-01T00:00:00Z", "until": "2019-01-01T00:01:00Z"}`)
+		}
+	}
+	f.compare(c, isLeaderboard, "version")
 }
 
 func (f *fixture) restoreBackup(t *testing.T, dir string, conf local.Config) {

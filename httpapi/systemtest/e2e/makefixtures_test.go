@@ -153,6 +153,10 @@ func (c *cluster) playScript(root, id string) (reads []string) {
 			if code := firstString(resp, "code"); code != "poor_fix" && code != "not_there" {
 				c.t.Fatalf("POST %s: %s", path, resp)
 			}
+		case method == "LATE":
+			if _, resp := c.trySend(0, "POST", path, body); !strings.Contains(resp, `"late":true`) {
+				c.t.Fatalf("POST %s: %s", path, resp)
+			}
 		case method == "GET" && name == "":
 			reads = append(reads, path)
 		default:
