@@ -52,7 +52,7 @@ full() {
 	tagged_packages >"$results/tagged"
 	while read -r package; do
 		case $package in
-		*/e2e | */faulttest) processes+=("$package") ;;
+		*/e2e | */faulttest | */properties) processes+=("$package") ;;
 		*/simulation | */costs | */traffic | cairn/store | cairn/fsm/*) background+=("$package") ;;
 		*) others+=("$package") ;;
 		esac

@@ -1,0 +1,222 @@
+// Package randomhunt generates valid hunt documents that mix features, and the guesses that fit them.
+//
+// It reads the document's schema, so a new field appears in generated hunts without a change here. The schema does
+// not say which fields depend on or exclude each other. A hunt therefore grows from a minimal one, a field at a time,
+// and keeps each field that document.Parse accepts. Where the schema is not enough to find a useful value, the tables
+// in samples.go help. TestEveryFieldAppears names a field that needs an entry there.
+package randomhunt
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+)
+
+// Object is a JSON object, such as a hunt's document.
+type Object = map[string]any
+
+// Generator makes hunts. They depend only on its fields, and on the schema.
+type Generator struct {
+	Rand *rand.Rand
+	// Start is when play begins. The times in a hunt lie in the 45 minutes that follow.
+	Start fsm.Time
+	// Chances replaces entries of the table chances. With 0, a field never appears.
+	Chances map[string]float64
+
+	hunt Object
+	used map[string]bool // by the name of a field: whether this hunt uses it
+	ids  int
+}
+
+// attempts is how many values a field gets before it is left out.
+const attempts = 6
+
+// slot is a field of one object of the hunt. It may be absent.
+type slot struct {
+	object Object
+	field
+}
+
+// Hunt returns a valid document that has the fields of base, which must be valid in a hunt with any clues. Objects in
+// base may get further fields.
+func (g *Generator) Hunt(base Object) Object {
+	g.used = map[string]bool{}
+	g.ids = 0
+	g.hunt = Object{"id": "walk", "languages": []any{"en", "de"}, "clues": []any{}}
+	maps.Copy(g.hunt, clone(base))
+
+	// What other fields refer to comes first.
+	for _, name := range []string{"stations", "rounds"} {
+		for g.hunt[name] == nil {
+			g.hunt[name] = g.draw(huntSchema().field(name))
+		}
+	}
+	for want, tries := 4+g.Rand.IntN(4), 0; len(g.hunt["clues"].([]any)) < want; tries++ {
+		if g.addClue(); tries > 1000 {
+			panic(fmt.Sprintf("randomhunt: no clue is valid in %s", Encode(g.hunt)))
+		}
+	}
+
+	// A field may be valid only beside another one that comes later, so each gets a second turn.
+	g.fill(g.fill(g.wanted(huntSchema(), g.hunt)))
+	return g.hunt
+}
+
+// Edit returns a valid variant of a hunt of this generator, in which a clue or one of the selected fields is added,
+// removed or replaced. It is the same hunt if no such edit was found.
+func (g *Generator) Edit(hunt Object, selected func(name string) bool) Object {
+	for range 100 {
+		g.hunt = clone(hunt)
+		clues := g.hunt["clues"].([]any)
+
+		// Most fields are absent, and the few that are present matter more.
+		present := g.Rand.IntN(3) > 0
+		slots := slices.DeleteFunc(slotsOf(huntSchema(), g.hunt), func(s slot) bool {
+			isIdentity := s.key == "id" || s.name == "Hunt.clues"
+			return s.isPresent() != present || isIdentity || !selected(s.name) || g.chance(s.name) == 0
+		})
+		s := pick(g, slots...)
+
+		switch n := g.Rand.IntN(10); {
+		case n == 0:
+			g.addClue()
+		case n == 1 && len(clues) > 2:
+			i := g.Rand.IntN(len(clues))
+			g.hunt["clues"] = slices.Delete(clues, i, i+1)
+		case n < 5 && present:
+			delete(s.object, s.key)
+		default:
+			g.set(s)
+		}
+		if g.isValid() && Encode(g.hunt) != Encode(hunt) {
+			return g.hunt
+		}
+	}
+	return hunt
+}
+
+// addClue inserts a clue with few fields at a random position, if that is valid.
+func (g *Generator) addClue() {
+	clues := g.hunt["clues"].([]any)
+	list := huntSchema().field("clues")
+	clue := g.draw(list.with(list.Items))
+	g.hunt["clues"] = slices.Insert(slices.Clone(clues), g.Rand.IntN(len(clues)+1), clue)
+	if !g.isValid() {
+		g.hunt["clues"] = clues
+	}
+}
+
+// wanted returns the absent fields in a value that are to be set.
+//
+// If every hunt had each field with the same small chance, most would have one of many features, and few would have
+// enough of two features for them to meet. So each hunt first selects its fields, and then uses those often.
+func (g *Generator) wanted(f field, value any) []slot {
+	return slices.DeleteFunc(slotsOf(f, value), func(s slot) bool {
+		if _, decided := g.used[s.name]; !decided {
+			g.used[s.name] = g.Rand.Float64() < g.chance(s.name)
+		}
+		return s.isPresent() || !g.used[s.name] || g.Rand.Float64() >= density(s.name)
+	})
+}
+
+func (g *Generator) chance(name string) float64 {
+	for _, table := range []map[string]float64{g.Chances, chances} {
+		if chance, listed := table[name]; listed {
+			return chance
+		}
+	}
+	if excluded[name] != "" {
+		return 0
+	}
+	return defaultChance
+}
+
+// fill sets fields in random order, and then those of their values. It returns the ones that it could not set.
+func (g *Generator) fill(slots []slot) (failed []slot) {
+	for len(slots) > 0 {
+		i := g.Rand.IntN(len(slots))
+		s := slots[i]
+		slots = slices.Delete(slots, i, i+1)
+
+		if g.set(s) {
+			slots = append(slots, g.wanted(s.field, s.object[s.key])...)
+		} else {
+			failed = append(failed, s)
+		}
+	}
+	return failed
+}
+
+// set gives a field a value with which the hunt is valid, and reports whether it has found one.
+func (g *Generator) set(s slot) bool {
+	old, wasPresent := s.object[s.key]
+	tried := map[string]bool{}
+	for range attempts {
+		value := g.draw(s.field)
+		if tried[Encode(value)] {
+			continue
+		}
+		tried[Encode(value)] = true
+
+		s.object[s.key] = value
+		_, err := document.Parse([]byte(Encode(g.hunt)))
+		if err == nil {
+			return true
+		}
+		if strings.Contains(err.Error(), fmt.Sprintf("unknown field %q", s.key)) { // it is for another kind of answer
+			break
+		}
+	}
+
+	if s.object[s.key] = old; !wasPresent {
+		delete(s.object, s.key)
+	}
+	return false
+}
+
+func (g *Generator) isValid() bool {
+	_, err := document.Parse([]byte(Encode(g.hunt)))
+	return err == nil
+}
+
+func (s slot) isPresent() bool {
+	_, present := s.object[s.key]
+	return present
+}
+
+// slotsOf returns the fields of all objects in a value, in a fixed order.
+func slotsOf(f field, value any) (slots []slot) {
+	f.walk(value, func(f field, value any) {
+		if object, ok := value.(Object); ok {
+			for _, inner := range f.fields() {
+				slots = append(slots, slot{object, inner})
+			}
+		}
+	})
+	return slots
+}
+
+// Encode returns a value as JSON.
+func Encode(value any) string {
+	data, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return string(data)
+}
+
+// clone returns a deep copy, which has only the types of decoded JSON.
+func clone[T any](value T) (out T) {
+	if err := json.Unmarshal([]byte(Encode(value)), &out); err != nil {
+		panic(err)
+	}
+	return out
+}
+
+func pick[T any](g *Generator, options ...T) T { return options[g.Rand.IntN(len(options))] }

@@ -1,0 +1,250 @@
+//go:build full
+
+package properties
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/cluster/hunt/hunttest/randomhunt"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+const adminToken = apitest.Admin
+
+// TestRejudge checks that play under a wrong document, a correction and a rejudge with revoke give the result of the
+// same guesses under the right document.
+func TestRejudge(t *testing.T) {
+	required := []string{"a solve is added", "a solve is revoked", "a place changes"}
+	eachSeed(t, 12, required, func(tr *trial) {
+		right := tr.Hunt(nil)
+		reference := tr.newWorld("right", right)
+		teams := reference.drawTeams(2)
+		for range 3 {
+			tr.log = nil
+			checkRejudge(tr, reference, right, teams)
+		}
+	})
+}
+
+// correctable reports whether a rejudge is meant to make up for a mistake in a field. It changes neither who plays nor
+// when they started, and it moves no prize.
+func correctable(name string) bool {
+	others := []string{
+		"Hunt.state", "Hunt.divisions", "Hunt.categories", "Hunt.registration", "Hunt.clock", "Clock.start",
+		"Hunt.prizes",
+	}
+	return !slices.Contains(others, name) && !strings.HasPrefix(name, "Prize.")
+}
+
+func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTeam) {
+	wrong := right
+	for range 1 + tr.Rand.IntN(4) {
+		wrong = tr.Edit(wrong, correctable)
+	}
+
+	w := tr.newWorld("wrong", wrong)
+	w.register(teams)
+	var guesses []action
+	for range 40 {
+		w.setTime(w.nextTime())
+		a := w.drawAction(pick(tr, w.teamIDs()...), reference.document)
+		if a.kind == "guess" && w.act(a).isRecorded() {
+			guesses = append(guesses, a)
+		}
+	}
+	end := w.now + 1_000_000
+
+	// A rejected guess leaves nothing to judge again. Leaving one out may get others rejected, in either world.
+	replay := func(name string, hunt object) (w *world, complete bool) {
+		w = tr.newWorld(name, hunt)
+		w.register(teams)
+		before := len(guesses)
+		guesses = slices.DeleteFunc(guesses, func(a action) bool { return !w.act(a).isRecorded() })
+		return w, len(guesses) == before
+	}
+	original, complete := replay("right", right)
+	for !complete {
+		tr.log = nil
+		w, _ = replay("wrong", wrong)
+		original, complete = replay("right", right)
+	}
+	w.setTime(end)
+	original.setTime(end)
+
+	// Teams keep the points of a clue that is deleted, unless the correction says otherwise.
+	corrected := object{"revoked_clues": []fsm.ClueID{"gone"}}
+	for _, c := range w.document.Clues {
+		if reference.document.Clue(c.ID) == nil {
+			corrected["revoked_clues"] = append(corrected["revoked_clues"].([]fsm.ClueID), c.ID)
+		}
+	}
+	for key, value := range right {
+		if key != "revoked_clues" && key != "state" {
+			corrected[key] = value
+		}
+	}
+	tr.note("--- the correction")
+	w.cluster.Game().Prizes.Maintain(tr.Context())
+	w.mustSend("PUT", huntPath, corrected, "If-Match", "*")
+	w.readDocument()
+	before := w.result()
+
+	preview := decode[rest.Rejudge](w, w.organize("POST", "/rejudge", object{"revoke": true, "dry_run": true}))
+	made := decode[rest.Rejudge](w, w.organize("POST", "/rejudge", object{"revoke": true}))
+	tr.requireEqual("the changes differ from their preview", made.Changes, preview.Changes)
+	for _, again := range []*world{w, original} {
+		changes := decode[rest.Rejudge](w, again.organize("POST", "/rejudge", object{"revoke": true})).Changes
+		tr.requireEqual("a rejudge changes a result that is right", changes, []any{})
+	}
+
+	after := w.result()
+	for _, team := range w.teamIDs() {
+		tr.count("a solve is added", len(after.Solves[team]) > len(before.Solves[team]))
+		tr.count("a solve is revoked", len(after.Solves[team]) < len(before.Solves[team]))
+		tr.count("a place changes", after.row(team).Rank != before.row(team).Rank)
+	}
+	got, want := w.end(), original.end()
+
+	// What a team was shown is not taken back. "Rejudging" in docs/organize/results.md lists these cases.
+	if !slices.Equal(w.judgedGuesses(), original.judgedGuesses()) {
+		tr.count("excepted: other guesses have gone to a judge", true)
+		return
+	}
+	for _, team := range w.teamIDs() {
+		if !slices.Equal(read[rest.Team](w, teamPath(team)).Route, read[rest.Team](original, teamPath(team)).Route) {
+			tr.count("excepted: a team keeps its spread order", true)
+			return
+		}
+	}
+	pricedAlike := !slices.ContainsFunc(guesses, func(a action) bool {
+		told, due := w.outcomes[a.at], original.outcomes[a.at]
+		clue := original.document.Clue(a.guess.Clue)
+		priced := clue != nil && original.document.WrongAnswer(clue) != rules.WrongAnswer{}
+		excused := due.Verdict == "correct" || due.Verdict == "partial" || due.Verdict == "already_solved"
+		return priced && !excused && (told.Verdict == "incorrect") != (due.Verdict == "incorrect")
+	})
+	tr.count("excepted: a verdict decides a price", !pricedAlike)
+	if pricedAlike || !strings.Contains(randomhunt.Encode(right), `"score"`) {
+		tr.requireEqual("the solves after the rejudge", got.Solves, want.Solves)
+	}
+	if pricedAlike && !slices.Contains(original.document.Ranking, "release_time") {
+		tr.count("the leaderboards are compared", true)
+		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
+	}
+}
+
+// judgedGuesses lists the items of the inbox.
+func (w *world) judgedGuesses() (items []string) {
+	for _, state := range []string{"open", "closed"} {
+		for _, item := range read[rest.Inbox](w, "/inbox?state="+state).Inbox {
+			items = append(items, fmt.Sprint(item.At, item.Review))
+		}
+	}
+	slices.Sort(items)
+	return items
+}
+
+// TestMove checks that a move to another division and back changes nothing, and that a moved team has no solve and no
+// place that a team of its new division could not have.
+func TestMove(t *testing.T) {
+	required := []string{
+		"a shared clue's solve is suspended", "a moved team loses its finish", "a moved team has a place",
+	}
+	eachSeed(t, 12, required, func(tr *trial) {
+		tr.Chances = map[string]float64{
+			"Hunt.divisions": 1, "Hunt.registration": 0, "Hunt.finish_clue": 1, "Clue.unlock": 1, "Clue.skip": 0.4,
+		}
+		hunt := tr.Hunt(nil)
+		for range 3 {
+			tr.log = nil
+			checkMove(tr, hunt)
+		}
+	})
+}
+
+func checkMove(tr *trial, hunt object) {
+	w := tr.newWorld("moved", hunt)
+	teams := w.drawTeams(2)
+	w.register(teams)
+	judged := tr.oneIn(2)
+	var actions []action
+	for range 36 {
+		w.setTime(w.nextTime())
+		a := w.drawAction(pick(tr, "red", "red", fsm.TeamID("blue")))
+		if o := w.act(a); o.isRecorded() && (a.kind != "guess" || o.Clue != "") {
+			actions = append(actions, a)
+		}
+		if judged {
+			w.judge(func(rest.InboxItem) string { return "accept" })
+		}
+	}
+	w.setTime(w.nextTime())
+
+	// This is all that staff and the teams see of the result, including a frozen leaderboard.
+	everything := func() (all []any) {
+		for _, team := range w.teamIDs() {
+			board := w.send("GET", huntPath+"/leaderboard?consistency=strong", w.teams[team].Token, nil)
+			all = append(all, decode[rest.Leaderboard](w, board).Leaderboard, read[rest.Team](w, teamPath(team)).Clues)
+			all = append(all, read[rest.Clues](w, teamPath(team)+"/clues").Keys)
+		}
+		return append(all, w.result())
+	}
+	home, away := teams[0].Division, w.document.Divisions[0].ID
+	if away == home {
+		away = w.document.Divisions[1].ID
+	}
+	moveTo := func(division string) {
+		w.organize("PATCH", "/teams/red", object{"division": division})
+		w.setTime(w.now + 2_000_000) // cached values expire
+	}
+	w.setTime(w.now + 4*3600_000_000) // after all timers
+	before, atHome := everything(), w.result()
+	if r := w.send("PATCH", huntPath+"/teams/red", adminToken, object{"division": away}); r.Code != http.StatusOK {
+		if !strings.Contains(r.Body.String(), "has skipped clue") {
+			tr.Fatalf("the move failed: %s", r.Body)
+		}
+		tr.count("a skip prevents the move", true)
+		return
+	}
+	moveTo(home)
+	tr.requireEqual("after moving back", everything(), before)
+
+	moveTo(away)
+	got := w.end()
+
+	teams[0].Division = away
+	native := tr.newWorld("native", hunt)
+	native.register(teams)
+	for _, a := range actions {
+		// A move judges no guess again, so a scan stays with its clue. It is also the arrival at any other.
+		isScan := a.kind == "guess" && a.guess.Clue == ""
+		a.guess.Clue = w.outcomes[a.at].Clue
+		native.act(a)
+		for _, c := range native.document.Clues {
+			if isScan && c.Arrive != nil && c.Arrive.Station != "" &&
+				native.document.Station(c.Arrive.Station).Code == a.guess.Answer {
+				a.guess.Clue = c.ID
+				native.act(a)
+			}
+		}
+		if judged {
+			native.judge(func(rest.InboxItem) string { return "accept" })
+		}
+	}
+	native.setTime(w.now)
+	tr.requireNoGain("the move", "red", got, native.end())
+
+	shown := read[rest.Timeline](w, "/teams/red/timeline").Events
+	tr.count("a shared clue's solve is suspended", slices.ContainsFunc(shown, func(e rest.Event) bool {
+		return e.Type == "rejudged"
+	}))
+	tr.count("a moved team loses its finish", atHome.row("red").FinishedAt != nil && got.row("red").FinishedAt == nil)
+	tr.count("a moved team has a place", got.row("red").Rank != 0 && w.document.FinishRequired())
+}

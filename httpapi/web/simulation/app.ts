@@ -1,0 +1,5 @@
+/** What a simulated phone runs: the player app without its screens. */
+
+export { Game } from '../src/data/game';
+export { awaitsConfirmation } from '../src/data/outbox';
+export { needsOf } from '../src/player/guess/needs';
