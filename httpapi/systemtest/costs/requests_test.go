@@ -40,7 +40,7 @@ var queryValues = map[string][]string{
 	"name":          {"clues.csv"},
 	"id":            {"copy"},
 
-	"page_token": nil, "time_zone": nil, "verbose": nil, "reason": nil, "course": nil, "q": nil,
+	"page_token": nil, "time_zone": nil, "verbose": nil, "reason": nil, "course": nil, "q": nil, "claimed_at": nil,
 }
 
 // pathValues replace the value of a parameter in the path of one operation.
