@@ -66,6 +66,7 @@ POST T/purchases {"clue": "crypt"}
 GET H/wrong_answers
 GET H/shared_answers
 POST H/prizes:redeem {"ticket": "$TICKET"}
+POST H/prizes:unredeem {"ticket": "$TICKET"}
 GET H/prizes
 GET H/prizes/mug/winners
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
@@ -156,11 +157,20 @@ DELETE H
 POST /archives $ARCHIVE
 POST H/results $ARCHIVE
 POST H/prizes/mug/resume {"skip": 2}
--POST /hunts {"id": "fair", "clues": [{"id": "a", "answers": ["yes"]}], "prizes": [{"id": "ride", "title": "A free ride", "clue": "a", "codes": ["RIDE-7KQ4"]}]}
+-POST /hunts {"id": "fair", "clues": [{"id": "a", "answers": ["yes"]}], "prizes": [{"id": "ride", "title": "A free ride", "clue": "a", "codes": ["RIDE-7KQ4", "RIDE-M2XD"], "per_address": 5}, {"id": "cup", "title": "The cup", "rank": 1}]}
 -POST /hunts/fair/teams {"id": "owls", "name": "The Owls"}
 -POST /hunts/fair/teams/owls/submissions {"clue": "a", "answer": "yes"}
 POST /hunts/fair/prizes/ride/winners/owls/collect
+POST /hunts/fair/prizes/ride/winners/owls/uncollect
 POST /hunts/fair/prizes/ride/winners/owls/revoke
+GET /hunts/fair/prizes/ride/held
+POST /hunts/fair/prizes/ride/approve {"team": "owls"}
+-POST /hunts/fair/teams {"id": "larks", "name": "The Larks"}
+POST /hunts/fair/prizes/ride/awards {"team": "larks"}
+-POST /hunts/fair/state {"state": "closed"}
+GET /hunts/fair/prizes/cup/candidates
+GET /hunts/fair/prizes:preview
+POST /hunts/fair/prizes:award {"while_frozen": false}
 GET /whoami
 GET /routing
 GET /cluster

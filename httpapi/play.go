@@ -35,6 +35,7 @@ func handleMove(c *call) error {
 // error.
 func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submission, error) {
 	begin := time.Now() // excludes the upload of the body
+	in.Address = c.Holder.Address
 	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, in)
 
 	// A malformed guess never reaches the cluster, and says nothing about its health.

@@ -11,6 +11,14 @@ var prizeRoutes = []route{
 	bind(rest.ListPrizeWinners, listPrizeWinners),
 	bind(rest.RedeemPrizeTicket, redeemPrizeTicket),
 	bind(rest.CollectPrize, collectPrize),
+	bind(rest.UnredeemPrizeTicket, unredeemPrizeTicket),
+	bind(rest.UncollectPrize, uncollectPrize),
+	bind(rest.PreviewAwards, previewAwards),
+	bind(rest.AwardPrizes, awardPrizes),
+	bind(rest.GivePrize, givePrize),
+	bind(rest.ListPrizeCandidates, listPrizeCandidates),
+	bind(rest.ListHeldWins, listHeldWins),
+	bind(rest.ApproveHeldWins, approveHeldWins),
 	bind(rest.RevokePrize, revokePrize),
 	bind(rest.ResumePrize, resumePrize),
 }
@@ -63,6 +71,41 @@ func redeemPrizeTicket(c *call, _ rest.HuntPath, in rest.Ticket) (*rest.Collecti
 
 func collectPrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Collection, error) {
 	return c.game.Prizes.Collect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number))
+}
+
+func unredeemPrizeTicket(c *call, _ rest.HuntPath, in rest.Ticket) (*rest.Winner, error) {
+	return c.game.Prizes.Unredeem(c.Ctx, c.session, c.key, in.Ticket)
+}
+
+func uncollectPrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) {
+	return c.game.Prizes.Uncollect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number))
+}
+
+func previewAwards(c *call, _ rest.HuntPath, _ rest.None) (*rest.Awarding, error) {
+	return c.game.Prizes.Preview(c.Ctx, c.session)
+}
+
+func awardPrizes(c *call, _ rest.HuntPath, in rest.NewAwarding) (*rest.Awarding, error) {
+	return c.game.Prizes.Award(c.Ctx, c.session, in.WhileFrozen)
+}
+
+func givePrize(c *call, p rest.PrizePath, in rest.NewAward) (*rest.Winner, error) {
+	return c.game.Prizes.Give(c.Ctx, c.session, p.Prize, in.Team)
+}
+
+func listPrizeCandidates(c *call, p rest.PrizePath, _ rest.None) (*rest.Candidates, error) {
+	list, err := c.game.Prizes.Candidates(c.Ctx, c.session, p.Prize)
+	return &rest.Candidates{Candidates: list}, err
+}
+
+func listHeldWins(c *call, p rest.PrizePath, _ rest.None) (*rest.Held, error) {
+	list, teams, err := c.game.Prizes.Held(c.Ctx, c.session, p.Prize)
+	return &rest.Held{Teams: teams, Addresses: list}, err
+}
+
+func approveHeldWins(c *call, p rest.PrizePath, in rest.NewApproval) (*rest.Approval, error) {
+	won, missed, err := c.game.Prizes.Approve(c.Ctx, c.session, p.Prize, in.Team)
+	return &rest.Approval{Won: won, Missed: missed}, err
 }
 
 func revokePrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) {

@@ -119,7 +119,15 @@ GET    /v1/hunts/maze/prizes/mug/winners                a    f     f    f    f  
 POST   /v1/hunts/maze/prizes/mug/resume                 a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/prizes/mug/winners/red/collect    a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/prizes/mug/winners/red/revoke     a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/winners/red/uncollect  a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/awards                 a    f     f    f    f        n    n      n     f
+GET    /v1/hunts/maze/prizes/mug/candidates             a    f     f    f    f        n    n      n     f
+GET    /v1/hunts/maze/prizes/mug/held                   a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/prizes/mug/approve                a    f     f    f    f        n    n      n     f
+GET    /v1/hunts/maze/prizes:preview                    a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/prizes:award                      a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/prizes:redeem                     a    f     f    f    f        n    n      n     n
+POST   /v1/hunts/maze/prizes:unredeem                   a    f     f    f    f        n    n      n     n
 GET    /v1/hunts/maze/inbox                             a    f     f    f    f        y    y      y     y
 GET    /v1/hunts/lake/inbox                             a    f     f    f    y        f    y      y     f
 GET    /v1/hunts/lake/inbox/fish.2                      a    f     f    f    n        f    n      n     f
@@ -278,6 +286,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,
 	"POST /v1/hunts/maze/inbox/blue.2/answer":   `{"text":"Left"}`,
 	"POST /v1/hunts/maze/prizes:redeem":         `{"ticket":"x"}`,
+	"POST /v1/hunts/maze/prizes:unredeem":       `{"ticket":"x"}`,
+	"POST /v1/hunts/maze/prizes/mug/awards":     `{"team":"red"}`,
 	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
 	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,

@@ -83,7 +83,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
 
 	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
-	s.Prizes = prizes.New(e, s.Catalog, s.aggregates, conf.Logger)
+	s.Prizes = prizes.New(e, s.Catalog, s.Standings, s.aggregates, conf.Logger)
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
 	s.Notices = notices.New(e, s.Teams)
@@ -94,7 +94,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Highlights = media.NewHighlights(e, s.Teams, s.aggregates)
 	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
 
-	s.Inbox = organize.NewInbox(e, s.Teams)
+	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
 	s.Privacy = organize.NewPrivacy(e, s.Catalog, s.Access, s.Teams, conf.Logger)
 	s.Guesses = organize.NewGuesses(e, s.Catalog, s.Standings, conf.Rejected)
 	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media)

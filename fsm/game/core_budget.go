@@ -91,7 +91,8 @@ func sumTeamsMemory(h *hunt) (sum int64) {
 // they are few for each solve, and it would remain pending.
 func isBudgeted(cmd Command) bool {
 	switch cmd.(type) {
-	case *RecordPrize, *ClaimPrize, *AckWinners, *MarkWinner, *ReconcilePrize, *ResumePrize:
+	case *RecordPrize, *ClaimPrize, *AwardPrize, *ForgetAddresses, *AckWinners, *MarkWinner,
+		*ReconcilePrize, *ResumePrize:
 		return false
 	}
 	return true

@@ -17,6 +17,7 @@ var localFields = map[string][]string{
 	"token_rotated":      {"generation", "expired", "joinCode"},
 	"join_code_replaced": {"joinCode"},
 	"pack_stored":        {"version"},
+	"submitted":          {"address"},
 	"prize":              {"version"},
 	"reset":              {"Lineage"},
 	"decided":            {"Token"},

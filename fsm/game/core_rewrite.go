@@ -6,6 +6,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -65,7 +66,11 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		h.Rescore()
 	}
 	if w.journal.Len() > 0 {
-		if err := tx.Replace(&w.journal, TagProgress|TagRewritten); err != nil {
+		tags := TagProgress | TagRewritten
+		if rules.IsPrizeOwner(c.Team) { // subscribers follow only teams
+			tags = 0
+		}
+		if err := tx.Replace(&w.journal, tags); err != nil {
 			return err
 		}
 	}

@@ -86,6 +86,9 @@ func (t *modelTeam) viewGuesses(c *view.Clue, rule *rules.Clue) {
 		}
 	}
 	c.Pending = photo != nil && solve == nil
+	c.Unjudged = solve != nil && solve.by == 0 && slices.ContainsFunc(t.items, func(it *modelItem) bool {
+		return it.Key.Kind == view.KindPhoto && it.Clue == rule.ID && it.State == view.ItemOpen && t.counts(it)
+	})
 	if photo != nil && solve != nil && solve.by != 0 {
 		c.Accepted = append(c.Accepted, photo.Guess)
 	}

@@ -152,6 +152,7 @@ func redactEvent(h *hunt, e event, removed removedParts) {
 	case *reset:
 		e.Retired = slices.DeleteFunc(e.Retired, func(r state.Request) bool { return !isMove(r.Kind()) })
 	case *submitted:
+		e.address = 0
 		e.part = removed.number(h.partsOf(e.clue).IDs, e.part)
 		e.position = e.shownPosition()
 	case *lateRecorded: // the form and the position show what kind of clue it was sent for

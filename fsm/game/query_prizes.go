@@ -1,6 +1,8 @@
 package game
 
 import (
+	"slices"
+
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -33,25 +35,113 @@ func (r Reader) GetLedger(q view.GetLedger) (*view.Ledger, error) {
 	return out, nil
 }
 
-func (r Reader) ListPendingClaims(q view.ListPendingClaims) ([]view.PendingClaim, error) {
+func (r Reader) ListPendingClaims(q view.ListPendingClaims) (list []view.PendingClaim, _ error) {
 	switch {
 	case r.hunt == nil:
 		return nil, nil
 	case r.hunt.Version != q.Version:
 		return nil, fsm.Errorf(fsm.Unavailable, "the hunt is being changed")
 	}
-	return r.hunt.PendingClaims(q.Prize, rules.MaxPrizeBatch), nil
+
+	r.hunt.ScanPending(q.Prize, q.Held, func(claim view.PendingClaim) bool {
+		r.count(1)
+		if q.Address == nil || *q.Address == claim.Address {
+			list = append(list, claim)
+		}
+		return len(list) < rules.MaxPrizeBatch
+	})
+	return list, nil
+}
+
+// prize returns the installed prize with an id, or the zero prize.
+func (h *hunt) prize(id string) rules.Prize {
+	if i := slices.IndexFunc(h.Rules.Prizes, func(p rules.Prize) bool { return p.ID == id }); i >= 0 {
+		return h.Rules.Prizes[i]
+	}
+	return rules.Prize{}
+}
+
+func (r Reader) GetEntrants(q view.GetEntrants) (list []view.Entrant, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+
+	r.count(teamSteps * len(q.Teams))
+	p := h.prize(q.Prize)
+	for _, id := range q.Teams {
+		if t, ok := h.Teams.Get(id); ok {
+			list = append(list, h.ViewEntrant(t, p))
+		}
+	}
+	return list, nil
+}
+
+func (r Reader) ListRunnersUp(q view.ListRunnersUp) (list []view.Entrant, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+
+	r.countAllTeams(false)
+	p := h.prize(q.Prize)
+	for t := range h.AllTeams() {
+		e := h.ViewEntrant(t, p)
+		if !e.Competes || !e.Solved || e.Unjudged || t.Outcome(p.ID).Number != 0 {
+			continue
+		}
+		i, _ := slices.BinarySearchFunc(list, e, func(a, b view.Entrant) int { return a.Compare(b.PendingClaim) })
+		if i < q.Limit {
+			list = slices.Insert(list[:min(len(list), q.Limit-1)], i, e)
+		}
+	}
+	return list, nil
+}
+
+func (r Reader) ListHeldGroups(q view.ListHeldGroups) (groups []view.HeldGroup, _ error) {
+	h := r.hunt
+	if h == nil {
+		return nil, nil
+	}
+
+	positions := map[uint64]int{} // in groups, by address
+	h.ScanPending(q.Prize, true, func(claim view.PendingClaim) bool {
+		r.count(1)
+		if i, known := positions[claim.Address]; known {
+			groups[i].Teams++
+		} else if len(groups) < rules.MaxPrizeBatch {
+			r.count(teamSteps)
+			t, _ := h.Teams.Get(claim.Team)
+			positions[claim.Address] = len(groups)
+			groups = append(groups, view.HeldGroup{First: h.ViewEntrant(t, h.prize(q.Prize)), Teams: 1})
+		}
+		return true
+	})
+	return groups, nil
 }
 
 func (r Reader) ListRecordedWinners(q view.ListRecordedWinners) (list []view.Winner, _ error) {
 	if r.hunt == nil {
 		return nil, nil
 	}
+
+	limited := r.hunt.prize(q.Prize).PerAddress != 0
 	r.hunt.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		if o := t.Outcome(q.Prize); o.Number != 0 && id != q.After {
-			list = append(list, view.Winner{
-				Claimant: t.Claimant(), Number: o.Number, At: o.At, CollectedAt: o.CollectedAt, Revoked: o.Revoked,
-			})
+			w := view.Winner{
+				Claimant:    t.Claimant(),
+				Number:      o.Number,
+				At:          o.At,
+				CollectedAt: o.CollectedAt,
+				Revoked:     o.Revoked,
+				Awarded:     o.Awarded,
+				Rank:        o.Rank,
+				Undos:       o.Undos,
+			}
+			if limited && !o.Awarded {
+				w.Address = t.Address()
+			}
+			list = append(list, w)
 		}
 		return len(list) < rules.MaxPrizeBatch
 	})
@@ -75,27 +165,33 @@ func (r Reader) GetTeamNames(q view.GetTeamNames) ([]string, error) {
 type PrizeWork struct {
 	Prize   string
 	Version uint64 // of the installed rules
-	Pending bool   // for some of the partition's teams
+	Ready   int    // the claims of the partition's teams that wait for nothing
+	// Unjudged is the number of its claims that wait for a judge. It is 0 unless there is other work.
+	Unjudged int
 
 	// These are set only in the owner's partition.
 	Undelivered  bool
 	Unreconciled bool
 	FencedAt     fsm.Time // 0 unless Version is fenced
+	// ForgetBefore, unless it is 0, is the time of the last win whose address must now be erased.
+	ForgetBefore fsm.Time
 }
 
-// PrizeWork returns the prizes that have unfinished work. It takes constant time for each prize.
-func (r Reader) PrizeWork() (list []PrizeWork) {
+// PrizeWork returns the prizes that have unfinished work at a time. It takes constant time for each prize.
+func (r Reader) PrizeWork(now fsm.Time) (list []PrizeWork) {
 	h := r.hunt
 	if h == nil {
 		return nil
 	}
 
-	for _, p := range h.Rules.Prizes {
-		work := PrizeWork{Pending: len(h.PendingClaims(p.ID, 1)) > 0}
+	for i, p := range h.Rules.Prizes {
+		ready, unjudged := h.CountPending(i)
+		work := PrizeWork{Ready: ready}
 		if owner := rules.PrizeOwner(p.ID); r.m.CheckOwner(r.scope.Hunt, owner) == nil {
 			l := h.ledgerOf(owner)
 			work.Undelivered = l.undelivered.Len() > 0
 			work.Unreconciled = l.Reconciled < h.Rules.Recovered
+			work.ForgetBefore = l.expiredAddresses(h.Rules.Retain, now)
 			if l.Fenced >= h.Version {
 				work.FencedAt = l.fencedAt
 			}
@@ -103,6 +199,7 @@ func (r Reader) PrizeWork() (list []PrizeWork) {
 		if work != (PrizeWork{}) {
 			work.Prize = p.ID
 			work.Version = h.Version
+			work.Unjudged = unjudged
 			list = append(list, work)
 		}
 	}

@@ -126,6 +126,7 @@ const maxAcceptedText = 256
 // viewGuesses adds the team's parts, accepted guesses and pending photo to v.
 func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress) {
 	v.Pending = p.Pending != 0 && !p.Solved
+	v.Unjudged = p.Solved && t.Unjudged(p) != nil
 	v.Found = state.PartsFound(&rule.Parts, p)
 	v.Needed = rule.Parts.Needed
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/feature"
@@ -34,6 +35,9 @@ type prizeLedger struct {
 	undelivered ordered.Set[uint32]
 	fencedAt    fsm.Time
 
+	addressed ordered.Set[uint32] // the numbers of the winners that have an address
+	byAddress map[uint64]uint32   // how many those are, including revoked ones
+
 	records, entries, bytes int // in the journal
 }
 
@@ -50,6 +54,8 @@ func newPrizeLedger() *prizeLedger {
 		winners:     ordered.NewMap[uint32, view.Winner](),
 		numbers:     map[fsm.TeamID][]uint32{},
 		undelivered: ordered.NewSet(cmp.Less[uint32]),
+		addressed:   ordered.NewSet(cmp.Less[uint32]),
+		byAddress:   map[uint64]uint32{},
 	}
 }
 
@@ -60,6 +66,19 @@ func (l *prizeLedger) find(c view.Claimant) (view.Winner, bool) {
 		}
 	}
 	return view.Winner{}, false
+}
+
+// expiredAddresses returns the time up to which the winners' addresses should be erased, or 0 if none is due. Each
+// erasure rewrites the ledger, so it includes those that would be due within a tenth of the retention period.
+func (l *prizeLedger) expiredAddresses(retain time.Duration, now fsm.Time) (before fsm.Time) {
+	period := fsm.Time(retain.Microseconds())
+	l.addressed.Scan(func(number uint32) bool {
+		if oldest, _ := l.winners.Get(number); period != 0 && oldest.At <= now-period {
+			before = now - period + period/10
+		}
+		return false
+	})
+	return before
 }
 
 // estimateMemory leaves out the winners within the prize's count, which the catalog deducts from the whole
@@ -114,6 +133,35 @@ func (e *ledgerChanged) code(c *wire.Codec) {
 		wire.Bool(c, &w.Revoked)
 		wire.Bool(c, &w.Delivered)
 		wire.Bool(c, &w.Released)
+	})
+	codeAddedFields(c, 1, e.winners, hasAddedFields, func(c *wire.Codec, w *view.Winner) {
+		b := c.Bitmap()
+		b.Flag(&w.Awarded)
+		wire.Sparse(&b, &w.Rank, wire.Unsigned)
+		wire.Sparse(&b, &w.Address, wire.Fixed64)
+		wire.Sparse(&b, &w.Undos, wire.Unsigned)
+		wire.Sparse(&b, &w.Undoer, wire.Fixed64)
+		b.End()
+	})
+}
+
+// hasAddedFields reports whether w uses a field of feature level 3.
+func hasAddedFields(w view.Winner) bool {
+	return w.Awarded || w.Rank != 0 || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
+}
+
+// codeAddedFields is wire.Added for fields of the elements of a list that was coded before. Its elements have no frames
+// and cannot grow, so the new fields of all of them follow together, provided that isSet holds for one.
+func codeAddedFields[T any](c *wire.Codec, number uint8, list []T, isSet func(T) bool, fields func(*wire.Codec, *T)) {
+	if len(list) == 0 { // the usual submission saves an allocation
+		return
+	}
+	present := slices.ContainsFunc(list, isSet)
+	wire.Added(c, number, &present, func(c *wire.Codec, present *bool) {
+		for i := range list {
+			fields(c, &list[i])
+		}
+		*present = slices.ContainsFunc(list, isSet)
 	})
 }
 
@@ -200,9 +248,17 @@ func (l *prizeLedger) put(w view.Winner) {
 	} else {
 		l.undelivered.Set(w.Number)
 	}
+	if w.Address != 0 {
+		l.addressed.Set(w.Number)
+	} else {
+		l.addressed.Delete(w.Number)
+	}
 }
 
 func (l *prizeLedger) count(w view.Winner, sign int) {
+	if w.Address != 0 {
+		l.byAddress[w.Address] += uint32(sign)
+	}
 	if w.Released {
 		l.Released += uint32(sign)
 	}
@@ -215,7 +271,7 @@ func (l *prizeLedger) count(w view.Winner, sign int) {
 }
 
 // needsCompaction reports whether the journal is near a limit, or consists mostly of replaced entries. All winners
-// together take at most 13 MiB.
+// together take at most 15 MiB.
 func (l *prizeLedger) needsCompaction() bool {
 	const slack = 1024
 	return l.records+l.entries > 2*l.winners.Len()+slack ||

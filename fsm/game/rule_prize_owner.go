@@ -13,7 +13,7 @@ import (
 )
 
 // The commands of a prize's owner; see cluster/hunt/prizes/DESIGN.md. Their Team is a rules.PrizeOwner, and their
-// result is a view.Ledger. Each is idempotent without a key.
+// result is a view.Ledger, except for ForgetAddresses. Each is idempotent without a key.
 
 func init() {
 	kind := func(number partition.Kind) commandKind {
@@ -25,6 +25,8 @@ func init() {
 	registerCommand[FencePrize](kind(84))
 	registerCommand[ReconcilePrize](kind(85))
 	registerCommand[ResumePrize](kind(86))
+	registerCommand[AwardPrize](kind(160))
+	registerCommand[ForgetAddresses](kind(161))
 }
 
 // ownerCommand implements the methods that are the same in these commands.
@@ -58,11 +60,30 @@ type ClaimPrize struct {
 	ownerCommand       `cbor:"-"`
 	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
 	PendingUnder       uint64          `cbor:"2,keyasint,omitempty"` // the version of the teams' partitions
+
+	// These are empty, or parallel to Teams. Addresses is as in view.PendingClaim: a team whose address has reached the
+	// prize's limit is held. Ahead counts the earlier turns that are undecided, for each of which one is kept back.
+	Addresses []uint64 `cbor:"160,keyasint,omitempty" level:"3"`
+	Ahead     []uint32 `cbor:"161,keyasint,omitempty" level:"3"`
+}
+
+// valueAt returns an element of a list that may have been left out because all are zero.
+func valueAt[T any](list []T, i int) (v T) {
+	if i < len(list) {
+		v = list[i]
+	}
+	return v
+}
+
+// atLimit reports whether an address has used up its wins of a prize, given how many are about to be added.
+func (l *prizeLedger) atLimit(p rules.Prize, address uint64, added uint32) bool {
+	return p.PerAddress != 0 && address != 0 && l.byAddress[address]+added >= p.PerAddress
 }
 
 func (cmd *ClaimPrize) validate() *fsm.Error {
 	invalid := func(c view.Claimant) bool { return !fsm.ValidID(string(c.Team)) }
-	if len(cmd.Teams) > rules.MaxPrizeBatch || slices.ContainsFunc(cmd.Teams, invalid) {
+	tooLong := len(cmd.Teams) > rules.MaxPrizeBatch || max(len(cmd.Addresses), len(cmd.Ahead)) > len(cmd.Teams)
+	if tooLong || slices.ContainsFunc(cmd.Teams, invalid) {
 		return errPrizeBatch
 	}
 	return nil
@@ -82,23 +103,145 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 	e := l.unchanged()
 	added := map[view.Claimant]bool{}
-	for _, c := range cmd.Teams {
+	addedFrom := map[uint64]uint32{} // by address
+	for i, c := range cmd.Teams {
 		if len(e.winners) == int(l.Left(p)) {
 			break
 		}
-		if _, won := l.find(c); !won && !added[c] {
-			added[c] = true
-			e.issued++
-			e.winners = append(e.winners, view.Winner{Claimant: c, Number: e.issued, At: now})
+
+		_, won := l.find(c)
+		address := valueAt(cmd.Addresses, i)
+		ahead := valueAt(cmd.Ahead, i)
+		waits := ahead > 0 && int(l.Left(p))-len(e.winners) <= int(ahead)
+		if won || added[c] || waits || l.atLimit(p, address, addedFrom[address]) {
+			continue
 		}
+
+		added[c] = true
+		addedFrom[address]++
+		e.issued++
+		e.winners = append(e.winners, view.Winner{Claimant: c, Number: e.issued, At: now, Address: address})
 	}
 	return l.record(now, e), nil
 }
 
 func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
 	out := h.viewLedger(cmd.Team, cmd.Teams...)
-	out.Gone = cmd.decidable(h, h.ledgerOf(cmd.Team)) && len(out.Winners) < len(cmd.Teams)
+	p, l, err := h.ownedPrize(cmd.Team, cmd.PendingUnder)
+	if err != nil || !cmd.decidable(h, l) || len(out.Winners) == len(cmd.Teams) {
+		return out
+	}
+
+	// While some are left, a team that has not won is held, or waits for an earlier turn.
+	if out.Gone = l.Left(p) == 0; out.Gone {
+		return out
+	}
+	for i, c := range cmd.Teams {
+		if _, won := l.find(c); !won && l.atLimit(p, valueAt(cmd.Addresses, i), 0) {
+			out.Held = append(out.Held, c)
+			out.HeldAt = p.PerAddress
+		}
+	}
 	return out
+}
+
+// AwardPrize gives the next numbers to teams that staff have chosen, by their ranks or otherwise. It ignores a team
+// that has one. Unless enough is left for all others, it is a Conflict and has no effect.
+type AwardPrize struct {
+	partition.Envelope `cbor:"-"`
+	ownerCommand       `cbor:"-"`
+	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
+	Ranks              []uint32        `cbor:"2,keyasint,omitempty"` // empty, or parallel to Teams
+	ChosenUnder        uint64          `cbor:"3,keyasint,omitempty"` // Unavailable unless it is the owner's version
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*AwardPrize) FeatureLevel() feature.Level { return 3 }
+
+// The errors of a decision by staff that the owner cannot make now.
+var (
+	ErrPrizeSuspended = fsm.Errorf(fsm.Conflict, "the prize is suspended after a restore; resume it first")
+	ErrPrizeChanging  = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied, retry it")
+)
+
+func (cmd *AwardPrize) validate() *fsm.Error {
+	return (&ClaimPrize{Teams: cmd.Teams, Ahead: cmd.Ranks}).validate()
+}
+
+func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
+	p, l, err := h.ownedPrize(cmd.Team, cmd.ChosenUnder)
+	if err != nil {
+		return record{}, err
+	}
+
+	e := l.unchanged()
+	for i, c := range cmd.Teams {
+		if _, won := l.find(c); !won && !slices.Contains(cmd.Teams[:i], c) {
+			e.issued++
+			w := view.Winner{Claimant: c, Number: e.issued, At: now, Awarded: true, Rank: valueAt(cmd.Ranks, i)}
+			e.winners = append(e.winners, w)
+		}
+	}
+
+	switch {
+	case len(e.winners) == 0: // a repetition
+	case l.Resumed < h.Rules.Recovered:
+		return record{}, ErrPrizeSuspended
+	case cmd.ChosenUnder != h.Version || l.Fenced >= h.Version:
+		return record{}, ErrPrizeChanging
+	case len(e.winners) > int(l.Left(p)):
+		return record{}, fsm.Errorf(fsm.Conflict,
+			"prize %s has %d left; take it back from a winner, or add to its count or its codes", p.ID, l.Left(p))
+	}
+	return l.record(now, e), nil
+}
+
+func (cmd *AwardPrize) result(h *hunt, _ *state.Team, _ *record) any {
+	return h.viewLedger(cmd.Team, cmd.Teams...)
+}
+
+// ForgetAddresses erases the addresses of some winners from the ledger's journal; its result is a Rewritten. They
+// then count toward no limit. The prize need not exist any more.
+type ForgetAddresses struct {
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	Teams              []fsm.TeamID `cbor:"1,keyasint,omitempty"` // the winners with these ids
+	Before             fsm.Time     `cbor:"2,keyasint,omitempty"` // and those that won up to this time
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*ForgetAddresses) FeatureLevel() feature.Level { return 3 }
+
+func (cmd *ForgetAddresses) validate() *fsm.Error {
+	if len(cmd.Teams) > rules.MaxPrizeBatch {
+		return errPrizeBatch
+	}
+	return nil
+}
+
+func (cmd *ForgetAddresses) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
+	l := h.ledgerOf(cmd.Team)
+	if l.addressed.Len() == 0 {
+		return record{}, nil
+	}
+
+	all := l.unchanged()
+	all.winners = l.winners.Values()
+	rewritten := new(rewrite)
+	for i := range all.winners {
+		w := &all.winners[i]
+		if w.Address != 0 && (w.At <= cmd.Before || slices.Contains(cmd.Teams, w.Team)) {
+			w.Address = 0
+			rewritten.changed++
+		}
+	}
+	if rewritten.changed == 0 {
+		return record{}, nil
+	}
+
+	// Earlier records have the addresses too, so the journal is compacted into one.
+	err := rewritten.journal.Append(kindOf(cmd).number, "", marshal(new(newRecord(now, all))))
+	return record{rewrite: rewritten}, err
 }
 
 // AckWinners marks entries as delivered, unless they have changed since they were read.
@@ -147,15 +290,16 @@ func (cmd *AckWinners) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 func (cmd *AckWinners) result(h *hunt, _ *state.Team, _ *record) any { return h.viewLedger(cmd.Team) }
 
-// MarkWinner takes a prize back, or else marks it as collected. The first collector is kept. It is NotFound if the
-// team has not won, and collecting a prize that was taken back is a Conflict.
+// MarkWinner takes a prize back, undoes its collection, or else marks it as collected. The first collector is kept. It
+// is NotFound if the team has not won, and only Revoke is not a Conflict for a prize that was taken back.
 type MarkWinner struct {
 	partition.Envelope `cbor:"-"`
 	ownerCommand       `cbor:"-"`
 	Winner             fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	Number             uint32     `cbor:"2,keyasint,omitempty"` // 0 for the highest of the teams with that id
 	Revoke             bool       `cbor:"3,keyasint,omitempty"`
-	Collector          uint64     `cbor:"4,keyasint,omitempty"`
+	Collector          uint64     `cbor:"4,keyasint,omitempty"` // identifies the request, also that of an Undo
+	Undo               bool       `cbor:"160,keyasint,omitempty" level:"3"`
 }
 
 func (cmd *MarkWinner) find(l *prizeLedger) (view.Winner, bool) {
@@ -177,10 +321,24 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		return record{}, fsm.Errorf(fsm.NotFound, "team %.64q has not won this prize", cmd.Winner)
 	case w.Revoked && !cmd.Revoke:
 		return record{}, fsm.Errorf(fsm.Conflict, "the prize was taken back from team %s", w.Team)
-	case w.Revoked, w.CollectedAt != 0 && !cmd.Revoke:
+	case w.Revoked:
 		return newRecord(now), nil
 	case cmd.Revoke:
 		w.Revoked = true
+
+	// The repetition of an undo must not undo a later collection, nor that of a collection reverse its undo.
+	case cmd.Undo && (w.CollectedAt == 0 || w.Undos > 0 && w.Undoer == cmd.Collector):
+		return newRecord(now), nil
+	case cmd.Undo && w.Undos >= rules.MaxCollectionUndos:
+		return record{}, fsm.Errorf(fsm.TooLarge, "a collection can be undone %d times", rules.MaxCollectionUndos)
+	case cmd.Undo:
+		w.CollectedAt = 0
+		w.Undos++
+		w.Undoer = cmd.Collector
+	case w.CollectedAt != 0:
+		return newRecord(now), nil
+	case w.Undos > 0 && w.Collector == cmd.Collector:
+		return record{}, fsm.Errorf(fsm.Conflict, "this collection was undone; to collect again, use a new key")
 	default:
 		w.CollectedAt = now
 		w.Collector = cmd.Collector
@@ -252,8 +410,18 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 		}
 
 		old, _ := l.winners.Get(w.Number)
-		merged := cmp.Or(old, view.Winner{Claimant: w.Claimant, Number: w.Number, At: w.At})
-		merged.CollectedAt = cmp.Or(old.CollectedAt, w.CollectedAt)
+		merged := cmp.Or(old, view.Winner{
+			Claimant: w.Claimant,
+			Number:   w.Number,
+			At:       w.At,
+			Awarded:  w.Awarded,
+			Rank:     w.Rank,
+			Address:  w.Address,
+		})
+		if w.Undos > old.Undos || w.Undos == old.Undos && old.CollectedAt == 0 {
+			merged.Undos = w.Undos
+			merged.CollectedAt = w.CollectedAt
+		}
 		merged.Revoked = old.Revoked || w.Revoked
 		merged.Released = old.Released || w.Revoked
 		if merged != old {

@@ -7,11 +7,14 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 var mugOwner = to(rules.PrizeOwner("mug"), "")
@@ -224,7 +227,7 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 			check()
 		}
 	}
-	work := append(n.owner.read().PrizeWork(), n.teams.read().PrizeWork()...)
+	work := append(n.owner.read().PrizeWork(epoch), n.teams.read().PrizeWork(epoch)...)
 	if l := n.owner.ledger(false); len(work) > 0 || check() != l.Won || l.Issued == 0 {
 		t.Errorf("%d teams have won; the ledger is %+v, and the work %+v", check(), l, work)
 	}
@@ -232,13 +235,12 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 
 func TestPrizeRecovery(t *testing.T) {
 	p := newPrizePartition(t, 6)
-	claimant := func(id fsm.TeamID) view.Claimant { return view.Claimant{Team: id, Generation: 1} }
-	claim := &ClaimPrize{Teams: []view.Claimant{claimant("blue")}, PendingUnder: 2}
+	claim := &ClaimPrize{Teams: []view.Claimant{firstClaimant("blue")}, PendingUnder: 2}
 	p.solve("red", "k")
 	p.solve("blue", "k")
-	_ = p.record(1, view.Winner{Claimant: claimant("red"), Number: 3}) // the owner has lost it
+	_ = p.record(1, view.Winner{Claimant: firstClaimant("red"), Number: 3}) // the owner has lost it
 	p.install(2, 6, 2)
-	if err := p.record(1, view.Winner{Claimant: claimant("blue"), Number: 4}); err != errRecovered {
+	if err := p.record(1, view.Winner{Claimant: firstClaimant("blue"), Number: 4}); err != errRecovered {
 		t.Errorf("a decision of the lost history: %v", err)
 	}
 	p.call(&ResumePrize{Recovered: 2})
@@ -246,7 +248,7 @@ func TestPrizeRecovery(t *testing.T) {
 		t.Errorf("before the reconciliation: %+v", l)
 	}
 	winners, _ := p.read().ListRecordedWinners(view.ListRecordedWinners{Prize: "mug"})
-	winners = append(winners, view.Winner{Claimant: claimant("forged"), Number: 3})
+	winners = append(winners, view.Winner{Claimant: firstClaimant("forged"), Number: 3})
 	p.call(&ReconcilePrize{Recovered: 2, Winners: winners, Done: true})
 	for range 2 {
 		p.call(&ResumePrize{Recovered: 2, Skip: 1})
@@ -292,5 +294,97 @@ func TestCheckpointHidesPrizes(t *testing.T) {
 	}
 	if !bytes.Equal(checkpoint(5, 2), checkpoint(9, 7)) {
 		t.Error("a checkpoint reveals the winner's number or the count")
+	}
+}
+
+func firstClaimant(id fsm.TeamID) view.Claimant { return view.Claimant{Team: id, Generation: 1} }
+
+// TestCollectionCopiesInAnyOrder delivers each state of a win that is collected, undone, and so on.
+func TestCollectionCopiesInAnyOrder(t *testing.T) {
+	owner := newPrizePartition(t, 1)
+	copies := owner.call(&ClaimPrize{Teams: []view.Claimant{firstClaimant("red")}, PendingUnder: 1}).Winners
+	for i := range uint64(4) {
+		copies = append(copies, owner.call(&MarkWinner{Winner: "red", Undo: i%2 == 1, Collector: i}).Winners[0])
+	}
+	owner.restart()
+
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 20 {
+		teams := newPrizePartition(t, 1)
+		teams.solve("red", "k")
+		newest := 0
+		for _, i := range random.Perm(len(copies)) {
+			newest = max(newest, i)
+			_ = teams.record(1, copies[i])
+			if got := teams.prize("red"); got.State != view.PrizeWon || got.Collected != (newest%2 == 1) {
+				t.Fatalf("after copy %d, with %d as the newest, the team has %+v", i, newest, got)
+			}
+		}
+	}
+}
+
+// TestPhotosBeforeLevel3WinAtOnce checks that an upgrade changes no replica's decisions before it is finalized.
+func TestPhotosBeforeLevel3WinAtOnce(t *testing.T) {
+	for level, want := range map[feature.Level]view.PrizeWait{2: view.NoWait, 3: view.WaitForJudge} {
+		m := newMachine()
+		b := &batch{level: level}
+		b.Add(epoch, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
+		b.Add(epoch, partition.InstallHunt("h", 1, 1, fsm.Layout{}, uncompressed(&rules.Hunt{
+			Clues: []rules.Clue{{ID: "a"}}, Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: 1}},
+		})))
+		b.Add(epoch, &CreateTeam{Envelope: to("red", "create")})
+		guess := &Submit{Envelope: to("red", "k"), Clue: "a", Answer: "Roses", Match: Correct, Form: view.FormText}
+		guess.Version = 1
+		b.Add(epoch, guess)
+		apply(t, m, b)
+
+		if got := (&prizePartition{m, t}).prize("red"); got.ID != "mug" || got.Wait != want {
+			t.Errorf("at level %d the team has %+v", level, got)
+		}
+	}
+}
+
+func TestAddressesAreErased(t *testing.T) {
+	const address = 0x1122334455667788
+	p := newPrizePartition(t, 9)
+	p.send(partition.InstallHunt("h", 1, 2, fsm.Layout{}, uncompressed(&rules.Hunt{
+		Clues:  []rules.Clue{{ID: "a"}},
+		Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: 9, PerAddress: 1}},
+		Retain: time.Hour,
+	})))
+	p.send(&CreateTeam{Envelope: to("red", "create")})
+	guess := &Submit{Envelope: to("red", "k"), Clue: "a", Answer: "yes", Match: Correct, Address: address}
+	guess.Version = 2
+	p.send(guess)
+	teams := []view.Claimant{firstClaimant("red"), firstClaimant("blue")}
+	l := p.call(&ClaimPrize{Teams: teams, Addresses: []uint64{address, address}, PendingUnder: 2})
+	if len(l.Winners) != 1 || !slices.Equal(l.Held, teams[1:]) || l.Gone {
+		t.Fatalf("the claim has the result %+v", l)
+	}
+	p.call(&MarkWinner{Winner: "red"})
+	p.restart()
+
+	var hash wire.Codec
+	hash.StartEncoding(nil)
+	wire.Fixed64(&hash, new(uint64(address)))
+	stored := func() int { return bytes.Count(snapshot(t, p.Freeze()), hash.Encoded()) }
+	if n := stored(); n != 3 {
+		t.Errorf("the hash is stored %d times, want once for the guess and for each change of the ledger", n)
+	}
+
+	hour := fsm.Time(time.Hour.Microseconds())
+	early, due := p.read().PrizeWork(epoch + hour - 1)[0], p.read().PrizeWork(epoch + hour)[0]
+	if early.ForgetBefore != 0 || due.ForgetBefore < epoch {
+		t.Errorf("before and at the end of the retention period, the work is %+v and %+v", early, due)
+	}
+	p.send(&Erase{Envelope: to("red", ""), Nicknames: true})
+	p.send(&ForgetAddresses{Envelope: mugOwner, Teams: []fsm.TeamID{"blue"}, Before: epoch - 1})
+	if n := stored(); n != 2 {
+		t.Errorf("after the team's erasure the hash is stored %d times, want only the ledger's", n)
+	}
+	p.send(&ForgetAddresses{Envelope: mugOwner, Before: epoch})
+	p.restart()
+	if n, l := stored(), p.ledger(false); n != 0 || l.Won != 1 || l.Collected != 1 || l.Undelivered != 1 {
+		t.Errorf("the hash is stored %d times, and the ledger is %+v", n, l)
 	}
 }

@@ -111,6 +111,8 @@ type Submit struct {
 	// CountedFor is the only clue that a code without Clue can count for, or CountedForNone. A phone sets it when it
 	// sends a scan again that a restore has lost, because other clues of the station may have been unlocked since.
 	CountedFor fsm.ClueID `level:"3"`
+	// Address is a keyed hash of the sender's network address, or 0. Only a prize with a limit per address needs it.
+	Address uint64 `level:"3"`
 }
 
 // CountedForNone is the Submit.CountedFor of a code that matched no open clue. It is not a valid id.
@@ -150,6 +152,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.Added(c, 2, &cmd.Contact, codeContact)
 	wire.Added(c, 3, &cmd.Accepted, wire.Bool)
 	wire.Added(c, 4, &cmd.CountedFor, wire.String)
+	wire.Added(c, 5, &cmd.Address, wire.Fixed64)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -229,6 +232,10 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 
 	cmd.setVerdict(h, t, rule, p, timing, e)
+	e.provisional = e.needsReview() && h.level() >= 3
+	if cmd.Address != 0 && !p.Solved && h.Rules.LimitsAddresses(clue) { // a rejudge may accept even a wrong guess
+		e.address = cmd.Address
+	}
 
 	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
 	// later edits.

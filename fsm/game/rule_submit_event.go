@@ -39,6 +39,9 @@ type submitted struct {
 	queued      queued   `level:"2"`
 	struckAt    fsm.Time `level:"2"` // of a queued strike; see StrikeTime
 	afterFinish bool     `level:"2"` // see InFinishGrace
+
+	provisional bool   `level:"3"` // see state.Item
+	address     uint64 `level:"3"` // see state.Team.Address
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -142,8 +145,16 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 	if e.needsReview() {
 		t.Items = append(t.Items, state.Item{
-			Seq: seq, Clue: e.clue, At: at, Kind: view.KindPhoto, Counted: e.verdict != view.VerdictPending,
+			Seq:         seq,
+			Clue:        e.clue,
+			At:          at,
+			Kind:        view.KindPhoto,
+			Counted:     e.verdict != view.VerdictPending,
+			Provisional: e.provisional,
 		})
+	}
+	if e.address != 0 {
+		t.SetAddress(e.address)
 	}
 
 	t.Verdicts[e.verdict]++
@@ -205,6 +216,8 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 2, &e.queued, codeQueued)
 	wire.Added(c, 3, &e.struckAt, wire.Signed)
 	wire.Added(c, 4, &e.afterFinish, wire.Bool)
+	wire.Added(c, 5, &e.provisional, wire.Bool)
+	wire.Added(c, 6, &e.address, wire.Fixed64)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -263,6 +276,7 @@ func (e *submitted) fields(f *field.Walker) {
 	e.queued.fields(f)
 	f.Time("cooldown_from", &e.struckAt)
 	f.Visit("after_finish", &e.afterFinish)
+	f.Visit("provisional", &e.provisional)
 	f.Points("cost", &e.cost)
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
@@ -307,7 +321,15 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
 	cmd.eraseGuess(e, cmd.isTyped(h, h.ClueID(e.clue)))
 	cmd.eraseNickname(&e.player)
+	if cmd.Nicknames {
+		e.address = 0
+	}
 }
+
+// detach clears the address, which is personal data, and whose hash means nothing in another hunt.
+func (e *submitted) detach(*hunt, *state.Team) { e.address = 0 }
+
+func (*submitted) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
 // eraseGuess removes the digest with what it was computed from, because there are few enough
 // locations near a hunt to try them all.

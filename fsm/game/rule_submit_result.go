@@ -21,10 +21,12 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 
 func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
-	if s := &h.scratch.result; s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved {
+	s := &h.scratch.result
+	solves := s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved
+	if solves || s.Verdict == view.VerdictPending && find[*submitted](rec).provisional {
 		s.Prizes = h.ViewPrizes(t, s.Clue)
 	}
-	return &h.scratch.result
+	return s
 }
 
 // submission returns the response to a guess. It reads only the record, so a retry gets the same one.
@@ -98,5 +100,5 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Unsigned(c, &s.Needed)
 	wire.Bool(c, &s.InGrace)
 	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
-	wire.AddedList(c, 80, &s.Prizes, rules.MaxPrizes, codeTeamPrize)
+	codeTeamPrizes(c, &s.Prizes)
 }

@@ -28,7 +28,8 @@ var (
 		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: permission.Judge,
 		Summary: "Mark the prize of a team's ticket as collected",
 		Doc: "Hand the prize over unless the response has `already_collected`. A forged ticket is not found, and one " +
-			"for a prize that was taken back is a conflict.",
+			"for a prize that was taken back is a conflict. If the winner has `warnings`, check them first, and undo " +
+			"the collection if the team should not get the prize.",
 		Errors: []fsm.Kind{fsm.Conflict},
 		Keyed:  true,
 	})
@@ -38,11 +39,70 @@ var (
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Keyed:   true,
 	})
+	UnredeemPrizeTicket = declare[HuntPath, Ticket, Winner](Operation{
+		ID: "unredeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:unredeem", Access: permission.Judge,
+		Summary: "Undo the collection of the prize of a team's ticket",
+		Doc:     uncollectDoc,
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Keyed:   true,
+	})
+	UncollectPrize = declare[WinnerPath, None, Winner](Operation{
+		ID: "uncollectPrize", Method: "POST", Path: winnerPath + "/uncollect", Access: permission.Organize,
+		Summary: "Undo the collection of a team's prize, without its ticket",
+		Doc:     uncollectDoc,
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Keyed:   true,
+	})
+	PreviewAwards = declare[HuntPath, None, Awarding](Operation{
+		ID: "previewAwards", Method: "GET", Path: huntPath + "/prizes:preview", Access: permission.Organize,
+		Summary: "Compare the prizes by rank with the current ranks",
+		Doc:     "It shows what awardPrizes would do, and afterwards whether the ranks have changed.",
+		Errors:  []fsm.Kind{fsm.TooLarge},
+		Fresh:   true, Localized: true,
+	})
+	AwardPrizes = declare[HuntPath, NewAwarding, Awarding](Operation{
+		ID: "awardPrizes", Method: "POST", Path: huntPath + "/prizes:award", Access: permission.Organize,
+		Summary: "Award the prizes by rank",
+		Doc: "The winners' phones and the big screen show them at once. It is a conflict while previewAwards reports " +
+			"an `obstacle`. It takes no prize from a team, so it can be repeated, and must be after an unknown " +
+			"outcome. Where the response has `tied` teams, choose among them with givePrize.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Idempotent: true, OptionalBody: true, Fresh: true, Localized: true,
+	})
+	GivePrize = declare[PrizePath, NewAward, Winner](Operation{
+		ID: "givePrize", Method: "POST", Path: prizePath + "/awards", Access: permission.Organize,
+		Summary: "Give a prize that is left to a team",
+		Doc: "The team may have missed the prize, and need not have solved its clue. It is a conflict if none is " +
+			"left, if the team does not compete or waits for a judge at that clue, or if the prize was taken back " +
+			"from it. A prize by rank can be given only after the end, with nothing undecided.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Idempotent: true, Fresh: true,
+	})
+	ListPrizeCandidates = declare[PrizePath, None, Candidates](Operation{
+		ID: "listPrizeCandidates", Method: "GET", Path: prizePath + "/candidates", Access: permission.Organize,
+		Summary: "List the teams that are next in line for a prize",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Fresh:   true,
+	})
+	ListHeldWins = declare[PrizePath, None, Held](Operation{
+		ID: "listHeldWins", Method: "GET", Path: prizePath + "/held", Access: permission.Organize,
+		Summary: "List the wins beyond a prize's limit per address",
+		Errors:  []fsm.Kind{fsm.Conflict},
+		Fresh:   true,
+	})
+	ApproveHeldWins = declare[PrizePath, NewApproval, Approval](Operation{
+		ID: "approveHeldWins", Method: "POST", Path: prizePath + "/approve", Access: permission.Organize,
+		Summary: "Approve the wins beyond a prize's limit per address",
+		Doc: "The teams that wait now get what is left, in the order of their solves, and the others miss the prize. " +
+			"Later wins from their address need another approval.",
+		Errors:       []fsm.Kind{fsm.Conflict},
+		OptionalBody: true, Fresh: true,
+	})
 	RevokePrize = declare[WinnerPath, None, Winner](Operation{
 		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: permission.Organize,
 		Summary: "Take a prize back from a team",
-		Doc: "The team has then missed it, and cannot win it again. The next team to solve the clue wins instead, " +
-			"except that a code is never issued again.",
+		Doc: "The team has then missed it, and cannot win it again. Give it to another team with givePrize, or " +
+			"else the next team to solve the clue wins it. A code is never issued again.",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true, Fresh: true,
 	})
@@ -54,6 +114,8 @@ var (
 		Idempotent: true, OptionalBody: true, Fresh: true,
 	})
 )
+
+const uncollectDoc = "The prize can then be collected again. It has no effect unless the prize is collected."
 
 // PrizePath names a prize.
 type PrizePath struct {
@@ -99,4 +161,37 @@ type Resumption struct {
 	// Skip is how many may have gone to winners that the cluster has forgotten. That many are written off, and so
 	// are the next codes.
 	Skip int `json:"skip,omitempty"`
+}
+
+// NewAwarding is a request to award the prizes by rank.
+type NewAwarding struct {
+	// WhileFrozen confirms that the winners may be announced although the leaderboard is frozen. It stays frozen.
+	WhileFrozen bool `json:"while_frozen,omitempty"`
+}
+
+// NewAward is a request to give a prize to a team.
+type NewAward struct {
+	Team fsm.TeamID `json:"team"` // the team's id
+}
+
+// Candidates are the teams that are next in line for a prize.
+type Candidates struct {
+	Candidates []Candidate `json:"candidates"` // the first 20 that have never had it, by their ranks or their solves
+}
+
+// Held are the wins of a prize that wait for approval.
+type Held struct {
+	Teams     int        `json:"teams"`     // how many teams wait
+	Addresses []HeldWins `json:"addresses"` // the 100 addresses from which most of them do, largest first
+}
+
+// NewApproval is a request to approve wins that are held.
+type NewApproval struct {
+	Team fsm.TeamID `json:"team,omitempty"` // approves only those from the address of this team; by default all
+}
+
+// Approval is the result of approving wins.
+type Approval struct {
+	Won    int `json:"won"`    // how many teams have got the prize
+	Missed int `json:"missed"` // for how many none was left
 }

@@ -57,6 +57,7 @@ func (h *Hunt) RanksFinalAt() fsm.Time {
 // which tells the partition's leader that the answer need not be matched again.
 func (h *Hunt) Match(s *game.Submit) {
 	h.Matcher.Match(s)
+	h.dropUnusedAddress(s)
 
 	// A position that the clue does not use must stay out of the log. But the leader's version of the hunt may use it,
 	// so this node cannot drop it. Without a Version, the submission goes through MatchOnLeader.
@@ -83,7 +84,15 @@ func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
 	if h.Matcher.IgnoresPosition(s) {
 		s.Position = view.Position{}
 	}
+	h.dropUnusedAddress(s)
 	return nil
+}
+
+// dropUnusedAddress keeps the hash of the sender's address out of the log, unless a prize limits addresses.
+func (h *Hunt) dropUnusedAddress(s *game.Submit) {
+	if s.Address != 0 && !h.Document.LimitsAddresses() {
+		s.Address = 0
+	}
 }
 
 func (h *Hunt) installCommand() *partition.Command {

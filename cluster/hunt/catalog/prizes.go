@@ -49,6 +49,17 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 			return err
 		}
 	}
+
+	// The ledger of a prize that is no longer in play outlasts it, and no later erasure would find its addresses.
+	for i := range h.Document.Prizes {
+		old := &h.Document.Prizes[i]
+		removed := cmp.Or(next.Prize(old.ID), new(document.Prize)).Rule().Count == 0
+		if removed && old.Rule().Count > 0 && st.Level() >= 3 {
+			if err := c.ForgetAddresses(ctx, h.Ref(), old.ID, game.ForgetAddresses{Before: fsm.Never}); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 
@@ -56,7 +67,8 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
 	// An edit that would be valid even if all of the prize had been won needs no look at its ledger.
 	moved := old.Rule().Count > 0 && next.Clue != old.Clue
-	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil {
+	all := old.Rule().Count
+	if !moved && checkPrizeEdit(old, next, all, cmp.Or(old.Rule().Ranks, all)) == nil {
 		return nil
 	}
 
@@ -68,7 +80,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	if err != nil {
 		return err
 	}
-	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule())); err != nil {
+	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken()); err != nil {
 		return err
 	}
 
@@ -89,19 +101,31 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
 		}
 	}
-	return checkPrizeEdit(old, next, ledger.Used(old.Rule()))
+	return checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken())
 }
 
-// checkPrizeEdit returns Conflict unless next keeps the part of old that is used.
-func checkPrizeEdit(old, next *document.Prize, used uint32) error {
+// checkPrizeEdit returns Conflict unless next keeps the part of old that is used, and has room for the teams that
+// have taken it.
+func checkPrizeEdit(old, next *document.Prize, used, taken uint32) error {
 	issued := old.Codes[:min(int(used), len(old.Codes))]
+	before, after := old.Rule(), next.Rule()
 	switch {
 	case !slices.Equal(issued, next.Codes[:min(len(issued), len(next.Codes))]):
 		return fsm.Errorf(fsm.Conflict, "prize %s has issued its codes up to number %d; keep the prize with those "+
 			"codes in their order, and change only later ones", old.ID, len(issued))
-	case next.Count < min(int(used), old.Count):
+	case after.ByRank() && after.Ranks < taken:
+		return fsm.Errorf(fsm.Conflict, "prize %s has been won; keep it for at least %d ranks, or first take it back "+
+			"from its winners", old.ID, taken)
+	case !before.Codes && min(used, before.Count) > 0 && (after.Codes || after.Count < min(used, before.Count)):
 		return fsm.Errorf(fsm.Conflict, "prize %s has been won; keep it with a count of at least %d, or first take "+
 			"it back from its winners", old.ID, used)
 	}
 	return nil
+}
+
+// ForgetAddresses sends cmd to the owner of a prize.
+func (c *Catalog) ForgetAddresses(ctx context.Context, h fsm.HuntRef, prize string, cmd game.ForgetAddresses) error {
+	cmd.Envelope = partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rules.PrizeOwner(prize)}
+	_, _, err := call.Propose[view.Rewritten](ctx, c.engine, admission.Operator, &cmd)
+	return err
 }

@@ -63,6 +63,7 @@ var limits = map[string]int64{
 	"MaxOutdated":      MaxOutdated,
 	"MaxPoints":        rules.MaxPoints,
 	"MaxPrizeCount":    rules.MaxPrizeCount,
+	"MaxPrizeRank":     rules.MaxPrizeRank,
 	"MaxPrizes":        rules.MaxPrizes,
 	"MaxRounds":        MaxRounds,
 	"MaxStops":         rules.MaxStops,

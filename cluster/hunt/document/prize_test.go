@@ -42,6 +42,9 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: z, count: 1}]": "",
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: a, count: 1}]": `prizes[1].clue: also wins "p"`,
 
+		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 2}]; finish_clue: z; registration: open": "",
+		twoClues + "prizes: [{id: p, clue: a, count: 9, per_address: 5}]; registration: open":         "",
+
 		twoClues + "offline: all; prizes: [{id: p, clue: a, codes: [V1]}]":    "prizes[0].codes: can go to a player",
 		twoClues + "offline: all; prizes: [{id: p, clue: a, count: 1}]":       "",
 		twoClues + "offline: sealed; prizes: [{id: p, clue: a, codes: [V1]}]": "",
@@ -57,6 +60,41 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		}
 		if want == "" || len(got) != 1 || !strings.HasPrefix(got[0].String(), want) {
 			t.Errorf("%s: got %v, want %q", hunt, got, want)
+		}
+	}
+}
+
+func TestPrizeSettings(t *testing.T) {
+	const hunt = "id: h\nclues: [{id: a, answers: [x]}]\ndivisions: [{id: d}]\ncategories: [{id: c}]\n"
+	for prize, want := range map[string]string{
+		"rank: 1":                             `"rank":1`,
+		"rank: [2, 2]":                        `"rank":2`,
+		"rank: [1, 3], division: d":           `"rank":[1,3],"division":"d"`,
+		"rank: 1, category: c, codes: [A, B]": `"rank":1,"category":"c"`,
+		"clue: a, count: 9, per_address: 5":   `"per_address":5`,
+		"title: T":                            "clue: is missing",
+		"rank: 0":                             "rank: must be from 1 to 500",
+		"rank: 501":                           "is 501",
+		"rank: first":                         "rank: is a string",
+		"rank: []":                            "rank: must be one rank",
+		"rank: [1, 2, 3]":                     "rank: must be one rank",
+		"rank: [3, 1]":                        "rank: must begin with the better",
+		"rank: 1, clue: a":                    "clue: cannot be combined",
+		"rank: 1, count: 1":                   "count: cannot be combined",
+		"rank: 1, per_address: 1":             "per_address: is only for",
+		"rank: [1, 2], codes: [A]":            "codes: are too few",
+		"rank: 1, division: c":                "division: is not one of",
+		"rank: 1, category: d":                "category: is not one of",
+		"clue: a, count: 1, division: d":      "division: is only for",
+	} {
+		doc, err := ParseYAML([]byte(hunt + "prizes: [{id: p, " + prize + "}]"))
+		got := fmt.Sprint(err)
+		if err == nil {
+			stored, _ := doc.Stored(t.Context(), nil)
+			got = string(stored)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", prize, got, want)
 		}
 	}
 }

@@ -34,6 +34,9 @@ type Guess struct {
 	// unlocks run from claimed_at, but from no earlier than the stamp. An invalid stamp is ignored.
 	Contact string `json:"contact,omitempty"`
 	Phone   string `json:"phone,omitempty"` // a random id of at most 64 bytes; the times of one phone never decrease
+
+	// Address identifies the network that the guess came from. The server sets it.
+	Address string `json:"-"`
 }
 
 // Position is a device's location on WGS84, in degrees.

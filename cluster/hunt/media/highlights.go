@@ -126,7 +126,8 @@ func (s *Highlights) generalNotices(ctx context.Context, ref fsm.HuntRef) (list 
 }
 
 // Feed returns the photos of the clues that the request's team has solved, or of one of them, newest first. It
-// is empty unless the hunt has a feed. It needs permission.Team.
+// is empty unless the hunt has a feed, and omits a clue until a judge has accepted the team's own photo.
+// It needs permission.Team.
 func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm.ClueID) ([]view.Highlight, error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return nil, err
@@ -135,13 +136,20 @@ func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm
 		return nil, err
 	}
 
-	shown, err := s.teams.GetShown(ctx, session)
+	team, _, err := s.teams.Get(ctx, session, engine.Default)
 	if err != nil {
 		return nil, err
 	}
 	solved := map[fsm.ClueID]bool{}
-	for _, clue := range shown.Team.Clues {
+	for _, clue := range s.teams.Show(session, team).Team.Clues {
 		solved[clue.ID] = clue.SolvedAt != nil && (only == "" || clue.ID == only)
+	}
+
+	// Any picture solves a clue that is reviewed afterwards. It must not be enough to see the other teams' photos.
+	for _, clue := range team.Clues {
+		if clue.Unjudged {
+			delete(solved, clue.ID)
+		}
 	}
 	return s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return solved[p.Clue] })
 }

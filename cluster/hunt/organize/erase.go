@@ -109,10 +109,36 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		return err
 	}
 
+	done := e.Only != nil || len(teams) < eraseStep
+	if done && e.Nicknames {
+		if err := s.forgetAddresses(ctx, session, e.Only); err != nil {
+			return err
+		}
+	}
+
 	e.Teams += len(teams)
-	e.Done = e.Only != nil || len(teams) < eraseStep
+	e.Done = done
 	if !e.Done {
 		e.After = teams[len(teams)-1]
+	}
+	return nil
+}
+
+// forgetAddresses erases the hashed addresses of some winners from the ledgers of the prizes. nil stands for all,
+// including those of deleted teams.
+func (s *Privacy) forgetAddresses(ctx context.Context, session *access.Session, only []fsm.TeamID) error {
+	if s.meta.State().Level() < 3 { // none has been stored
+		return nil
+	}
+
+	cmd := game.ForgetAddresses{Teams: only}
+	if only == nil {
+		cmd.Before = fsm.Never
+	}
+	for _, p := range session.Hunt().Document.Prizes {
+		if err := s.catalog.ForgetAddresses(ctx, session.Ref(), p.ID, cmd); err != nil {
+			return err
+		}
 	}
 	return nil
 }

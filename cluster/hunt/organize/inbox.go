@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -31,11 +32,12 @@ import (
 type Inbox struct {
 	engine engine.Engine
 	teams  *teams.Service
+	prizes *prizes.Service
 }
 
 // NewInbox returns the service of a node.
-func NewInbox(e engine.Engine, teams *teams.Service) *Inbox {
-	return &Inbox{engine: e, teams: teams}
+func NewInbox(e engine.Engine, teams *teams.Service, prizes *prizes.Service) *Inbox {
+	return &Inbox{engine: e, teams: teams, prizes: prizes}
 }
 
 // MaxMessage is the number of characters in a question, or in the text of a decision.
@@ -279,7 +281,13 @@ func (s *Inbox) Decide(
 	cmd.Envelope = session.ForTeam(team).Envelope(key, auditActions[cmd.Action], detail)
 	cmd.Item = ref
 	cmd.Judge = judgeOf(session)
-	return s.propose(ctx, session, &cmd)
+	item, err := s.propose(ctx, session, &cmd)
+
+	// The team's prize has waited for this decision, and so have those of later solvers.
+	if err == nil && item.Key.Kind == view.KindPhoto {
+		s.prizes.SettleClue(ctx, session.Hunt(), item.Clue)
+	}
+	return item, err
 }
 
 // auditActions names the actions in the audit log.

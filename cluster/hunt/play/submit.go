@@ -47,6 +47,8 @@ func (s *Service) Submit(
 	}
 	cmd := g.Command(session.Envelope(key, "team.submit", detail))
 	cmd.Contact = contact
+	address := s.prizes.HashAddress(session, g.Address)
+	cmd.Address = address
 
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err != nil {
@@ -55,7 +57,7 @@ func (s *Service) Submit(
 
 	// Teams of all partitions compete for a prize, so the team's own partition can only report it as pending.
 	s.translateReply(ctx, session, result)
-	err = s.prizes.Settle(ctx, session.Language(), session.Ref(), session.Team(), result)
+	err = s.prizes.Settle(ctx, session, address, result)
 	return result, err
 }
 

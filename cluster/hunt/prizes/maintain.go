@@ -28,6 +28,8 @@ const (
 	fenceTimeout = 10 * time.Second
 	// reconcileTimeout allows for a scan of rules.MaxWinners.
 	reconcileTimeout = 30 * time.Second
+	// maxSweepPause is the longest time between two sweeps for claims that wait behind an unjudged submission.
+	maxSweepPause = 10 * time.Minute
 )
 
 // Maintain finishes the prize work that requests have left in the partitions that this node leads. It finds that
@@ -35,6 +37,14 @@ const (
 func (s *Service) Maintain(ctx context.Context) {
 	var jobs errgroup.Group
 	jobs.SetLimit(maxJobs)
+	now := s.engine.Metadata().Now()
+
+	// Only the stalls of work that still exists are carried over.
+	s.mu.Lock()
+	stalls := s.stalls
+	s.stalls = map[stallKey]stall{}
+	s.mu.Unlock()
+
 	for _, entry := range s.engine.Metadata().State().Hunts() {
 		if !entry.HasPrizes {
 			continue
@@ -44,12 +54,23 @@ func (s *Service) Maintain(ctx context.Context) {
 		for _, r := range s.engine.Replicas() {
 			var list []game.PrizeWork
 			if r.Leads() {
-				r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork() })
+				r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now) })
 			}
 
 			for _, work := range list {
+				key := stallKey{ref, r.ID(), work.Prize}
+				last := stalls[key]
+				if last.pauses(work, now) {
+					s.setStall(key, last)
+					continue
+				}
+
 				jobs.Go(func() error {
-					err := s.finish(ctx, r, ref, work)
+					mayWait, err := s.finish(ctx, r, ref, work)
+					if mayWait && err == nil {
+						s.setStall(key, last.next(work, now))
+					}
+
 					// A deleted hunt, a partition without a quorum and a shutdown are expected, and not logged.
 					unexpected := call.IgnoreNotFound(err) != nil && !call.Unconfirmed(err) && ctx.Err() == nil
 					if unexpected {
@@ -65,21 +86,58 @@ func (s *Service) Maintain(ctx context.Context) {
 	_ = jobs.Wait() // the errors are logged
 }
 
-// finish does the work that the replica r has left for one prize.
-func (s *Service) finish(ctx context.Context, r engine.Replica, ref fsm.HuntRef, work game.PrizeWork) error {
+type stallKey struct {
+	hunt      fsm.HuntRef
+	partition fsm.PartitionID
+	prize     string
+}
+
+// stall is work that was tried without an error, and has remained the same. Such claims wait behind a submission
+// that no judge may ever decide, so an abandoned hunt must not be swept every two seconds forever. The pause delays
+// few claims, because a judge's decision causes a sweep of its own.
+type stall struct {
+	work         game.PrizeWork
+	since, tried fsm.Time
+}
+
+// pauses reports whether it is too early to try the work again. The pause is an eighth of the stall's age.
+func (s stall) pauses(work game.PrizeWork, now fsm.Time) bool {
+	pause := min((s.tried-s.since)/8, fsm.Time(maxSweepPause.Microseconds()))
+	return work == s.work && s.tried <= now && now < s.tried+pause
+}
+
+func (s stall) next(work game.PrizeWork, now fsm.Time) stall {
+	if work != s.work {
+		return stall{work, now, now}
+	}
+	return stall{work, s.since, now}
+}
+
+func (s *Service) setStall(key stallKey, value stall) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stalls[key] = value
+}
+
+// finish does the work that the replica r has left for one prize. mayWait reports whether all of it is claims that
+// can remain because of a judge.
+func (s *Service) finish(
+	ctx context.Context, r engine.Replica, ref fsm.HuntRef, work game.PrizeWork,
+) (mayWait bool, _ error) {
 	var h *catalog.Hunt
 	err := withTimeout(ctx, stepTimeout, func(ctx context.Context) (err error) {
 		h, err = s.catalog.LoadVersion(ctx, ref, work.Version)
 		return err
 	})
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	// After a recovery the ledger may lack wins, and nothing can be decided until it has them.
 	o := s.owner(ref, work.Prize)
 	if work.Unreconciled {
-		return withTimeout(ctx, reconcileTimeout, func(ctx context.Context) error { return s.reconcile(ctx, h, o) })
+		reconcile := func(ctx context.Context) error { return s.reconcile(ctx, h, o) }
+		return false, withTimeout(ctx, reconcileTimeout, reconcile)
 	}
 
 	// The remaining steps are independent, so each is tried even if another fails.
@@ -98,18 +156,28 @@ func (s *Service) finish(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 		step(func(ctx context.Context) error { return s.deliverAll(ctx, o) })
 	}
 
-	if work.Pending {
+	if work.ForgetBefore != 0 {
+		step(func(ctx context.Context) error {
+			return s.catalog.ForgetAddresses(ctx, ref, work.Prize, game.ForgetAddresses{Before: work.ForgetBefore})
+		})
+	}
+
+	keepsTurns := s.keepsTurns(h, work.Prize)
+	if work.Ready > 0 {
 		err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
 			_, err := s.callSweep(ctx, h, work.Prize)
 			return err
 		})
 		// The aggregator's sweep needs every partition of the hunt. This partition's teams must depend only on
-		// its own quorum and the owner's, so after a failure their claims are sent from here.
-		if err != nil {
+		// its own quorum and the owner's, so after a failure their claims are sent from here. But if an
+		// earlier submission may await a judge in the partition that failed, they must wait for it.
+		if keepsTurns {
+			errs = append(errs, err)
+		} else if err != nil {
 			step(func(ctx context.Context) error { return o.sweepReplica(ctx, h, r) })
 		}
 	}
-	return errors.Join(errs...)
+	return keepsTurns && !work.Undelivered && work.FencedAt == 0, errors.Join(errs...)
 }
 
 func withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
@@ -140,10 +208,45 @@ func (s *Service) serveSweep(ctx context.Context, h *catalog.Hunt, prize string)
 		return slices.Concat(lists...), err
 	}
 
-	_, err, _ := s.sweeps.Do(fmt.Sprint(h.Incarnation, " ", prize), func() (any, error) {
-		return nil, s.owner(h.Ref(), prize).sweep(ctx, h, listAll)
-	})
+	list := listAll
+	if s.keepsTurns(h, prize) {
+		list = func(q view.ListPendingClaims) ([]view.PendingClaim, error) { return listTurns(q, listAll) }
+	}
+
+	// A sweep that is under way may have read the claims before the caller's change, so a caller that has only
+	// joined one runs or joins the next as well.
+	var err error
+	for attempt, ran := 0, false; attempt < 2 && !ran && err == nil; attempt++ {
+		_, err, _ = s.sweeps.Do(fmt.Sprint(h.Incarnation, " ", prize), func() (any, error) {
+			ran = true
+			return nil, s.owner(h.Ref(), prize).sweep(ctx, h, list)
+		})
+	}
 	return struct{}{}, err
+}
+
+// listTurns returns the claims to a prize that keeps turns. Partitions are not read at one instant, so one list can
+// have a claim and lack an earlier submission of another partition. A second list has every submission that
+// preceded a claim of the first. Its other claims only keep their turns for now.
+func listTurns(
+	q view.ListPendingClaims, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
+) ([]view.PendingClaim, error) {
+	first, err := list(q)
+	if err != nil || len(first) == 0 {
+		return nil, err
+	}
+	known := map[view.PendingClaim]bool{}
+	for _, c := range first {
+		known[c] = true
+	}
+
+	second, err := list(q)
+	for i, c := range second {
+		if !known[c] {
+			second[i].Wait = view.WaitForJudge
+		}
+	}
+	return second, err
 }
 
 // sweepReplica settles the pending claims of one local replica.
@@ -164,7 +267,8 @@ func (o owner) sweep(
 	}
 	suspended := status.Resumed < h.Recovered
 	fenced := status.Fenced >= h.Version
-	if suspended || fenced {
+	declared := h.Document.Prize(o.prize)
+	if suspended || fenced || declared == nil {
 		return nil // the owner would decide no claim
 	}
 
@@ -174,19 +278,27 @@ func (o owner) sweep(
 			return err
 		}
 		slices.SortFunc(pending, view.PendingClaim.Compare)
-		teams := make([]view.Claimant, min(len(pending), rules.MaxPrizeBatch))
-		for i := range teams {
-			teams[i] = pending[i].Claimant
+		pending = pending[:min(len(pending), rules.MaxPrizeBatch)] // beyond that, a partition's list may have gaps
+		cmd := newClaim(h.Version, pending, declared.PerAddress)
+		if len(cmd.Teams) == 0 {
+			return nil
 		}
 
-		ledger, err := o.propose(ctx, &game.ClaimPrize{Teams: teams, PendingUnder: h.Version})
+		// If even the first claim must wait for earlier turns, the owner's log need not have the command.
+		left := status.Left(declared.Rule())
+		mustWait := left > 0 && len(cmd.Ahead) > 0 && cmd.Ahead[0] >= left
+		if mustWait && status.Undelivered == 0 {
+			return nil
+		}
+
+		status, err = o.propose(ctx, cmd)
 		if err != nil {
 			return err
 		}
 
 		// Only a full batch can have left claims over. If none was settled, the next batch would be the same.
-		settled := o.recordClaim(ctx, teams, ledger)
-		if len(settled) == 0 || len(teams) < rules.MaxPrizeBatch {
+		settled := o.recordClaim(ctx, cmd.Teams, status)
+		if len(settled) == 0 || len(pending) < rules.MaxPrizeBatch {
 			break
 		}
 	}
@@ -215,7 +327,7 @@ func (s *Service) deliverAll(ctx context.Context, o owner) (failed error) {
 // deliver records entries in their teams' journals, and acknowledges those that arrive or whose team is deleted.
 func (s *Service) deliver(ctx context.Context, o owner, l *view.Ledger) (failed error) {
 	ack := &game.AckWinners{ReadUnder: l.Version}
-	for i, res := range o.record(ctx, l.Version, l.Winners) {
+	for i, res := range o.record(ctx, l, l.Winners) {
 		if res.Err == nil || res.Err.Kind == fsm.NotFound {
 			ack.Winners = append(ack.Winners, l.Winners[i])
 		} else {

@@ -4,6 +4,7 @@ package prizes
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/singleflight"
@@ -13,6 +14,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -22,21 +24,27 @@ import (
 
 // Service holds the operations on prizes. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	catalog *catalog.Catalog
-	log     *slog.Logger
+	engine    engine.Engine
+	catalog   *catalog.Catalog
+	standings *standings.Service
+	log       *slog.Logger
 
+	announced *aggregate.Shared[struct{}, []announcedWin]
 	statuses  *aggregate.Shared[string, view.Ledger] // by prize
 	callSweep aggregate.Method[string, struct{}]
 	sweeps    singleflight.Group
 
 	mu      sync.Mutex
 	batches map[batchKey]*batch // the latest of each key, until its claim has returned
+	stalls  map[stallKey]stall  // of the last run of Maintain
 }
 
 // New returns the service of a node.
-func New(e engine.Engine, hunts *catalog.Catalog, aggregates *aggregate.Server, log *slog.Logger) *Service {
-	s := &Service{engine: e, catalog: hunts, log: log, batches: map[batchKey]*batch{}}
+func New(
+	e engine.Engine, hunts *catalog.Catalog, ranks *standings.Service, aggregates *aggregate.Server, log *slog.Logger,
+) *Service {
+	s := &Service{engine: e, catalog: hunts, standings: ranks, log: log, batches: map[batchKey]*batch{}}
+	s.announced = aggregate.NewShared(aggregates, aggregate.IDAnnouncedAwards, s.readAnnounced)
 	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
 	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
 		func(ctx context.Context, h *catalog.Hunt, prize string) (*view.Ledger, error) {
@@ -76,18 +84,23 @@ func (o owner) read(ctx context.Context, q view.GetLedger) (*view.Ledger, error)
 	return l, err
 }
 
-// record copies the owner's decisions to the teams' journals, and returns a result for each.
-func (o owner) record(ctx context.Context, version uint64, decisions []view.Winner) []partition.Result {
+// record copies the decisions that the owner has made in l to the teams' journals, and returns a result for each.
+func (o owner) record(ctx context.Context, l *view.Ledger, decisions []view.Winner) []partition.Result {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	cmds := make([]*partition.Command, len(decisions))
 	for i, w := range decisions {
-		cmds[i] = call.Encode(admissionClass, &game.RecordPrize{
+		w.Address = 0 // the team's copy does not have it
+		cmd := &game.RecordPrize{
 			Envelope:     partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
 			Prize:        o.prize,
-			DecidedUnder: version,
+			DecidedUnder: l.Version,
 			Winner:       w,
-		})
+		}
+		if slices.Contains(l.Held, w.Claimant) {
+			cmd.HeldAt = l.HeldAt
+		}
+		cmds[i] = call.Encode(admissionClass, cmd)
 	}
 	return o.engine.ProposeAll(ctx, cmds)
 }

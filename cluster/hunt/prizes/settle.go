@@ -2,10 +2,14 @@ package prizes
 
 import (
 	"context"
+	"encoding/binary"
+	"fmt"
 	"slices"
 	"time"
 
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/catalog"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -19,23 +23,54 @@ const (
 	stepTimeout = 1500 * time.Millisecond
 )
 
-// Settle decides the pending prizes of a submission, and calls Complete. What it cannot decide in time remains
-// pending, and Maintain finishes it. Titles suit language, an Accept-Language header. It authorizes nothing.
-func (s *Service) Settle(
-	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
-) error {
+// HashAddress returns what is stored of the network address of a team's guess, or 0 if none is needed. The hash is
+// keyed, because there are few enough addresses to try them all, and differs between hunts.
+func (s *Service) HashAddress(session *access.Session, address string) uint64 {
+	st := s.engine.Metadata().State()
+	if entry, _ := st.Hunt(session.Ref().ID); !entry.HasPrizes || address == "" || session.IsStaff() || st.Level() < 3 {
+		return 0
+	}
+	sum := s.engine.Keyring().KeyedHash(fmt.Appendf(nil, "prize address %d %s", session.Ref().Incarnation, address))
+	return binary.BigEndian.Uint64(sum) | 1
+}
+
+// Settle decides the pending prizes of the team's submission, and calls Complete. What it cannot decide in time
+// remains pending, and Maintain finishes it. address is a result of HashAddress. It authorizes nothing.
+func (s *Service) Settle(ctx context.Context, session *access.Session, address uint64, result *view.Submission) error {
 	if result == nil {
 		return nil
 	}
-	if slices.ContainsFunc(result.Prizes, func(p view.TeamPrize) bool { return p.State == view.PrizePending }) {
-		s.claimAll(ctx, hunt, team, result.Prizes)
+	if slices.ContainsFunc(result.Prizes, isReady) {
+		s.claimAll(ctx, session.Ref(), session.Team(), address, result.Prizes)
 	}
-	return s.Complete(ctx, language, hunt, team, result)
+	return s.Complete(ctx, session.Language(), session.Ref(), session.Team(), result)
 }
 
-// claimAll replaces each pending prize with its outcome, if that is recorded in time.
-func (s *Service) claimAll(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, prizes []view.TeamPrize) {
-	// The solve is committed, so its response must not time out. Half of the remaining time is left for it.
+// isReady reports whether a prize is pending, and waits for no decision of staff.
+func isReady(p view.TeamPrize) bool { return p.State == view.PrizePending && p.Wait == view.NoWait }
+
+// SettleClue decides the claims to a clue's prizes that a judge's decision has let through. Maintain finishes what
+// fails. It authorizes nothing.
+func (s *Service) SettleClue(ctx context.Context, h *catalog.Hunt, clue fsm.ClueID) {
+	ctx, cancel := withinResponse(ctx)
+	defer cancel()
+	for i := range h.Document.Prizes {
+		if p := &h.Document.Prizes[i]; p.Clue == clue && p.Rule().Count > 0 {
+			_, _ = s.callSweep(ctx, h, p.ID)
+		}
+	}
+}
+
+// keepsTurns reports whether a claim to a prize may have to wait behind a submission that a judge has yet to decide.
+// That may be in any partition, so only a sweep of all of them can decide such a claim.
+func (s *Service) keepsTurns(h *catalog.Hunt, prize string) bool {
+	p := h.Document.Prize(prize)
+	return p != nil && h.Document.NeedsJudge(p) && s.engine.Metadata().State().Level() >= 3
+}
+
+// withinResponse returns the context for settling prizes after a request's own command.
+func withinResponse(ctx context.Context) (context.Context, context.CancelFunc) {
+	// The command is committed, so its response must not time out. Half of the remaining time is left for it.
 	timeout := settleTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
@@ -43,21 +78,37 @@ func (s *Service) claimAll(ctx context.Context, hunt fsm.HuntRef, team fsm.TeamI
 
 	// This request may be the one that sends a batch with other teams' claims, so it continues if its own client
 	// disconnects.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	return context.WithTimeout(context.WithoutCancel(ctx), timeout)
+}
+
+// claimAll replaces each pending prize with its outcome, if that is recorded in time.
+func (s *Service) claimAll(
+	ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, address uint64, prizes []view.TeamPrize,
+) {
+	ctx, cancel := withinResponse(ctx)
 	defer cancel()
 
 	for i, p := range prizes {
-		if p.State != view.PrizePending || ctx.Err() != nil {
+		if !isReady(p) || ctx.Err() != nil {
 			continue
 		}
-		claimant := view.Claimant{Team: team, Generation: p.Generation}
-		if outcome, ok := s.claim(ctx, batchKey{hunt, p.ID, p.Version}, claimant); ok {
+		h, err := s.catalog.LoadVersion(ctx, hunt, p.Version)
+		if err != nil || s.keepsTurns(h, p.ID) {
+			continue
+		}
+
+		claim := view.PendingClaim{Claimant: view.Claimant{Team: team, Generation: p.Generation}}
+		if declared := h.Document.Prize(p.ID); declared != nil && declared.PerAddress != 0 {
+			claim.Address = address
+		}
+		if outcome, ok := s.claim(ctx, batchKey{hunt, p.ID, p.Version}, claim); ok {
 			prizes[i] = outcome
 		}
 	}
 }
 
-// Complete applies Present to a submission. It returns OutcomeUnknown if this node cannot load the code of a win.
+// Complete applies Present to a submission. Titles suit language, an Accept-Language header. It returns OutcomeUnknown
+// if this node cannot load the code of a win.
 func (s *Service) Complete(
 	ctx context.Context, language string, hunt fsm.HuntRef, team fsm.TeamID, result *view.Submission,
 ) error {
@@ -88,7 +139,7 @@ type batchKey struct {
 
 // batch holds the claims that arrive while the previous batch is at the owner, as in a group commit.
 type batch struct {
-	teams    []view.Claimant // guarded by Service.mu until closed is set
+	claims   []view.PendingClaim // guarded by Service.mu until closed is set
 	closed   bool
 	claimed  chan struct{} // closed once the next batch may be sent
 	done     chan struct{} // closed once outcomes is set
@@ -97,25 +148,25 @@ type batch struct {
 
 // claim returns a team's recorded outcome, if it gets one in time. The caller that starts a batch sends it, and
 // the others wait.
-func (s *Service) claim(ctx context.Context, key batchKey, team view.Claimant) (view.TeamPrize, bool) {
+func (s *Service) claim(ctx context.Context, key batchKey, claim view.PendingClaim) (view.TeamPrize, bool) {
 	s.mu.Lock()
 	previous := s.batches[key]
 	b := previous
-	if b == nil || b.closed || len(b.teams) == rules.MaxPrizeBatch {
+	if b == nil || b.closed || len(b.claims) == rules.MaxPrizeBatch {
 		b = &batch{claimed: make(chan struct{}), done: make(chan struct{})}
 		s.batches[key] = b
 	}
-	b.teams = append(b.teams, team)
+	b.claims = append(b.claims, claim)
 	s.mu.Unlock()
 
 	if b != previous {
 		s.send(ctx, key, b, previous)
-		outcome, ok := b.outcomes[team]
+		outcome, ok := b.outcomes[claim.Claimant]
 		return outcome, ok
 	}
 	select {
 	case <-b.done:
-		outcome, ok := b.outcomes[team]
+		outcome, ok := b.outcomes[claim.Claimant]
 		return outcome, ok
 	case <-ctx.Done():
 		return view.TeamPrize{}, false
@@ -138,7 +189,8 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	s.mu.Unlock()
 
 	o := s.owner(key.hunt, key.prize)
-	l, err := o.propose(ctx, &game.ClaimPrize{Teams: b.teams, PendingUnder: key.version})
+	cmd := newClaim(key.version, b.claims, 0)
+	l, err := o.propose(ctx, cmd)
 
 	// The next batch may go to the owner while this one is recorded in the teams' partitions.
 	s.mu.Lock()
@@ -149,8 +201,37 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	close(b.claimed)
 
 	if err == nil {
-		b.outcomes = o.recordClaim(ctx, b.teams, l)
+		b.outcomes = o.recordClaim(ctx, cmd.Teams, l)
 	}
+}
+
+// newClaim returns the command for those of the claims that do not wait for a judge. Each that does keeps its turn
+// ahead of those that follow it in the list. But unless perAddress is 0, one address keeps only that many turns.
+func newClaim(version uint64, claims []view.PendingClaim, perAddress int) *game.ClaimPrize {
+	cmd := &game.ClaimPrize{PendingUnder: version}
+	var ahead uint32
+	turns := map[uint64]int{} // by address
+	for _, c := range claims {
+		if c.Wait != view.WaitForJudge {
+			cmd.Teams = append(cmd.Teams, c.Claimant)
+			cmd.Addresses = append(cmd.Addresses, c.Address)
+			cmd.Ahead = append(cmd.Ahead, ahead)
+		} else if turns[c.Address]++; perAddress == 0 || c.Address == 0 || turns[c.Address] <= perAddress {
+			ahead++
+		}
+	}
+
+	// Until an upgrade is finalized these are all zero, and must be left out.
+	cmd.Addresses = unlessZero(cmd.Addresses)
+	cmd.Ahead = unlessZero(cmd.Ahead)
+	return cmd
+}
+
+func unlessZero[T uint32 | uint64](list []T) []T {
+	if len(list) == 0 || slices.Max(list) == 0 {
+		return nil
+	}
+	return list
 }
 
 // recordClaim records the owner's response to a claim, and returns the outcomes that the teams then have.
@@ -158,11 +239,14 @@ func (o owner) recordClaim(
 	ctx context.Context, teams []view.Claimant, l *view.Ledger,
 ) map[view.Claimant]view.TeamPrize {
 	// The response lists only the winners. The other teams have missed the prize if it is gone, and otherwise stay
-	// pending. A miss is a decision without a number.
+	// pending. A miss is a decision without a number, and so is a win that is held for approval.
 	decisions := l.Winners
 	won := map[view.Claimant]bool{}
 	for _, w := range l.Winners {
 		won[w.Claimant] = true
+	}
+	for _, team := range l.Held {
+		decisions = append(decisions, view.Winner{Claimant: team})
 	}
 	for _, team := range teams {
 		if l.Gone && !won[team] {
@@ -172,13 +256,13 @@ func (o owner) recordClaim(
 
 	// An outcome is reported only as the team's journal has it. A team whose command failed stays pending.
 	outcomes := map[view.Claimant]view.TeamPrize{}
-	for i, res := range o.record(ctx, l.Version, decisions) {
+	for i, res := range o.record(ctx, l, decisions) {
 		list, err := call.Result[[]view.TeamPrize](ctx, &res)
 		if err != nil {
 			continue
 		}
 		for _, p := range *list {
-			if p.ID == o.prize && p.State != view.PrizePending {
+			if p.ID == o.prize && !isReady(p) {
 				outcomes[decisions[i].Claimant] = p
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -73,16 +74,20 @@ func (s *Service) get(ctx context.Context, session *access.Session, prize string
 	out := &Prize{Prize: show.Prize{
 		ID:        p.ID,
 		Title:     p.DisplayTitle(),
-		Count:     int(rule.Count),
+		Count:     int(cmp.Or(rule.Ranks, rule.Count)),
 		HasCodes:  rule.Codes,
 		Suspended: rule.Count > 0 && ledger.Resumed < session.Hunt().Recovered,
 	}}
+	if p.ByRank() {
+		out.Ranks = new(ranksOf(p))
+	}
 	if !session.Frozen() || session.Organizes() { // what is left would reveal solves during a freeze
 		out.Left = new(int(ledger.Left(rule)))
 	}
 
 	if session.Organizes() {
 		out.Clue = p.Clue
+		out.PerAddress = p.PerAddress
 		out.Won = int(ledger.Won)
 		out.Collected = int(ledger.Collected)
 		out.Winners = s.describe(ctx, session, p, ledger.Winners[:min(len(ledger.Winners), ListedWinners)])
@@ -120,44 +125,99 @@ func (s *Service) authorize(
 	return s.owner(session.Ref(), prize), err
 }
 
-// describe returns ledger entries as staff see them: with the teams' names, and for an organizer with the codes.
+// describe returns ledger entries as staff see them: with the teams' names and any warnings, and for an organizer with
+// the codes.
 func (s *Service) describe(
 	ctx context.Context, session *access.Session, p *document.Prize, list []view.Winner,
 ) []show.Winner {
+	// The ledger has already decided, so a team that cannot be read gets a warning instead of an error.
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	checksTeams := s.engine.Metadata().State().Level() >= 3
+	read := s.owner(session.Ref(), p.ID).entrantsOf
+	if !checksTeams {
+		read = s.owner(session.Ref(), p.ID).namesOf
+	}
+	entrants, err := read(ctx, list)
+
 	out := make([]show.Winner, len(list))
-	var q view.GetTeamNames
 	for i, w := range list {
+		e, exists := entrants[w.Claimant]
 		out[i] = show.Winner{
 			Number:      int(w.Number),
 			Team:        w.Team,
+			TeamName:    e.Name,
 			At:          w.At,
 			CollectedAt: show.Time(w.CollectedAt),
 			Revoked:     w.Revoked,
+			Awarded:     w.Awarded,
+			Rank:        int(w.Rank),
 		}
-		q.Teams = append(q.Teams, w.Claimant)
 		if session.Organizes() {
 			out[i].Code = p.Code(w.Number)
 		}
-	}
 
-	// The names are a convenience, so errors are ignored. A single winner needs only its own partition.
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
-	var parts [][]string
-	if len(list) == 1 {
-		names, _, _ := call.ReadTeam(ctx, s.engine, session.Scope(), list[0].Team, engine.Default, q)
-		parts = append(parts, names)
-	} else if len(list) > 1 {
-		parts, _, _ = call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, q)
-	}
-
-	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
-	for _, names := range parts {
-		for i, name := range names {
-			out[i].TeamName = cmp.Or(out[i].TeamName, name)
+		warn := func(applies bool, warning string) {
+			if applies && checksTeams && !w.Revoked {
+				out[i].Warnings = append(out[i].Warnings, warning)
+			}
 		}
+		warn(e.Status == view.Disqualified, "disqualified")
+		warn(!exists && err == nil, "deleted")
+		warn(exists && !w.Awarded && !p.ByRank() && (!e.Solved || e.Unjudged), "solve_rejected")
+		warn(w.At < session.RestoredAt() || e.WonUnder != 0 && e.WonUnder < session.Hunt().Recovered, "restored")
+		warn(!exists && err != nil, "unverified")
 	}
 	return out
+}
+
+// readWinners runs a query about winners. A single winner needs only its own partition.
+func readWinners[R any](ctx context.Context, o owner, list []view.Winner, q view.Query[R]) ([]R, error) {
+	scope := view.Scope{Hunt: o.hunt}
+	switch len(list) {
+	case 0:
+		return nil, nil
+	case 1:
+		part, _, err := call.ReadTeam(ctx, o.engine, scope, list[0].Team, engine.Default, q)
+		return []R{part}, err
+	}
+	parts, _, err := call.ReadAll(ctx, o.engine, scope, engine.Default, q)
+	return parts, err
+}
+
+// entrantsOf returns the teams that have the ids of the winners. It needs feature level 3.
+func (o owner) entrantsOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
+	q := view.GetEntrants{Prize: o.prize}
+	for _, w := range list {
+		q.Teams = append(q.Teams, w.Team)
+	}
+	parts, err := readWinners(ctx, o, list, q)
+
+	found := map[view.Claimant]view.Entrant{}
+	for _, e := range slices.Concat(parts...) {
+		found[e.Claimant] = e
+	}
+	return found, err
+}
+
+// namesOf is entrantsOf until an upgrade is finalized. It sets only the names.
+func (o owner) namesOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
+	var q view.GetTeamNames
+	for _, w := range list {
+		q.Teams = append(q.Teams, w.Claimant)
+	}
+	parts, err := readWinners(ctx, o, list, q)
+
+	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
+	found := map[view.Claimant]view.Entrant{}
+	for _, names := range parts {
+		for i, name := range names {
+			if name != "" {
+				found[q.Teams[i]] = view.Entrant{Name: name}
+			}
+		}
+	}
+	return found, err
 }
 
 // Winners returns up to limit winners with numbers above after. It needs permission.Organize.
@@ -181,15 +241,59 @@ func (s *Service) Winners(
 
 // Redeem marks the prize of a team's ticket as collected. It needs permission.Judge.
 func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*show.Collection, error) {
-	if err := session.Require(permission.Judge); err != nil {
-		return nil, err
-	}
-	t, err := openTicket(s.engine, session.Ref(), text)
+	o, cmd, err := s.authorizeTicket(session, text)
 	if err != nil {
 		return nil, err
 	}
-	o := s.owner(session.Ref(), t.Prize)
-	return s.collect(ctx, session, o, key, &game.MarkWinner{Winner: t.Team, Number: t.Number})
+	return s.collect(ctx, session, o, key, cmd)
+}
+
+// Unredeem undoes the collection of the prize of a team's ticket. It needs permission.Judge.
+func (s *Service) Unredeem(ctx context.Context, session *access.Session, key, text string) (*show.Winner, error) {
+	o, cmd, err := s.authorizeTicket(session, text)
+	if err != nil {
+		return nil, err
+	}
+	return s.uncollect(ctx, session, o, key, cmd)
+}
+
+// authorizeTicket returns the owner of a ticket's prize, and a command that names its winner.
+func (s *Service) authorizeTicket(session *access.Session, text string) (owner, *game.MarkWinner, error) {
+	if err := session.Require(permission.Judge); err != nil {
+		return owner{}, nil, err
+	}
+	t, err := openTicket(s.engine, session.Ref(), text)
+	return s.owner(session.Ref(), t.Prize), &game.MarkWinner{Winner: t.Team, Number: t.Number}, err
+}
+
+// Uncollect undoes the collection of the prize of the request's team. For number, see game.MarkWinner. It needs
+// permission.Organize.
+func (s *Service) Uncollect(
+	ctx context.Context, session *access.Session, key, prize string, number uint32,
+) (*show.Winner, error) {
+	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	if err != nil {
+		return nil, err
+	}
+	return s.uncollect(ctx, session, o, key, &game.MarkWinner{Winner: session.Team(), Number: number})
+}
+
+func (s *Service) uncollect(
+	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
+) (*show.Winner, error) {
+	cmd.Undo = true
+	cmd.Collector = requestID(session, key)
+	l, p, err := s.mark(ctx, session, o, "prize.uncollect", cmd)
+	if err != nil {
+		return nil, err
+	}
+	_ = s.deliver(ctx, o, l) // as in collect
+	return &s.describe(ctx, session, p, l.Winners)[0], nil
+}
+
+// requestID is the same for a request and its retries.
+func requestID(session *access.Session, key string) uint64 {
+	return xxhash.Sum64String(session.Who().Token + "\x00" + key)
 }
 
 // Collect marks the prize of the request's team as collected. For number, see game.MarkWinner. It needs
@@ -209,7 +313,7 @@ func (s *Service) collect(
 ) (*show.Collection, error) {
 	// The owner keeps the first collector. A retry has the same one and succeeds, while a second desk has another,
 	// and learns that the prize was already handed out.
-	cmd.Collector = xxhash.Sum64String(session.Who().Token + "\x00" + key)
+	cmd.Collector = requestID(session, key)
 	l, p, err := s.mark(ctx, session, o, "prize.collect", cmd)
 	if err != nil {
 		return nil, err

@@ -12,10 +12,21 @@ type Prize struct {
 	HasCodes  bool       `json:"has_codes,omitempty"` // each winner gets a voucher code
 	Suspended bool       `json:"suspended,omitempty"` // solves stay pending until an organizer resumes it
 
+	Ranks      *Ranks `json:"ranks,omitempty"`       // the final ranks that win it, in place of a clue
+	PerAddress int    `json:"per_address,omitempty"` // for organizers: the wins from one address that need no approval
+
 	Won           int      `json:"won,omitempty"`             // for organizers: how many teams hold it
 	Collected     int      `json:"collected,omitempty"`       // for organizers: how many of those have collected it
 	Winners       []Winner `json:"winners,omitzero"`          // for organizers: the first 100
 	NextPageToken string   `json:"next_page_token,omitempty"` // pass it to listPrizeWinners for the others
+}
+
+// Ranks are the final ranks that win a prize.
+type Ranks struct {
+	First    int    `json:"first"`              // the best of them, from 1
+	Last     int    `json:"last"`               // the same as first if only one wins
+	Division string `json:"division,omitempty"` // only its teams are ranked
+	Category string `json:"category,omitempty"` // likewise
 }
 
 // Winner is a team that has won a prize.
@@ -27,6 +38,13 @@ type Winner struct {
 	Code        string     `json:"code,omitempty"`         // for organizers: its voucher
 	CollectedAt *fsm.Time  `json:"collected_at,omitempty"` // when staff handed it over
 	Revoked     bool       `json:"revoked,omitempty"`      // an organizer has taken it back
+	Awarded     bool       `json:"awarded,omitempty"`      // staff gave it, by rank or otherwise
+	Rank        int        `json:"rank,omitempty"`         // for a prize by rank: the team's rank when it got it
+
+	// Warnings are reasons to check before handing the prize over: the team is disqualified or was deleted, it no
+	// longer has an accepted solve, the hunt was restored from a backup that may lack an earlier collection, or the
+	// team could not be read.
+	Warnings []string `json:"warnings,omitempty" enum:"disqualified,deleted,solve_rejected,restored,unverified"`
 }
 
 // Collection is the result of marking a prize as collected.
@@ -35,4 +53,62 @@ type Collection struct {
 	Title            string `json:"title"`                       // what to hand over
 	Winner           Winner `json:"winner"`                      // to whom
 	AlreadyCollected bool   `json:"already_collected,omitempty"` // a request with another key was first; do not hand it over again
+}
+
+// Candidate is a team that could be given a prize.
+type Candidate struct {
+	Team     fsm.TeamID `json:"team"`                // the team's id
+	TeamName string     `json:"team_name"`           // its name
+	Rank     int        `json:"rank,omitempty"`      // for a prize by rank: its current rank
+	SolvedAt *fsm.Time  `json:"solved_at,omitempty"` // for the prize of a clue: when it solved that
+}
+
+// HeldWins are the wins from one network address that wait for approval.
+type HeldWins struct {
+	Teams int       `json:"teams"` // how many teams wait
+	First Candidate `json:"first"` // the one that solved first; name it to approve them all
+}
+
+// Awarding compares the prizes by rank with the current ranks.
+type Awarding struct {
+	// Obstacle is why they cannot be awarded yet: play or its grace period has not ended, late play is undecided,
+	// submissions await a judge, or the leaderboard is frozen. It is absent if they can.
+	Obstacle string      `json:"obstacle,omitempty" enum:"not_over,late_play,unjudged,frozen"`
+	Prizes   []RankPrize `json:"prizes"` // in the order of the hunt's document
+}
+
+// RankPrize is the state of one prize by rank.
+type RankPrize struct {
+	Prize   string      `json:"prize"`   // the prize's id
+	Title   string      `json:"title"`   // what a team wins
+	Ranks   Ranks       `json:"ranks"`   // which win it
+	Holders []Holder    `json:"holders"` // the teams that have it
+	Due     []Candidate `json:"due"`     // the teams that awarding would give it to now
+
+	// Tied are teams with the same rank that outnumber what is left for them. Staff choose among them with givePrize.
+	// It lists at most 100.
+	Tied    []Candidate `json:"tied,omitempty"`
+	Choices int         `json:"choices,omitempty"` // how many of the tied teams can get it
+
+	Suspended    bool `json:"suspended,omitempty"`     // it cannot be awarded until an organizer resumes it
+	RanksChanged bool `json:"ranks_changed,omitempty"` // the ranks now give another result than when it was awarded
+}
+
+// Holder is a team that has a prize by rank.
+type Holder struct {
+	Team        fsm.TeamID `json:"team"`                   // the team's id
+	TeamName    string     `json:"team_name,omitempty"`    // its name; absent if it was deleted
+	Rank        int        `json:"rank,omitempty"`         // its rank when it got the prize, if it had one
+	CurrentRank int        `json:"current_rank,omitempty"` // its rank now, if it has one
+}
+
+// Award is a prize by rank as the big screen announces it.
+type Award struct {
+	Prize    string     `json:"prize"`          // the prize's id
+	Title    string     `json:"title"`          // what the team has won
+	Ranks    Ranks      `json:"ranks"`          // which win it
+	Team     fsm.TeamID `json:"team"`           // the winner's id
+	TeamName string     `json:"team_name"`      // its name
+	Rank     int        `json:"rank,omitempty"` // its rank when it got the prize, if it had one
+	At       fsm.Time   `json:"at"`             // when it got the prize
 }

@@ -34,7 +34,7 @@ type Team struct {
 
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
 
-	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clues that it has solved; absent in lists
+	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clues that it has solved, and those that it was given; absent in lists
 
 	// Pack is for organizers of a hunt with offline play: whether a phone of the team has reported a complete pack,
 	// and whether the hunt has been edited since.
@@ -83,7 +83,7 @@ type TeamClue struct {
 	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                           // the end of a running cooldown
 }
 
-// TeamPrize is a team's outcome for a prize whose clue it has solved.
+// TeamPrize is a team's outcome for a prize whose clue it has solved, or that it was given.
 type TeamPrize struct {
 	ID        string     `json:"id"`                              // the prize's id
 	State     string     `json:"state" enum:"won,missed,pending"` // pending becomes won or missed without another request
@@ -93,6 +93,11 @@ type TeamPrize struct {
 	Ticket    string     `json:"ticket,omitempty"`                // if it has won: the proof that staff scan, for redeemPrizeTicket
 	Collected bool       `json:"collected,omitempty"`             // staff have handed it over
 	Revoked   bool       `json:"revoked,omitempty"`               // it is missed because an organizer took it back
+
+	// WaitsFor is present if the prize is pending until a judge accepts the team's submission, or until an organizer
+	// approves a further win from its network address.
+	WaitsFor string `json:"waits_for,omitempty" enum:"judge,approval"`
+	Rank     int    `json:"rank,omitempty"` // if it has won a prize by rank: its rank at that time
 }
 
 // profile returns what a team may know of itself at any time.
@@ -156,6 +161,8 @@ func teamPrizes(list []view.TeamPrize) (out []TeamPrize) {
 			Ticket:    p.Ticket,
 			Collected: p.Collected,
 			Revoked:   p.Revoked,
+			WaitsFor:  p.Wait.String(),
+			Rank:      int(p.Rank),
 		})
 	}
 	return out

@@ -53,7 +53,7 @@ type Event struct {
 
 	AfterFinish bool `json:"after_finish,omitempty"` // the guess arrived within the grace period after the team's finish
 
-	Prize string `json:"prize,omitempty"` // the id of the prize that was won, missed, collected or taken back
+	Prize string `json:"prize,omitempty"` // the id of the prize that it concerns
 }
 
 // EventOf returns an entry of a timeline.
@@ -92,7 +92,8 @@ func EventOf(e *view.Entry) Event {
 	case view.EntryQuestionDismissed, view.EntryPhotoRejected:
 		out.Reason = e.Text
 		out.Media = e.Media
-	case view.EntryPrizeWon, view.EntryPrizeMissed, view.EntryPrizeCollected, view.EntryPrizeRevoked:
+	case view.EntryPrizeWon, view.EntryPrizeMissed, view.EntryPrizeCollected, view.EntryPrizeRevoked,
+		view.EntryPrizeUncollected, view.EntryPrizeHeld:
 		out.Prize = e.Detail
 	case view.EntryRejudged:
 		out.Before = e.Before

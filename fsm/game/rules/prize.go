@@ -13,6 +13,10 @@ import (
 const (
 	MaxPrizes     = 16
 	MaxPrizeCount = 100_000
+	// MaxPrizeRank is the last rank that can win a prize. One command awards all of them.
+	MaxPrizeRank = 500
+	// MaxCollectionUndos limits how often the collection of one win is undone.
+	MaxCollectionUndos = 20
 	// MaxWinners includes those whose prize was taken back. One record of a journal can hold them all.
 	MaxWinners = 120_000
 	// MaxPrizeBatch limits the teams of one command or query.
@@ -21,13 +25,26 @@ const (
 	WinnerMemory = 256
 )
 
-// Prize goes to the first Count competing teams that solve Clue.
+// Prize goes to the first Count competing teams that solve Clue, or else to teams that are chosen by their ranks.
 type Prize struct {
 	ID    string     `cbor:"1,keyasint,omitempty"`
 	Clue  fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Count uint32     `cbor:"3,keyasint,omitempty"`
 	// Codes means that a winner's number selects a code, so one that is taken back is not replaced.
 	Codes bool `cbor:"4,keyasint,omitempty"`
+	// Ranks is the number of ranks that win, in place of a Clue. No more teams hold the prize at a time, even if it
+	// has further codes. Partitions do not know which ranks these are.
+	Ranks uint32 `cbor:"160,keyasint,omitempty" level:"3"`
+	// PerAddress is the number of wins from one network address beyond which staff must approve. 0 means no limit.
+	PerAddress uint32 `cbor:"161,keyasint,omitempty" level:"3"`
+}
+
+// ByRank reports whether the prize has no clue.
+func (p Prize) ByRank() bool { return p.Ranks != 0 }
+
+// LimitsAddresses reports whether a clue wins a prize that has a limit per address.
+func (r *Hunt) LimitsAddresses(clue fsm.ClueID) bool {
+	return slices.ContainsFunc(r.Prizes, func(p Prize) bool { return p.PerAddress != 0 && p.Clue == clue })
 }
 
 const prizeOwnerPrefix = "$"
@@ -47,7 +64,7 @@ func (r *Hunt) validPrizes() bool {
 	for i, p := range r.Prizes {
 		repeated := slices.ContainsFunc(r.Prizes[:i], func(other Prize) bool { return other.ID == p.ID })
 		hasClue := slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.ID == p.Clue })
-		if repeated || !hasClue || !fsm.ValidID(p.ID) || p.Count > MaxPrizeCount {
+		if repeated || hasClue == p.ByRank() || !fsm.ValidID(p.ID) || p.Count > MaxPrizeCount {
 			return false
 		}
 	}

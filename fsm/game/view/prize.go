@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 )
 
@@ -19,6 +20,18 @@ const (
 // String returns the state's name in the API.
 func (s PrizeState) String() string { return nameOf(s, "pending", "won", "missed") }
 
+// PrizeWait is the decision of staff for which a pending prize waits.
+type PrizeWait uint8
+
+const (
+	NoWait          PrizeWait = iota // the prize can be claimed
+	WaitForJudge                     // a judge has yet to accept the team's submission
+	WaitForApproval                  // the win is held, because the team's address has reached its limit
+)
+
+// String returns the name in the API, which is empty for NoWait.
+func (w PrizeWait) String() string { return nameOf(w, "", "judge", "approval") }
+
 // TeamPrize is a prize as a team's partition knows it.
 type TeamPrize struct {
 	ID        string     `cbor:"1,keyasint,omitempty"`
@@ -29,6 +42,9 @@ type TeamPrize struct {
 	// Version is the version of the hunt under which the prize is pending, or from which it has the team's code.
 	Version    uint64 `cbor:"6,keyasint,omitempty"`
 	Generation uint32 `cbor:"7,keyasint,omitempty"` // see Claimant
+
+	Wait PrizeWait `cbor:"160,keyasint,omitempty"`
+	Rank uint32    `cbor:"161,keyasint,omitempty"` // see Winner
 
 	// The serving node sets these.
 	Title  string     `cbor:"8,keyasint,omitempty"`
@@ -54,6 +70,14 @@ type Winner struct {
 	Revoked     bool     `cbor:"6,keyasint,omitempty"`
 	Delivered   bool     `cbor:"7,keyasint,omitempty"` // the team's journal has all of the above
 	Released    bool     `cbor:"8,keyasint,omitempty"` // the revocation has been delivered
+
+	// Awarded means that staff gave the prize, so that it depends on no solve.
+	Awarded bool   `cbor:"160,keyasint,omitempty" level:"3"`
+	Rank    uint32 `cbor:"161,keyasint,omitempty" level:"3"` // the team's when it got a prize by rank, or 0
+	Address uint64 `cbor:"162,keyasint,omitempty" level:"3"` // see PendingClaim; 0 once it is erased
+	// Undos counts the collections that were undone. Of two copies, the one with more is the newer.
+	Undos  uint32 `cbor:"163,keyasint,omitempty" level:"3"`
+	Undoer uint64 `cbor:"164,keyasint,omitempty" level:"3"` // identifies the request of the last undo
 }
 
 // PrizeStatus is the state of a prize's ledger. It is zero until the ledger's first change.
@@ -73,13 +97,20 @@ func (s *PrizeStatus) Used(p rules.Prize) uint32 {
 	if p.Codes {
 		return s.Issued
 	}
-	return s.Issued - s.Released
+	return s.Taken()
 }
 
 // Left returns how many more teams can win the prize.
 func (s *PrizeStatus) Left(p rules.Prize) uint32 {
-	return min(p.Count-min(s.Used(p), p.Count), rules.MaxWinners-s.Issued)
+	left := min(p.Count-min(s.Used(p), p.Count), rules.MaxWinners-s.Issued)
+	if p.ByRank() {
+		left = min(left, p.Ranks-min(s.Taken(), p.Ranks))
+	}
+	return left
 }
+
+// Taken returns how many numbers are with a team or were written off.
+func (s *PrizeStatus) Taken() uint32 { return s.Issued - s.Released }
 
 // Ledger is the response of a prize's owner to a command or a query.
 type Ledger struct {
@@ -88,6 +119,10 @@ type Ledger struct {
 	Winners     []Winner `cbor:"3,keyasint,omitempty"` // those that the request concerns
 	Gone        bool     `cbor:"4,keyasint,omitempty"` // the other teams of a claim have missed the prize
 	Undelivered int      `cbor:"5,keyasint,omitempty"` // the number of such winners
+
+	// Held are the teams of a claim whose addresses have reached HeldAt, the prize's limit.
+	Held   []Claimant `cbor:"160,keyasint,omitempty"`
+	HeldAt uint32     `cbor:"161,keyasint,omitempty"`
 }
 
 // GetLedger returns a prize's status, and its winners with numbers above After.
@@ -101,10 +136,14 @@ type GetLedger struct {
 func (GetLedger) Number() Number[*Ledger] { return 80 }
 func (q GetLedger) InRange() bool         { return validLimit(q.Limit) }
 
-// PendingClaim is a solve for which a prize is pending.
+// PendingClaim is a solve, or a submission that awaits a judge, for which a prize is pending.
 type PendingClaim struct {
 	Claimant `cbor:"1,keyasint,omitempty"`
-	SolvedAt fsm.Time `cbor:"2,keyasint,omitempty"`
+	SolvedAt fsm.Time `cbor:"2,keyasint,omitempty"` // it decides the team's turn
+
+	Wait PrizeWait `cbor:"160,keyasint,omitempty"`
+	// Address is a keyed hash of the team's network address. It is 0 unless the prize has a limit per address.
+	Address uint64 `cbor:"161,keyasint,omitempty"`
 }
 
 // Compare orders claims by the time of their solves.
@@ -117,6 +156,10 @@ func (c PendingClaim) Compare(other PendingClaim) int {
 type ListPendingClaims struct {
 	Prize   string `cbor:"1,keyasint,omitempty"`
 	Version uint64 `cbor:"2,keyasint,omitempty"`
+
+	// Held selects the claims that wait for approval, which are otherwise left out. Address narrows them further.
+	Held    bool    `cbor:"160,keyasint,omitempty"`
+	Address *uint64 `cbor:"161,keyasint,omitempty"`
 }
 
 func (ListPendingClaims) Number() Number[[]PendingClaim] { return 81 }
@@ -137,3 +180,49 @@ type GetTeamNames struct {
 
 func (GetTeamNames) Number() Number[[]string] { return 83 }
 func (q GetTeamNames) InRange() bool          { return validLimit(len(q.Teams)) }
+
+// Entrant is what decides whether a team should get a prize.
+type Entrant struct {
+	PendingClaim `cbor:"1,keyasint,omitempty"` // with a SolvedAt only if Solved, and a Wait only if it is pending
+	Name         string                        `cbor:"2,keyasint,omitempty"`
+	Status       TeamStatus                    `cbor:"3,keyasint,omitempty"`
+	Competes     bool                          `cbor:"4,keyasint,omitempty"`
+	Solved       bool                          `cbor:"5,keyasint,omitempty"` // it has a ranked solve of the prize's clue
+	Unjudged     bool                          `cbor:"6,keyasint,omitempty"` // its submission for that clue awaits a judge
+	WonUnder     uint64                        `cbor:"7,keyasint,omitempty"` // the version of its recorded win, or 0
+}
+
+// GetEntrants returns those of the teams that the partition has.
+type GetEntrants struct {
+	Prize string       `cbor:"1,keyasint,omitempty"`
+	Teams []fsm.TeamID `cbor:"2,keyasint,omitempty"`
+}
+
+func (GetEntrants) Number() Number[[]Entrant]   { return 160 }
+func (GetEntrants) FeatureLevel() feature.Level { return 3 }
+func (q GetEntrants) InRange() bool             { return validLimit(len(q.Teams)) }
+
+// ListRunnersUp returns the first competing teams that have an accepted solve of a prize's clue, and have never
+// won the prize.
+type ListRunnersUp struct {
+	Prize string `cbor:"1,keyasint,omitempty"`
+	Limit int    `cbor:"2,keyasint,omitempty"`
+}
+
+func (ListRunnersUp) Number() Number[[]Entrant]   { return 161 }
+func (ListRunnersUp) FeatureLevel() feature.Level { return 3 }
+func (q ListRunnersUp) InRange() bool             { return validLimit(q.Limit) }
+
+// HeldGroup stands for the claims from one address that wait for approval.
+type HeldGroup struct {
+	First Entrant `cbor:"1,keyasint,omitempty"`
+	Teams int     `cbor:"2,keyasint,omitempty"`
+}
+
+// ListHeldGroups returns the first rules.MaxPrizeBatch groups of a prize, in the order of their first claims.
+type ListHeldGroups struct {
+	Prize string `cbor:"1,keyasint,omitempty"`
+}
+
+func (ListHeldGroups) Number() Number[[]HeldGroup] { return 162 }
+func (ListHeldGroups) FeatureLevel() feature.Level { return 3 }

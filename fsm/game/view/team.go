@@ -151,6 +151,8 @@ type Clue struct {
 	Needed   uint32  `cbor:"11,keyasint,omitempty"` // likewise
 	Accepted []Guess `cbor:"12,keyasint,omitempty"`
 
+	Unjudged bool `cbor:"160,keyasint,omitempty"` // it is solved by a photo that a judge has yet to accept
+
 	PageVersion uint64 `cbor:"105,keyasint,omitempty"` // of its PageState
 
 	ClosesAt fsm.Time   `cbor:"13,keyasint,omitempty"` // zero if the clue never closes

@@ -80,6 +80,8 @@ const (
 	EntryPrizeWon          EntryType = "prize_won"
 	EntryPrizeMissed       EntryType = "prize_missed"
 	EntryPrizeCollected    EntryType = "prize_collected"
+	EntryPrizeUncollected  EntryType = "prize_uncollected"
+	EntryPrizeHeld         EntryType = "prize_held"
 	EntryPrizeRevoked      EntryType = "prize_revoked"
 )
 

@@ -168,7 +168,10 @@ func (n *node) create(id string, doc object) *hunt {
 	doc["attempts"] = object{"cooldown": "none"}
 	doc["brand"] = object{"logo": mediaID(logo)}
 	doc["photos"] = object{"slideshow": true, "feed": true}
-	doc["prizes"] = []object{{"id": "prize", "title": "A prize", "clue": "won", "count": 10}}
+	doc["prizes"] = []object{
+		{"id": "prize", "title": "A prize", "clue": "won", "count": 10, "per_address": 5},
+		{"id": "cup", "rank": []int{1, 500}},
+	}
 	doc["categories"] = []object{{"id": "open"}}
 	doc["clues"] = append(doc["clues"].([]object), commonClues()...)
 

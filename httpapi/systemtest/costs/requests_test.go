@@ -45,14 +45,15 @@ var queryValues = map[string][]string{
 
 // pathValues replace the value of a parameter in the path of one operation.
 var pathValues = map[*rest.Operation]map[string]string{
-	rest.PreviewPage.Operation:      {"media": "$bundle"},
-	rest.ImportResults.Operation:    {"hunt": "copy"},
-	rest.DeleteMedia.Operation:      {"media": "$unused"},
-	rest.AcceptPhoto.Operation:      {"item": "$good_photo"},
-	rest.RejectInboxItem.Operation:  {"item": "$bad_photo"},
-	rest.AnswerQuestion.Operation:   {"item": "$question"},
-	rest.ClaimInboxItem.Operation:   {"item": "$question"},
-	rest.ReleaseInboxItem.Operation: {"item": "$question"},
+	rest.PreviewPage.Operation:         {"media": "$bundle"},
+	rest.ImportResults.Operation:       {"hunt": "copy"},
+	rest.ListPrizeCandidates.Operation: {"prize": "cup"},
+	rest.DeleteMedia.Operation:         {"media": "$unused"},
+	rest.AcceptPhoto.Operation:         {"item": "$good_photo"},
+	rest.RejectInboxItem.Operation:     {"item": "$bad_photo"},
+	rest.AnswerQuestion.Operation:      {"item": "$question"},
+	rest.ClaimInboxItem.Operation:      {"item": "$question"},
+	rest.ReleaseInboxItem.Operation:    {"item": "$question"},
 }
 
 // bodies are the expensive bodies of the operations that take one.
@@ -102,8 +103,10 @@ var bodies = map[*rest.Operation]string{
 	rest.SetPageState.Operation: `{"version":0,"state":"` + prose(8000) + `"}`,
 	rest.ConfirmPack.Operation:  `{"pack":"$pack"}`,
 
-	rest.AnswerQuestion.Operation:    `{"text":"There."}`,
-	rest.RedeemPrizeTicket.Operation: `{"ticket":"$ticket"}`,
+	rest.AnswerQuestion.Operation:      `{"text":"There."}`,
+	rest.RedeemPrizeTicket.Operation:   `{"ticket":"$ticket"}`,
+	rest.UnredeemPrizeTicket.Operation: `{"ticket":"$ticket"}`,
+	rest.GivePrize.Operation:           `{"team":"$team"}`,
 
 	rest.CreateToken.Operation:      `{"role":"organizer"}`,
 	rest.CreateJudge.Operation:      `{"name":"Judge"}`,
@@ -134,6 +137,7 @@ var neverSucceed = map[*rest.Operation]string{
 	rest.StartSignIn.Operation:  "it needs an identity provider, and reads no hunt",
 	rest.FinishSignIn.Operation: "it needs an identity provider, and reads no hunt",
 	rest.RestoreHunt.Operation:  "it needs a backup, and only admins may call it",
+	rest.AwardPrizes.Operation:  "it needs the end of the hunt, and reads what previewAwards does",
 }
 
 // wholeNode are an operator's requests that must work during an overload, and whose cost is that of the whole node.

@@ -29,8 +29,9 @@ const (
 	IDLatestSolves   ID = 11
 	IDCodeKeys       ID = 12
 
-	IDPrizeStatus ID = 80
-	IDSweepPrize  ID = 81
+	IDPrizeStatus     ID = 80
+	IDSweepPrize      ID = 81
+	IDAnnouncedAwards ID = 160
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

@@ -32,7 +32,7 @@ func (h *Hunt) Compare(other *Hunt) error {
 	// So far both sides were updated incrementally. From here on, other is derived again from its teams.
 	other.Rescore()
 	other.rebuildPending()
-	if !slices.EqualFunc(h.pending, other.pending, pendingClaims.equal) {
+	if !slices.EqualFunc(h.pending, other.pending, (*pendingClaims).equal) {
 		return errors.New("the pending prizes differ from the rebuilt ones")
 	}
 	if err := h.verifyInbox(other); err != nil {

@@ -41,7 +41,7 @@ type Hunt struct {
 	// Visited counts the teams that the current command has gone through. It is nil between commands.
 	Visited *int
 
-	pending []pendingClaims // for each prize of the rules
+	pending []*pendingClaims // for each prize of the rules
 }
 
 // countAllTeams must be called by a change that goes through all teams. Queries run concurrently, and count for

@@ -11,29 +11,50 @@ import (
 
 // pendingClaims holds the teams for which one prize is pending.
 type pendingClaims struct {
-	ordered ordered.Set[view.PendingClaim]
-	byTeam  map[fsm.TeamID]view.PendingClaim
+	queue  ordered.Set[view.PendingClaim] // those that have a turn, including those that wait for a judge
+	held   ordered.Set[view.PendingClaim] // those that wait for approval
+	ready  int                            // the number of those that wait for nothing
+	byTeam map[fsm.TeamID]view.PendingClaim
 }
 
-func (p pendingClaims) remove(team fsm.TeamID) {
-	if claim, ok := p.byTeam[team]; ok {
-		p.ordered.Delete(claim)
-		delete(p.byTeam, team)
+func (p *pendingClaims) set(held bool) ordered.Set[view.PendingClaim] {
+	if held {
+		return p.held
+	}
+	return p.queue
+}
+
+func (p *pendingClaims) add(claim view.PendingClaim) {
+	p.set(claim.Wait == view.WaitForApproval).Set(claim)
+	p.byTeam[claim.Team] = claim
+	if claim.Wait == view.NoWait {
+		p.ready++
 	}
 }
 
-func (p pendingClaims) equal(other pendingClaims) bool {
-	return slices.Equal(p.ordered.Items(), other.ordered.Items())
+func (p *pendingClaims) remove(team fsm.TeamID) {
+	claim, ok := p.byTeam[team]
+	if !ok {
+		return
+	}
+	p.set(claim.Wait == view.WaitForApproval).Delete(claim)
+	delete(p.byTeam, team)
+	if claim.Wait == view.NoWait {
+		p.ready--
+	}
+}
+
+func (p *pendingClaims) equal(other *pendingClaims) bool {
+	return p.ready == other.ready && slices.Equal(p.queue.Items(), other.queue.Items()) &&
+		slices.Equal(p.held.Items(), other.held.Items())
 }
 
 // UpdatePending is called after each change of t.
 func (h *Hunt) UpdatePending(t *state.Team) {
 	for i, pending := range h.pending {
 		pending.remove(t.ID)
-		if p := h.Rules.Prizes[i]; h.IsPending(t, p) {
-			claim := view.PendingClaim{Claimant: t.Claimant(), SolvedAt: t.Progress(h.Number[p.Clue]).SolvedAt}
-			pending.ordered.Set(claim)
-			pending.byTeam[t.ID] = claim
+		if claim, ok := h.PendingClaim(t, h.Rules.Prizes[i]); ok {
+			pending.add(claim)
 		}
 	}
 }
@@ -45,9 +66,10 @@ func (h *Hunt) rebuildPending() {
 	}
 	less := func(a, b view.PendingClaim) bool { return a.Compare(b) < 0 }
 	for range h.Rules.Prizes {
-		h.pending = append(h.pending, pendingClaims{
-			ordered: ordered.NewSet(less),
-			byTeam:  map[fsm.TeamID]view.PendingClaim{},
+		h.pending = append(h.pending, &pendingClaims{
+			queue:  ordered.NewSet(less),
+			held:   ordered.NewSet(less),
+			byTeam: map[fsm.TeamID]view.PendingClaim{},
 		})
 	}
 	for t := range h.AllTeams() {
@@ -55,15 +77,18 @@ func (h *Hunt) rebuildPending() {
 	}
 }
 
-// PendingClaims returns the earliest pending claims of a prize. The limit must be positive.
-func (h *Hunt) PendingClaims(prize string, limit int) (list []view.PendingClaim) {
+// ScanPending calls yield for a prize's claims in their order, until it returns false. It visits either those that
+// are held for approval, or all others.
+func (h *Hunt) ScanPending(prize string, held bool, yield func(view.PendingClaim) bool) {
 	for i, pending := range h.pending {
 		if h.Rules.Prizes[i].ID == prize {
-			pending.ordered.Scan(func(claim view.PendingClaim) bool {
-				list = append(list, claim)
-				return len(list) < limit
-			})
+			pending.set(held).Scan(yield)
 		}
 	}
-	return list
+}
+
+// CountPending returns how many claims to the ith prize of the rules wait for nothing, and how many for a judge.
+func (h *Hunt) CountPending(i int) (ready, unjudged int) {
+	p := h.pending[i]
+	return p.ready, p.queue.Len() - p.ready
 }

@@ -10,15 +10,16 @@ import (
 
 // Item is the folded state of a question or a photo. Its texts stay in the journal.
 type Item struct {
-	Seq       uint32 // journal position, from 1, of the question or submission; it identifies the item
-	Clue      uint32 // or NoClue
-	At        fsm.Time
-	Kind      view.ItemKind
-	Counted   bool           // a photo that counts before it is reviewed
-	Decisions uint8          // including reversals
-	Outcome   view.ItemState // of the decision in effect; ItemOpen if there is none
-	Decision  uint32         // journal position of that decision
-	DecidedAt fsm.Time
+	Seq         uint32 // journal position, from 1, of the question or submission; it identifies the item
+	Clue        uint32 // or NoClue
+	At          fsm.Time
+	Kind        view.ItemKind
+	Counted     bool           // a photo that counts before it is reviewed
+	Provisional bool           // see Team.Unjudged; false for a photo from before feature level 3
+	Decisions   uint8          // including reversals
+	Outcome     view.ItemState // of the decision in effect; ItemOpen if there is none
+	Decision    uint32         // journal position of that decision
+	DecidedAt   fsm.Time
 
 	Indexed view.ItemKey // the item's entry in the hunt's inbox; zero if it has none
 }
@@ -58,6 +59,32 @@ func (t *Team) ItemState(it *Item) view.ItemState {
 		return view.ItemOpen
 	}
 	return view.ItemObsolete
+}
+
+// Unjudged returns the photo that would solve a clue, or has solved it, but that a judge has yet to accept. Until then
+// the team wins no prize by that clue, and does not see its photo feed. It returns nil if there is none.
+func (t *Team) Unjudged(p Progress) *Item {
+	undecided := func(seq uint32) *Item {
+		if it := t.Item(seq); it != nil && it.Provisional && it.Outcome == view.ItemOpen {
+			return it
+		}
+		return nil
+	}
+
+	switch {
+	case len(t.Items) == 0:
+		return nil
+	case !p.Solved:
+		return undecided(p.Pending)
+	case p.SolvedBy != 0: // staff have granted the solve
+		return nil
+	}
+	for _, a := range p.Accepted.List() {
+		if it := undecided(a.Seq); it != nil {
+			return it
+		}
+	}
+	return nil
 }
 
 func (t *Team) CountQuestions() (all, open int) {

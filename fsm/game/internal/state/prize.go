@@ -17,10 +17,18 @@ type Outcome struct {
 	At          fsm.Time
 	CollectedAt fsm.Time
 	Revoked     bool
+
+	Awarded     bool // see view.Winner, as for the next two
+	Rank, Undos uint32
+	// HeldAt is the limit per address at which the owner has held the win for approval, or 0. That is no decision, and
+	// applies only while the prize has this limit.
+	HeldAt uint32
 }
 
 // IsFinal reports whether o is an outcome that may be shown.
-func (o *Outcome) IsFinal() bool { return o.Prize != "" && (o.Number == 0 || o.Version != 0) }
+func (o *Outcome) IsFinal() bool {
+	return o.Prize != "" && o.HeldAt == 0 && (o.Number == 0 || o.Version != 0)
+}
 
 const outcomeMemory = 128
 
@@ -54,13 +62,92 @@ func (t *Team) Claimant() view.Claimant {
 	return view.Claimant{Team: t.ID, Generation: t.FirstGeneration}
 }
 
-// IsPending reports whether t competes and has a ranked solve of the prize's clue, but no outcome.
-func (h *Ruleset) IsPending(t *Team, p rules.Prize) bool {
-	if t == nil || !t.Competes() {
-		return false
+// Address returns a keyed hash of the network address of t's latest guess for a prize that limits addresses, or 0.
+func (t *Team) Address() uint64 {
+	if t.rare == nil {
+		return 0
+	}
+	return t.rare.address
+}
+
+// SetAddress replaces the result of Address.
+func (t *Team) SetAddress(hash uint64) {
+	if hash != t.Address() {
+		t.editRare().address = hash
+	}
+}
+
+// PendingClaim returns t's claim to a prize, if t competes and has no outcome, but has a ranked solve of the prize's
+// clue or a submission for it that awaits a judge. t may be nil.
+func (h *Ruleset) PendingClaim(t *Team, p rules.Prize) (claim view.PendingClaim, pending bool) {
+	if t == nil || !t.Competes() || p.ByRank() {
+		return claim, false
 	}
 	o := t.Outcome(p.ID)
-	return !o.IsFinal() && t.Progress(h.Number[p.Clue]).Ranked
+	if o.IsFinal() {
+		return claim, false
+	}
+
+	progress := t.Progress(h.Number[p.Clue])
+	unjudged := t.Unjudged(progress)
+	claim = view.PendingClaim{Claimant: t.Claimant(), SolvedAt: t.turn(progress)}
+	if p.PerAddress != 0 {
+		claim.Address = t.Address()
+	}
+
+	switch {
+	case unjudged != nil:
+		claim.Wait = view.WaitForJudge
+	case o.HeldAt != 0 && o.HeldAt == p.PerAddress:
+		claim.Wait = view.WaitForApproval
+	}
+	return claim, progress.Ranked || unjudged != nil && !progress.Solved
+}
+
+// turn returns the time by which a claim is ordered. A photo takes its turn when it is received, so a phone cannot
+// get ahead of those that wait for a judge by claiming an earlier time.
+func (t *Team) turn(p Progress) fsm.Time {
+	at := p.SolvedAt
+	received := func(seq uint32) {
+		if it := t.Item(seq); it != nil && it.Provisional {
+			at = max(at, it.At)
+		}
+	}
+
+	if !p.Solved {
+		received(p.Pending)
+	} else if len(t.Items) > 0 {
+		for _, a := range p.Accepted.List() {
+			received(a.Seq)
+		}
+	}
+	return at
+}
+
+// CanClaim reports whether a prize is pending for t, and waits for no judge. t may be nil.
+func (h *Ruleset) CanClaim(t *Team, p rules.Prize) bool {
+	claim, pending := h.PendingClaim(t, p)
+	return pending && claim.Wait != view.WaitForJudge
+}
+
+// ViewEntrant returns t with regard to a prize, which may be zero.
+func (h *Ruleset) ViewEntrant(t *Team, p rules.Prize) view.Entrant {
+	e := view.Entrant{Name: t.Name, Status: t.Status, Competes: t.Competes(), WonUnder: t.Outcome(p.ID).Version}
+	e.Claimant = t.Claimant()
+	if p.Clue == "" {
+		return e
+	}
+
+	if claim, pending := h.PendingClaim(t, p); pending {
+		e.Wait = claim.Wait
+		e.Address = claim.Address
+	}
+	progress := t.Progress(h.Number[p.Clue])
+	e.Unjudged = t.Unjudged(progress) != nil
+	if e.Solved = progress.Ranked; e.Solved {
+		e.SolvedAt = t.turn(progress)
+	}
+	return e
 }
 
 // ViewPrizes returns the prizes that t has won or missed, or that are pending. Unless clue is empty, it returns
@@ -72,9 +159,11 @@ func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 		}
 
 		shown := view.TeamPrize{ID: p.ID, Generation: t.FirstGeneration}
+		claim, pending := h.PendingClaim(t, p)
 		switch o := t.Outcome(p.ID); {
-		case h.IsPending(t, p):
+		case pending:
 			shown.Version = h.Version
+			shown.Wait = claim.Wait
 		case !o.IsFinal():
 			continue
 		case o.Number == 0 || o.Revoked:
@@ -84,6 +173,7 @@ func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 			shown.State = view.PrizeWon
 			shown.Number = o.Number
 			shown.Version = o.Version
+			shown.Rank = o.Rank
 			shown.Collected = o.CollectedAt != 0
 		}
 		list = append(list, shown)

@@ -15,6 +15,7 @@ type rareState struct {
 	purchases   map[uint32]Purchase // by clue number
 	suspended   []Progress          // see Team.Suspended
 	outcomes    []Outcome           // of prizes
+	address     uint64              // see Team.Address
 	categories  rules.CategorySet
 	meta        string
 	opened      fsm.Time

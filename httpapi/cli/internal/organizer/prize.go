@@ -1,6 +1,10 @@
 package organizer
 
 import (
+	"fmt"
+	"strconv"
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"cairn/fsm"
@@ -10,8 +14,10 @@ import (
 )
 
 func prizeCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("prize", "List a hunt's prizes and winners, and hand prizes over", command.GroupHunt,
-		prizeList(a), prizeWinners(a), prizeCollect(a), prizeRevoke(a), prizeResume(a)))
+	return a.Online(command.Group("prize", "Award a hunt's prizes, list the winners, and hand prizes over",
+		command.GroupHunt,
+		prizeList(a), prizeWinners(a), prizePreview(a), prizeAward(a), prizeCandidates(a), prizeGive(a),
+		prizeHeld(a), prizeApprove(a), prizeCollect(a), prizeUncollect(a), prizeRevoke(a), prizeResume(a)))
 }
 
 func prizeList(a *command.App) *cobra.Command {
@@ -34,12 +40,135 @@ func prizeWinners(a *command.App) *cobra.Command {
 	return c.Print(func(p *term.Page, list *rest.Winners) { p.Table(winnerTable(list.Winners...)) })
 }
 
+func prizePreview(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.PreviewAwards, &cobra.Command{
+		Use:   "preview HUNT",
+		Short: "Show which teams would get the prizes by rank, or whether ranks have changed since",
+	})
+	c.Cmd.Bind(&c.Params.Hunt)
+	return c.Print(awardingText)
+}
+
+func prizeAward(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.AwardPrizes, &cobra.Command{
+		Use:   "award HUNT",
+		Short: "Award the prizes by rank",
+		Long: `Award the prizes by rank, once the hunt is over, everything is judged and all late play is
+decided. The winners' phones and the big screen show them at once. If tied teams outnumber
+the prizes, choose among them with "prize give". The command takes no prize from a team, so
+it is safe to repeat.`,
+	})
+	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().BoolVar(&c.Body.WhileFrozen, "while-frozen", false,
+		"announce the winners although the leaderboard is frozen")
+	return c.Print(awardingText)
+}
+
+// awardingText prints a row for each team that has a prize by rank or may get it, and then what needs attention.
+func awardingText(p *term.Page, awarding *rest.Awarding) {
+	t := term.NewTable("=PRIZE", ">RANK", "=TEAM", "NAME", "STATE")
+	for _, prize := range awarding.Prizes {
+		for _, h := range prize.Holders {
+			state := "won"
+			if h.CurrentRank != h.Rank {
+				state = fmt.Sprint("won; its rank is now ", rankText(h.CurrentRank))
+			}
+			t.Add(prize.Prize, rankText(h.Rank), h.Team, term.OrDash(h.TeamName), state)
+		}
+		for _, c := range prize.Due {
+			t.Add(prize.Prize, c.Rank, c.Team, c.TeamName, "due")
+		}
+		for _, c := range prize.Tied {
+			t.Add(prize.Prize, c.Rank, c.Team, c.TeamName, "tied")
+		}
+	}
+	p.Table(t)
+
+	for _, prize := range awarding.Prizes {
+		if prize.Choices > 0 {
+			p.Printf("%s: choose %d of the tied teams with \"cairn prize give\"\n", prize.Prize, prize.Choices)
+		}
+		if prize.RanksChanged {
+			p.Printf("%s: the ranks have changed since it was awarded; no prize has moved\n", prize.Prize)
+		}
+	}
+	if awarding.Obstacle != "" {
+		p.Printf("the prizes cannot be awarded now: %s\n", strings.ReplaceAll(awarding.Obstacle, "_", " "))
+	}
+}
+
+func rankText(rank int) string {
+	if rank == 0 {
+		return "-"
+	}
+	return strconv.Itoa(rank)
+}
+
+func prizeCandidates(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListPrizeCandidates, &cobra.Command{
+		Use:   "candidates HUNT PRIZE",
+		Short: "List the teams that are next in line for a prize",
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
+	return c.Print(func(p *term.Page, list *rest.Candidates) {
+		t := term.NewTable("=TEAM", "NAME", ">RANK", "@SOLVED")
+		for _, c := range list.Candidates {
+			t.Add(c.Team, c.TeamName, rankText(c.Rank), c.SolvedAt)
+		}
+		p.Table(t.WithoutEmpty("RANK"))
+	})
+}
+
+func prizeGive(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.GivePrize, &cobra.Command{
+		Use:   "give HUNT PRIZE TEAM",
+		Short: "Give a prize that is left to a team",
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Body.Team)
+	return c.Print(func(p *term.Page, w *rest.Winner) { p.Table(winnerTable(*w)) })
+}
+
+func prizeHeld(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListHeldWins, &cobra.Command{
+		Use:   "held HUNT PRIZE",
+		Short: "List the wins beyond the limit per address, with a row for each address",
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
+	return c.Print(func(p *term.Page, held *rest.Held) {
+		t := term.NewTable(">TEAMS", "=FIRST", "NAME", "@SOLVED")
+		for _, group := range held.Addresses {
+			t.Add(group.Teams, group.First.Team, group.First.TeamName, group.First.SolvedAt)
+		}
+		p.Table(t)
+	})
+}
+
+func prizeApprove(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ApproveHeldWins, &cobra.Command{
+		Use:   "approve HUNT PRIZE",
+		Short: "Approve the wins beyond the limit per address",
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
+	c.Cmd.Flags().StringVar((*string)(&c.Body.Team), "team", "", "approve only those from the address of this `TEAM`")
+	return c.Print(func(p *term.Page, got *rest.Approval) { p.Printf("%d won, %d missed\n", got.Won, got.Missed) })
+}
+
+func prizeUncollect(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.UncollectPrize, &cobra.Command{
+		Use:   "uncollect HUNT PRIZE TEAM",
+		Short: "Undo the collection of a team's prize",
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
+	c.Cmd.KeyFlag(command.RetryKeyUsage)
+	return c.Print(func(p *term.Page, w *rest.Winner) { p.Table(winnerTable(*w)) })
+}
+
 func prizeCollect(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.CollectPrize, &cobra.Command{
 		Use:   "collect HUNT PRIZE TEAM",
 		Short: "Mark a team's prize as collected",
-		Long: `Mark a team's prize as collected. This cannot be undone. The command fails if the prize
-was already collected, so hand it over only after a success.`,
+		Long: `Mark a team's prize as collected. The command fails if the prize was already collected, so hand
+it over only after a success, and after checking any warnings. "prize uncollect" undoes it.`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
 	c.Cmd.KeyFlag(command.RetryKeyUsage)
@@ -57,8 +186,8 @@ func prizeRevoke(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.RevokePrize, &cobra.Command{
 		Use:   "revoke HUNT PRIZE TEAM",
 		Short: "Take a prize back from a team",
-		Long: `Take a prize back from a team, which cannot win it again. The next team to solve the clue
-wins it instead, except that a voucher code is never issued again.`,
+		Long: `Take a prize back from a team, which cannot win it again. Use "prize give" to pass it on,
+or else the next team to solve the clue wins it. A voucher code is never issued again.`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)
 	c.Cmd.Flags().IntVar(&c.Params.Number, "number", 0, "the winner's number `N`, if two winners have had the team's ID")
@@ -83,7 +212,8 @@ one code to two teams. The command has no effect unless the prize is suspended.`
 }
 
 func prizeTable(prizes ...rest.Prize) *term.Table {
-	t := term.NewTable("=PRIZE", "TITLE", "=CLUE", ">COUNT", ">LEFT", ">WON", ">COLLECTED", "CODES", "SUSPENDED")
+	t := term.NewTable("=PRIZE", "TITLE", "=CLUE", "RANKS", ">COUNT", ">LEFT", ">WON", ">COLLECTED", "CODES",
+		"SUSPENDED")
 	for _, p := range prizes {
 		var left, won, collected any = "-", "-", "-"
 		if p.Left != nil {
@@ -93,23 +223,43 @@ func prizeTable(prizes ...rest.Prize) *term.Table {
 			won = p.Won
 			collected = p.Collected
 		}
-		t.Add(p.ID, p.Title, term.OrDash(p.Clue), p.Count, left, won, collected, p.HasCodes, p.Suspended)
+		t.Add(p.ID, p.Title, term.OrDash(p.Clue), ranksText(p.Ranks), p.Count, left, won, collected, p.HasCodes,
+			p.Suspended)
 	}
-	return t
+	return t.WithoutEmpty("RANKS")
+}
+
+// ranksText returns a text such as "1-3 in junior".
+func ranksText(r *rest.Ranks) string {
+	if r == nil {
+		return "-"
+	}
+	text := strconv.Itoa(r.First)
+	if r.Last != r.First {
+		text += fmt.Sprint("-", r.Last)
+	}
+	if list := strings.TrimSpace(r.Division + " " + r.Category); list != "" {
+		text += " in " + list
+	}
+	return text
 }
 
 func winnerTable(winners ...rest.Winner) *term.Table {
-	t := term.NewTable(">NUMBER", "=TEAM", "NAME", "=CODE", "@WON", "@COLLECTED", "REVOKED")
+	t := term.NewTable(">NUMBER", "=TEAM", "NAME", "=CODE", "@WON", "@COLLECTED", "REVOKED", "WARNINGS")
 	for _, w := range winners {
-		t.Add(w.Number, w.Team, term.OrDash(w.TeamName), term.OrDash(w.Code), &w.At, w.CollectedAt, w.Revoked)
+		t.Add(w.Number, w.Team, term.OrDash(w.TeamName), term.OrDash(w.Code), &w.At, w.CollectedAt, w.Revoked,
+			term.OrDash(strings.Join(w.Warnings, ", ")))
 	}
-	return t.WithoutEmpty("CODE")
+	return t.WithoutEmpty("CODE", "WARNINGS")
 }
 
 // teamPrizesText prints a line for each of a team's prizes.
 func teamPrizesText(p *term.Page, prizes []rest.TeamPrize) {
 	for _, prize := range prizes {
 		p.Printf("prize   %s: %s", prize.ID, prize.State)
+		if prize.WaitsFor != "" {
+			p.Printf(", waits for %s", prize.WaitsFor)
+		}
 		if prize.Code != "" {
 			p.Printf(", code %s", prize.Code)
 		}
