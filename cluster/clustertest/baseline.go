@@ -14,7 +14,8 @@ import (
 const (
 	baselineCommit = "71bab820b37b2b5a7e2e268f00f346329f564cff"
 
-	// BaselineLevel is the baseline's feature level. The workloads of this package use nothing above it.
+	// BaselineLevel is the baseline's feature level. Of the workloads of this package, only the Gala
+	// uses more, so a run with the baseline must leave it out.
 	BaselineLevel feature.Level = 2
 )
 

@@ -42,7 +42,7 @@ var checkers = []struct {
 	{"responses", withoutDiagrams(checkResponses), nil},
 }
 
-var prizeAuditKinds = []Kind{FinalPrizes, FinalWinners, SolvePrize, ReadPrizes, ResumePrize}
+var prizeAuditKinds = []Kind{FinalPrizes, FinalWinners, FinalGala, SolvePrize, ReadPrizes, ResumePrize}
 
 // withoutDiagrams adapts a checker that writes no diagrams.
 func withoutDiagrams(check func(*history) []string) func(*history, string) []string {

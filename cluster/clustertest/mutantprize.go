@@ -47,7 +47,8 @@ var prizeMutants = []Mutant{
 	{
 		"prize-no-sweep", "only the request of a solve claims its prize",
 		[]Change{{
-			"cluster/hunt/prizes/maintain.go", "if work.Pending {", `if work.Pending && !mutant.On("prize-no-sweep") {`,
+			"cluster/hunt/prizes/maintain.go", "if work.Ready > 0 {",
+			`if work.Ready > 0 && !mutant.On("prize-no-sweep") {`,
 		}},
 	},
 	{
@@ -65,6 +66,41 @@ var prizeMutants = []Mutant{
 		[]Change{{
 			"fsm/game/rule_prize_owner.go", "&& l.Resumed >= h.Rules.Recovered\n",
 			"&& (l.Resumed >= h.Rules.Recovered || mutant.On(\"prize-not-suspended\"))\n",
+		}},
+	},
+	{
+		"prize-unjudged", "a solve wins before a judge has accepted it",
+		[]Change{{
+			"fsm/game/internal/state/prize.go", "case unjudged != nil:",
+			`case unjudged != nil && !mutant.On("prize-unjudged"):`,
+		}},
+	},
+	{
+		"prize-no-turns", "a later solve overtakes a submission that waits for a judge",
+		[]Change{{
+			"fsm/game/rule_prize_owner.go", "waits := ahead > 0 &&",
+			`waits := !mutant.On("prize-no-turns") && ahead > 0 &&`,
+		}},
+	},
+	{
+		"prize-gift-overrun", "staff can give a prize of which none is left",
+		[]Change{{
+			"fsm/game/rule_prize_owner.go", "case len(e.winners) > int(l.Left(p)):",
+			`case len(e.winners) > int(l.Left(p)) && !mutant.On("prize-gift-overrun"):`,
+		}},
+	},
+	{
+		"prize-ranks-move", "awarding again gives a prize that was taken back to the holder of another",
+		[]Change{{
+			"cluster/hunt/prizes/rank.go", "!w.Revoked && p.excludes(other) {",
+			`!w.Revoked && p.excludes(other) && !mutant.On("prize-ranks-move") {`,
+		}},
+	},
+	{
+		"prize-ranks-early", "prizes by rank are awarded while a submission is unjudged",
+		[]Change{{
+			"cluster/hunt/prizes/rank.go", "return page.Open > 0 })",
+			`return page.Open > 0 && !mutant.On("prize-ranks-early") })`,
 		}},
 	},
 	{

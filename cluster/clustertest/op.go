@@ -56,6 +56,11 @@ const (
 	ResumePrize  Kind = "resumeprize"  // Prize
 	FinalPrizes  Kind = "finalprizes"  // audit of a team, like ReadPrizes
 	FinalWinners Kind = "finalwinners" // audit of a prize, like ReadWinners
+
+	// The gala. Its operations have GalaID as their Prize.
+	GalaStep  Kind = "galastep"  // Key (the step's name)
+	ReadGala  Kind = "gala"      // Entrant -> Awards
+	FinalGala Kind = "finalgala" // audit of a team, like ReadGala
 )
 
 // Outcome is what a client knows after a call.

@@ -128,14 +128,15 @@ func (p *prizeHistory) report(format string, args ...any) {
 	p.findings = append(p.findings, p.id+": "+fmt.Sprintf(format, args...))
 }
 
-// checkPrizes verifies the giveaway in the cluster of the run, and in each that was restored from it.
+// checkPrizes verifies the gala, and the giveaway in the cluster of the run, and in each that was restored from it.
 func checkPrizes(h *history) []string { return CheckPrizes(h.ops) }
 
 // CheckPrizes is the checker "prizes" alone, for a history without the quiz.
 func CheckPrizes(ops []Op) (findings []string) {
+	findings = checkGala(ops)
 	original := giveawayOps(ops)
 	if len(original) == 0 {
-		return nil
+		return findings
 	}
 
 	for _, spec := range prizeSpecs {
@@ -163,7 +164,7 @@ func CheckPrizes(ops []Op) (findings []string) {
 // giveawayOps returns the giveaway's operations on the original cluster.
 func giveawayOps(ops []Op) (out []Op) {
 	for _, op := range ops {
-		if op.Backup == "" && (op.Prize != "" || op.Entrant != "") {
+		if op.Backup == "" && op.Prize != string(GalaID) && (op.Prize != "" || op.Entrant != "") {
 			out = append(out, op)
 		}
 	}

@@ -147,3 +147,32 @@ func TestPrizesThatRanOutUnderFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestGalaChecker(t *testing.T) {
+	for _, tt := range []struct {
+		after string // the last step that was acknowledged
+		award Award
+		valid bool
+	}{
+		{"write ann junk", Award{Prize: "book", Team: "ann", State: Pending}, true},
+		{"write ann junk", Award{Prize: "book", Team: "ann", State: Won}, false},
+		{"accept sugar", Award{Prize: "book", Team: "cat", State: Won}, false},
+		{"reject junk", Award{Prize: "book", Team: "cat", State: Won}, true},
+		{"close", Award{Prize: "book", Team: "dan", State: Missed}, false},
+		{"give book dan", Award{Prize: "book", Team: "dan", State: Missed}, false},
+		{"give book dan", Award{Prize: "book", Team: "dan", State: Won}, true},
+		{"award, again", Award{Prize: "medal", Team: "eve", State: Won}, false},
+	} {
+		var ops []Op
+		for i, step := range galaScript[:slices.Index(galaScript, tt.after)+1] {
+			at := time.Duration(i)
+			ops = append(ops, Op{Kind: GalaStep, Key: step, Outcome: OK, Call: at, Return: at})
+		}
+		ops = append(ops, Op{
+			Kind: ReadGala, Entrant: tt.award.Team, Awards: []Award{tt.award}, Outcome: OK, Call: 100, Return: 101,
+		})
+		if findings := checkGala(ops); (len(findings) == 0) != tt.valid {
+			t.Errorf("%+v after %q: got %q", tt.award, tt.after, findings)
+		}
+	}
+}

@@ -49,7 +49,7 @@ func Summarize(ops []Op) (s Summary) {
 			continue
 		case History, FinalBoard, Hashes, ReadTable, Restore, RestoredTeam, RestoredFile, RestoredHunt:
 			continue
-		case Register, RestoredLate, FinalPrizes, FinalWinners:
+		case Register, RestoredLate, FinalPrizes, FinalWinners, FinalGala:
 			continue
 		}
 		if op.Backup != "" {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/organize"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -27,12 +28,14 @@ type fairWinner struct {
 	collected, revoked bool
 }
 
-// playPrizes adds what the giveaway lacks: collection, a lowered count, and an import after which some are skipped.
+// playPrizes adds what the giveaway lacks: collection and its undo, a lowered count, an award by staff, the erasure of
+// addresses, and an import after which some are skipped.
 func playPrizes(c *serialClient) {
 	f := &fair{serialClient: c, id: "fair", count: 7, left: 7}
 	c.create(f.document())
 	f.solve()
-	c.shuffled(f.compare, f.solve, f.solve, f.collect, f.collect, f.revoke, f.lower, f.resumeCopy)
+	c.shuffled(f.compare, f.solve, f.solve, f.collect, f.collect, f.uncollect, f.revoke, f.lower, f.give, f.erase,
+		f.resumeCopy)
 	for range f.left + 1 {
 		f.solve()
 	}
@@ -41,7 +44,7 @@ func playPrizes(c *serialClient) {
 
 func (f *fair) document() []byte {
 	return fmt.Appendf(nil, `{"id":%q,"clues":[{"id":"a","answers":["x"]}],
-		"prizes":[{"id":"mug","title":"Mug","clue":"a","count":%d}]}`, f.id, f.count)
+		"prizes":[{"id":"mug","title":"Mug","clue":"a","count":%d,"per_address":20}]}`, f.id, f.count)
 }
 
 func (f *fair) compare() {
@@ -67,7 +70,7 @@ func (f *fair) compareTeam(want fairWinner) {
 			return nil, err
 		}
 		p := t.Prizes[0]
-		if p.State == view.PrizePending || want.collected && !p.Collected {
+		if p.State == view.PrizePending || want.collected != p.Collected {
 			return nil, errNotYet
 		}
 		return fairWinner{t.ID, p.Number, p.Collected, p.Revoked}, nil
@@ -77,7 +80,7 @@ func (f *fair) compareTeam(want fairWinner) {
 func (f *fair) solve() {
 	f.teams++
 	w := fairWinner{team: team(f.teams)}
-	f.guess(f.register(f.id, w.team), input.Guess{Clue: "a", Answer: "x"})
+	f.guess(f.register(f.id, w.team), input.Guess{Clue: "a", Answer: "x", Address: "school"})
 	if f.left > 0 {
 		f.left--
 		f.issued++
@@ -107,6 +110,40 @@ func (f *fair) collect() {
 	})
 	w.collected = true
 	f.compareTeam(*w)
+}
+
+func (f *fair) uncollect() {
+	w := &f.winners[f.rng.IntN(len(f.winners))]
+	if w.revoked {
+		return
+	}
+	f.keyed("uncollect", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession, key string) error {
+		return onlyErr(s.game.Prizes.Uncollect(ctx, s.Session, key, "mug", 0))
+	})
+	w.collected = false
+	f.compareTeam(*w)
+}
+
+// give awards the prize to a new team, which has not solved its clue.
+func (f *fair) give() {
+	f.teams++
+	f.left--
+	f.issued++
+	w := fairWinner{team: team(f.teams), number: f.issued}
+	f.winners = append(f.winners, w)
+
+	f.register(f.id, w.team)
+	f.must("give", asOrganizer(f.id, ""), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Prizes.Give(ctx, s.Session, "mug", w.team))
+	})
+	f.compareTeam(w)
+}
+
+// erase rewrites the ledger without its addresses, which must change nothing else.
+func (f *fair) erase() {
+	f.must("erase", asOrganizer(f.id, ""), func(ctx context.Context, s *gameSession) error {
+		return s.game.Privacy.Erase(ctx, s.Session, &organize.Erasure{Nicknames: true})
+	})
 }
 
 func (f *fair) revoke() {

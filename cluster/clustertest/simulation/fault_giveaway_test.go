@@ -34,14 +34,19 @@ func (w *faultWorld) asEntrant(
 			return err
 		}
 		prizes, err := call(ctx, s)
-		for _, p := range prizes {
-			out = append(out, clustertest.Award{
-				Prize: p.ID, Team: team, State: p.State.String(), Code: p.Code, Revoked: p.Revoked,
-			})
-		}
+		out = awardsOf(team, prizes)
 		return err
 	})
 	return out, err
+}
+
+func awardsOf(team fsm.TeamID, prizes []view.TeamPrize) (out []clustertest.Award) {
+	for _, p := range prizes {
+		out = append(out, clustertest.Award{
+			Prize: p.ID, Team: team, State: p.State.String(), Code: p.Code, Revoked: p.Revoked,
+		})
+	}
+	return out
 }
 
 func (w *faultWorld) SolveForPrize(

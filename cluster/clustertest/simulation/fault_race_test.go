@@ -69,22 +69,24 @@ func (w *faultWorld) RaceResults(ctx context.Context, i int) (rows []clustertest
 	return rows, err
 }
 
-// startScripts plays the race, the forest and the giveaway during a run with random faults. await waits for the
-// steps that they have delayed.
+// startScripts plays the race, the forest, the giveaway and the gala during a run with random faults. await waits for
+// the steps that they have delayed.
 func (w *faultWorld) startScripts(ctx context.Context, group *sync.WaitGroup, s faultSize) (await func()) {
 	if s.script != nil { // its preconditions do not allow for another hunt
 		return func() {}
 	}
 	w.openGiveaway(s.play)
+	w.openGala(s.play)
 	ctx, stop := context.WithCancel(ctx)
-	played := make(chan error, 3)
+	played := make(chan error, 4)
+	group.Go(func() { played <- w.gala.Play(ctx, s.play.Duration()*9/10) })
 	group.Go(func() { played <- w.giveaway.Play(ctx, s.play.Duration()*9/10) })
 	group.Go(func() { played <- clustertest.PlayRace(ctx, w, s.play.Timeout, s.play.Duration()*9/10) })
 	group.Go(func() { played <- clustertest.PlayForest(ctx, w, s.play.Timeout, s.play.Duration()*9/10) })
 	return func() {
 		defer stop()
 		defer time.AfterFunc(healTime, stop).Stop()
-		if err := errors.Join(<-played, <-played, <-played); err != nil {
+		if err := errors.Join(<-played, <-played, <-played, <-played); err != nil {
 			w.t.Error(err)
 		}
 	}

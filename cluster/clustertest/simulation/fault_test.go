@@ -176,6 +176,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	defer end()
 	if w.giveaway != nil {
 		w.giveaway.Audit(audit, w.running())
+		w.gala.Audit(audit, w.running())
 	}
 	s.play.Audit(audit, w, w.log, w.running())
 	played, _ := w.log.Ops() // an error is reported below

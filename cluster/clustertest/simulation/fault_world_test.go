@@ -56,6 +56,7 @@ type faultWorld struct {
 
 	archives []takenBackup         // see backUpForRestore
 	giveaway *clustertest.Giveaway // nil if the run has none
+	gala     *clustertest.Gala     // likewise
 }
 
 // life is one run of a node's process.

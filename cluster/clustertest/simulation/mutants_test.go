@@ -90,6 +90,11 @@ var (
 		"prize-reset-forgets":  {"", "TestPrizesRunOut", ""},
 		"prize-stays-gone":     {"", "TestPrizesRunOut", ""},
 		"prize-no-fence":       {"", "TestPrizesRunOut", ""},
+		"prize-unjudged":       {"", "TestGalaWithoutFaults", ""},
+		"prize-no-turns":       {"", "TestGalaWithoutFaults", ""},
+		"prize-gift-overrun":   {"", "TestGalaWithoutFaults", ""},
+		"prize-ranks-move":     {"", "TestGalaWithoutFaults", ""},
+		"prize-ranks-early":    {"", "TestGalaWithoutFaults", ""},
 		"prize-no-sweep":       {"", "TestPrizeOwnerWithoutQuorum", ""},
 		"prize-timeout-misses": {"", "TestPrizeOwnerWithoutQuorum", ""},
 		"prize-not-suspended":  {"", "TestPrizesRestoredMidRace", ""},
@@ -133,7 +138,7 @@ func TestMutants(t *testing.T) {
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
 		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
-		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored"
+		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored|TestGalaWithout"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

@@ -148,6 +148,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 		return r.checkPlacement(len(r.clusterInfo.Tokens), w.Layout != clustertest.Spread)
 	})
 	r.openGiveaway(w)
+	r.openGala(p, w)
 	r.logf("starting %s", w)
 	r.meter.begin()
 	until := r.log.Now() + w.Duration()
@@ -334,6 +335,7 @@ func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
 	}
 	if r.giveaway != nil {
 		r.giveaway.Audit(ctx, r.wanted())
+		r.gala.Audit(ctx, r.wanted())
 	}
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error

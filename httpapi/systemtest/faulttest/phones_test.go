@@ -201,7 +201,8 @@ func screenOf(state client.State, rows []rest.Row) *clustertest.Screen {
 	return s
 }
 
-// phones plays the trail, the race, the forest and the giveaway, and follows the trail and some teams of the quiz.
+// phones plays the trail, the race, the forest, the giveaway and the gala, and follows the trail and some teams of
+// the quiz.
 type phones struct {
 	r      *rig
 	list   []*clustertest.Phone
@@ -212,12 +213,13 @@ type phones struct {
 // startPhones takes the tokens of late teams from the subscribers, which register them.
 func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 	ctx, stop := context.WithCancel(r.ctx)
-	ps := &phones{r: r, stop: stop, played: make(chan error, 4)}
+	ps := &phones{r: r, stop: stop, played: make(chan error, 5)}
 	teams := r.streams.teams
 	trail := clustertest.NewTrail(teams, p.seed)
 	r.all.Go(func() { ps.played <- trail.PlayWithin(ctx, callTimeout, w.Duration()*3/4) })
 	r.all.Go(func() { ps.played <- clustertest.PlayRace(ctx, teams, callTimeout, w.Duration()*3/4) })
 	r.all.Go(func() { ps.played <- r.giveaway.Play(ctx, w.Duration()-calm) })
+	r.all.Go(func() { ps.played <- r.gala.Play(ctx, w.Duration()*3/4) })
 	r.all.Go(func() { ps.played <- clustertest.PlayForest(ctx, teams, callTimeout, w.Duration()*3/4) })
 	add := func(trail *clustertest.Trail, path rest.TeamPath) {
 		d := &device{remote: teams, counts: &r.count, TeamPath: path, polls: len(ps.list)%4 >= 2}
@@ -242,7 +244,7 @@ func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 // awaitScripts waits for the steps that faults have delayed.
 func (ps *phones) awaitScripts(within time.Duration) error {
 	defer time.AfterFunc(within, ps.stop).Stop()
-	return errors.Join(<-ps.played, <-ps.played, <-ps.played, <-ps.played)
+	return errors.Join(<-ps.played, <-ps.played, <-ps.played, <-ps.played, <-ps.played)
 }
 
 // check requires that every phone has behaved and equals a fresh read, and stops them.

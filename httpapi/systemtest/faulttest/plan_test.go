@@ -59,6 +59,7 @@ var trials = []struct{ mutant, nemesis string }{
 	{"new-key", "lost-responses"},
 	{"no-fsync", "powercut-all"},
 	{"prize-early-win", "kill-leader"},
+	{"prize-no-turns", "kill-leader"},
 	{"split-forgets-keys", "split"},
 	{"stale-as-strong", "delay"},
 	{"time-back", "clock-skew"},

@@ -23,13 +23,15 @@ func (r *rig) openGiveaway(w clustertest.Workload) {
 	}
 }
 
-// deleteGiveaway removes a hunt that has enough teams to mislead checkPlacement.
+// deleteGiveaway removes the hunts that have enough teams to mislead checkPlacement.
 func (r *rig) deleteGiveaway() error {
-	_, err := client.Call(r.ctx, r.admin(1, r.wanted()...), rest.DeleteHunt, giveawayPath, nil)
-	if fsm.KindOf(err) == fsm.NotFound {
-		return nil
+	for _, path := range []rest.HuntPath{giveawayPath, galaPath} {
+		_, err := client.Call(r.ctx, r.admin(1, r.wanted()...), rest.DeleteHunt, path, nil)
+		if err != nil && fsm.KindOf(err) != fsm.NotFound {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func (r *remote) EditGiveaway(ctx context.Context, node int, document []byte) error {

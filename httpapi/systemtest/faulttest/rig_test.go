@@ -76,6 +76,7 @@ type rig struct {
 	streams     *streams
 	phones      *phones
 	giveaway    *clustertest.Giveaway // nil in TestGrowth
+	gala        *clustertest.Gala     // nil also in a run with the older binary
 	archives    archives
 	disks       []*disk // empty without disk faults
 
