@@ -1,14 +1,19 @@
-import { ScanLine } from 'lucide-preact';
+import { Gift, ScanLine } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
 import { frame, prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
-import { api, body, useHunt, useQuery, useStaff, type Schemas } from '../data';
+import { api, body, useHunt, useNow, useQuery, useStaff, type Schemas } from '../data';
 import { clueTitle } from '../teams/shared';
 import { FormDialog, Loaded, Page, Panel, Stat, Stats } from '../ui';
+import { Awarding } from './Awarding';
+import { GiveDialog } from './Give';
+import { Held } from './Held';
 import './prizes.css';
+import { describeRanks } from './ranks';
 import { Scanner } from './Scanner';
 import { DownloadWinners, Winners } from './Winners';
 
@@ -29,6 +34,7 @@ export default function PrizesPage() {
         </Button>
       }
     >
+      <Awarding />
       <Loaded query={query}>
         {({ prizes }) => prizes.map((prize) => <PrizePanel key={prize.id} prize={prize} />)}
       </Loaded>
@@ -39,26 +45,42 @@ export default function PrizesPage() {
 
 function PrizePanel({ prize }: { prize: Prize }) {
   const hunt = useHunt();
-  const { title, clue, count, left, won = 0, collected = 0, winners = [] } = prize;
+  const [giving, setGiving] = useState(false);
+  const { title, clue, ranks, count, left, won = 0, collected = 0, winners = [] } = prize;
   const remaining = left !== undefined && text.leftOf({ left, count });
+  const over = phaseOf(hunt, useNow(10_000)) === 'over';
+  const canGive = !!left && !prize.suspended && (over || !ranks);
   if (useStaff().role === 'judge') return <Panel title={title}>{remaining && `${text.left}: ${remaining}`}</Panel>;
   return (
     <Panel
       flush
       title={title}
-      hint={text.forClue({ clue: clueTitle(hunt, clue) })}
-      actions={winners.length > 0 && <DownloadWinners prize={prize} />}
+      hint={ranks ? describeRanks(hunt, ranks) : text.forClue({ clue: clueTitle(hunt, clue) })}
+      actions={
+        <>
+          {canGive && (
+            <Button icon={Gift} onClick={() => setGiving(true)}>
+              {text.give.action}
+            </Button>
+          )}
+          {winners.length > 0 && <DownloadWinners prize={prize} />}
+        </>
+      }
     >
       <div className="prize-summary stack">
         {prize.suspended && <Suspension prize={prize} />}
         {count === 0 && <Callout tone="warn">{text.empty}</Callout>}
+        {prize.per_address && <Held prize={prize} />}
         <Stats>
           <Stat label={text.left}>{remaining}</Stat>
           <Stat label={text.won}>{format.number(won)}</Stat>
           <Stat label={text.collected}>{format.number(collected)}</Stat>
         </Stats>
       </div>
-      {winners.length > 0 && <Winners prize={prize} />}
+      {winners.length > 0 && (
+        <Winners prize={prize} onRevoked={() => setGiving(!prize.has_codes || !!ranks || !!left)} />
+      )}
+      {giving && canGive && <GiveDialog prize={prize} onClose={() => setGiving(false)} />}
     </Panel>
   );
 }

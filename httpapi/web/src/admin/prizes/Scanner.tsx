@@ -1,15 +1,28 @@
-import { CircleCheck, CircleX, CloudOff, ScanLine, TriangleAlert, type LucideIcon } from 'lucide-preact';
+import { CircleCheck, CircleX, CloudOff, ScanLine, TriangleAlert, Undo2, type LucideIcon } from 'lucide-preact';
 import { useState, type ReactNode } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
 import Viewfinder from '../../player/device/Viewfinder';
 import { Button } from '../../ui/Button';
-import type { Tone } from '../../ui/Callout';
+import { Alert, type Tone } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Loading } from '../../ui/Empty';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
-import { api, asApiError, body, errorMessage, newKey, refresh, useHunt, type ApiError, type Schemas } from '../data';
+import {
+  api,
+  asApiError,
+  body,
+  errorMessage,
+  newKey,
+  refresh,
+  useAction,
+  useHunt,
+  type ApiError,
+  type Schemas,
+} from '../data';
+import { toast } from '../ui';
+import { Warnings } from './Winners';
 
 const words = text.scan;
 
@@ -57,6 +70,7 @@ export function Scanner({ onClose }: { onClose: () => void }) {
             {words.next}
           </Button>
         )}
+        {collection && !collection.already_collected && <Undo ticket={ticket} onDone={onClose} />}
       </Dialog>
     );
   }
@@ -79,6 +93,26 @@ export function Scanner({ onClose }: { onClose: () => void }) {
   );
 }
 
+/** Undoes this desk's collection. It then closes the scanner, whose camera would read the same ticket again. */
+function Undo({ ticket, onDone }: { ticket: string; onDone: () => void }) {
+  const hunt = useHunt().id;
+  const { busy, error, run } = useAction();
+  async function undo(key: string) {
+    const params = { path: { hunt }, header: { 'Idempotency-Key': key } };
+    await api.POST('/v1/hunts/{hunt}/prizes:unredeem', { params, body: { ticket } });
+    onDone();
+    toast(text.collect.undone);
+  }
+  return (
+    <>
+      <Button icon={Undo2} busy={busy} onClick={() => void run(undo)}>
+        {text.collect.undo}
+      </Button>
+      <Alert>{error}</Alert>
+    </>
+  );
+}
+
 function Collected({ title, winner, already_collected }: Collection) {
   const subject = (
     <>
@@ -90,6 +124,12 @@ function Collected({ title, winner, already_collected }: Collection) {
     <Result tone="bad" icon={TriangleAlert} title={words.already}>
       {subject}
       <p>{words.alreadyHelp({ time: format.exactTime(winner.collected_at!) })}</p>
+    </Result>
+  ) : winner.warnings ? (
+    <Result tone="warn" icon={TriangleAlert} title={words.check}>
+      {subject}
+      <Warnings {...winner} />
+      <p>{words.checkHelp}</p>
     </Result>
   ) : (
     <Result tone="good" icon={CircleCheck} title={words.handOver}>

@@ -1,4 +1,4 @@
-import { Check, Download, Undo2 } from 'lucide-preact';
+import { Check, Download, RotateCcw, Undo2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
@@ -45,7 +45,13 @@ export function DownloadWinners({ prize }: { prize: Prize }) {
   );
 }
 
-export function Winners({ prize }: { prize: Prize }) {
+interface Props {
+  prize: Prize;
+  /** Is called after the prize was taken back from a team. */
+  onRevoked: () => void;
+}
+
+export function Winners({ prize, onRevoked }: Props) {
   const hunt = useHunt();
   const [search, setSearch] = useState('');
   const [limit, setLimit] = useState(FIRST_ROWS);
@@ -68,7 +74,7 @@ export function Winners({ prize }: { prize: Prize }) {
       <Loaded query={{ ...query, data: query.data?.filter(matches) }}>
         {(rows) => (
           <>
-            <WinnerTable prize={prize} rows={rows.slice(0, limit)} />
+            <WinnerTable prize={prize} onRevoked={onRevoked} rows={rows.slice(0, limit)} />
             {rows.length > limit && (
               <Button variant="quiet" onClick={() => setLimit(limit + MORE_ROWS)}>
                 {text.more}
@@ -81,18 +87,19 @@ export function Winners({ prize }: { prize: Prize }) {
   );
 }
 
-function WinnerTable({ prize, rows }: { prize: Prize; rows: Winner[] }) {
+function WinnerTable({ prize, rows, onRevoked }: Props & { rows: Winner[] }) {
   const hunt = useHunt();
   const columns: Column<Winner>[] = [
     {
       header: text.columns.team,
       cell: (winner) => (
         <>
-          <span className="prize-number muted numeric">{format.number(winner.number)}</span>
+          <span className="prize-number muted numeric">{format.number(winner.rank ?? winner.number)}</span>
           <Link to={`h/${hunt.id}/teams/${winner.team}`}>
             <bdi>{nameOf(winner)}</bdi>
           </Link>
           {winner.code && <span className="prize-code facts mono">{winner.code}</span>}
+          <Warnings {...winner} />
         </>
       ),
     },
@@ -101,11 +108,23 @@ function WinnerTable({ prize, rows }: { prize: Prize; rows: Winner[] }) {
     {
       header: text.columns.actions,
       kind: 'actions',
-      cell: (winner) => !winner.revoked && <Actions prize={prize} winner={winner} />,
+      cell: (winner) => !winner.revoked && <Actions {...{ prize, winner, onRevoked }} />,
     },
   ];
   const empty = <p className="prize-summary muted">{text.noMatch}</p>;
   return <Table label={text.winners} columns={columns} rows={rows} rowKey={({ number }) => number} empty={empty} />;
+}
+
+export function Warnings({ warnings = [] }: Winner) {
+  return (
+    <>
+      {warnings.map((warning) => (
+        <span key={warning} className="prize-warning">
+          {text.warnings[warning]}
+        </span>
+      ))}
+    </>
+  );
 }
 
 function Status({ revoked, collected_at }: Winner) {
@@ -118,13 +137,18 @@ function Status({ revoked, collected_at }: Winner) {
   );
 }
 
-function Actions({ prize, winner }: { prize: Prize; winner: Winner }) {
+function Actions({ prize, winner, onRevoked }: Props & { winner: Winner }) {
   const path = { hunt: useHunt().id, prize: prize.id, team: winner.team };
   const query = { number: winner.number };
-  const [asking, setAsking] = useState<'collect' | 'revoke'>();
+  const [asking, setAsking] = useState<'collect' | 'uncollect' | 'revoke'>();
   const team = nameOf(winner);
   const close = () => setAsking(undefined);
-  const revoke = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path, query } });
+  const revoke = () =>
+    api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path, query } }).then(onRevoked);
+  function uncollect(key: string) {
+    const params = { path, query, header: { 'Idempotency-Key': key } };
+    return api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/uncollect', { params });
+  }
   async function collect(key: string) {
     const params = { path, query, header: { 'Idempotency-Key': key } };
     const result = await body(api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/collect', { params }));
@@ -137,12 +161,23 @@ function Actions({ prize, winner }: { prize: Prize; winner: Winner }) {
         label={text.actionsFor({ team })}
         items={[
           !winner.collected_at && { label: text.collect.action, icon: Check, onSelect: () => setAsking('collect') },
+          !!winner.collected_at && {
+            label: text.collect.undo,
+            icon: RotateCcw,
+            onSelect: () => setAsking('uncollect'),
+          },
           { label: text.revoke.action, icon: Undo2, danger: true, onSelect: () => setAsking('revoke') },
         ]}
       />
       {asking === 'collect' && (
         <ConfirmAction title={prize.title} action={text.collect.action} onSubmit={collect} onClose={close}>
           <p>{text.collect.help({ team })}</p>
+          <Warnings {...winner} />
+        </ConfirmAction>
+      )}
+      {asking === 'uncollect' && (
+        <ConfirmAction title={prize.title} action={text.collect.undo} onSubmit={uncollect} onClose={close}>
+          <p>{text.collect.undoHelp({ team })}</p>
         </ConfirmAction>
       )}
       {asking === 'revoke' && (

@@ -10,6 +10,7 @@ import { Link } from '../../ui/router';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
+import { Awarding } from '../prizes/Awarding';
 import { categoryTitle } from '../teams/categories';
 import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
@@ -76,6 +77,7 @@ export default function ResultsPage() {
       <LatePlayNotice report={late} withDismissed />
       {over && <SilentPhones report={late} ended />}
       <ImplausibleTimes report={late} />
+      {over && <Awarding />}
       {hunt.frozen && (
         <Callout tone="info" icon={Snowflake} title={t.frozen({ time: format.time(hunt.freeze_at!) })}>
           {over ? t.heldHelp : t.frozenHelp}

@@ -64,6 +64,8 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   prize_won: [Gift, 'good'],
   prize_missed: [Gift, 'neutral'],
   prize_collected: [Gift, 'info'],
+  prize_uncollected: [Gift, 'neutral'],
+  prize_held: [Gift, 'warn'],
   prize_revoked: [Gift, 'bad'],
   correct: [Check, 'good'],
   partial: [Check, 'info'],

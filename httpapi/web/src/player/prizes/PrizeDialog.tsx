@@ -1,4 +1,4 @@
-import { Check, Copy, Gift } from 'lucide-preact';
+import { Check, Copy, Gift, Trophy } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
 import type { Schemas } from '../../data';
@@ -26,7 +26,7 @@ export function PrizeDialog() {
   const held = team.prizes?.filter(({ state }) => state === 'won') ?? [];
   const prize = held.find(({ id }) => id === opened) ?? held.find(({ id }) => !seen.includes(id));
   if (!prize) return null;
-  const { id, title = id, code, ticket, collected } = prize;
+  const { id, title = id, code, ticket, collected, rank } = prize;
   const isNew = !seen.includes(id);
   function close() {
     if (isNew) setSeen([...seen, id]);
@@ -43,9 +43,10 @@ export function PrizeDialog() {
     >
       <div className="prize-hero brand" data-new={isNew}>
         {isNew && <Confetti />}
-        <span className="prize-medal">
-          <Gift />
+        <span className="prize-medal" data-rank={rank}>
+          {rank ? <Trophy /> : <Gift />}
         </span>
+        {rank && <span className="eyebrow">{t.prizes.place({ rank })}</span>}
         <h2>{t.prizes.won}</h2>
         <strong dir="auto">{title}</strong>
         {!team.visitor && <bdi className="eyebrow muted">{team.name}</bdi>}

@@ -1,4 +1,4 @@
-import { ChevronRight, Gift, Hourglass, type LucideIcon } from 'lucide-preact';
+import { ChevronRight, Gift, Hourglass, Trophy, type LucideIcon } from 'lucide-preact';
 import type { ReactElement, ReactNode } from 'preact/compat';
 import 'virtual:messages/prizes';
 import { huntId, type Schemas } from '../../data';
@@ -10,8 +10,10 @@ import { Progress } from '../../ui/Progress';
 import { usePlay } from '../usePlay';
 import { openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
 import './prizes.css';
+import { listTitle } from './ranks';
 
 type Prize = Schemas['Prize'];
+type Ranks = Schemas['Ranks'];
 
 export interface Props {
   /**
@@ -61,7 +63,14 @@ function PrizeList({ show, clue }: Props) {
   const outcomes = prizes.filter(isListed);
   const offers = useOffers(show === 'all')
     .filter(isListed)
-    .map((prize) => <Offer key={prize.id} prize={prize} onClue={!!clue} />);
+    .filter(({ ranks }) => !ranks || isRankedIn(team, ranks))
+    .map((prize) =>
+      prize.ranks ? (
+        <RankOffer key={prize.id} title={prize.title} ranks={prize.ranks} />
+      ) : (
+        <Offer key={prize.id} prize={prize} onClue={!!clue} />
+      ),
+    );
   if (outcomes.length + offers.length === 0) return null;
   return (
     <div className="prizes" role="group" aria-label={t.prizes.title}>
@@ -77,6 +86,20 @@ function PrizeList({ show, clue }: Props) {
         offers
       )}
     </div>
+  );
+}
+
+function isRankedIn(team: { division?: string; categories?: string[] }, { division, category }: Ranks): boolean {
+  return (!division || division === team.division) && (!category || !!team.categories?.includes(category));
+}
+
+function RankOffer({ title, ranks }: { title: string; ranks: Ranks }) {
+  const { first, last } = ranks;
+  const places = first === last ? t.prizes.forRank({ rank: first }) : t.prizes.forRanks({ first, last });
+  return (
+    <Card tone="accent" icon={Trophy} title={title}>
+      <p className="muted small">{[places, listTitle(usePlay().hunt, ranks)].filter(Boolean).join(' · ')}</p>
+    </Card>
   );
 }
 
@@ -115,9 +138,10 @@ function Outcome({ prize }: { prize: TeamPrize }) {
     );
   }
   const pending = state === 'pending';
+  const waiting = prize.waits_for ? t.prizes.waits[prize.waits_for] : t.prizes.pending;
   return (
     <Card tone={pending ? 'info' : 'neutral'} icon={pending ? Hourglass : Gift} title={title}>
-      <p className="muted small">{pending ? t.prizes.pending : prize.revoked ? t.prizes.revoked : t.prizes.missed}</p>
+      <p className="muted small">{pending ? waiting : prize.revoked ? t.prizes.revoked : t.prizes.missed}</p>
     </Card>
   );
 }

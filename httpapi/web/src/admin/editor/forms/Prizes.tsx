@@ -7,7 +7,8 @@ import { FileButton } from '../../../ui/FileButton';
 import { attempt, FormDialog, TextArea } from '../../ui';
 import { allCodes, MAX_CODE_LENGTH, MAX_CODES, parseCodes } from '../codes';
 import { newId } from '../items';
-import { asList, asObject, asText, type Cursor, type Json, type JsonObject } from '../json';
+import { asList, asObject, asText, type Cursor, type Json, type JsonObject, type Value } from '../json';
+import { byClue, byRank, hasOpenRegistration, rangeOf, rankOf } from '../prizes';
 import * as f from './fields';
 import { GroupProblems, Messages, useProblems } from './problems';
 import { optionsOf } from './Unlock';
@@ -20,8 +21,7 @@ const MAX_SHOWN_PASTE = 10_000;
 export function Prizes({ hunt }: { hunt: Cursor }) {
   const prizes = hunt.at('prizes').optional;
   const document = asObject(hunt.value);
-  const clues = optionsOf(document, 'clues');
-  const item = () => ({ id: newId('prize'), clue: document.finish_clue ?? clues.at(-1)?.[0], count: 1 });
+  const item = () => ({ id: newId('prize'), rank: 1 });
   const summary = prizes.items.map((prize) => prize.at('title').text).join(' · ');
   return (
     <f.Section title={frame.sections.prizes} of={[prizes]} summary={summary}>
@@ -30,7 +30,7 @@ export function Prizes({ hunt }: { hunt: Cursor }) {
         {(prize) => (
           <>
             <f.TextField at={prize.at('title')} label={words.title} placeholder={words.example} />
-            <f.SelectField at={prize.at('clue')} label={words.clue} options={clues} />
+            <WayToWin document={document} prize={prize} />
             <Supply document={document} prize={prize} />
             <GroupProblems at={prize} />
             <GroupProblems at={prize.at('id')} />
@@ -41,16 +41,70 @@ export function Prizes({ hunt }: { hunt: Cursor }) {
   );
 }
 
+interface PrizeProps {
+  document: JsonObject;
+  prize: Cursor;
+}
+
+/** Whether the prize is won by rank or by a clue, and the settings of that. */
+function WayToWin({ document, prize }: PrizeProps) {
+  const way = prize.at('rank').value === undefined ? 'clue' : 'rank';
+  const choose = (chosen: Value) =>
+    prize.update((old) => (chosen === 'rank' ? byRank(asObject(old)) : byClue(asObject(old), document)));
+  return (
+    <>
+      <f.RadioField at={prize.at('way').with(way, choose)} label={words.way} options={words.ways} />
+      {way === 'rank' ? (
+        <Ranks document={document} prize={prize} />
+      ) : (
+        <>
+          <f.SelectField at={prize.at('clue')} label={words.clue} options={optionsOf(document, 'clues')} />
+          {(hasOpenRegistration(document) || prize.at('per_address').text) && (
+            <f.NumberField at={prize.at('per_address')} label={words.perAddress} hint={words.perAddressHelp} />
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+function Ranks({ document, prize }: PrizeProps) {
+  const rank = prize.at('rank');
+  const [first, last] = rangeOf(rank.value);
+  const list = (field: 'division' | 'category', declared: Value) => {
+    const options = asList(declared)
+      .map(asObject)
+      .map(({ id, title }): [string, string] => [asText(id), asText(title) || asText(id)]);
+    const shown = options.length > 0 || prize.at(field).text;
+    return shown && <f.SelectField at={prize.at(field)} label={words[field]} options={[['', words.all], ...options]} />;
+  };
+
+  // While one place wins, the end of the range follows its beginning. Its field then repeats no problem.
+  const setFirst = (value: Value) => rank.set(rankOf(value, last === first ? value : last));
+  const setLast = (value: Value) => rank.set(rankOf(first, value));
+  return (
+    <>
+      <f.Columns>
+        <f.NumberField at={rank.with(first, setFirst)} label={words.first} />
+        <f.NumberField at={prize.at('last').with(last, setLast)} label={words.last} />
+      </f.Columns>
+      {list('division', document.divisions)}
+      {list('category', document.categories)}
+    </>
+  );
+}
+
 /** How many teams win: a number, or one for each code. */
-function Supply({ document, prize }: { document: JsonObject; prize: Cursor }) {
+function Supply({ document, prize }: PrizeProps) {
   const [adding, setAdding] = useState(false);
   const codes = asList(prize.at('codes').value);
+  const needsCount = codes.length === 0 && prize.at('rank').value === undefined;
   const set = (supply: JsonObject) =>
     prize.update((old) => ({ ...asObject(old), count: undefined, codes: undefined, ...supply }));
   return (
     <>
       {codes.length > 0 && <Summary codes={codes} />}
-      {(codes.length === 0 || prize.at('count').text) && <f.NumberField at={prize.at('count')} label={words.count} />}
+      {(needsCount || prize.at('count').text) && <f.NumberField at={prize.at('count')} label={words.count} />}
       <Messages problems={useProblems([prize.at('codes')])} />
       <div className="row wrap">
         <Button icon={Plus} onClick={() => setAdding(true)}>

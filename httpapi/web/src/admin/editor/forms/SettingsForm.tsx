@@ -5,6 +5,7 @@ import { editor as catalog } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
+import { withRegistration } from '../prizes';
 import { clockDefaults } from '../places';
 import { Attempts } from './Attempts';
 import { Brand } from './Brand';
@@ -32,7 +33,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
   const registration = hunt.at('registration');
   function setRegistration(value: Value) {
     if (value === 'visitors') of('registration_code', 'max_teams').forEach((field) => field.set(undefined));
-    registration.set(value);
+    hunt.update((document) => withRegistration(asObject(document), value));
   }
   return (
     <>

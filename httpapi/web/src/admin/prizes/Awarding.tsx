@@ -1,0 +1,159 @@
+import { Trophy } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { phaseOf } from '../../data/phase';
+import { prizes as text } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { api, body, useHunt, useNow, useQuery, type Schemas } from '../data';
+import { Place } from '../results/Place';
+import { FormDialog, Select, toast } from '../ui';
+import './prizes.css';
+import { describeRanks } from './ranks';
+
+type Awarding = Schemas['Awarding'];
+type RankPrize = Schemas['RankPrize'];
+
+const words = text.award;
+
+const isOpen = ({ due, choices }: RankPrize) => due.length > 0 || !!choices;
+
+/** Offers to award the hunt's prizes by rank, and warns if the ranks have changed since. */
+export function Awarding() {
+  const hunt = useHunt();
+  const over = phaseOf(hunt, useNow(10_000)) === 'over';
+  if (!hunt.document?.prizes?.some(({ rank }) => rank)) return null;
+  // A preview reads all results, which would be wasted while they change.
+  return over ? (
+    <AfterEnd />
+  ) : (
+    <Callout tone="info" icon={Trophy} title={words.title}>
+      {words.obstacles.not_over}
+    </Callout>
+  );
+}
+
+function AfterEnd() {
+  const params = { path: { hunt: useHunt().id } };
+  const read = () => body(api.GET('/v1/hunts/{hunt}/prizes:preview', { params }));
+  const { data } = useQuery('', read, { on: ['hunt', 'leaderboard', 'inbox'], spacing: 2000 });
+  // The dialog keeps the preview that it was opened with, while its requests change the current one.
+  const [asked, setAsked] = useState<Awarding>();
+  if (!data) return null;
+  const blocked = data.obstacle && data.obstacle !== 'frozen' && data.obstacle;
+  return (
+    <>
+      {data.prizes.some(isOpen) && (
+        <Callout tone="info" icon={Trophy} title={words.title}>
+          <p>{blocked ? words.obstacles[blocked] : words.help}</p>
+          <Button className="prize-action" variant="primary" disabled={!!blocked} onClick={() => setAsked(data)}>
+            {words.action}
+          </Button>
+        </Callout>
+      )}
+      <ChangedRanks prizes={data.prizes.filter((prize) => prize.ranks_changed)} />
+      {asked && <AwardDialog preview={asked} onClose={() => setAsked(undefined)} />}
+    </>
+  );
+}
+
+function ChangedRanks({ prizes }: { prizes: RankPrize[] }) {
+  if (prizes.length === 0) return null;
+  const lines = prizes.flatMap(({ title, holders }) =>
+    holders
+      .filter(({ rank, current_rank }) => rank !== current_rank)
+      .map(({ team, team_name = team, current_rank = 0 }) =>
+        words.holder({ prize: title, team: team_name, rank: current_rank }),
+      ),
+  );
+  return (
+    <Callout tone="warn" title={words.changed}>
+      <ul className="plain">
+        {lines.map((line, i) => (
+          <li key={i}>{line}</li>
+        ))}
+      </ul>
+      <p>{words.changedHelp}</p>
+    </Callout>
+  );
+}
+
+function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => void }) {
+  const hunt = useHunt();
+  const frozen = preview.obstacle === 'frozen';
+  const prizes = preview.prizes.filter(isOpen);
+  /** The teams that were chosen in ties, by prize. An empty one is left for later. */
+  const [chosen, setChosen] = useState<Record<string, string[]>>({});
+
+  // Each request can be repeated, so the dialog can be submitted again after an error.
+  async function award() {
+    const path = { hunt: hunt.id };
+    const awardDue = () =>
+      api.POST('/v1/hunts/{hunt}/prizes:award', { params: { path }, body: { while_frozen: frozen } });
+    const choices = Object.entries(chosen).flatMap(([prize, teams]) =>
+      teams.filter(Boolean).map((team) => ({ prize, team })),
+    );
+
+    // The teams that are due come first, because codes are issued in order. A choice may then leave a single team
+    // for the next prize, which is due in its turn.
+    await awardDue();
+    for (const { prize, team } of choices) {
+      await api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', {
+        params: { path: { ...path, prize } },
+        body: { team },
+      });
+    }
+    if (choices.length > 0) await awardDue();
+    toast(words.done);
+  }
+
+  return (
+    <FormDialog title={words.action} action={words.action} onSubmit={award} onClose={onClose}>
+      {prizes.map((prize) => (
+        <section key={prize.prize} className="prize-plan stack tight" aria-label={prize.title}>
+          <p>
+            <strong dir="auto">{prize.title}</strong>{' '}
+            <span className="muted small">{describeRanks(hunt, prize.ranks)}</span>
+          </p>
+          {prize.due.map(({ team, team_name, rank }) => (
+            <p key={team} className="row">
+              <Place rank={rank!} />
+              <bdi>{team_name}</bdi>
+            </p>
+          ))}
+          <Tie
+            prize={prize}
+            chosen={chosen[prize.prize] ?? []}
+            onChange={(teams) => setChosen({ ...chosen, [prize.prize]: teams })}
+          />
+          {prize.suspended && <Callout tone="warn">{text.resume.suspended}</Callout>}
+        </section>
+      ))}
+      <p className="muted small">{words.help}</p>
+      {frozen && <Callout tone="warn">{words.obstacles.frozen}</Callout>}
+    </FormDialog>
+  );
+}
+
+/** A list of the tied teams for each place that is left for them. */
+function Tie(props: { prize: RankPrize; chosen: string[]; onChange: (teams: string[]) => void }) {
+  const { prize, chosen, onChange } = props;
+  const { tied = [], choices = 0 } = prize;
+  const places = Array.from({ length: Math.min(choices, tied.length) }, (_, i) => chosen[i] ?? '');
+  return (
+    <>
+      {places.map((value, i) => {
+        const free = tied.filter(({ team }) => team === value || !places.includes(team));
+        const options = free.map(({ team, team_name }) => ({ value: team, label: team_name }));
+        return (
+          <Select
+            key={i}
+            label={words.tie({ rank: tied[0]!.rank! })}
+            options={[{ value: '', label: words.later }, ...options]}
+            value={value}
+            onChange={(team) => onChange(places.map((old, j) => (j === i ? team : old)))}
+          />
+        );
+      })}
+    </>
+  );
+}
