@@ -106,10 +106,11 @@ var samples = map[string][]any{
 	"Location.required_within_m": {60},
 	"Map.bounds":                 {[]any{7, 49, 9, 51}},
 	"Prize.codes":                {[]any{"V-1"}, []any{"V-2", "V-3"}},
+	"Prize.rank":                 {1, 2, []any{1, 2}},
 	"Station.code":               {"old oak tree", "4711-0815"},
 }
 
-// bases has the fields with which an object begins, if it is valid only with several at once.
+// bases has the fields with which an object begins, if it is valid only with several at once. A nil value is drawn.
 var bases = map[string][]Object{
 	"Clock.late_penalty": {{"points": 1, "per": "1m"}},
 	"Clue": {{}, {}, {}, {}, {}, {}, {}, {}, {}, {
@@ -118,7 +119,7 @@ var bases = map[string][]Object{
 	}},
 	"Location": {{"lat": latitude, "lon": longitude}},
 	"Map":      {{"tiles": "https://tiles.example.org/{z}/{x}/{y}.png"}},
-	"Prize":    {{}, {"count": 1}, {"count": 2}},
+	"Prize":    {{"clue": nil}, {"clue": nil, "count": 1}, {"clue": nil, "count": 2}, {"rank": nil}},
 	"Scoring": {
 		{"curve": "linear", "minimum": 1, "decay": 2},
 		{"curve": "parabola", "minimum": 1, "decay": 2},

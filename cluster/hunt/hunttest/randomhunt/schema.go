@@ -114,7 +114,7 @@ func (g *Generator) draw(f field) any {
 	case f.definition == "ID" && f.key == "id":
 		g.ids++
 		return fmt.Sprint(strings.ToLower(strings.TrimSuffix(f.name, ".id")), "-", g.ids)
-	case f.definition == "ID":
+	case f.definition == "ID" || f.name == "Prize.division" || f.name == "Prize.category":
 		return g.drawReference(f.key)
 	case f.definition == "Duration":
 		return pick(g, "1m", "2m", "5m", "20m")
@@ -152,6 +152,7 @@ func (g *Generator) drawObject(f field) Object {
 	keys := slices.Clone(f.Required)
 	if options := bases[f.definition]; options != nil {
 		object = clone(pick(g, options...))
+		keys = append(keys, slices.Sorted(maps.Keys(object))...)
 	} else if len(keys) == 0 {
 		// An empty object is seldom valid. Further fields are added later, one by one.
 		if inner := pick(g, f.fields()...); g.chance(inner.name) > 0 {
