@@ -326,7 +326,7 @@ func TestMoveDoesNotCarryASkipPastTheCourse(t *testing.T) {
 	})
 }
 
-// Each case corrects a hunt in which a team has scanned the stations a, b and b, at the place of b.
+// Each case corrects a hunt in which a team has scanned the stations b, a, b and b, at the place of b.
 func TestRejudgeOfScans(t *testing.T) {
 	hunt := func(clues string) string {
 		clues = regexp.MustCompile(`@([a-c])`).ReplaceAllString(clues, `"answers":[{"kind":"code","station":"$1"}]`)
@@ -342,12 +342,12 @@ func TestRejudgeOfScans(t *testing.T) {
 		"a scan is the arrival that a later one needs": {
 			`[{"id":"stolen",@c},{"id":"post","unlock":"stolen","arrive":{"station":"a"},@b}]`,
 			`[{"id":"post","arrive":{"station":"a"},@b}]`,
-			"post 2m0s",
+			"post 3m0s",
 		},
 		"a scan at a locked clue has kept its position": {
 			`[{"id":"stolen",@c},{"id":"post","unlock":"stolen","location":{"required_within_m":50},@b}]`,
 			`[{"id":"post","location":{"required_within_m":50},@b}]`,
-			"post 2m0s",
+			"post 1m0s",
 		},
 		"a revoked clue unlocks nothing": {
 			`[{"id":"extra",@a},{"id":"first",@c},{"id":"post","unlock":{"at_least":1},@b}]`,
@@ -358,7 +358,7 @@ func TestRejudgeOfScans(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withTimedHunt(t, hunt(tt.wrong), func(t *testing.T, h *timedHunt) {
 				h.add("red")
-				for i, station := range []string{"a", "b", "b"} {
+				for i, station := range []string{"b", "a", "b", "b"} {
 					scan := `{"answer":"post-code-` + station + `","position":{"lat":50,"lon":8,"accuracy_m":5}}`
 					a := h.at(fmt.Sprint(i+1, "m")).play("red", "/submissions", scan)
 					if strings.Contains(a.body, "incorrect") && strings.Contains(a.body, "position") {
@@ -369,6 +369,7 @@ func TestRejudgeOfScans(t *testing.T) {
 
 				h.update(hunt(tt.right))
 				h.rejudge(`{"revoke":true}`)
+				h.wantRejudge(`{"revoke":true}`)
 				var team rest.Team
 				h.get(&team, "/teams/red", apitest.Organizer)
 				var got []string

@@ -171,6 +171,11 @@ func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudg
 func (g *guessReplay) isAway(i int, seq uint32) bool {
 	p := g.actual.Progress(g.h.Numbers[i])
 	rule := &g.h.Rules.Clues[i]
+
+	// Accepted guesses do not show that the team had the task. An earlier rejudge may have accepted them after an
+	// arrival that it did not record.
+	p.Solved = false
+	p.Accepted = state.AcceptancesOf(nil)
 	return rule.Arrive != rules.NoArrival && !g.arrived[i] && (g.actual.Away(rule, &p) || seq <= p.Arrival)
 }
 
