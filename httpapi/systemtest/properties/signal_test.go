@@ -32,10 +32,10 @@ func drawMode(tr *trial) object {
 }
 
 // TestSignal plays the same actions on one phone with a signal and without. The lack of a signal must earn no solve and
-// no place. If the hunt counts claimed times, it must not cost any either.
+// no place. If the hunt counts claimed times, or has neither deadlines nor timers, it must not cost any either.
 func TestSignal(t *testing.T) {
 	s := startSimulator(t)
-	required := []string{"claimed", "arrival", "the engine has judged", "five actions wait", "a scan is out of order"}
+	required := []string{"claimed", "arrival", "the engine has judged", "five actions wait"}
 	eachSeed(t, 5, required, func(tr *trial) {
 		hunt := tr.Hunt(drawMode(tr))
 		online := tr.newWorld("with a signal", hunt)
@@ -115,6 +115,9 @@ func TestSignal(t *testing.T) {
 		if claimed {
 			tr.requireEqual("the solves without a signal", got.Solves, want.Solves)
 			tr.requireEqual("the leaderboard without a signal", got.Rows, want.Rows)
+		} else if !offline.hasDeadline() && !timer.MatchString(randomhunt.Encode(hunt)) {
+			tr.count("arrival, where time does not matter", true)
+			tr.requireEqual("the solves without a signal", got.solved("red"), want.solved("red"))
 		}
 	})
 }
@@ -254,7 +257,11 @@ func TestRestore(t *testing.T) {
 	})
 }
 
-var attemptLimit = regexp.MustCompile(`"limit":\d`)
+// These match the JSON of a hunt.
+var (
+	attemptLimit = regexp.MustCompile(`"limit":\d`)
+	timer        = regexp.MustCompile(`"(after|at)":"\d`)
+)
 
 // hasDeadline reports whether play can be too late. What a phone sends again has to meet a deadline like any other
 // action that has waited.

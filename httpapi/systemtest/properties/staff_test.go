@@ -78,18 +78,20 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	w.setTime(end)
 	original.setTime(end)
 
-	// Teams keep the points of a clue that is deleted, unless the correction says otherwise.
-	corrected := object{"revoked_clues": []fsm.ClueID{"gone"}}
+	// An edit keeps the codes and the ranking that it leaves out, and teams keep the points of a clue that it deletes.
+	corrected := read[struct{ Document object }](original, "").Document
+	corrected["ranking"] = original.document.Ranking
+	delete(corrected, "state")
+	var deleted []fsm.ClueID
+	arrivalsAlike := true
 	for _, c := range w.document.Clues {
-		if reference.document.Clue(c.ID) == nil {
-			corrected["revoked_clues"] = append(corrected["revoked_clues"].([]fsm.ClueID), c.ID)
+		if original.document.Clue(c.ID) == nil {
+			deleted = append(deleted, c.ID)
+		} else if w.arrivalAt(c.ID) != original.arrivalAt(c.ID) {
+			arrivalsAlike = false
 		}
 	}
-	for key, value := range right {
-		if key != "revoked_clues" && key != "state" {
-			corrected[key] = value
-		}
-	}
+	corrected["revoked_clues"] = append(deleted, "gone")
 	tr.note("--- the correction")
 	w.cluster.Game().Prizes.Maintain(tr.Context())
 	w.mustSend("PUT", huntPath, corrected, "If-Match", "*")
@@ -113,6 +115,10 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	got, want := w.end(), original.end()
 
 	// What a team was shown is not taken back. "Rejudging" in docs/organize/results.md lists these cases.
+	if !arrivalsAlike {
+		tr.count("excepted: a team keeps a task that it was shown", true)
+		return
+	}
 	if !slices.Equal(w.judgedGuesses(), original.judgedGuesses()) {
 		tr.count("excepted: other guesses have gone to a judge", true)
 		return
@@ -137,6 +143,18 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	if pricedAlike && !slices.Contains(original.document.Ranking, "release_time") {
 		tr.count("the leaderboards are compared", true)
 		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
+	}
+}
+
+// arrivalAt describes what a team must do to get the task of a clue.
+func (w *world) arrivalAt(id fsm.ClueID) string {
+	switch c := w.document.Clue(id); {
+	case c.Arrive == nil:
+		return ""
+	case c.Arrive.Station != "":
+		return w.document.Station(c.Arrive.Station).Code
+	default:
+		return randomhunt.Encode([]any{c.Arrive, c.Location})
 	}
 }
 

@@ -68,8 +68,8 @@ var lengths = map[string][]int{
 	"Hunt.stations":  {3, 4},
 }
 
-// referenceKinds says what a field refers to, unless that is a clue or its key says so.
-var referenceKinds = map[string]string{"category": "category", "requires": "hint"}
+// referenceKinds says what a field refers to, by its key. An ID needs no entry if it is a clue's, or its key says so.
+var referenceKinds = map[string]string{"category": "category", "division": "division", "requires": "hint"}
 
 // words are the values of texts. They are few, so that an edit often turns a wrong guess into a right one.
 var words = []string{"amber", "birch", "cedar", "delta", "ember", "fjord"}
@@ -106,11 +106,11 @@ var samples = map[string][]any{
 	"Location.required_within_m": {60},
 	"Map.bounds":                 {[]any{7, 49, 9, 51}},
 	"Prize.codes":                {[]any{"V-1"}, []any{"V-2", "V-3"}},
-	"Prize.rank":                 {1, 2, []any{1, 2}},
 	"Station.code":               {"old oak tree", "4711-0815"},
 }
 
-// bases has the fields with which an object begins, if it is valid only with several at once. A nil value is drawn.
+// bases has the fields with which an object begins, if it is valid only with several at once. Nil stands for
+// any value.
 var bases = map[string][]Object{
 	"Clock.late_penalty": {{"points": 1, "per": "1m"}},
 	"Clue": {{}, {}, {}, {}, {}, {}, {}, {}, {}, {
@@ -119,7 +119,7 @@ var bases = map[string][]Object{
 	}},
 	"Location": {{"lat": latitude, "lon": longitude}},
 	"Map":      {{"tiles": "https://tiles.example.org/{z}/{x}/{y}.png"}},
-	"Prize":    {{"clue": nil}, {"clue": nil, "count": 1}, {"clue": nil, "count": 2}, {"rank": nil}},
+	"Prize":    {{"clue": nil}, {"clue": nil, "count": nil}, {"rank": 1}, {"rank": []int{1, 2}}},
 	"Scoring": {
 		{"curve": "linear", "minimum": 1, "decay": 2},
 		{"curve": "parabola", "minimum": 1, "decay": 2},

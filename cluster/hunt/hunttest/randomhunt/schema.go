@@ -114,7 +114,7 @@ func (g *Generator) draw(f field) any {
 	case f.definition == "ID" && f.key == "id":
 		g.ids++
 		return fmt.Sprint(strings.ToLower(strings.TrimSuffix(f.name, ".id")), "-", g.ids)
-	case f.definition == "ID" || f.name == "Prize.division" || f.name == "Prize.category":
+	case f.definition == "ID" || referenceKinds[f.key] != "":
 		return g.drawReference(f.key)
 	case f.definition == "Duration":
 		return pick(g, "1m", "2m", "5m", "20m")
