@@ -439,7 +439,9 @@ func TestCollectionIsUndone(t *testing.T) {
 		status      int
 		collected   bool
 	}{
+		{"unredeem", "early", 200, false},
 		{"redeem", "a", 200, true},
+		{"unredeem", "early", 200, true},
 		{"unredeem", "b", 200, false},
 		{"redeem", "a", 409, false}, // a late retry
 		{"redeem", "c", 200, true},

@@ -327,8 +327,10 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		w.Revoked = true
 
 	// The repetition of an undo must not undo a later collection, nor that of a collection reverse its undo.
-	case cmd.Undo && (w.CollectedAt == 0 || w.Undos > 0 && w.Undoer == cmd.Collector):
+	case cmd.Undo && w.Undoer == cmd.Collector:
 		return newRecord(now), nil
+	case cmd.Undo && w.CollectedAt == 0: // nothing to undo, but its repetition may find something
+		w.Undoer = cmd.Collector
 	case cmd.Undo && w.Undos >= rules.MaxCollectionUndos:
 		return record{}, fsm.Errorf(fsm.TooLarge, "a collection can be undone %d times", rules.MaxCollectionUndos)
 	case cmd.Undo:

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"cairn/cluster/backup"
@@ -254,6 +255,39 @@ func playOffline(c *serialClient) {
 		}
 		c.shuffled(p.compare, steps...)
 	}
+	playLate(c)
+}
+
+// playLate ends a hunt while a phone is away. Its guess must be kept once for staff, and earn nothing.
+func playLate(c *serialClient) {
+	c.create([]byte(strings.Replace(moorDocument, "moor", "heath", 1)))
+	p := newPlayer(c, "heath", team(0))
+	contact := p.storePack()
+	c.keyed("report", p.as, func(ctx context.Context, s *gameSession, key string) error {
+		return s.game.Play.Move(ctx, s.Session, key, &game.ReportPhone{Phone: "a"}, new(view.PhoneReport))
+	})
+	queued := game.Offline{ClaimedAt: new(fsm.TimeOf(time.Now())), Contact: contact, Phone: "a"}
+	time.Sleep(10 * time.Second) // so that the claim precedes the end on every node's clock
+
+	staff := asOrganizer("heath", p.as.Team)
+	c.must("end", staff, func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Hunts.SetState(ctx, s.Session, "closed", ""))
+	})
+	c.rejected("send a late guess", p.as, fsm.HuntOver, func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Play.Submit(ctx, s.Session, "late", queuedGuess("gate", "x", queued)))
+	})
+
+	c.must("dismiss", staff, func(ctx context.Context, s *gameSession) error {
+		late, err := s.game.Standings.LatePlay(ctx, s.Session)
+		if err != nil {
+			return err
+		}
+		if len(late.Teams) != 1 || len(late.Teams[0].Actions) != 1 {
+			return fmt.Errorf("the late play is %+v, want one guess", late.Teams)
+		}
+		return s.game.Guesses.DismissLate(ctx, s.Session, []uint32{late.Teams[0].Actions[0].ID})
+	})
+	p.compare()
 }
 
 // storePack confirms the team's pack, and returns the stamp of that contact.

@@ -34,8 +34,7 @@ func playPrizes(c *serialClient) {
 	f := &fair{serialClient: c, id: "fair", count: 7, left: 7}
 	c.create(f.document())
 	f.solve()
-	c.shuffled(f.compare, f.solve, f.solve, f.collect, f.collect, f.uncollect, f.revoke, f.lower, f.give, f.erase,
-		f.resumeCopy)
+	c.shuffled(f.compare, f.solve, f.solve, f.collect, f.collect, f.revoke, f.lower, f.give, f.erase, f.resumeCopy)
 	for range f.left + 1 {
 		f.solve()
 	}
@@ -112,19 +111,7 @@ func (f *fair) collect() {
 	f.compareTeam(*w)
 }
 
-func (f *fair) uncollect() {
-	w := &f.winners[f.rng.IntN(len(f.winners))]
-	if w.revoked {
-		return
-	}
-	f.keyed("uncollect", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession, key string) error {
-		return onlyErr(s.game.Prizes.Uncollect(ctx, s.Session, key, "mug", 0))
-	})
-	w.collected = false
-	f.compareTeam(*w)
-}
-
-// give awards the prize to a new team, which has not solved its clue.
+// give awards the prize to a new team, which has not solved its clue. It is collected by mistake, and that is undone.
 func (f *fair) give() {
 	f.teams++
 	f.left--
@@ -135,6 +122,12 @@ func (f *fair) give() {
 	f.register(f.id, w.team)
 	f.must("give", asOrganizer(f.id, ""), func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Prizes.Give(ctx, s.Session, "mug", w.team))
+	})
+	f.must("collect", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Prizes.Collect(ctx, s.Session, "mistake", "mug", 0))
+	})
+	f.must("undo", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Prizes.Uncollect(ctx, s.Session, "undo", "mug", 0))
 	})
 	f.compareTeam(w)
 }
