@@ -116,7 +116,9 @@ func (g *Gala) Play(ctx context.Context, d time.Duration) error {
 		delay.Sleep(ctx, max(time.Until(due), time.Millisecond))
 
 		op := Op{Kind: GalaStep, Prize: string(GalaID), Key: step}
-		do := func(ctx context.Context, op *Op) error { return g.do(ctx, op.Node, strings.Fields(withoutRemark(step))) }
+		do := func(ctx context.Context, op *Op) error {
+			return g.do(ctx, op.Node, strings.Fields(withoutRemark(step)))
+		}
 		for op.Node = g.node(); g.client.call(op, do) != OK; op.Node = g.node() {
 			if !delay.Sleep(ctx, g.client.Pause) {
 				return fmt.Errorf("the gala, at %q: %w", step, ctx.Err())
