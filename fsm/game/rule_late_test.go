@@ -46,7 +46,8 @@ func acceptLate(t *testing.T, m *machine, now fsm.Time, sent []Command) TeamPrev
 	for _, planned := range must(r.PlanLatePlay(PlanLatePlay{Team: "red", IDs: ids})) {
 		cmd := must(planned.Decode(to("red", "")))
 		if guess, ok := cmd.(*Submit); ok {
-			original := sent[slices.IndexFunc(sent, func(c Command) bool { return c.Header().Key == guess.Key })].(*Submit)
+			sameKey := func(c Command) bool { return c.Header().Key == guess.Key }
+			original := sent[slices.IndexFunc(sent, sameKey)].(*Submit)
 			guess.Version = r.hunt.Version
 			guess.Match = original.Match
 			guess.Digest = original.Digest
@@ -120,7 +121,8 @@ func TestAcceptedLatePlayCountsAsPlayed(t *testing.T) {
 		}
 
 		reader := m.of("h", 1)
-		if rows := must(reader.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1})).Rows; !slices.Equal(rows, predicted.Rows) {
+		rows := must(reader.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1})).Rows
+		if !slices.Equal(rows, predicted.Rows) {
 			t.Fatalf("seed %d: the row is %+v, but the preview had %+v", seed, rows, predicted.Rows)
 		}
 		if left := must(reader.ScanLatePlay(view.ScanLatePlay{})).Teams; left != nil {
