@@ -413,6 +413,16 @@ func TestPrizePerAddress(t *testing.T) {
 	h.want("cheat-6", "missed")
 }
 
+func TestPrivacyNoticeMentionsAddress(t *testing.T) {
+	for settings, want := range map[string]bool{`"count":9`: false, `"count":9,"per_address":1`: true} {
+		var hunt rest.Hunt
+		finalized(newTestHunt(t, withPrize(settings))).get(&hunt, "", apitest.Organizer)
+		if hunt.Privacy.Address != want {
+			t.Errorf("with %s, privacy.address is %t", settings, hunt.Privacy.Address)
+		}
+	}
+}
+
 func TestLimitPerAddressChanges(t *testing.T) {
 	h := finalized(newTestHunt(t, withPrize(`"count":9,"per_address":1`)))
 	h.solveFrom("192.0.2.7", "red", "won")

@@ -41,13 +41,14 @@ export function PrivacyButton({ privacy }: Props) {
   );
 }
 
-/** Shared photos are mentioned even if the organizers have written their own notice. */
+/** Shared photos and the stored address are mentioned even if the organizers have written their own notice. */
 function NoticeText({ privacy = {} }: Props) {
   return (
     <>
       <Storage privacy={privacy} />
       {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
       {privacy.feed && <p>{t.privacy.feed}</p>}
+      {privacy.address && <p>{t.privacy.address}</p>}
     </>
   );
 }
