@@ -26,7 +26,8 @@ func init() {
 //
 // Invariants, enforced by foldLedger:
 //
-//  1. A number belongs to one claimant forever, and a claimant has one number.
+//  1. A number belongs to one claimant forever, and a claimant has one number. The exception is an award that
+//     follows a revocation, which gives the claimant a higher one.
 //  2. No number exceeds Issued, which never decreases.
 type prizeLedger struct {
 	view.PrizeStatus
@@ -59,13 +60,14 @@ func newPrizeLedger() *prizeLedger {
 	}
 }
 
-func (l *prizeLedger) find(c view.Claimant) (view.Winner, bool) {
+// find returns the claimant's latest win.
+func (l *prizeLedger) find(c view.Claimant) (latest view.Winner, found bool) {
 	for _, number := range l.numbers[c.Team] {
-		if w, _ := l.winners.Get(number); w.Claimant == c {
-			return w, true
+		if w, _ := l.winners.Get(number); w.Claimant == c && w.Number > latest.Number {
+			latest = w
 		}
 	}
-	return view.Winner{}, false
+	return latest, latest.Number != 0
 }
 
 // expiredAddresses returns the time up to which the winners' addresses should be erased, or 0 if none is due. Each
@@ -224,13 +226,14 @@ func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) e
 	return nil
 }
 
-// contradicts reports whether w's number has another claimant, or its claimant another number.
+// contradicts reports whether w's number has another claimant, or its claimant another number that w cannot
+// follow.
 func (l *prizeLedger) contradicts(w view.Winner) bool {
 	if old, taken := l.winners.Get(w.Number); taken {
 		return old.Claimant != w.Claimant
 	}
-	_, hasNumber := l.find(w.Claimant)
-	return hasNumber
+	earlier, hasNumber := l.find(w.Claimant)
+	return hasNumber && !(w.Awarded && earlier.Revoked && earlier.Number < w.Number)
 }
 
 func (l *prizeLedger) put(w view.Winner) {
@@ -261,6 +264,9 @@ func (l *prizeLedger) count(w view.Winner, sign int) {
 	}
 	if w.Released {
 		l.Released += uint32(sign)
+	}
+	if w.Awarded && w.Revoked && !w.Released {
+		l.Withdrawn += uint32(sign)
 	}
 	if !w.Revoked {
 		l.Won += uint32(sign)

@@ -153,6 +153,8 @@ type AwardPrize struct {
 	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
 	Ranks              []uint32        `cbor:"2,keyasint,omitempty"` // empty, or parallel to Teams
 	ChosenUnder        uint64          `cbor:"3,keyasint,omitempty"` // Unavailable unless it is the owner's version
+	// Replaces is the number of a win that was taken back from one of the teams, which is to win again.
+	Replaces uint32 `cbor:"4,keyasint,omitempty"`
 }
 
 // FeatureLevel implements feature.Leveled.
@@ -176,7 +178,9 @@ func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 	e := l.unchanged()
 	for i, c := range cmd.Teams {
-		if _, won := l.find(c); !won && !slices.Contains(cmd.Teams[:i], c) {
+		earlier, won := l.find(c)
+		again := earlier.Released && earlier.Number == cmd.Replaces
+		if (!won || again) && !slices.Contains(cmd.Teams[:i], c) {
 			e.issued++
 			w := view.Winner{Claimant: c, Number: e.issued, At: now, Awarded: true, Rank: valueAt(cmd.Ranks, i)}
 			e.winners = append(e.winners, w)
@@ -191,7 +195,7 @@ func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		return record{}, ErrPrizeChanging
 	case len(e.winners) > int(l.Left(p)):
 		return record{}, fsm.Errorf(fsm.Conflict,
-			"prize %s has %d left; take it back from a winner, or add to its count or its codes", p.ID, l.Left(p))
+			"prize %s has %d left; take it back from a winner, or add to its count, ranks or codes", p.ID, l.Left(p))
 	}
 	return l.record(now, e), nil
 }

@@ -88,9 +88,18 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 		undos:     w.Undos,
 	}
 
+	// Staff can award a prize again that they have taken back. That win has a higher number, and replaces the other.
+	old := t.Outcome(cmd.Prize)
+	if old.IsFinal() && old.Revoked && w.Awarded && old.Number < w.Number {
+		return newRecord(now, e), nil
+	}
+	if old.IsFinal() && old.Awarded && w.Number < old.Number {
+		return newRecord(now), nil
+	}
+
 	// Copies may be repeated and reordered, so a recorded win keeps its number, and only gains flags. The exception
 	// is a copy with more undos: it is newer, and may clear the collection.
-	if old := t.Outcome(cmd.Prize); old.IsFinal() && old.Number != 0 {
+	if old.IsFinal() && old.Number != 0 {
 		collected := old.CollectedAt != 0
 		e.number = old.Number
 		e.version = old.Version
@@ -188,7 +197,8 @@ func (*prizeRecorded) points() int64 { return 0 }
 
 func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 	old := t.Outcome(e.prize)
-	if old.Number == 0 { // a win that follows a miss or a hold has its own time
+	// A win that follows a miss, a hold or a revocation has its own time.
+	if old.Number == 0 || old.Revoked && !e.revoked {
 		old.At = at
 	}
 

@@ -80,7 +80,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	if err != nil {
 		return err
 	}
-	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken()); err != nil {
+	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken(old.Rule())); err != nil {
 		return err
 	}
 
@@ -101,7 +101,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
 		}
 	}
-	return checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken())
+	return checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken(old.Rule()))
 }
 
 // checkPrizeEdit returns Conflict unless next keeps the part of old that is used, and has room for the teams that

@@ -234,6 +234,7 @@ func (d *Document) warnPrizes(w *Problems) {
 	}
 	d.warnUnearnedPrizes(w)
 	d.warnSharedPrizeClues(w)
+	d.warnRankPrizes(w)
 
 	for i := range d.Prizes {
 		if d.Offline == OfflineAll && len(d.Prizes[i].Codes) > 0 {
@@ -301,6 +302,38 @@ func (d *Document) warnSharedPrizeClues(w *Problems) {
 				quote(earlier.DisplayTitle()))
 		} else {
 			first[p.Clue] = p
+		}
+	}
+}
+
+// warnRankPrizes reports each prize whose ranks also win an earlier one, and each that compares teams on different
+// courses.
+func (d *Document) warnRankPrizes(w *Problems) {
+	divisions := d.divisions()
+	coursesDiffer := slices.ContainsFunc(divisions, func(other rules.Division) bool {
+		return !slices.Equal(other.Rounds, divisions[0].Rounds)
+	})
+
+	for i := range d.Prizes {
+		p := &d.Prizes[i]
+		if !p.ByRank() {
+			continue
+		}
+
+		path := under(at("prizes", i), "rank")
+		first, last := p.Ranks()
+		same := slices.IndexFunc(d.Prizes[:i], func(other Prize) bool {
+			otherFirst, otherLast := other.Ranks()
+			sameList := other.Division == p.Division && other.Category == p.Category
+			return other.ByRank() && sameList && otherFirst == first && otherLast == last
+		})
+		if same >= 0 {
+			w.add(0, path, "also wins %s, so the same team gets both prizes. For one prize each, give them different "+
+				"ranks", quote(d.Prizes[same].DisplayTitle()))
+		}
+		if coursesDiffer && p.Division == "" && p.Category == "" {
+			w.add(0, path, "compares the teams of all divisions, although they have different courses. "+
+				"Choose a division, and add a prize for each of the others")
 		}
 	}
 }

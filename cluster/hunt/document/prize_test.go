@@ -17,8 +17,10 @@ func TestPrizeWarningWithRegistrationCode(t *testing.T) {
 
 func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 	const (
-		onFinish = "finish_clue: z; prizes: [{id: p, clue: z, count: 1}]; "
-		twoClues = "clues: [{id: a, X}, {id: z, X}]; "
+		onFinish   = "finish_clue: z; prizes: [{id: p, clue: z, count: 1}]; "
+		twoClues   = "clues: [{id: a, X}, {id: z, X}]; "
+		twoCourses = "clues: [{id: a, round: r, X}, {id: z, round: t, X}]; rounds: [{id: r}, {id: t}]; " +
+			"divisions: [{id: s, rounds: [r]}, {id: l, rounds: [t]}]; "
 		unearned = "prizes[0].clue: can be won without playing"
 	)
 	expand := strings.NewReplacer("; ", "\n", "X", "answers: [x]", "PRESS", "answers: [{kind: continue}]").Replace
@@ -41,6 +43,10 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: z, count: 1}]": "",
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: a, count: 1}]": `prizes[1].clue: also wins "p"`,
+
+		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 1}]":                             `prizes[1].rank: also wins "p"`,
+		twoCourses + "prizes: [{id: p, rank: 1}]":                                             "prizes[0].rank: compares the teams of all divisions",
+		twoCourses + "prizes: [{id: p, rank: 1, division: s}, {id: q, rank: 1, division: l}]": "",
 
 		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 2}]; finish_clue: z; registration: open": "",
 		twoClues + "prizes: [{id: p, clue: a, count: 9, per_address: 5}]; registration: open":         "",

@@ -4,10 +4,15 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 )
 
-// StoredPrizeCodes returns the voucher codes in a result of [Document.Stored], in a fraction of the time of parsing
-// it. The error is Internal.
+// foldCode returns the form in which the codes of different runs are compared. Whoever redeems a code is likely to
+// ignore its case and the spaces around it.
+func foldCode(code string) string { return strings.ToLower(strings.TrimSpace(code)) }
+
+// StoredPrizeCodes returns the folded voucher codes in a result of [Document.Stored], in a fraction of the time of
+// parsing it. The error is Internal.
 func StoredPrizeCodes(data []byte) (codes []string, _ error) {
 	var stored struct {
 		Prizes []struct {
@@ -19,35 +24,38 @@ func StoredPrizeCodes(data []byte) (codes []string, _ error) {
 	}
 
 	for _, p := range stored.Prizes {
-		codes = append(codes, p.Codes...)
+		for _, code := range p.Codes {
+			codes = append(codes, foldCode(code))
+		}
 	}
 	return codes, nil
 }
 
-// PrizeCodesAddedSince returns the voucher codes that no prize of before has. before may be nil.
+// PrizeCodesAddedSince returns the folded voucher codes that no prize of before has. before may be nil.
 func (d *Document) PrizeCodesAddedSince(before *Document) map[string]bool {
 	added := map[string]bool{}
 	for i := range d.Prizes {
 		for _, code := range d.Prizes[i].Codes {
-			added[code] = true
+			added[foldCode(code)] = true
 		}
 	}
 
 	for i := 0; before != nil && i < len(before.Prizes); i++ {
 		for _, code := range before.Prizes[i].Codes {
-			delete(added, code)
+			delete(added, foldCode(code))
 		}
 	}
 	return added
 }
 
-// RejectTakenPrizeCodes returns an *Error if a prize has one of the codes that other runs have taken.
+// RejectTakenPrizeCodes returns an *Error if a prize has one of the folded codes that other runs have taken.
 //
 // The author may have access to this run only, and could use the error to test guesses at the codes of the others.
 // It therefore reports only the first such code, by its position, and neither the run nor whether the code was issued.
 func (d *Document) RejectTakenPrizeCodes(taken map[string]bool) error {
+	isTaken := func(code string) bool { return taken[foldCode(code)] }
 	for i := range d.Prizes {
-		if j := slices.IndexFunc(d.Prizes[i].Codes, func(code string) bool { return taken[code] }); j >= 0 {
+		if j := slices.IndexFunc(d.Prizes[i].Codes, isTaken); j >= 0 {
 			return Problems{{
 				Path: at(under(at("prizes", i), "codes"), j),
 				Detail: "belongs to another run of this hunt, so two teams could get it; give this run new codes, " +

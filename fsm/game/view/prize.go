@@ -86,6 +86,8 @@ type PrizeStatus struct {
 	Released  uint32 `cbor:"2,keyasint,omitempty"` // see Winner
 	Won       uint32 `cbor:"3,keyasint,omitempty"` // winners that are not revoked
 	Collected uint32 `cbor:"4,keyasint,omitempty"` // of those
+	// Withdrawn counts the awards of staff that are revoked, but not yet released.
+	Withdrawn uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 
 	Fenced     uint64 `cbor:"5,keyasint,omitempty"` // no claim is decided up to this version of the hunt
 	Reconciled uint64 `cbor:"6,keyasint,omitempty"` // the last rules.Hunt.Recovered for which that was done
@@ -97,20 +99,26 @@ func (s *PrizeStatus) Used(p rules.Prize) uint32 {
 	if p.Codes {
 		return s.Issued
 	}
-	return s.Taken()
+	return s.Taken(p)
 }
 
 // Left returns how many more teams can win the prize.
 func (s *PrizeStatus) Left(p rules.Prize) uint32 {
 	left := min(p.Count-min(s.Used(p), p.Count), rules.MaxWinners-s.Issued)
 	if p.ByRank() {
-		left = min(left, p.Ranks-min(s.Taken(), p.Ranks))
+		left = min(left, p.Ranks-min(s.Taken(p), p.Ranks))
 	}
 	return left
 }
 
-// Taken returns how many numbers are with a team or were written off.
-func (s *PrizeStatus) Taken() uint32 { return s.Issued - s.Released }
+// Taken returns how many of the prize's places are with a team or were written off. Those of a prize by rank are never
+// written off, because the ranks tell who the winners were that a restore has lost.
+func (s *PrizeStatus) Taken(p rules.Prize) uint32 {
+	if p.ByRank() {
+		return s.Won + s.Withdrawn
+	}
+	return s.Issued - s.Released
+}
 
 // Ledger is the response of a prize's owner to a command or a query.
 type Ledger struct {
