@@ -126,7 +126,7 @@ func testPrizesByRank(t *testing.T) {
 	if p := h.status(""); p.Count != 1 || p.Ranks.First != 1 || h.want("green", "won")[0].Rank != 2 {
 		t.Errorf("the public sees %+v", p)
 	}
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"red"}`) // a spare code is no further prize
+	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"red","while_frozen":true}`) // a spare code is no further prize
 	h.expect(409, "PUT", "", testDocument(podium+`"prizes":[{"id":"gold","rank":1,"codes":["SECRET-1"]}]`))
 
 	// A change of the ranks warns, and moves no prize, even after it was taken back.
@@ -147,8 +147,26 @@ func testPrizesByRank(t *testing.T) {
 	h.wantAll("blue gold missed", "green silver won", "red bronze won")
 
 	h.wantCandidates("gold", "green red")
-	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"green"}`)
+	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"green"}`) // it would reveal a rank
+	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"green","while_frozen":true}`)
 	h.wantAll("blue gold missed", "green gold won SECRET-2", "green silver won", "red bronze won")
+}
+
+// The ranks change, the prize follows them, and they change back.
+func TestPrizeByRankReturns(t *testing.T) {
+	h := newPodium(t, `"prizes":[{"id":"gold","rank":1,"codes":["A","B","C"]}]`, "20", "10")
+	h.setState("closed")
+	h.expect(200, "POST", "/prizes:award", "")
+
+	h.expect(200, "POST", "/prizes/gold/winners/red/revoke", "")
+	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"blue"}`)
+	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"red"}`)
+	h.expect(200, "POST", "/prizes/gold/winners/blue/revoke", "")
+	for range 2 {
+		h.expect(200, "POST", "/prizes/gold/awards", `{"team":"red"}`)
+		h.heal()
+		h.wantAll("red gold won C", "blue gold missed")
+	}
 }
 
 // TestFirstPlaceWins has a team that walks straight to the finish, and one that reports a better game later.
@@ -520,5 +538,36 @@ func TestAwardingWaitsForLatePlay(t *testing.T) {
 		h.decideLate("red", "accept", h.wantLate("red guess gate after solutions", "red guess oak after solutions"))
 		prizes.expect(200, "POST", "/prizes:award", "")
 		prizes.wantAll("red cup won")
+	})
+}
+
+func TestLatePlayCannotBlockTheAwarding(t *testing.T) {
+	withTimedHunt(t, offlineRace("all", "claimed")+`,"prizes":[{"id":"cup","rank":1}]`, func(_ *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		phone := h.at("1m").disconnect("red", "a")
+		h.at("10m").solve("gate", "blue")
+		prizes := prizeHunt{h.testHunt}
+		prizes.setState("closed")
+
+		phone.guess("gate", "junk", "@5m", `"late":true`)
+		prizes.expect(409, "POST", "/prizes:award", "")
+		prizes.expect(200, "POST", "/prizes:award", `{"despite_late_play":true}`)
+		prizes.wantAll("blue cup won")
+	})
+}
+
+func TestLatePlayIsLimitedPerAddress(t *testing.T) {
+	fields := offlineRace("all", "claimed") + `,"prizes":[{"id":"mug","clue":"gate","count":9,"per_address":1}]`
+	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
+		prizes := finalized(h.testHunt)
+		h.add("red", "blue")
+		phone := h.at("1m").disconnect("red", "a")
+		h.at("10m").wantText(h.play("blue", "/submissions", `{"clue":"gate","answer":"x"}`), `"won"`)
+
+		h.at("3h")
+		phone.guess("gate", "x", "@5m", `"late":true`)
+		h.decideLate("red", "accept", h.wantLate("red guess gate"))
+		prizes.heal()
+		prizes.wantAll("red mug pending approval", "blue mug won")
 	})
 }

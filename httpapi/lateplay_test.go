@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/fsm/game"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -182,6 +183,65 @@ func TestClaimedTimesCanBeAcceptedAfterARestore(t *testing.T) {
 		ids := h.wantLate("red solve gate", "red solve oak", "red solve home")
 		h.wantText(h.decideLate("red", "accept", ids), `"counted":3`, `"adjustments":["1","2","3"]`)
 		h.wantPlaces("1 red 28 9m0s")
+		h.wantLate()
+	})
+}
+
+// What a team sends after the end with a false time must not earn it a place by default.
+func TestLatePlayOfACheat(t *testing.T) {
+	const hunt = `"starts_at":"@0m","ends_at":"@60m","clues":[{"id":"a","points":10,"answers":["x"]},
+		{"id":"b","points":20,"answers":["x"],"hints":[{"id":"h","text":"It is x.","cost":9}]},
+		{"id":"n","points":40,"answers":["7"],"attempts":{"cooldown":{"after":1,"base":"20m","max":"20m"}}}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		h.at("10m").solve("a", "blue")
+		h.at("20m").solve("a", "red")
+		h.at("9h")
+		claim := func(clue string, answer any) response {
+			return h.play("red", "/submissions", fmt.Sprintf(`{"clue":%q,"answer":"%v","claimed_at":"@1m"}`, clue, answer))
+		}
+
+		// It repeats an answer, to make its solve earlier.
+		claim("a", "x")
+		h.decideLate("red", "accept", h.wantLate("red guess a"))
+		h.wantPlaces("1 blue 10 10m0s", "2 red 10 20m0s")
+
+		// It tries more answers than the cooldown would have allowed in the hunt's hour.
+		for answer := range 8 {
+			claim("n", answer)
+		}
+		ids := h.wantLate(slices.Repeat([]string{"red guess n"}, 8)...)
+		h.wantText(h.decideLate("red", "accept", ids), `"counted":3,"rejected":5`)
+
+		// It reads a hint that has become free.
+		h.wantText(h.play("red", "/hints", `{"clue":"b","hint":"h"}`), `"cost":0`)
+		claim("b", "x")
+		h.wantLate("red guess b after solutions")
+
+		// It sends as much as it can, so that nothing could be accepted.
+		for i := 0; strings.Contains(claim("a", fmt.Sprint(i, strings.Repeat("🗿", 990))).body, `"late":true`); i++ {
+			if i > game.MaxLateBytes/3900 {
+				t.Fatal("the size of late play is not limited")
+			}
+		}
+	})
+}
+
+func TestLatePlayInAHuntThatGoesOnUnranked(t *testing.T) {
+	const hunt = `"starts_at":"@0m","ends_at":"@60m","after_end":"unranked","offline":"all",
+		"clues":[{"id":"a","points":10,"answers":["x"]},{"id":"b","points":20,"answers":["x"]}]`
+	withTimedHunt(t, hunt, func(_ *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		phone := h.at("1m").disconnect("red", "a")
+		h.at("10m").solve("a", "blue")
+
+		h.at("5h").add("new")
+		phone.guess("b", "x", "@5m", `"correct"`, `"ranked":false`)
+		phone.guess("a", "x", "@61m", `"correct"`, `"ranked":false`)
+		h.wantText(h.play("new", "/submissions", `{"clue":"b","answer":"x","claimed_at":"@5m"}`), `"correct"`)
+
+		h.decideLate("red", "accept", h.wantLate("red solve b"))
+		h.wantPlaces("1 red 20 5m0s", "2 blue 10 10m0s")
 		h.wantLate()
 	})
 }

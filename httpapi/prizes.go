@@ -86,11 +86,15 @@ func previewAwards(c *call, _ rest.HuntPath, _ rest.None) (*rest.Awarding, error
 }
 
 func awardPrizes(c *call, _ rest.HuntPath, in rest.NewAwarding) (*rest.Awarding, error) {
-	return c.game.Prizes.Award(c.Ctx, c.session, in.WhileFrozen)
+	return c.game.Prizes.Award(c.Ctx, c.session, waiversOf(in))
 }
 
 func givePrize(c *call, p rest.PrizePath, in rest.NewAward) (*rest.Winner, error) {
-	return c.game.Prizes.Give(c.Ctx, c.session, p.Prize, in.Team)
+	return c.game.Prizes.Give(c.Ctx, c.session, p.Prize, in.Team, waiversOf(in.NewAwarding))
+}
+
+func waiversOf(in rest.NewAwarding) prizes.Waivers {
+	return prizes.Waivers{Frozen: in.WhileFrozen, LatePlay: in.DespiteLatePlay}
 }
 
 func listPrizeCandidates(c *call, p rest.PrizePath, _ rest.None) (*rest.Candidates, error) {

@@ -357,5 +357,9 @@ func TestScanCountsOnlyForItsFirstClue(t *testing.T) {
 		h.wantText(scan("first"), `"verdict":"correct"`, `"clue":"first"`)
 		h.wantText(scan("first"), `"verdict":"already_solved"`)
 		h.wantText(scan("No clue"), "must be the id of a clue")
+
+		// Otherwise a team could send the finish early, play on, and wait for a rejudge.
+		h.wantRejudge(`{}`)
+		h.wantRejudge(`{"revoke":true}`)
 	})
 }

@@ -152,7 +152,7 @@ func TestRunsShareNoVoucher(t *testing.T) {
 	h.setCodes(t, "h-3", `"SECRET-1"`).is(t, 200, "a shared code before the upgrade is finalized")
 	h.cluster.Finalize()
 
-	for _, code := range []string{"SECRET-1", "SECRET-2"} {
+	for _, code := range []string{"SECRET-1", "SECRET-2", "secret-1 "} {
 		a := h.setCodes(t, "h-2", `"NEW","`+code+`"`)
 		a.is(t, 400, "the first run's code "+code)
 		if !strings.Contains(a.body, "prizes[0].codes[1]") || strings.Contains(a.body, "SECRET") {

@@ -63,6 +63,7 @@ func (b *Backup) Repeat(installed []byte, list []Repetition) (effects []Repeated
 			}
 		}
 
+		team.forgetWinnersAddresses()
 		existed := team.exists()
 		for _, rep := range list {
 			if rep.Team != "" && rep.Team != j.Team || !team.exists() {
@@ -98,6 +99,22 @@ type backupTeam struct {
 // exists reports whether the journal is a team's, rather than a tombstone or a prize's ledger.
 func (b *backupTeam) exists() bool {
 	return len(b.records) > 0 && find[*registered](mustDecode(b.records[0])) != nil
+}
+
+// forgetWinnersAddresses removes the hashed addresses from a prize's ledger. Some may have been erased since, and none
+// is of use: the restored hunt has another incarnation, and so other hashes.
+func (b *backupTeam) forgetWinnersAddresses() {
+	for i, stored := range b.records {
+		rec := mustDecode(stored)
+		e := find[*ledgerChanged](rec)
+		if e == nil {
+			return
+		}
+		for j := range e.winners {
+			e.winners[j].Address = 0
+		}
+		b.records[i].Data = marshal(rec)
+	}
 }
 
 // apply does to the journal what execute does to one in a partition. It returns nil if that is nothing.

@@ -18,6 +18,7 @@ var localFields = map[string][]string{
 	"join_code_replaced": {"joinCode"},
 	"pack_stored":        {"version"},
 	"submitted":          {"address"},
+	"late":               {"address"},
 	"prize":              {"version"},
 	"reset":              {"Lineage"},
 	"decided":            {"Token"},

@@ -114,7 +114,8 @@ func (f *Fork) Contains(cmd Command) bool {
 // Resolve returns the clue that a matched guess would count for, or "" for a code of no unlocked clue.
 func (f *Fork) Resolve(cmd Submit) fsm.ClueID {
 	cmd.Others = slices.Clone(cmd.Others)
-	return cmd.resolveClue(f.hunt, f.team, f.now)
+	clue, _ := cmd.resolveClue(f.hunt, f.team, f.now)
+	return clue
 }
 
 // Apply applies a Submit, TakeHint or SkipClue that the fork does not contain, and returns the input of

@@ -77,22 +77,34 @@ func (h *hunt) lateActions(t *state.Team, restored fsm.Time, steps *int) (action
 		})
 	}
 
-	// After a restore, phones send what the server has lost. Unless claimed times count, those solves now count from
-	// the time of that, through no fault of the team.
-	if restored != 0 && t.LastEvent >= restored {
-		for _, solve := range h.delayedSolves(t, steps) {
-			resent := solve.ClaimedAt < restored && restored <= solve.At
-			if resent && t.LateDecision(solve.ID) != state.LateAccepted {
-				actions = append(actions, solve)
-			}
-		}
-	}
-
+	actions = append(actions, h.lateSolves(t, restored, steps)...)
 	slices.SortStableFunc(actions, func(a, b view.LateAction) int { return cmp.Compare(a.ID, b.ID) })
 	for i := range actions {
 		actions[i].Dismissed = t.LateDecision(actions[i].ID) == state.LateDismissed
 	}
 	return actions
+}
+
+// lateSolves returns t's solves that were judged, but may count too late through no fault of the team. Either its phone
+// has sent them again after a restore, or it has missed the grace period in a hunt that lets teams play on.
+func (h *hunt) lateSolves(t *state.Team, restored fsm.Time, steps *int) (solves []view.LateAction) {
+	admitted := t.Admitted(&h.Ruleset)
+	isLate := func(claimed, received fsm.Time) bool {
+		return claimed < restored && restored <= received || h.JudgedLate(t, claimed, received)
+	}
+	if t.IsVisitor() || !isLate(admitted, t.LastEvent) {
+		return nil
+	}
+
+	for _, solve := range h.delayedSolves(t, steps) {
+		possible := solve.ClaimedAt >= admitted-state.Micros(clockTolerance)
+		if possible && isLate(solve.ClaimedAt, solve.At) && t.LateDecision(solve.ID) != state.LateAccepted {
+			*steps += h.unlockSteps() + len(t.Charges)
+			solve.AfterSolutions = h.JudgedLate(t, solve.ClaimedAt, solve.At) && h.TookLateHint(t, solve.Clue, solve.At)
+			solves = append(solves, solve)
+		}
+	}
+	return solves
 }
 
 // unjudgedActions returns the journal positions of t's late actions that are neither accepted nor judged. An action has
@@ -289,7 +301,7 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 func DoesNotCount(err error) bool {
 	switch fsm.KindOf(err) {
 	case fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.NotArrived, fsm.AttemptsExhausted, fsm.PoorFix, fsm.NotThere,
-		HintNotAvailable, SkipNotAvailable, fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.KeyReused:
+		fsm.Cooldown, HintNotAvailable, SkipNotAvailable, fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.KeyReused:
 		return true
 	default:
 		return false

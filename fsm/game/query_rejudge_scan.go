@@ -98,11 +98,12 @@ func chooseGuess(
 ) (g view.RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
 	g = view.RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
-	if e.verdict == view.VerdictArrived && !(s.Arrivals && e.implicit) {
+	forAnyClue := e.implicit && !e.withheld
+	if e.verdict == view.VerdictArrived && !(s.Arrivals && forAnyClue) || e.withheld && e.clue == state.NoClue {
 		return g, false
 	}
 
-	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
+	if forAnyClue { // it may be the code of any clue now, and a rejudge may have accepted it for any
 		for p := range t.Clues.All() {
 			addAcceptance(&g, h, p)
 		}

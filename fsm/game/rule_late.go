@@ -33,8 +33,11 @@ func init() {
 
 const kindRecordLate partition.Kind = 150
 
-// MaxLateActions limits the late actions of one team. Further ones are rejected without a record.
-const MaxLateActions = 1_000
+// Limits of the late actions of one team. Further ones are rejected without a record.
+const (
+	MaxLateActions = 1_000
+	MaxLateBytes   = 256 << 10 // of their records, so that the commands that accept them fit into one plan
+)
 
 // maxLateIDs limits the ids in one request: a team may also have a solve of each clue to decide on.
 const maxLateIDs = MaxLateActions + rules.MaxClues
@@ -71,6 +74,7 @@ type RecordLate struct {
 	Player             string        `cbor:"8,keyasint,omitempty"`
 	ClaimedAt          fsm.Time      `cbor:"9,keyasint,omitempty"`
 	Contact            Contact       `cbor:"10,keyasint,omitempty"`
+	Address            uint64        `cbor:"13,keyasint,omitempty"`
 
 	// Locked means that the team lacked the clue or its task. The action is then late only if an earlier one is,
 	// which may have led to that clue.
@@ -89,7 +93,7 @@ func NewRecordLate(rejected Command, reason fsm.Kind) *RecordLate {
 	case *Submit:
 		late = RecordLate{
 			Kind: LateGuess, Clue: cmd.Clue, Player: cmd.Player, ClaimedAt: cmd.ClaimedAt, Contact: cmd.Contact,
-			Answer: cmd.Answer, Position: cmd.Position, Media: cmd.Media, Form: cmd.Form,
+			Answer: cmd.Answer, Position: cmd.Position, Media: cmd.Media, Form: cmd.Form, Address: cmd.Address,
 		}
 	case *TakeHint:
 		late = RecordLate{
@@ -133,6 +137,7 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		return record{}, err
 	}
 
+	seesSolutions := h.Rules.State == rules.Closed || cmd.SolutionsAtFinish && h.FinishedPlay(t)
 	return newRecord(now, &lateRecorded{
 		kind:           cmd.Kind,
 		clue:           cmd.Clue,
@@ -144,14 +149,15 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		player:         cmd.Player,
 		claimedAt:      claimed,
 		phone:          cmd.Contact.Phone,
-		afterSolutions: h.Rules.State == rules.Closed || cmd.SolutionsAtFinish && h.FinishedPlay(t),
+		address:        h.addressToKeep(cmd.Address, cmd.Clue),
+		afterSolutions: seesSolutions || h.TookLateHint(t, cmd.Clue, now),
 	}), nil
 }
 
 // isLate reports whether a rejected action is to be recorded. For locked, see RecordLate.
 func (h *hunt) isLate(t *state.Team, clue fsm.ClueID, claimed fsm.Time, locked bool, now fsm.Time) bool {
 	// No staff watch the visitors of a trail, and data that is added after the expiry would never be erased.
-	if t.IsVisitor() || t.Retention.Expired || len(t.Late()) >= MaxLateActions {
+	if t.IsVisitor() || t.Retention.Expired || len(t.Late()) >= MaxLateActions || lateBytes(t) >= MaxLateBytes {
 		return false
 	}
 
@@ -164,6 +170,13 @@ func (h *hunt) isLate(t *state.Team, clue fsm.ClueID, claimed fsm.Time, locked b
 		return slices.ContainsFunc(t.Late(), func(a state.LateAction) bool { return a.Decision == state.LateUndecided })
 	}
 	return deadline <= now
+}
+
+func lateBytes(t *state.Team) (n int) {
+	for _, a := range t.Late() {
+		n += len(t.Journal.At(int(a.Seq - 1)).Data)
+	}
+	return n
 }
 
 func (cmd *RecordLate) matches(_ *hunt, rec *record) bool {
@@ -186,7 +199,8 @@ type lateRecorded struct {
 
 	claimedAt      fsm.Time // moved forward to the phone's contact
 	phone          uint32   // 0 without a contact
-	afterSolutions bool
+	address        uint64   // see Submit.Address
+	afterSolutions bool     // see view.LateAction
 }
 
 func (*lateRecorded) FeatureLevel() feature.Level { return 3 }
@@ -204,6 +218,7 @@ func (e *lateRecorded) code(c *wire.Codec) {
 	wire.Signed(c, &e.claimedAt)
 	wire.Unsigned(c, &e.phone)
 	wire.Bool(c, &e.afterSolutions)
+	wire.Unsigned(c, &e.address)
 }
 
 func (*lateRecorded) points() int64 { return 0 }
@@ -257,7 +272,15 @@ func (e *lateRecorded) erase(cmd *Erase, h *hunt, _ *state.Team) {
 	e.position = guess.position
 	e.media = guess.media
 	cmd.eraseNickname(&e.player)
+	if cmd.Nicknames {
+		e.address = 0
+	}
 }
+
+// detach is that of submitted.
+func (e *lateRecorded) detach(*hunt, *state.Team) { e.address = 0 }
+
+func (*lateRecorded) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
 // command returns the command that accepts the action at a time, or nil if nothing is left of it after an erasure.
 func (e *lateRecorded) command(at fsm.Time) Command {
@@ -274,10 +297,9 @@ func (e *lateRecorded) command(at fsm.Time) Command {
 		return nil
 	}
 
-	// A cooldown is compared with the present, which says nothing about the time of play. Import waives it.
 	return &Submit{
 		Clue: e.clue, Answer: e.answer, Position: e.position, Media: e.media, Form: e.form, Player: e.player,
-		ClaimedAt: at, Contact: contact, Import: true, Accepted: true,
+		ClaimedAt: at, Contact: contact, Address: e.address, Accepted: true,
 	}
 }
 

@@ -323,6 +323,43 @@ func TestCollectionCopiesInAnyOrder(t *testing.T) {
 	}
 }
 
+// A prize is taken back and awarded again. The copies of the first win then arrive once more.
+func TestSecondAwardOutlastsTheFirst(t *testing.T) {
+	p := newPrizePartition(t, 3)
+	p.solve("red", "k")
+	award := &AwardPrize{Teams: []view.Claimant{firstClaimant("red")}, ChosenUnder: 1}
+	first := p.call(award).Winners
+	first = append(first, p.call(&MarkWinner{Winner: "red", Collector: 1}).Winners...)
+	revoked := p.call(&MarkWinner{Winner: "red", Revoke: true}).Winners
+	_ = p.record(1, revoked[0])
+
+	award.Replaces = 1
+	if l := p.call(award); l.Issued != 1 || l.Withdrawn != 1 {
+		t.Errorf("before the revocation is acknowledged: %+v", l)
+	}
+	p.call(&AckWinners{Winners: revoked, ReadUnder: 1})
+	p.call(award)
+	second := p.call(award).Winners // a repetition
+	p.restart()
+
+	for _, w := range slices.Concat(second, first, revoked) {
+		_ = p.record(1, w)
+		if got := p.prize("red"); got.State != view.PrizeWon || got.Number != 2 || got.Collected {
+			t.Fatalf("after %+v, the team has %+v", w, got)
+		}
+	}
+}
+
+func TestRanksAreNotWrittenOff(t *testing.T) {
+	afterSkip := view.PrizeStatus{Issued: 2}
+	if left := afterSkip.Left(rules.Prize{Ranks: 3, Count: 3}); left != 3 {
+		t.Errorf("%d of 3 medals are left", left)
+	}
+	if left := afterSkip.Left(rules.Prize{Ranks: 3, Count: 4, Codes: true}); left != 2 {
+		t.Errorf("%d of 4 vouchers are left", left)
+	}
+}
+
 // TestPhotosBeforeLevel3WinAtOnce checks that an upgrade changes no replica's decisions before it is finalized.
 func TestPhotosBeforeLevel3WinAtOnce(t *testing.T) {
 	for level, want := range map[feature.Level]view.PrizeWait{2: view.NoWait, 3: view.WaitForJudge} {
@@ -386,5 +423,17 @@ func TestAddressesAreErased(t *testing.T) {
 	p.restart()
 	if n, l := stored(), p.ledger(false); n != 0 || l.Won != 1 || l.Collected != 1 || l.Undelivered != 1 {
 		t.Errorf("the hash is stored %d times, and the ledger is %+v", n, l)
+	}
+}
+
+func TestRestoredLedgerHasNoAddresses(t *testing.T) {
+	winner := view.Winner{Claimant: firstClaimant("red"), Number: 1, Address: 7}
+	rec := newRecord(epoch, &ledgerChanged{issued: 1, winners: []view.Winner{winner}})
+	ledger := backupTeam{records: []partition.Record{{Data: marshal(&rec)}}}
+	ledger.forgetWinnersAddresses()
+
+	winner.Address = 0
+	if got := find[*ledgerChanged](mustDecode(ledger.records[0])).winners; got[0] != winner {
+		t.Errorf("the winners are %+v", got)
 	}
 }

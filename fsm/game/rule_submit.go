@@ -179,6 +179,15 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 // starts one.
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
+// cooldownsEndBy returns the time by which the guess's cooldowns must have ended. For late play that is the deadline,
+// so a team gets no more guesses than it had time for, however long staff take to accept them.
+func (cmd *Submit) cooldownsEndBy(h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time) fsm.Time {
+	if cmd.Accepted {
+		return min(now, h.Deadline(t, clue, now))
+	}
+	return now
+}
+
 // timeClaim returns what the phone says about when the guess was made.
 func (cmd *Submit) timeClaim() timeClaim {
 	if cmd.At != 0 {
@@ -198,7 +207,7 @@ func (cmd *Submit) timeClaim() timeClaim {
 // A retry never gets here: the partition recognizes its idempotency key, and calls Replay.
 func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
-	clue := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue; cmd now has this clue's Match
+	clue, withheld := cmd.resolveClue(h, t, now) // "" for a code of no unlocked clue; cmd now has this clue's Match
 
 	// A phone without a signal queues a guess, and later sends it with the time at which it claims to have been
 	// made. The timing says how far that claim is believed. Any other guess has only the time of its record.
@@ -209,10 +218,12 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 
 	e := cmd.newEvent(h, t, clue, timing)
+	e.withheld = withheld
 	if clue == "" {
 		if err := cmd.decideUnknownCode(h, t, e, now); err != nil {
 			return record{}, err
 		}
+		e.address = h.addressToKeep(cmd.Address, "")
 		return newRecord(at, e), nil
 	}
 
@@ -233,8 +244,8 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 	cmd.setVerdict(h, t, rule, p, timing, e)
 	e.provisional = e.needsReview() && h.level() >= 3
-	if cmd.Address != 0 && !p.Solved && h.Rules.LimitsAddresses(clue) { // a rejudge may accept even a wrong guess
-		e.address = cmd.Address
+	if !p.Solved {
+		e.address = h.addressToKeep(cmd.Address, clue)
 	}
 
 	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
@@ -270,6 +281,15 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)
 	}
 	return cmd.withArrivals(h, t, rec, timing, now), nil
+}
+
+// addressToKeep returns the hashed address of a guess if it may win a prize with a limit per address, and otherwise 0.
+// Even a wrong guess may, through a rejudge. The clue is empty for a code that may yet count for any.
+func (h *hunt) addressToKeep(address uint64, clue fsm.ClueID) uint64 {
+	if address == 0 || !h.Rules.LimitsAddresses(clue) {
+		return 0
+	}
+	return address
 }
 
 // newEvent returns the guess's event, still without a clue and a verdict. It is in the hunt's scratch memory.
@@ -319,7 +339,8 @@ func (cmd *Submit) checkClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.
 		}
 	}
 
-	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), now); err != nil {
+	waitedUntil := cmd.cooldownsEndBy(h, t, rule.ID, now)
+	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), waitedUntil); err != nil {
 		return err
 	}
 	if p.Solved { // any guess is then recorded, even a malformed one

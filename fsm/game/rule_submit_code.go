@@ -14,9 +14,11 @@ import (
 // A scanned code names no clue, and one station may serve several. The node that matched the code does not know
 // what the team has unlocked, so it lists them all as targets. This selects the first of those for which the code
 // is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
-func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
+//
+// withheld reports whether CountedFor has kept the code from a clue that needs it.
+func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.ClueID, withheld bool) {
 	if cmd.Clue != "" {
-		return cmd.Clue
+		return cmd.Clue, false
 	}
 
 	// What the code would do for a target, from least to most useful.
@@ -32,7 +34,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 	for n := 0; n <= len(cmd.Others) && best < advances; n++ {
 		target := cmd.target(n)
 		i, exists := h.Index[target.Clue]
-		if !exists || !cmd.mayCountFor(target.Clue) {
+		if !exists {
 			continue
 		}
 		unlockedAt := unlocks.At(i)
@@ -59,13 +61,15 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 		} else if open && isArrival {
 			use = revisits
 		}
-		if use > best {
+		if !cmd.mayCountFor(target.Clue) {
+			withheld = withheld || use == advances
+		} else if use > best {
 			chosen = n
 			best = use
 		}
 	}
 	if best == locked {
-		return ""
+		return "", withheld
 	}
 
 	if chosen > 0 {
@@ -76,7 +80,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID 
 		cmd.Reply = target.Reply
 		cmd.Part = target.Part
 	}
-	return cmd.Target
+	return cmd.Target, withheld
 }
 
 func (cmd *Submit) mayCountFor(clue fsm.ClueID) bool { return cmp.Or(cmd.CountedFor, clue) == clue }
@@ -128,7 +132,8 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *state.Team, now fsm.Time) *fsm.
 		return nil
 	}
 	rule := rules.Clue{Cooldown: h.Rules.CodeCooldown}
-	if next := state.NextAttempt(&rule, t, t.Progress(state.NoClue), h.Rules.Pauses); now < next {
+	next := state.NextAttempt(&rule, t, t.Progress(state.NoClue), h.Rules.Pauses)
+	if cmd.cooldownsEndBy(h, t, "", now) < next {
 		return state.WaitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil

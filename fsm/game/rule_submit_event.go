@@ -42,6 +42,10 @@ type submitted struct {
 
 	provisional bool   `level:"3"` // see state.Item
 	address     uint64 `level:"3"` // see state.Team.Address
+
+	// withheld means that Submit.CountedFor has kept a code from a clue that needed it. A rejudge must do the same, or
+	// a team could scan the finish, play on, and have the finish moved back later.
+	withheld bool `level:"3"`
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -218,6 +222,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 4, &e.afterFinish, wire.Bool)
 	wire.Added(c, 5, &e.provisional, wire.Bool)
 	wire.Added(c, 6, &e.address, wire.Fixed64)
+	wire.Added(c, 7, &e.withheld, wire.Bool)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -281,6 +286,7 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
 	f.Visit("without_clue", &e.implicit)
+	f.Visit("withheld", &e.withheld)
 	f.Visit("erased", &e.erased)
 	f.Visit("photo_erased", &e.photoErased)
 	f.Visit("hunt_version", &e.version)

@@ -192,6 +192,11 @@ func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *sub
 	if !solvesAlone || !playedEarlier || grantedByStaff {
 		return nil
 	}
+	// Accepted late play counts at its claimed time. If the hunt ranks by the time received, a team could then improve
+	// any solve by sending its answer again after the end.
+	if timing.Accepted && !h.Rules.Clock.ClaimedTimes {
+		return nil
+	}
 	// The finish may be repeated at any time, so the team's clock has not been checked for it.
 	if h.CheckTiming(t, timing, timing.Received) != nil {
 		return nil

@@ -15,13 +15,15 @@ var (
 		Doc: "A guess, hint or skip that a phone had queued is rejected if it arrives after the grace period, or after " +
 			"the hunt was closed. If it claims a time before the deadline, it is kept without a verdict until staff " +
 			"accept or dismiss it. After a restore, the solves that phones sent again are listed too, unless they " +
-			"count at their claimed times. Every request scans all teams.",
+			"count at their claimed times, and so are those that missed the grace period in a hunt that lets teams " +
+			"play on. Every request scans all teams.",
 	})
 	DecideLatePlay = declare[TeamPath, NewLateDecision, LateDecision](Operation{
 		ID: "decideLatePlay", Method: "POST", Path: teamPath + "/late_play", Access: permission.Organize,
 		Summary: "Accept or dismiss late actions of a team; repeating it has no effect",
 		Doc: "Accepted actions are judged in the order of their claimed times, by the hunt's current version, and " +
-			"count at those times. Cooldowns do not apply. The `seq` of any guess in the timeline may be accepted " +
+			"count at those times. A guess is rejected if its cooldown would have lasted past the deadline. " +
+			"The `seq` of any guess in the timeline may be accepted " +
 			"too: if its solve counts later than it claims, an adjustment moves the solve, and what the team paid " +
 			"for that clue stays paid. If the request fails halfway, repeat it.",
 		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.Conflict, fsm.BudgetExceeded},

@@ -101,7 +101,8 @@ var (
 	RevokePrize = declare[WinnerPath, None, Winner](Operation{
 		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: permission.Organize,
 		Summary: "Take a prize back from a team",
-		Doc: "The team has then missed it, and cannot win it again. Give it to another team with givePrize, or " +
+		Doc: "The team has then missed it, and cannot win it again unless it is a prize by rank. " +
+			"Give it to another team with givePrize, or " +
 			"else the next team to solve the clue wins it. A code is never issued again.",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true, Fresh: true,
@@ -167,11 +168,14 @@ type Resumption struct {
 type NewAwarding struct {
 	// WhileFrozen confirms that the winners may be announced although the leaderboard is frozen. It stays frozen.
 	WhileFrozen bool `json:"while_frozen,omitempty"`
+	// DespiteLatePlay confirms that undecided late play may be left out, as when a team keeps sending more.
+	DespiteLatePlay bool `json:"despite_late_play,omitempty"`
 }
 
-// NewAward is a request to give a prize to a team.
+// NewAward is a request to give a prize to a team. The confirmations apply to a prize by rank.
 type NewAward struct {
 	Team fsm.TeamID `json:"team"` // the team's id
+	NewAwarding
 }
 
 // Candidates are the teams that are next in line for a prize.

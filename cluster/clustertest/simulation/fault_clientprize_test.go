@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/organize"
+	"cairn/cluster/hunt/prizes"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -121,7 +122,7 @@ func (f *fair) give() {
 
 	f.register(f.id, w.team)
 	f.must("give", asOrganizer(f.id, ""), func(ctx context.Context, s *gameSession) error {
-		return onlyErr(s.game.Prizes.Give(ctx, s.Session, "mug", w.team))
+		return onlyErr(s.game.Prizes.Give(ctx, s.Session, "mug", w.team, prizes.Waivers{}))
 	})
 	f.must("collect", asOrganizer(f.id, w.team), func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Prizes.Collect(ctx, s.Session, "mistake", "mug", 0))

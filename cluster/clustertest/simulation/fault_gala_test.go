@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -117,14 +118,14 @@ func (w *faultWorld) DisqualifyInGala(ctx context.Context, i int, team fsm.TeamI
 func (w *faultWorld) AwardGala(ctx context.Context, i int) error {
 	defer w.inFlight()()
 	return w.organize(ctx, i, clustertest.GalaID, "", func(ctx context.Context, s *gameSession) error {
-		return onlyErr(s.game.Prizes.Award(ctx, s.Session, false))
+		return onlyErr(s.game.Prizes.Award(ctx, s.Session, prizes.Waivers{}))
 	})
 }
 
 func (w *faultWorld) GiveInGala(ctx context.Context, i int, prize string, team fsm.TeamID) error {
 	defer w.inFlight()()
 	return w.organize(ctx, i, clustertest.GalaID, "", func(ctx context.Context, s *gameSession) error {
-		return onlyErr(s.game.Prizes.Give(ctx, s.Session, prize, team))
+		return onlyErr(s.game.Prizes.Give(ctx, s.Session, prize, team, prizes.Waivers{}))
 	})
 }
 

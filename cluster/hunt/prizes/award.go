@@ -26,9 +26,10 @@ const (
 )
 
 // Give awards a prize that is left to a competing team, even one that has missed it or has not solved its clue. It has
-// no effect if the team holds it. It needs permission.Organize.
+// no effect if the team holds it. Only a prize by rank can go to a team that it was taken back from, because ranks can
+// change back. It needs permission.Organize.
 func (s *Service) Give(
-	ctx context.Context, session *access.Session, prize string, team fsm.TeamID,
+	ctx context.Context, session *access.Session, prize string, team fsm.TeamID, waived Waivers,
 ) (*show.Winner, error) {
 	o, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
@@ -38,18 +39,20 @@ func (s *Service) Give(
 	cmd := &game.AwardPrize{ChosenUnder: session.Version()}
 
 	e, err := o.entrant(ctx, team)
+	if err == nil && p.ByRank() {
+		cmd.Replaces, err = o.revokedNumber(ctx, e.Claimant)
+	}
 	switch {
 	case err != nil:
 		return nil, err
-	case e.WonUnder != 0: // the owner only has to confirm it
+	case e.WonUnder != 0 && cmd.Replaces == 0: // the owner only has to confirm it
 	case !e.Competes:
 		return nil, fsm.Errorf(fsm.Conflict,
 			"team %s cannot win, because it is a test team, a guest, hidden or disqualified", team)
 	case e.Unjudged:
 		return nil, fsm.Errorf(fsm.Conflict, "team %s waits for a judge at the prize's clue; decide that first", team)
 	case p.ByRank():
-		// A single award reveals no list of ranks, so a freeze is no obstacle.
-		if blocked, err := s.findObstacle(ctx, session, true); err != nil || blocked != nil {
+		if blocked, err := s.findObstacle(ctx, session, waived); err != nil || blocked != nil {
 			return nil, blocked.or(err)
 		}
 		ranked, err := s.newRankings(session).of(ctx, p)
@@ -65,7 +68,9 @@ func (s *Service) Give(
 	if err != nil {
 		return nil, err
 	}
-	if l.Winners[0].Revoked {
+	if l.Winners[0].Revoked && p.ByRank() {
+		return nil, game.ErrPrizeChanging // the team has yet to learn of the revocation
+	} else if l.Winners[0].Revoked {
 		return nil, fsm.Errorf(fsm.Conflict, "the prize was taken back from team %s, which cannot win it again", team)
 	}
 
@@ -76,6 +81,26 @@ func (s *Service) Give(
 		return nil, incomplete(err)
 	}
 	return &s.describe(ctx, session, p, l.Winners)[0], nil
+}
+
+// revokedNumber returns the number of a team's latest win if that was taken back, and otherwise 0. It reads all
+// winners, of which a prize by rank has few.
+func (o owner) revokedNumber(ctx context.Context, team view.Claimant) (uint32, error) {
+	l, err := o.readAll(ctx)
+	if err != nil {
+		return 0, err
+	}
+
+	var latest view.Winner
+	for _, w := range l.Winners {
+		if w.Claimant == team {
+			latest = w
+		}
+	}
+	if !latest.Revoked {
+		return 0, nil
+	}
+	return latest.Number, nil
 }
 
 // entrant returns a team that a request's body names, or NotFound.

@@ -50,19 +50,29 @@ func (o *obstacle) or(err error) error {
 	return fsm.Errorf(fsm.Conflict, "prizes by rank cannot be awarded yet: %s", o.message)
 }
 
+// Waivers are the preconditions of awarding a prize by rank that an organizer has set aside.
+type Waivers struct {
+	Frozen bool // the winners may be announced during a freeze
+	// LatePlay need not be decided. Any team can send more of it at any time, and could otherwise block the awarding.
+	LatePlay bool
+}
+
 // findObstacle has all preconditions of awarding a prize by rank. It returns the first that does not hold, or nil.
-func (s *Service) findObstacle(ctx context.Context, session *access.Session, whileFrozen bool) (*obstacle, error) {
+func (s *Service) findObstacle(ctx context.Context, session *access.Session, waived Waivers) (*obstacle, error) {
 	if !isOver(session.Hunt(), s.engine.Metadata().Now()) {
 		return &obstacle{"not_over", "end the hunt, or wait for its end and its grace period"}, nil
 	}
 
 	// Late play comes first, because accepting it can add to the inbox.
-	late, err := s.standings.UndecidedLatePlay(ctx, session)
-	if err != nil {
-		return nil, err
-	}
-	if late > 0 {
-		return &obstacle{"late_play", "accept or dismiss the play that arrived late first"}, nil
+	if !waived.LatePlay {
+		late, err := s.standings.UndecidedLatePlay(ctx, session)
+		if err != nil {
+			return nil, err
+		}
+		if late > 0 {
+			return &obstacle{"late_play", "accept or dismiss the play that arrived late first, " +
+				"or leave it out with despite_late_play"}, nil
+		}
 	}
 
 	photos := view.ListInbox{Kind: new(view.KindPhoto), Limit: 1}
@@ -75,7 +85,7 @@ func (s *Service) findObstacle(ctx context.Context, session *access.Session, whi
 	}
 
 	// This comes last, so that a client which reports it knows that nothing else is in the way.
-	if session.Frozen() && !whileFrozen {
+	if session.Frozen() && !waived.Frozen {
 		return &obstacle{"frozen", "the leaderboard is frozen, and the winners would be shown to everyone; " +
 			"reveal it first, or confirm that with while_frozen"}, nil
 	}
@@ -322,7 +332,7 @@ func (s *Service) Preview(ctx context.Context, session *access.Session) (*show.A
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	blocked, err := s.findObstacle(ctx, session, false)
+	blocked, err := s.findObstacle(ctx, session, Waivers{})
 	if err != nil {
 		return nil, err
 	}
@@ -341,14 +351,14 @@ func (s *Service) Preview(ctx context.Context, session *access.Session) (*show.A
 // Award gives each prize by rank to the teams that are due, and returns what remains to be decided. It takes no prize
 // from a team. Each prize is one command, so after an error the request can be repeated to finish the others. It needs
 // permission.Organize.
-func (s *Service) Award(ctx context.Context, session *access.Session, whileFrozen bool) (*show.Awarding, error) {
+func (s *Service) Award(ctx context.Context, session *access.Session, waived Waivers) (*show.Awarding, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if !hasRankPrizes(session.Hunt().Document) {
 		return planAll(session, nil), nil
 	}
-	if blocked, err := s.findObstacle(ctx, session, whileFrozen); err != nil || blocked != nil {
+	if blocked, err := s.findObstacle(ctx, session, waived); err != nil || blocked != nil {
 		return nil, blocked.or(err)
 	}
 	all, err := s.readRankPrizes(ctx, session)

@@ -42,9 +42,11 @@ type Prize struct {
 // ByRank reports whether the prize has no clue.
 func (p Prize) ByRank() bool { return p.Ranks != 0 }
 
-// LimitsAddresses reports whether a clue wins a prize that has a limit per address.
+// LimitsAddresses reports whether a clue wins a prize that has a limit per address. An empty clue stands for any.
 func (r *Hunt) LimitsAddresses(clue fsm.ClueID) bool {
-	return slices.ContainsFunc(r.Prizes, func(p Prize) bool { return p.PerAddress != 0 && p.Clue == clue })
+	return slices.ContainsFunc(r.Prizes, func(p Prize) bool {
+		return p.PerAddress != 0 && (clue == "" || p.Clue == clue)
+	})
 }
 
 const prizeOwnerPrefix = "$"

@@ -6,7 +6,8 @@ import "cairn/fsm"
 type LateAction struct {
 	ID uint32 `cbor:"1,keyasint,omitempty" json:"id"` // its position in the team's timeline
 	// Type is guess, hint or skip for an action that arrived too late to be judged. It is solve for a guess that
-	// was sent again after a restore, and that counts at the time of that.
+	// was judged, and counts at the time of that: it was sent again after a restore, or it missed the grace period in
+	// a hunt with unranked play after the end or with a late penalty.
 	Type      string     `cbor:"2,keyasint,omitempty" json:"type" enum:"guess,hint,skip,solve"`
 	Clue      fsm.ClueID `cbor:"3,keyasint,omitempty" json:"clue,omitempty"`   // as the phone named it; absent for a code
 	Answer    string     `cbor:"4,keyasint,omitempty" json:"answer,omitempty"` // the first 64 bytes of a guess
@@ -15,7 +16,8 @@ type LateAction struct {
 	ClaimedAt fsm.Time   `cbor:"7,keyasint,omitempty" json:"claimed_at"`       // when the phone says that it was made
 	At        fsm.Time   `cbor:"8,keyasint,omitempty" json:"at"`               // when it arrived
 
-	// AfterSolutions is true if the team could read the solutions when it arrived.
+	// AfterSolutions is true if the team could read the solutions when it arrived, or had taken a hint of its clue
+	// after the deadline, when hints are free.
 	AfterSolutions bool `cbor:"9,keyasint,omitempty" json:"after_solutions,omitempty"`
 	// Dismissed is true if staff have decided against it. It can still be accepted.
 	Dismissed bool `cbor:"10,keyasint,omitempty" json:"dismissed,omitempty"`

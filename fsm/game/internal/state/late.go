@@ -70,6 +70,24 @@ func (h *Ruleset) Deadline(t *Team, clue fsm.ClueID, now fsm.Time) fsm.Time {
 	return deadline
 }
 
+// TookLateHint reports whether t had taken a hint of a clue by a time, and after the deadline, when hints are free. An
+// empty clue stands for any.
+func (h *Ruleset) TookLateHint(t *Team, clue fsm.ClueID, by fsm.Time) bool {
+	CountSteps(len(t.Charges))
+	deadline := h.Deadline(t, clue, by)
+	return slices.ContainsFunc(t.Charges, func(c Charge) bool {
+		isHint := c.Kind == ChargeHint && (clue == "" || h.ClueID(c.Clue) == clue)
+		return isHint && deadline <= c.playTime(t) && c.At <= by
+	})
+}
+
+// JudgedLate reports whether a guess of t claims to precede a deadline, and was received after its grace period, in a
+// hunt that lets teams play on. It was then judged, but is unranked or has a late penalty.
+func (h *Ruleset) JudgedLate(t *Team, claimed, received fsm.Time) bool {
+	missed := func(deadline fsm.Time) bool { return claimed < deadline && h.Missed(deadline, claimed, received) }
+	return h.Rules.Unranked && missed(h.Rules.Ends) || h.Rules.Clock.LatePer != 0 && missed(h.limitAt(t))
+}
+
 // ClosedBy reports whether the hunt is closed, and was so at a time.
 func (h *Ruleset) ClosedBy(at fsm.Time) bool {
 	return h.Rules.State == rules.Closed && h.Durable.Closed <= at

@@ -35,7 +35,7 @@ func latePlayText(p *term.Page, report *rest.LatePlay) {
 			if action.Dismissed {
 				note = "dismissed"
 			} else if action.AfterSolutions {
-				note = "after the solutions"
+				note = "after the solutions or a free hint"
 			}
 			answer := "-"
 			if action.Type != "hint" && action.Type != "skip" {
@@ -107,7 +107,7 @@ repeat it.`,
 				placesText(p, preview)
 				p.Printf("%s the late play of %s.\n", verb, term.Count(len(chosen), "team"))
 				if omitted > 0 {
-					p.Printf("Left out: %s that arrived after the solutions were visible; see --after-solutions.\n",
+					p.Printf("Left out: %s that arrived after the solutions or a free hint; see --after-solutions.\n",
 						term.Count(omitted, "action"))
 				}
 			})
@@ -116,7 +116,7 @@ repeat it.`,
 
 	f := cmd.Flags()
 	f.StringSliceVar(&teams, "team", nil, "accept only the play of these `TEAMS`")
-	f.BoolVar(&afterSolutions, "after-solutions", false, "also accept what arrived after the solutions were visible")
+	f.BoolVar(&afterSolutions, "after-solutions", false, "also accept what followed the solutions or a free hint")
 	f.BoolVar(&dryRun, "dry-run", false, "show the changed places without accepting anything")
 	return cmd
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
@@ -59,9 +60,13 @@ the prizes, choose among them with "prize give". The command takes no prize from
 it is safe to repeat.`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.Flags().BoolVar(&c.Body.WhileFrozen, "while-frozen", false,
-		"announce the winners although the leaderboard is frozen")
+	awardingFlags(c.Cmd.Flags(), &c.Body)
 	return c.Print(awardingText)
+}
+
+func awardingFlags(f *pflag.FlagSet, in *rest.NewAwarding) {
+	f.BoolVar(&in.WhileFrozen, "while-frozen", false, "announce the winners although the leaderboard is frozen")
+	f.BoolVar(&in.DespiteLatePlay, "despite-late-play", false, "leave out the late play that is undecided")
 }
 
 // awardingText prints a row for each team that has a prize by rank or may get it, and then what needs attention.
@@ -125,6 +130,7 @@ func prizeGive(a *command.App) *cobra.Command {
 		Short: "Give a prize that is left to a team",
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Body.Team)
+	awardingFlags(c.Cmd.Flags(), &c.Body.NewAwarding)
 	return c.Print(func(p *term.Page, w *rest.Winner) { p.Table(winnerTable(*w)) })
 }
 
@@ -186,7 +192,7 @@ func prizeRevoke(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.RevokePrize, &cobra.Command{
 		Use:   "revoke HUNT PRIZE TEAM",
 		Short: "Take a prize back from a team",
-		Long: `Take a prize back from a team, which cannot win it again. Use "prize give" to pass it on,
+		Long: `Take a prize back from a team. Only a prize by rank can return to it. Use "prize give" to pass it on,
 or else the next team to solve the clue wins it. A voucher code is never issued again.`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize, &c.Params.Team)

@@ -45,9 +45,16 @@ function AfterEnd() {
       {data.prizes.some(isOpen) && (
         <Callout tone="info" icon={Trophy} title={words.title}>
           <p>{blocked ? words.obstacles[blocked] : words.help}</p>
-          <Button className="prize-action" variant="primary" disabled={!!blocked} onClick={() => setAsked(data)}>
-            {words.action}
-          </Button>
+          <div className="prize-action row wrap">
+            <Button variant="primary" disabled={!!blocked} onClick={() => setAsked(data)}>
+              {words.action}
+            </Button>
+            {blocked === 'late_play' && (
+              <Button variant="quiet" onClick={() => setAsked(data)}>
+                {words.anyway}
+              </Button>
+            )}
+          </div>
         </Callout>
       )}
       <ChangedRanks prizes={data.prizes.filter((prize) => prize.ranks_changed)} />
@@ -79,7 +86,7 @@ function ChangedRanks({ prizes }: { prizes: RankPrize[] }) {
 
 function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => void }) {
   const hunt = useHunt();
-  const frozen = preview.obstacle === 'frozen';
+  const confirmed = { while_frozen: !!hunt.frozen, despite_late_play: preview.obstacle === 'late_play' };
   const prizes = preview.prizes.filter(isOpen);
   /** The teams that were chosen in ties, by prize. An empty one is left for later. */
   const [chosen, setChosen] = useState<Record<string, string[]>>({});
@@ -87,8 +94,7 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
   // Each request can be repeated, so the dialog can be submitted again after an error.
   async function award() {
     const path = { hunt: hunt.id };
-    const awardDue = () =>
-      api.POST('/v1/hunts/{hunt}/prizes:award', { params: { path }, body: { while_frozen: frozen } });
+    const awardDue = () => api.POST('/v1/hunts/{hunt}/prizes:award', { params: { path }, body: confirmed });
     const choices = Object.entries(chosen).flatMap(([prize, teams]) =>
       teams.filter(Boolean).map((team) => ({ prize, team })),
     );
@@ -99,7 +105,7 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
     for (const { prize, team } of choices) {
       await api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', {
         params: { path: { ...path, prize } },
-        body: { team },
+        body: { team, ...confirmed },
       });
     }
     if (choices.length > 0) await awardDue();
@@ -129,7 +135,8 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
         </section>
       ))}
       <p className="muted small">{words.help}</p>
-      {frozen && <Callout tone="warn">{words.obstacles.frozen}</Callout>}
+      {confirmed.despite_late_play && <Callout tone="warn">{words.withoutLatePlay}</Callout>}
+      {confirmed.while_frozen && <Callout tone="warn">{words.obstacles.frozen}</Callout>}
     </FormDialog>
   );
 }

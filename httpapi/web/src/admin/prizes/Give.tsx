@@ -1,6 +1,7 @@
 import { useId, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
+import { Callout } from '../../ui/Callout';
 import { api, body, useHunt, useQuery, type Schemas } from '../data';
 import { FormDialog, Loaded, SearchBox } from '../ui';
 
@@ -11,7 +12,9 @@ const SHOWN = 5;
 
 /** Gives a prize that is left to a team. It proposes the next in line, and finds any other by its name. */
 export function GiveDialog({ prize, onClose }: { prize: Schemas['Prize']; onClose: () => void }) {
-  const path = { hunt: useHunt().id, prize: prize.id };
+  const hunt = useHunt();
+  const path = { hunt: hunt.id, prize: prize.id };
+  const whileFrozen = !!prize.ranks && !!hunt.frozen;
   const name = useId();
   const [typed, setTyped] = useState('');
   const [picked, setPicked] = useState<string>();
@@ -31,7 +34,10 @@ export function GiveDialog({ prize, onClose }: { prize: Schemas['Prize']; onClos
   // Only the next in line is selected without a click.
   const listed = query.data?.find(({ team }) => team === picked) ?? (search ? undefined : query.data?.[0]);
   const give = () =>
-    api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', { params: { path }, body: { team: listed!.team } });
+    api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', {
+      params: { path },
+      body: { team: listed!.team, while_frozen: whileFrozen },
+    });
   return (
     <FormDialog title={prize.title} action={words.confirm} disabled={!listed} onSubmit={give} onClose={onClose}>
       <div className="row">
@@ -57,6 +63,7 @@ export function GiveDialog({ prize, onClose }: { prize: Schemas['Prize']; onClos
         )}
       </Loaded>
       <p className="muted small">{words.help}</p>
+      {whileFrozen && <Callout tone="warn">{text.award.obstacles.frozen}</Callout>}
     </FormDialog>
   );
 }

@@ -182,7 +182,7 @@ function Actions({ prize, winner, onRevoked }: Props & { winner: Winner }) {
       )}
       {asking === 'revoke' && (
         <ConfirmAction danger title={prize.title} action={text.revoke.action} onSubmit={revoke} onClose={close}>
-          <p>{text.revoke.help({ team })}</p>
+          <p>{(prize.ranks ? text.revoke.rankHelp : text.revoke.help)({ team })}</p>
           <p>{prize.has_codes ? text.revoke.codesHelp : text.revoke.countHelp}</p>
           {winner.collected_at && <strong>{text.revoke.collected}</strong>}
         </ConfirmAction>

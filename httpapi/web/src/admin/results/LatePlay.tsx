@@ -159,7 +159,7 @@ function LateGroup(props: { group: Group; chosen: boolean; onChange: (chosen: bo
         <div className="grow">
           <Checkbox label={name} hint={hint} value={props.chosen} onChange={props.onChange} />
         </div>
-        {actions.some(({ type }) => type === 'solve') && <Chip tone="info">{t.afterRestore}</Chip>}
+        {actions.some(({ type }) => type === 'solve') && <Chip tone="info">{t.countsLater}</Chip>}
         {afterSolutions && <Chip tone="warn">{t.afterSolutions}</Chip>}
         {dismissed && <Chip>{t.dismissed}</Chip>}
       </div>
