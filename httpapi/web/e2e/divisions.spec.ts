@@ -67,6 +67,8 @@ test('a runner who was entered for the wrong course is moved, and rejudged', asy
   await dialog.getByRole('combobox', { name: 'Division' }).selectOption('Long');
   await expect(dialog.getByText('Only the course of this division will count.')).toBeVisible();
   await expect(dialog.getByRole('row', { name: 'Kim' })).toContainText('Long');
+  await expect(dialog.getByRole('columnheader', { name: 'Score' })).toBeHidden();
+  await expect(button(dialog, 'Save')).toBeInViewport({ ratio: 1 });
   await desk.audit('team-move');
   await button(dialog, 'Save').click();
 
@@ -80,4 +82,54 @@ test('a runner who was entered for the wrong course is moved, and rejudged', asy
     solves: 3,
     finished_at: expect.any(String),
   });
+});
+
+test('a stolen control is deleted and rejudged, and each course gets a prize', async ({ cluster, organizer }) => {
+  const clue = (id: string, round: string) => ({
+    id,
+    title: `Control ${id}`,
+    round,
+    answers: [{ kind: 'code', station: id }],
+  });
+  await cluster.api('POST', '/hunts', {
+    id: 'heath',
+    stations: ['a', 'b', 'c'].map((id) => ({ id, title: `Post ${id}`, code: `post-code-${id}` })),
+    divisions: ['short', 'long'].map((id) => ({ id, rounds: [id] })),
+    rounds: ['short', 'long'].map((id) => ({ id, order: 'fixed' })),
+    clues: [clue('a', 'long'), clue('b', 'long'), clue('c', 'short')],
+  });
+  await cluster.addTeam('heath', { id: 'kim', name: 'Kim', division: 'long' });
+  await cluster.api('POST', '/hunts/heath/teams/kim/submissions', { answer: 'post-code-b' });
+
+  const desk = await organizer('/h/heath/build?field=prizes');
+  const { page } = desk;
+  for (const [i, title] of ['Cup', 'Vase', 'Pin'].entries()) {
+    await button(page, 'Add a prize').click();
+    await page
+      .getByRole('group', { name: `Prize ${i + 1}` })
+      .getByLabel('What a team wins')
+      .fill(title);
+  }
+  await button(page, 'Save').click();
+  await expect(button(page, 'Saved')).toBeVisible();
+  const prizes = [
+    { rank: 1, division: 'short' },
+    { rank: 1, division: 'long' },
+    { rank: 2, division: 'short' },
+  ];
+  expect(await cluster.api('GET', '/hunts/heath')).toMatchObject({ document: { prizes } });
+
+  await desk.open('/admin/h/heath/build?clue=a');
+  await button(page, 'Actions for this clue').click();
+  await page.getByRole('menuitem', { name: 'Delete' }).click();
+  await button(page, 'Save').click();
+  await button(page, 'Preview rejudge').click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog.getByRole('list', { name: 'What would change' })).toContainText(/Kim.*Control b/);
+  await button(dialog, 'Cancel').click();
+
+  await page.getByRole('navigation').getByRole('link', { name: 'Results' }).click();
+  await button(page, 'Rejudge').click();
+  await button(dialog, 'Rejudge').click();
+  await expect(page.getByText('Rejudged: 1 change.')).toBeVisible();
 });

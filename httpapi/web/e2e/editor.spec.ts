@@ -256,6 +256,7 @@ test('two editors never overwrite each other', async ({ cluster, organizer }) =>
   ]);
 
   await button(bea, 'Preview rejudge').click();
+  await expect(bea.getByRole('dialog').getByRole('combobox', { name: 'Clue' })).toHaveValue('');
   await expect(bea.getByRole('dialog')).toContainText('Red Foxes');
 });
 

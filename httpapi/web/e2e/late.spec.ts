@@ -39,13 +39,21 @@ test('a phone returns after the end, and the organizer accepts its play', async 
   await expect(main).toContainText('The barrel · wine · Sent late');
   await phone.audit('late-play');
 
-  await expect(page.getByText('Play of 1 team arrived too late')).toBeVisible({ timeout: 15_000 });
+  await expect(page.getByText('Play of 1 team awaits your decision')).toBeVisible({ timeout: 15_000 });
   await expect(page.getByText('has not reported')).toBeHidden({ timeout: 15_000 });
   await button(page, 'Review').click();
-  await expect(button(dialog, 'Dismiss all')).toBeEnabled();
+  const places = [/Team/, /Otters.*1.*0.*30/, /Moles.*1.*2.*10/];
+  await expect(dialog).toContainText('Nothing is selected. If you accepted everything:');
+  await expect(dialog.getByRole('row')).toHaveText(places);
+  await expect(button(dialog, 'Accept')).toBeDisabled();
+  await expect(button(dialog, 'Dismiss all')).toHaveClass(/secondary/);
+  await button(dialog, 'Dismiss all').click();
+  await expect(page.getByText('You have dismissed late play of 1 team.')).toBeVisible();
+
+  await button(page, 'Review').click();
   await dialog.getByRole('checkbox', { name: 'Otters' }).check();
   await dialog.getByText('2 actions').click();
-  await expect(dialog.getByRole('row')).toHaveText([/Team/, /Otters.*1.*0.*30/, /Moles.*1.*2.*10/]);
+  await expect(dialog.getByRole('row')).toHaveText(places);
   await desk.audit('late-play-review');
   await button(dialog, 'Accept').click();
 

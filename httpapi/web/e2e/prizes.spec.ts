@@ -93,6 +93,8 @@ test('prizes by rank are awarded on the big screen and on the phones', async ({ 
   await button(staff, 'Add a prize').click();
   const form = staff.getByRole('group', { name: 'Prize 2' });
   await form.getByLabel('What a team wins').fill('Dinner for the team');
+  await expect(form.getByLabel('From place')).toHaveValue('4');
+  await form.getByLabel('From place').fill('1');
   await expect(form.getByLabel('To place')).toHaveValue('1');
   await button(staff, 'Save').click();
   await expect(button(staff, 'Saved')).toBeVisible();

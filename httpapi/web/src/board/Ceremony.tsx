@@ -15,7 +15,7 @@ import { format, t } from '../i18n';
 import { listTitle } from '../player/prizes/ranks';
 import { Button, IconButton } from '../ui/Button';
 import { Mark } from '../ui/Mark';
-import { announced, isNews, keyOf, winsOf, type Award, type Win } from './awards';
+import { announced, isNews, keyOf, nextWin, winsOf, type Award, type Win } from './awards';
 import './ceremony.css';
 
 /** Milliseconds for which each scene is shown. The opening also lets the rest of the awards arrive. */
@@ -51,35 +51,47 @@ export default function Ceremony({ hunt, awards }: Props) {
   );
 }
 
-type Scene = { kind: 'opening' | 'winners' } | { kind: 'suspense' | 'name'; win: Win };
+interface Scene {
+  kind: keyof typeof TIMES;
+  /** The key of the win that is being announced. */
+  win?: string;
+  /** The keys of the awards that were announced before. */
+  done: string[];
+}
 
 function Stage({ hunt, awards, fresh, onClose }: Props & { fresh: Award[]; onClose: (shown: string[]) => void }) {
   const ref = useRef<HTMLDialogElement>(null);
-  const [step, setStep] = useState(0);
+  const [scene, setScene] = useState<Scene>({ kind: 'opening', done: [] });
   const [playing, setPlaying] = useState(true);
 
-  // The program is fixed when the opening ends. A later award gets a ceremony of its own, and one that is withdrawn,
-  // as for a team that was hidden, disappears at once.
-  const program = useRef<string[]>([]);
-  if (step === 0) program.current = fresh.map(keyOf);
-  const wins = announced(winsOf(awards.filter((award) => program.current.includes(keyOf(award)))));
-  const scenes: Scene[] = [
-    { kind: 'opening' },
-    ...wins.flatMap((win): Scene[] => [
-      { kind: 'suspense', win },
-      { kind: 'name', win },
-    ]),
-    { kind: 'winners' },
-  ];
-  const scene = scenes[step] ?? scenes.at(-1)!;
+  // An award that arrives during the ceremony joins its program, and stays in it when it is no longer news.
+  const program = useRef(new Set<string>()).current;
+  for (const award of fresh) program.add(keyOf(award));
+  const wins = winsOf(awards.filter((award) => program.has(keyOf(award))));
+  const win = wins.find(({ key }) => key === scene.win);
 
-  const close = () => onClose(scene.kind === 'winners' ? awards.map(keyOf) : program.current);
-  const next = () => (scene.kind === 'winners' ? close() : setStep(step + 1));
+  const close = () => onClose([...program]);
+  function announceNext() {
+    const done = [...scene.done, ...(win?.awards ?? [])];
+    const following = nextWin(wins, done);
+    setScene({ kind: following ? 'suspense' : 'winners', win: following?.key, done });
+  }
+  function next() {
+    if (scene.kind === 'winners') close();
+    else if (scene.kind === 'suspense') setScene({ ...scene, kind: 'name' });
+    else announceNext();
+  }
+
+  // A win that is withdrawn, as for a team that was hidden, disappears at once. The list of winners gives way to a
+  // new one, whose name it would give away.
+  const outdated = scene.kind === 'winners' ? !!nextWin(wins, scene.done) : !!scene.win && !win;
+  useLayoutEffect(() => void (outdated && announceNext()));
+
   const advance = useEffectEvent(next);
   useEffect(() => {
     const timer = playing ? setTimeout(advance, TIMES[scene.kind]) : undefined;
     return () => clearTimeout(timer);
-  }, [step, playing]);
+  }, [scene, playing]);
   useLayoutEffect(() => {
     const dialog = ref.current!;
     dialog.showModal();
@@ -119,8 +131,8 @@ function Stage({ hunt, awards, fresh, onClose }: Props & { fresh: Award[]; onClo
         <IconButton variant="quiet" icon={X} label={t.common.close} onClick={close} />
       </header>
       <div className="ceremony-stage" role="status">
-        {'win' in scene ? (
-          <Spotlight key={scene.win.key} hunt={hunt} win={scene.win} named={scene.kind === 'name'} />
+        {win ? (
+          <Spotlight key={win.key} hunt={hunt} win={win} named={scene.kind === 'name'} />
         ) : scene.kind === 'opening' ? (
           <div className="ceremony-scene">
             <span className="ceremony-medal medal-1">
@@ -129,7 +141,7 @@ function Stage({ hunt, awards, fresh, onClose }: Props & { fresh: Award[]; onClo
             <h2 className="ceremony-name">{words.opening}</h2>
           </div>
         ) : (
-          <Winners hunt={hunt} wins={winsOf(awards)} />
+          !outdated && <Winners hunt={hunt} wins={winsOf(awards)} />
         )}
       </div>
     </dialog>,

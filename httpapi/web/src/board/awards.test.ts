@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { announced, awardsOf, isNews, winsOf, type Award } from './awards';
+import { announced, awardsOf, isNews, nextWin, winsOf, type Award } from './awards';
 
 const at = '2030-01-01T12:00:00Z';
 
@@ -33,4 +33,13 @@ test('an award is news once, and only for some minutes', () => {
   const now = Date.parse(at);
   const news = [isNews(awards[0]!, [], now), isNews(awards[0]!, ['Cup owls'], now), isNews(awards[0]!, [], now + 1e6)];
   expect(news).toEqual([true, false, false]);
+});
+
+test('an award that arrives during the ceremony is announced next, or in its turn', () => {
+  const wins = winsOf([award('Cup', 'owls', 1), award('Medal', 'larks', 2), award('Pin', 'cubs', 3)]);
+  const next = (...done: string[]) => nextWin(wins, done)?.award.team;
+  expect(next('Medal larks')).toBe('cubs');
+  expect(next('Medal larks', 'Cup owls')).toBe('cubs');
+  expect(next('Pin cubs')).toBe('larks');
+  expect(next('Pin cubs', 'Medal larks', 'Cup owls')).toBeUndefined();
 });

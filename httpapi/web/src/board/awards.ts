@@ -11,6 +11,8 @@ export interface Win {
   list: string;
   award: Award;
   titles: string[];
+  /** The keys of its awards. */
+  awards: string[];
 }
 
 /** The most wins that a ceremony has time and room for. Each list keeps its best places. */
@@ -38,8 +40,9 @@ export function winsOf(awards: Award[]): Win[] {
   for (const award of awards) {
     const list = [award.ranks.division, award.ranks.category].join(' ').trim();
     const key = `${list} ${award.team}`;
-    if (!wins.has(key)) wins.set(key, { key, list, award, titles: [] });
+    if (!wins.has(key)) wins.set(key, { key, list, award, titles: [], awards: [] });
     wins.get(key)!.titles.push(award.title);
+    wins.get(key)!.awards.push(keyOf(award));
   }
 
   // Teams that share a rank are in the order of their prizes.
@@ -57,4 +60,9 @@ export function announced(wins: Win[]): Win[] {
     .sort((a, b) => (a.award.rank ?? Infinity) - (b.award.rank ?? Infinity))
     .slice(0, MAX_ANNOUNCED);
   return wins.filter((win) => best.includes(win)).reverse();
+}
+
+/** Returns the win that is announced next, after the awards with the given keys have been. */
+export function nextWin(wins: Win[], done: string[]): Win | undefined {
+  return announced(wins).find((win) => win.awards.some((key) => !done.includes(key)));
 }

@@ -49,12 +49,12 @@ export function formats(locale: string) {
   }
 
   /** Returns a formatter of the time of day. It adds the date unless that is the same as at `now`. */
-  function times(timeStyle: 'short' | 'medium') {
+  function times(timeStyle: 'short' | 'medium', namesZone = true) {
     return (time: string | number, now = Date.now(), zone = currentZone): string => {
       const at = new Date(time).getTime();
       const timeZone = knownZone(zone);
       const dateStyle = date(at, { timeZone }) === date(now, { timeZone }) ? undefined : 'medium';
-      const name = foreignZoneName(at, timeZone);
+      const name = namesZone && foreignZoneName(at, timeZone);
       return date(at, { timeZone, dateStyle, timeStyle }) + (name ? ` (${name})` : '');
     };
   }
@@ -99,6 +99,8 @@ export function formats(locale: string) {
 
     /** The time of day, with the date unless it is today's, and with the zone if that differs from the browser's. */
     time: times('short'),
+    /** Like time, for a sentence in which another time names the zone. */
+    timeWithoutZone: times('short', false),
     /** Like time, with seconds. */
     exactTime: times('medium'),
     /** Sets the IANA zone of all times. If it is absent or unknown, they are in the browser's. */

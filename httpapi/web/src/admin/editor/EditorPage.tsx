@@ -2,7 +2,7 @@ import { Check, CircleAlert, Footprints, Printer, Redo2, RotateCcw, TriangleAler
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
-import type { Live } from '../../data/model';
+import type { Live, Schemas } from '../../data/model';
 import { format } from '../../i18n';
 import { editor as catalog } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
@@ -14,14 +14,15 @@ import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
 import './editor.css';
-import { asText } from './json';
+import { asText, type JsonObject } from './json';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
 import { Editor, isDirty, type SaveResult } from './editor';
 import { pathOf } from './findings';
 import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
-import { rematched, subjectOf } from './items';
+import { affectsVerdicts, subjectOf } from './items';
+import { settingName } from './names';
 import { RehearsalDialog, useRehearsal } from './Rehearsal';
-import { readStats, serverOf } from './server';
+import { hasGuesses, serverOf } from './server';
 import { draftStorage } from './storage';
 import { useNavigation, Workspace } from './Workspace';
 
@@ -42,12 +43,17 @@ export default function EditorPage() {
   return <Loaded query={opened}>{(editor) => <HuntEditor hunt={id} editor={editor} />}</Loaded>;
 }
 
-/** Returns those of the clues that teams have guessed at. If that is unknown, it returns all. */
-async function guessed(hunt: string, clues: string[]): Promise<string[]> {
-  if (clues.length === 0) return [];
-  const stats = await readStats(hunt);
-  const played = (id: string) => stats?.clues.some((clue) => clue.id === id && clue.attempts + clue.solved > 0);
-  return clues.filter((id) => played(id) ?? true);
+/** The settings that one warning names. */
+const MAX_NAMED = 3;
+
+/** Returns a line for each warning, after the names of the settings that have it. */
+function describeWarnings(document: JsonObject, warnings: Schemas['DocumentProblem'][]): string[] {
+  return [...new Set(warnings.map(({ detail }) => detail))].map((text) => {
+    const paths = warnings.flatMap(({ path, detail }) => (path && detail === text ? path : []));
+    const names = [...new Set(paths.map((path) => settingName(document, path)))];
+    const subject = names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ', …' : '');
+    return subject ? `${subject}: ${sentence(text)}` : sentence(text);
+  });
 }
 
 function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
@@ -71,7 +77,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const saving = useAction();
   const [listing, setListing] = useState(false);
   const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
-  const [afterSave, setAfterSave] = useState<{ rejudge: string[]; warnings: string[] }>({ rejudge: [], warnings: [] });
+  const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[] });
   const [rejudging, setRejudging] = useState(false);
   const [moved, setMoved] = useState<Move>();
   format.setZone(asText(document.time_zone));
@@ -91,10 +97,10 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       );
       const move = { from: timeOf(asText(result.before.starts_at)), to: timeOf(asText(result.after.starts_at)) };
       if (!isNaN(move.to) && move.from !== move.to) setMoved(move);
-      const changed = await guessed(hunt, rematched(result.before, result.after));
+      const affected = affectsVerdicts(result.before, result.after) && (await hasGuesses(hunt));
       setAfterSave(({ rejudge }) => ({
-        rejudge: [...new Set([...rejudge, ...changed])],
-        warnings: [...new Set(warnings.map(({ detail }) => detail))], // several fields may have the same one
+        rejudge: rejudge || affected,
+        warnings: describeWarnings(result.after, warnings),
       }));
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
@@ -179,14 +185,14 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
             </Banner>
           )}
           {afterSave.warnings.length > 0 && (
-            <Banner text={afterSave.warnings.map(sentence).join('. ')}>
+            <Banner text={afterSave.warnings.join('\n')}>
               <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{catalog.save.dismiss}</Button>
             </Banner>
           )}
-          {afterSave.rejudge.length > 0 && (
-            <Banner text={catalog.save.rejudge({ n: afterSave.rejudge.length })}>
+          {afterSave.rejudge && (
+            <Banner text={catalog.save.rejudge}>
               <Button onClick={() => setRejudging(true)}>{catalog.save.previewRejudge}</Button>
-              <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: [] })}>
+              <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: false })}>
                 {catalog.save.dismiss}
               </Button>
             </Banner>
@@ -224,10 +230,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       )}
       {moved && <FollowStartDialog move={moved} onClose={() => setMoved(undefined)} />}
       {rejudging && (
-        <RejudgeDialog
-          clue={afterSave.rejudge.length === 1 ? afterSave.rejudge[0] : undefined}
-          onClose={() => (setRejudging(false), setAfterSave({ ...afterSave, rejudge: [] }))}
-        />
+        <RejudgeDialog onClose={() => (setRejudging(false), setAfterSave({ ...afterSave, rejudge: false }))} />
       )}
     </div>
   );

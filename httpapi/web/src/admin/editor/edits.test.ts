@@ -3,7 +3,9 @@ import type { Team } from '../../data/model';
 import { distance } from '../../player/geometry';
 import { unlockGraph } from './graph';
 import { pathOf, rehearsedTeams, settingLink } from './findings';
-import { copyOf, insert, nextId, rematched, remove, removeHint, rename, revoke, slug } from './items';
+import { affectsVerdicts, copyOf, insert, nextId, remove, removeHint, rename, revoke, slug } from './items';
+import type { JsonObject } from './json';
+import { settingName } from './names';
 import { merge } from './merge';
 import { localNumber, plainNumber } from './numbers';
 import { movePoint, parsePoint, placeClue, translation } from './places';
@@ -32,11 +34,38 @@ test('a copy gets a code of its own', () => {
   });
 });
 
-test('a rejudge is offered for changed answers only', () => {
-  const before = { clues: ['a', 'b'].map((id) => ({ id, answers: ['x'] })) };
-  const after = { clues: [{ id: 'a', answers: ['x'], title: 'A' }, { id: 'b', answers: ['y'] }, { id: 'c' }] };
-  expect(rematched(before, after)).toEqual(['b']);
-  expect(rematched(before, { ...before, normalize: 'letters' })).toEqual(['a', 'b']);
+const [a, b, c, d] = [
+  { id: 'a', round: 'route', answers: ['x'] },
+  { id: 'b', round: 'route', answers: ['x'] },
+  { id: 'c', answers: ['x'] },
+  { id: 'd', answers: ['x'] },
+];
+const route = { id: 'route', order: 'fixed' };
+const race = { clues: [a, b, c, d], rounds: [route], divisions: [{ id: 'short' }] };
+
+test.each<[string, boolean, JsonObject]>([
+  ['an answer', true, { clues: [a, b, c, { ...d, answers: ['y'] }] }],
+  ['the normalization', true, { normalize: 'letters' }],
+  ['a deleted clue', true, { clues: [a, b, c] }],
+  ['the order of a route', true, { clues: [b, a, c, d] }],
+  ['an unlock', true, { clues: [a, b, c, { ...d, unlock: 'c' }] }],
+  ['the round of a clue', true, { clues: [a, b, { ...c, round: 'route' }, d] }],
+  ['the unlock of a round', true, { rounds: [{ ...route, unlock: 'c' }] }],
+  ['a route that becomes free', true, { rounds: [{ id: 'route' }] }],
+  ['the rounds of a division', true, { divisions: [{ id: 'short', rounds: ['route'] }] }],
+  ['a new station', true, { clues: [a, b, c, d, { id: 'e', answers: [{ kind: 'code', value: 'E' }] }] }],
+  ['a new riddle', false, { clues: [a, b, c, d, { id: 'e', answers: ['x'] }] }],
+  ['the order outside a route', false, { clues: [a, b, d, c] }],
+  ['a title and points', false, { clues: [{ ...a, title: 'A', points: 5 }, b, c, d] }],
+  ['a new division', false, { divisions: [{ id: 'short' }, { id: 'long', rounds: ['route'] }] }],
+])('%s needs a rejudge: %s', (_, expected, change) => {
+  expect(affectsVerdicts(race, { ...race, ...change })).toBe(expected);
+});
+
+test('a problem of a listed setting names its item', () => {
+  const hunt = { stations: [{ id: 'a' }, { id: 'b', title: 'The beech' }], ranking: ['points'] };
+  const names = ['stations[0]', 'stations[1].code', 'ranking[0]'].map((path) => settingName(hunt, path));
+  expect(names.map((name) => name.split(' › ').at(-1))).toEqual(['a', 'The beech', 'Ranking']);
 });
 
 test.each([
@@ -172,7 +201,7 @@ test('clues follow a shared station that is renamed, moved or removed', () => {
       { id: 'b', answers: [{ kind: 'code' }, { kind: 'geo', ...here }] },
     ],
   });
-  expect(rematched(hunt('s'), { ...hunt('s'), stations: [{ id: 's', code: 'NEW' }] })).toEqual(['a', 'b']);
+  expect(affectsVerdicts(hunt('s'), { ...hunt('s'), stations: [{ id: 's', code: 'NEW' }] })).toBe(true);
 });
 
 test('a finding leads to its setting, or else to its clue', () => {

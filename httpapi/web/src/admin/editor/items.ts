@@ -162,24 +162,44 @@ export function rename(document: JsonObject, list: List, from: string, to: strin
   return mapDivisionRounds(changed, (rounds) => rounds.map((round) => (round === from ? to : round)));
 }
 
-/** Returns the clues of both versions at which a past guess may now be judged differently. */
-export function rematched(before: JsonObject, after: JsonObject): string[] {
-  const stationOf = (hunt: JsonObject, answer: Json) =>
-    asList(hunt.stations)
-      .map(asObject)
-      .find(({ id }) => id === asObject(answer).station) ?? {};
-  const matching = (hunt: JsonObject, { answers, require, location }: JsonObject) => ({
-    answers,
-    require,
-    normalize: hunt.normalize,
-    stations: asList(answers).map((answer) => {
-      const { code, lat, lon } = stationOf(hunt, answer);
-      return asObject(location).required_within_m ? { code, lat, lon } : { code };
-    }),
-    presence: asObject(location).required_within_m && location,
-  });
-  const earlier = new Map(itemsOf(before, 'clues').map((clue) => [idOf(clue), matching(before, clue)]));
-  return itemsOf(after, 'clues')
-    .filter((clue) => earlier.has(idOf(clue)) && !equal(earlier.get(idOf(clue)), matching(after, clue)))
-    .map(idOf);
+/** Reports whether a past guess may be judged differently after a change of the hunt. */
+export function affectsVerdicts(before: JsonObject, after: JsonObject): boolean {
+  const [earlier, later] = [rulesByClue(before), rulesByClue(after)];
+  const changed = [...earlier].some(([id, rules]) => !equal(rules, later.get(id)));
+
+  // Of the guesses from before a clue existed, only a scan can be for it.
+  const hasCode = (clue: JsonObject) => asList(clue.answers).some((answer) => asObject(answer).kind === 'code');
+  const added = itemsOf(after, 'clues').some((clue) => !earlier.has(idOf(clue)) && hasCode(clue));
+
+  const roundsOf = (hunt: JsonObject, id: string) => asList(find(hunt.divisions, id).rounds).map(asText).sort();
+  const divisions = asList(before.divisions).map(asObject).map(idOf);
+  return changed || added || divisions.some((id) => !equal(roundsOf(before, id), roundsOf(after, id)));
+}
+
+/** Returns the item of a list that has an id, or an empty one. */
+function find(list: Value, id: Value): JsonObject {
+  return asObject(asList(list).find((item) => asObject(item).id === id));
+}
+
+/** Returns, for each clue, the settings that decide when it is open and what solves it. */
+function rulesByClue(hunt: JsonObject): Map<string, JsonObject> {
+  const rules = new Map<string, JsonObject>();
+  for (const { round = {}, clues } of groups(hunt)) {
+    for (const [position, clue] of clues.entries()) {
+      const { answers, require, location, unlock, closes_at, key_cost, gives_keys } = clue;
+      const needsPresence = asObject(location).required_within_m;
+      const stations = asList(answers).map((answer) => {
+        const { code, lat, lon } = find(hunt.stations, asObject(answer).station);
+        return needsPresence ? { code, lat, lon } : { code };
+      });
+      rules.set(idOf(clue), {
+        matching: { answers, require, stations, normalize: hunt.normalize, presence: needsPresence && location },
+        opening: { unlock, closes_at, key_cost, gives_keys, keys: hunt.keys },
+        round: { id: round.id, unlock: round.unlock, order: round.order, open: round.open },
+        position: round.order || round.open ? position : undefined,
+        isFinish: hunt.finish_clue === clue.id,
+      });
+    }
+  }
+  return rules;
 }

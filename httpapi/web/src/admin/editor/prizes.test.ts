@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { JsonObject } from './json';
 import { byClue, byRank, rangeOf, rankOf, withRegistration } from './prizes';
 
 const clues = [{ id: 'a' }, { id: 'b' }];
@@ -8,7 +9,31 @@ test('a prize keeps only the settings of its way to win', () => {
   expect(byClue(ranked, { clues })).toEqual({ id: 'p', clue: 'b', count: 1 });
   const limited = byClue(ranked, { clues, registration: 'visitors' });
   expect(limited.per_address).toBe(5);
-  expect(byRank(limited)).toEqual({ id: 'p', rank: 1 });
+  expect(byRank(limited, { clues })).toEqual({ id: 'p', rank: 1 });
+});
+
+/** Adds prizes one after another, and returns their places. */
+function addedPlaces(document: JsonObject, n: number, prizes: JsonObject[] = []): string[] {
+  for (let i = 0; i < n; i++) prizes.push(byRank({}, { ...document, prizes }));
+  return prizes.slice(-n).map(({ rank, division }) => [rank, division].join(' ').trim());
+}
+
+test('a new prize takes the next free place', () => {
+  expect(addedPlaces({}, 3)).toEqual(['1', '2', '3']);
+  const others = [{ rank: 5 }, { rank: [2, 3] }, { rank: 1, category: 'c' }, { rank: 4, division: 'd' }, { clue: 'a' }];
+  expect(addedPlaces({}, 3, others)).toEqual(['1', '4', '6']);
+});
+
+test('new prizes go to each division in turn if their courses differ', () => {
+  const hunt = (long?: string[], short?: string[]) => ({
+    rounds: [{ id: 'x' }, { id: 'y' }],
+    divisions: [
+      { id: 'long', rounds: long },
+      { id: 'short', rounds: short },
+    ],
+  });
+  expect(addedPlaces(hunt(undefined, ['x']), 3)).toEqual(['1 long', '1 short', '2 long']);
+  expect(addedPlaces(hunt(undefined, ['y', 'x']), 2)).toEqual(['1', '2']);
 });
 
 test('opening the registration limits the prizes of clues', () => {

@@ -17,6 +17,15 @@ export function readStats(hunt: string): Promise<Schemas['Stats'] | undefined> {
   return body(api.GET('/v1/hunts/{hunt}/stats', { params })).catch(() => undefined);
 }
 
+/** Reports whether any team has guessed or scanned. If that cannot be read, it assumes so. */
+export function hasGuesses(hunt: string): Promise<boolean> {
+  const params = { path: { hunt }, query: { page_size: 1, consistency: 'strong' as const } };
+  return body(api.GET('/v1/hunts/{hunt}/submissions', { params })).then(
+    ({ submissions, next_page_token }) => submissions.length > 0 || !!next_page_token,
+    () => true,
+  );
+}
+
 /** The most teams that a rehearsal gets. */
 const MAX_REHEARSED_TEAMS = 1000;
 

@@ -1,10 +1,12 @@
 import { Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
+import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { api, body, useHunt, useNow, useQuery, type Schemas } from '../data';
+import { SilentPhones, useLatePlay } from '../results/LatePlay';
 import { Place } from '../results/Place';
 import { FormDialog, Select, toast } from '../ui';
 import './prizes.css';
@@ -39,12 +41,14 @@ function AfterEnd() {
   // The dialog keeps the preview that it was opened with, while its requests change the current one.
   const [asked, setAsked] = useState<Awarding>();
   if (!data) return null;
-  const blocked = data.obstacle && data.obstacle !== 'frozen' && data.obstacle;
+  const suspended = data.prizes.filter((prize) => prize.suspended && isOpen(prize)).map(({ title }) => title);
+  const blocked = suspended.length > 0 ? 'suspended' : data.obstacle !== 'frozen' && data.obstacle;
+  const reasons = { ...words.obstacles, suspended: words.suspended({ prizes: format.list(suspended) }) };
   return (
     <>
       {data.prizes.some(isOpen) && (
         <Callout tone="info" icon={Trophy} title={words.title}>
-          <p>{blocked ? words.obstacles[blocked] : words.help}</p>
+          <p>{blocked ? reasons[blocked] : words.help}</p>
           <div className="prize-action row wrap">
             <Button variant="primary" disabled={!!blocked} onClick={() => setAsked(data)}>
               {words.action}
@@ -90,6 +94,7 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
   const prizes = preview.prizes.filter(isOpen);
   /** The teams that were chosen in ties, by prize. An empty one is left for later. */
   const [chosen, setChosen] = useState<Record<string, string[]>>({});
+  const late = useLatePlay().data;
 
   // Each request can be repeated, so the dialog can be submitted again after an error.
   async function award() {
@@ -114,6 +119,9 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
 
   return (
     <FormDialog title={words.action} action={words.action} onSubmit={award} onClose={onClose}>
+      {confirmed.despite_late_play && <Callout tone="warn">{words.withoutLatePlay}</Callout>}
+      {confirmed.while_frozen && <Callout tone="warn">{words.obstacles.frozen}</Callout>}
+      <SilentPhones report={late} ended />
       {prizes.map((prize) => (
         <section key={prize.prize} className="prize-plan stack tight" aria-label={prize.title}>
           <p>
@@ -131,12 +139,9 @@ function AwardDialog({ preview, onClose }: { preview: Awarding; onClose: () => v
             chosen={chosen[prize.prize] ?? []}
             onChange={(teams) => setChosen({ ...chosen, [prize.prize]: teams })}
           />
-          {prize.suspended && <Callout tone="warn">{text.resume.suspended}</Callout>}
         </section>
       ))}
       <p className="muted small">{words.help}</p>
-      {confirmed.despite_late_play && <Callout tone="warn">{words.withoutLatePlay}</Callout>}
-      {confirmed.while_frozen && <Callout tone="warn">{words.obstacles.frozen}</Callout>}
     </FormDialog>
   );
 }

@@ -1,12 +1,13 @@
 import { Gift, ScanLine } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { useEffect, useState } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
 import { frame, prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
-import { Callout } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
-import { api, body, useHunt, useNow, useQuery, useStaff, type Schemas } from '../data';
+import { api, body, updates, useAction, useHunt, useNow, useQuery, useStaff, type Schemas } from '../data';
+import { LatePlayNotice, SilentPhones, useLatePlay } from '../results/LatePlay';
 import { clueTitle } from '../teams/shared';
 import { FormDialog, Loaded, Page, Panel, Stat, Stats } from '../ui';
 import { Awarding } from './Awarding';
@@ -20,9 +21,18 @@ import { DownloadWinners, Winners } from './Winners';
 type Prize = Schemas['Prize'];
 
 export default function PrizesPage() {
-  const params = { path: { hunt: useHunt().id } };
+  const hunt = useHunt();
+  const params = { path: { hunt: hunt.id } };
   const read = () => body(api.GET('/v1/hunts/{hunt}/prizes', { params }));
-  const query = useQuery('', read, { on: ['hunt', 'leaderboard'], spacing: 2000, interval: 5000 });
+  // Each of the user's own changes starts a new query, whose first read does not wait for the spacing.
+  const [changes, setChanges] = useState(0);
+  useEffect(() => updates.subscribe(({ type }) => type === 'reset' && setChanges((n) => n + 1)), []);
+  const query = useQuery(String(changes), read, {
+    on: ['hunt', 'leaderboard'],
+    spacing: 2000,
+    interval: 5000,
+    keep: true,
+  });
   const [scanning, setScanning] = useState(false);
   return (
     <Page
@@ -34,12 +44,25 @@ export default function PrizesPage() {
         </Button>
       }
     >
+      {hunt.document?.prizes?.some(({ rank }) => rank) && <UncountedPlay />}
       <Awarding />
       <Loaded query={query}>
         {({ prizes }) => prizes.map((prize) => <PrizePanel key={prize.id} prize={prize} />)}
       </Loaded>
       {scanning && <Scanner onClose={() => setScanning(false)} />}
     </Page>
+  );
+}
+
+/** What may still change the ranks, before or after the prizes are awarded. */
+function UncountedPlay() {
+  const over = phaseOf(useHunt(), useNow(10_000)) === 'over';
+  const report = useLatePlay().data;
+  return (
+    <>
+      <LatePlayNotice report={report} />
+      {over && <SilentPhones report={report} ended />}
+    </>
   );
 }
 
@@ -92,10 +115,16 @@ function Suspension({ prize }: { prize: Prize }) {
   // It has no default, because zero may give one code to two teams.
   const [skip, setSkip] = useState('');
   const resume = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/resume', { params, body: { skip: Number(skip) } });
+  // A prize by rank goes to the same teams again, so only its codes can be given twice.
+  const asks = !prize.ranks || prize.has_codes;
+  const { busy, error, run } = useAction();
   return (
     <Callout tone="warn" title={words.suspended}>
-      <p>{words.why}</p>
-      <Button onClick={() => setOpen(true)}>{words.action}</Button>
+      <p>{prize.ranks ? words.whyByRank : words.why}</p>
+      <Button busy={busy} onClick={() => (asks ? setOpen(true) : void run(resume))}>
+        {words.action}
+      </Button>
+      <Alert>{error}</Alert>
       {open && (
         <FormDialog
           title={prize.title}
@@ -109,7 +138,7 @@ function Suspension({ prize }: { prize: Prize }) {
             min={0}
             max={prize.left}
             label={words.skip}
-            hint={prize.has_codes ? words.codesHelp : words.countHelp}
+            hint={prize.ranks ? words.codesByRankHelp : prize.has_codes ? words.codesHelp : words.countHelp}
             value={skip}
             onChange={setSkip}
           />

@@ -146,7 +146,7 @@ function Summary({ outcome: { total, counts } }: { outcome: Outcome }) {
 }
 
 function RejudgedPlaces(rejudge: Schemas['NewRejudge']) {
-  return <ChangedPlaces preview={usePreview({ rejudge })} />;
+  return <ChangedPlaces preview={usePreview({ rejudge })} team={rejudge.team} />;
 }
 
 interface ChangesProps {

@@ -107,7 +107,9 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
 
   const accepted = byTeam(groups.filter(isChosen));
   const dismissed = byTeam(groups.filter((group) => !isChosen(group) && !group.dismissed));
-  const preview = usePreview({ late_play: accepted });
+  // Without a selection, the preview shows what a dismissal would leave out.
+  const noneChosen = accepted.length === 0;
+  const preview = usePreview({ late_play: noneChosen ? byTeam(groups) : accepted });
 
   async function decide() {
     let rejected = 0;
@@ -122,8 +124,9 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
     <FormDialog
       wide
       title={t.title}
-      action={accepted.length === 0 ? t.dismiss : dismissed.length === 0 ? t.accept : t.acceptSome}
-      disabled={accepted.length + dismissed.length === 0}
+      action={noneChosen || dismissed.length === 0 ? t.accept : t.acceptSome}
+      disabled={noneChosen}
+      alternative={noneChosen && dismissed.length > 0 ? { action: t.dismiss, onSubmit: decide } : undefined}
       onSubmit={decide}
       onClose={onClose}
     >
@@ -139,7 +142,10 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
         ))}
       </ul>
       {groups.some(({ afterSolutions }) => afterSolutions) && <Callout tone="warn">{t.afterSolutionsHelp}</Callout>}
-      {accepted.length > 0 && <ChangedPlaces preview={preview} />}
+      <div className="stack tight">
+        <strong>{noneChosen ? t.ifAll : t.ifSelected}</strong>
+        <ChangedPlaces preview={preview} />
+      </div>
     </FormDialog>
   );
 }
@@ -148,17 +154,13 @@ function LateGroup(props: { group: Group; chosen: boolean; onChange: (chosen: bo
   const hunt = useHunt();
   const { name, actions, afterSolutions, dismissed } = props.group;
   const claims = actions.map(({ claimed_at }) => Date.parse(claimed_at));
-  const hint = t.times({
-    from: format.time(Math.min(...claims)),
-    until: format.time(Math.max(...claims)),
-    arrived: format.time(actions.at(-1)!.at),
-  });
+  const from = format.timeWithoutZone(Math.min(...claims));
+  const until = format.timeWithoutZone(Math.max(...claims));
+  const hint = t.times({ from, until, single: from === until, arrived: format.time(actions.at(-1)!.at) });
   return (
     <li>
-      <div className="row wrap">
-        <div className="grow">
-          <Checkbox label={name} hint={hint} value={props.chosen} onChange={props.onChange} />
-        </div>
+      <Checkbox label={name} hint={hint} value={props.chosen} onChange={props.onChange} />
+      <div className="late-marks row wrap">
         {actions.some(({ type }) => type === 'solve') && <Chip tone="info">{t.countsLater}</Chip>}
         {afterSolutions && <Chip tone="warn">{t.afterSolutions}</Chip>}
         {dismissed && <Chip>{t.dismissed}</Chip>}

@@ -8,6 +8,7 @@ import { Callout } from '../../ui/Callout';
 import { api, body, errorMessage, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
 import { divisionTitle } from '../teams/divisions';
 import { Table, type Column } from '../ui';
+import { changesRank, changesScore, shownRank, visibleChanges, type Change, type Ranking } from './changes';
 import { Place } from './Place';
 import './preview.css';
 
@@ -19,7 +20,6 @@ const TIMEOUT = 60;
 const NO_REPEAT = 3_600_000;
 
 type Preview = Schemas['ResultsPreview'];
-type Change = Schemas['PlaceChange'];
 
 export function usePreview(correction: Schemas['NewResultsPreview']): Live<Preview> {
   const { id: hunt } = useHunt();
@@ -33,13 +33,22 @@ export function usePreview(correction: Schemas['NewResultsPreview']): Live<Previ
   return useQuery(JSON.stringify(correction), read, { interval: NO_REPEAT });
 }
 
+interface Props {
+  preview: Live<Preview>;
+  /** The team that the correction is about, if it is only one. */
+  team?: string;
+}
+
 /** The teams whose rank or score would change. A failed preview does not keep anyone from making the correction. */
-export function ChangedPlaces({ preview: { data, error } }: { preview: Live<Preview> }) {
+export function ChangedPlaces({ preview: { data, error }, team }: Props) {
   const hunt = useHunt();
   if (!data) return <p className="muted small">{error ? `${t.failed} ${errorMessage(error)}` : t.loading}</p>;
-  if (data.total_places === 0) return <Callout tone="neutral">{t.none}</Callout>;
+  const rows = visibleChanges(data.places, team);
+  const more = data.total_places - data.places.length;
+  if (rows.length + more === 0) return <Callout tone="neutral">{t.none}</Callout>;
 
-  const hasDivisions = data.places.some(({ before, after }) => before.division || after.division);
+  const hasDivisions = rows.some(({ before, after }) => before.division || after.division);
+  const hasScores = rows.some(({ before, after }) => before.score !== 0 || after.score !== 0);
   const name = ({ name, before, after }: Change) => (
     <>
       <strong dir="auto">{name}</strong>
@@ -57,30 +66,25 @@ export function ChangedPlaces({ preview: { data, error } }: { preview: Live<Prev
       header: hasDivisions ? t.overall : results.standings.rank,
       cell: (change) => <Ranks change={change} by="rank" />,
     },
-    {
+    hasScores && {
       header: results.standings.score,
       kind: 'number',
-      optional: hasDivisions,
+      optional: hasDivisions && !rows.some(changesScore),
       cell: ({ before, after }) => <FromTo before={format.number(before.score)} after={format.number(after.score)} />,
     },
   ];
-  const more = data.total_places - data.places.length;
   return (
     <div className="changed-places">
-      <Table label={t.title} columns={columns.filter((c) => !!c)} rows={data.places} rowKey={({ team }) => team} />
+      <Table label={t.title} columns={columns.filter((c) => !!c)} rows={rows} rowKey={({ team }) => team} />
       {more > 0 && <p className="muted small">{t.more({ n: more })}</p>}
     </div>
   );
 }
 
-function Ranks({ change: { before, after }, by }: { change: Change; by: 'rank' | 'division_rank' }) {
-  // The results rank a team that has not scored too, but the leaderboard does not list it.
-  const rankOf = (place: Change['before']) => (place.solves > 0 || place.score !== 0 ? place[by] : undefined);
+function Ranks({ change, by }: { change: Change; by: Ranking }) {
   const words = (place: Change['before']) => (place.status ? results.statuses[place.status].label : '–');
-  const show = (place: Change['before']) => (rankOf(place) ? <Place rank={place[by]!} /> : words(place));
-
-  const same = rankOf(before) === rankOf(after) && before.status === after.status;
-  return <FromTo before={same ? undefined : show(before)} after={show(after)} />;
+  const show = (place: Change['before']) => (shownRank(place, by) ? <Place rank={place[by]!} /> : words(place));
+  return <FromTo before={changesRank(change, by) ? show(change.before) : undefined} after={show(change.after)} />;
 }
 
 function FromTo({ before, after }: { before?: ReactNode; after: ReactNode }) {

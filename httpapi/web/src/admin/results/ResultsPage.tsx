@@ -1,9 +1,9 @@
-import { Megaphone, Presentation, Snowflake } from 'lucide-preact';
+import { Megaphone, Presentation, Scale, Snowflake } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import type { Row } from '../../data/model';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
-import { results as t } from '../../i18n/console';
+import { live, results as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
@@ -11,6 +11,7 @@ import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../d
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { Awarding } from '../prizes/Awarding';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { categoryTitle } from '../teams/categories';
 import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
@@ -33,6 +34,7 @@ export default function ResultsPage() {
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
   const [presented, setPresented] = useState<Row[]>();
   const [confirming, setConfirming] = useState(false);
+  const [rejudging, setRejudging] = useState(false);
   const late = useLatePlay().data;
   const [opening, publishing] = [useAction(), useAction()];
 
@@ -61,6 +63,9 @@ export default function ResultsPage() {
       actions={
         <>
           <RunAgainButton hunt={hunt} />
+          <Button icon={Scale} onClick={() => setRejudging(true)}>
+            {live.rejudge.action}
+          </Button>
           {hunt.frozen && (
             <Button icon={Megaphone} onClick={() => setConfirming(true)}>
               {t.publish.action}
@@ -73,7 +78,7 @@ export default function ResultsPage() {
       }
     >
       <Alert>{opening.error}</Alert>
-      <UnjudgedPhotos hunt={hunt.id} />
+      <Unjudged hunt={hunt.id} />
       <LatePlayNotice report={late} withDismissed />
       {over && <SilentPhones report={late} ended />}
       <ImplausibleTimes report={late} />
@@ -98,6 +103,7 @@ export default function ResultsPage() {
           </details>
         </div>
       </div>
+      {rejudging && <RejudgeDialog onClose={() => setRejudging(false)} />}
       {confirming && (
         <FormDialog
           title={t.publish.title}
@@ -122,7 +128,7 @@ export default function ResultsPage() {
   );
 }
 
-function UnjudgedPhotos({ hunt }: { hunt: string }) {
+function Unjudged({ hunt }: { hunt: string }) {
   const params = { path: { hunt }, query: { kind: 'photo', page_size: 1 } } as const;
   const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
   const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;

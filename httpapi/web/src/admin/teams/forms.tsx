@@ -167,7 +167,7 @@ function MovePreview(move: Schemas['TeamMove']) {
   return (
     <>
       {total > 0 && <Changes outcome={{ changes, total }} titleOf={(clue) => clueTitle(hunt, clue)} />}
-      <ChangedPlaces preview={preview} />
+      <ChangedPlaces preview={preview} team={move.team} />
     </>
   );
 }

@@ -17,28 +17,43 @@ interface Props {
   wide?: boolean;
   /** Gets an idempotency key. If it rejects, the dialog stays open and shows the error. */
   onSubmit: (key: string) => unknown;
+  /** A second, less prominent way to complete the dialog. */
+  alternative?: { action: string; onSubmit: (key: string) => unknown };
   onClose: () => void;
   children?: ReactNode;
 }
 
 /** A dialog with a form. It is open while it is mounted, and calls onClose after a success. */
-export function FormDialog({ title, action, danger, disabled, wide, onSubmit, onClose, children }: Props) {
+export function FormDialog({ title, action, danger, disabled, wide, onSubmit, alternative, onClose, children }: Props) {
   const { busy, error, run } = useAction();
+  const submit = async (operation: Props['onSubmit']) => !busy && (await run(operation)) && onClose();
   const content = useRef<HTMLDivElement>(null);
   // A dialog would focus its close button.
   useLayoutEffect(() => content.current?.querySelector<HTMLElement>('input, textarea, select')?.focus(), []);
   return (
     <Dialog persistent title={title} className={wide ? 'wide' : ''} onClose={onClose}>
-      <Form onSubmit={async () => !busy && !disabled && (await run(onSubmit)) && onClose()}>
+      <Form onSubmit={() => !disabled && submit(onSubmit)}>
         <div ref={content} className="stack">
           {children}
         </div>
-        <Alert>{error}</Alert>
-        <div className="dialog-actions">
-          <Button onClick={onClose}>{t.common.cancel}</Button>
-          <Button type="submit" variant={danger ? 'danger' : 'primary'} busy={busy} disabled={disabled}>
-            {action}
-          </Button>
+        <div className="dialog-footer stack tight">
+          <Alert>{error}</Alert>
+          <div className="dialog-actions">
+            <Button onClick={onClose}>{t.common.cancel}</Button>
+            {alternative && (
+              <Button busy={busy} onClick={() => void submit(alternative.onSubmit)}>
+                {alternative.action}
+              </Button>
+            )}
+            <Button
+              type="submit"
+              variant={danger ? 'danger' : 'primary'}
+              busy={busy && !(alternative && disabled)}
+              disabled={disabled}
+            >
+              {action}
+            </Button>
+          </div>
         </div>
       </Form>
     </Dialog>

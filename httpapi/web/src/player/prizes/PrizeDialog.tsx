@@ -10,6 +10,8 @@ import { useCopy } from '../../ui/clipboard';
 import { Dialog } from '../../ui/Dialog';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
+import { listTitle } from './ranks';
+import { usePrizes } from './usePrizes';
 
 export type TeamPrize = Schemas['TeamPrize'];
 
@@ -46,7 +48,7 @@ export function PrizeDialog() {
         <span className="prize-medal" data-rank={rank}>
           {rank ? <Trophy /> : <Gift />}
         </span>
-        {rank && <span className="eyebrow">{t.prizes.place({ rank })}</span>}
+        {rank && <Place prize={id} rank={rank} />}
         <h2>{t.prizes.won}</h2>
         <strong dir="auto">{title}</strong>
         {!team.visitor && <bdi className="eyebrow muted">{team.name}</bdi>}
@@ -57,6 +59,14 @@ export function PrizeDialog() {
       <p className="muted small center">{t.prizes.kept}</p>
     </Dialog>
   );
+}
+
+/** The place that has won a prize, with the division or category in which it counts. */
+function Place({ prize, rank }: { prize: string; rank: number }) {
+  const { hunt } = usePlay();
+  const ranks = usePrizes(!!(hunt.divisions?.length || hunt.categories?.length)).find(({ id }) => id === prize)?.ranks;
+  const parts = [t.prizes.place({ rank }), ranks && listTitle(hunt, ranks)];
+  return <span className="eyebrow">{parts.filter(Boolean).join(' · ')}</span>;
 }
 
 function Voucher({ code }: { code: string }) {

@@ -1,9 +1,7 @@
 import { ChevronRight, Gift, Hourglass, Trophy, type LucideIcon } from 'lucide-preact';
 import type { ReactElement, ReactNode } from 'preact/compat';
 import 'virtual:messages/prizes';
-import { huntId, type Schemas } from '../../data';
-import { api, body } from '../../data/api';
-import { NO_EVENTS, useQuery } from '../../data/live';
+import type { Schemas } from '../../data';
 import { t } from '../../i18n';
 import { Callout, type Tone } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
@@ -11,6 +9,7 @@ import { usePlay } from '../usePlay';
 import { openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
 import './prizes.css';
 import { listTitle } from './ranks';
+import { usePrizes } from './usePrizes';
 
 type Prize = Schemas['Prize'];
 type Ranks = Schemas['Ranks'];
@@ -25,8 +24,6 @@ export interface Props {
   clue?: string;
 }
 
-/** Milliseconds between two reads of what is left. A team's own outcome is pushed. */
-const POLL_MS = 30_000;
 /** More offers than this are folded, so that the clues stay in view. */
 const MAX_UNFOLDED = 2;
 
@@ -38,21 +35,11 @@ export default function PrizeView({ show, clue }: Props): ReactElement | null {
   return holds ? <Callout tone="warn">{t.prizes.leaving}</Callout> : null;
 }
 
-/** The last response, which the next screen shows until it has its own. */
-let latest: Prize[] = [];
-
-async function readPrizes(): Promise<Prize[]> {
-  latest = (await body(api.GET('/v1/hunts/{hunt}/prizes', { params: { path: { hunt: huntId } } }))).prizes;
-  return latest;
-}
-
 /** Returns the prizes for which the team has no outcome yet. */
 function useOffers(wanted: boolean): Prize[] {
   const { team, phase } = usePlay();
   const active = wanted && phase !== 'ended';
-  const query = { read: readPrizes, changedBy: () => false, interval: POLL_MS, spacing: 1000 };
-  const { data = latest } = useQuery(String(active), NO_EVENTS, active ? query : undefined);
-  return data.filter(({ id }) => active && !team.prizes?.some((own) => own.id === id));
+  return usePrizes(active).filter(({ id }) => active && !team.prizes?.some((own) => own.id === id));
 }
 
 function PrizeList({ show, clue }: Props) {

@@ -21,7 +21,7 @@ const MAX_SHOWN_PASTE = 10_000;
 export function Prizes({ hunt }: { hunt: Cursor }) {
   const prizes = hunt.at('prizes').optional;
   const document = asObject(hunt.value);
-  const item = () => ({ id: newId('prize'), rank: 1 });
+  const item = () => byRank({ id: newId('prize') }, document);
   const summary = prizes.items.map((prize) => prize.at('title').text).join(' · ');
   return (
     <f.Section title={frame.sections.prizes} of={[prizes]} summary={summary}>
@@ -50,7 +50,7 @@ interface PrizeProps {
 function WayToWin({ document, prize }: PrizeProps) {
   const way = prize.at('rank').value === undefined ? 'clue' : 'rank';
   const choose = (chosen: Value) =>
-    prize.update((old) => (chosen === 'rank' ? byRank(asObject(old)) : byClue(asObject(old), document)));
+    prize.update((old) => (chosen === 'rank' ? byRank : byClue)(asObject(old), document));
   return (
     <>
       <f.RadioField at={prize.at('way').with(way, choose)} label={words.way} options={words.ways} />
