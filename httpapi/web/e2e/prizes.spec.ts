@@ -134,6 +134,14 @@ test('prizes by rank are awarded on the big screen and on the phones', async ({ 
   await button(ceremony, 'Next').click();
   await expect(ceremony.getByRole('listitem')).toHaveCount(3);
   await screen.audit('ceremony-list');
+
+  // A winner who is added while the ceremony is open is announced too.
+  await cluster.api('POST', '/hunts/gala/prizes/medal/winners/dogs/revoke');
+  await cluster.api('POST', '/hunts/gala/prizes/medal/awards', { team: 'larks' });
+  await expect(ceremony).toContainText('3rd place');
+  await expect(ceremony).not.toContainText('The Larks');
+  await button(ceremony, 'Next').click();
+  await expect(ceremony.getByRole('heading', { name: 'The Larks' })).toBeVisible();
   await button(ceremony, 'Close').click();
   await expect(ceremony).toBeHidden();
 
