@@ -8,7 +8,7 @@ import { asList, asObject, type JsonObject } from './json';
 /** Names a field of the document. One that the catalog lacks has its name in the hunt file. */
 export const fieldName = (field: string) => (catalog.fields as Record<string, string | undefined>)[field] ?? field;
 
-/** Names the value at a path by its form and its field, as in "The gate › Hints", and a station or prize by its title. */
+/** Names the value at a path by its form and its field, as in "The gate › Hints". A station or prize adds its title. */
 export function settingName(document: JsonObject, path: string): string {
   const { list, id } = subjectOf(document, path);
   const field = path.split(/[.[]/)[list === 'settings' ? 0 : 2];
