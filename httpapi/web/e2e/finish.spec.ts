@@ -97,6 +97,8 @@ test('a team is warned of unsent guesses before the end, and sees which did not 
   await cluster.api('POST', '/hunts/limit/state', { state: 'closed' });
   await phone.setOnline(true);
   await page.getByRole('link', { name: 'See your results' }).click();
-  await expect(page.locator('section', { hasText: 'Guesses that did not count' })).toContainText(/friend.*has ended/);
+  await expect(page.locator('section', { hasText: 'Guesses that did not count' })).toContainText(
+    /friend.*Sent late.*The organizers have it/,
+  );
   await phone.audit('results-not-counted');
 });
