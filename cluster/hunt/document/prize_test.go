@@ -44,8 +44,10 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: z, count: 1}]": "",
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: a, count: 1}]": `prizes[1].clue: also wins "p"`,
 
-		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 1}]":                             `prizes[1].rank: also wins "p"`,
-		twoCourses + "prizes: [{id: p, rank: 1}]":                                             "prizes[0].rank: compares the teams of all divisions",
+		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 1}]": `prizes[1].rank: also wins "p"`,
+
+		twoCourses + "prizes: [{id: p, rank: 1}]": "prizes[0].rank: compares the teams of all divisions",
+
 		twoCourses + "prizes: [{id: p, rank: 1, division: s}, {id: q, rank: 1, division: l}]": "",
 
 		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 2}]; finish_clue: z; registration: open": "",
