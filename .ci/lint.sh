@@ -4,6 +4,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# The linter caches a finding with the absolute path of its file, and reads that file again to apply the exclusions.
+# In a cache that checkouts share, findings that are excluded would be reported once another checkout is deleted.
+export GOLANGCI_LINT_CACHE=$PWD/bin/lint-cache
+
 version=$(sed -n 's|.*golangci-lint/v2 v\([^ ]*\).*|\1|p' .ci/lint/go.mod)
 installed=/opt/golangci-lint-$version/bin/golangci-lint # by "make deps"
 if [ -x "$installed" ]; then
