@@ -10,6 +10,7 @@ import (
 
 var erasureRoutes = []route{
 	bind(rest.EraseHunt, eraseHunt),
+	bind(rest.ResetHunt, resetHunt),
 	bind(rest.GetRetention, getRetention),
 }
 
@@ -50,6 +51,30 @@ func erasureOf(in *rest.NewErasure) organize.Erasure {
 		Questions: chosen(in.Questions),
 		Only:      in.Teams,
 	}
+}
+
+func resetHunt(c *call, _ rest.HuntPath, in rest.NewReset) (*rest.Reset, error) {
+	list := c.listing("reset")
+	after, err := list.idPosition(in.PageToken)
+	if err != nil {
+		return nil, err
+	}
+
+	r := organize.Reset{After: fsm.TeamID(after)}
+	for more := true; more; more = !r.Done && time.Since(c.Began) < c.Timeout/2 { // as in eraseHunt
+		if err := c.game.Privacy.Reset(c.Ctx, c.session, c.key, &r); err != nil {
+			return nil, err
+		}
+	}
+	if !r.Done {
+		return &rest.Reset{Teams: r.Teams, NextPageToken: list.idToken(string(r.After))}, nil
+	}
+
+	// A freeze from a trial would hide all of the real play. It ends last, when it has nothing left to reveal.
+	if err := c.game.Hunts.RestoreFreeze(c.Ctx, c.session); err != nil {
+		return nil, err
+	}
+	return &rest.Reset{Teams: r.Teams, Done: true}, nil
 }
 
 func getRetention(c *call, _ rest.HuntPath, _ rest.None) (*rest.Retention, error) {

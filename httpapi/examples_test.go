@@ -153,6 +153,8 @@ GET /hunts/forest/teams/owls/clues/dial/page
 POST H/teams/blue/reset
 GET H/retention
 POST H/erase {"photos": true, "positions": true}
+-POST H/state {"state": "draft"}
+POST H/reset {}
 DELETE H
 POST /archives $ARCHIVE
 POST H/results $ARCHIVE

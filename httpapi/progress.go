@@ -26,6 +26,8 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 	return &rest.Progress{
 		At:       report.At,
 		Totals:   restProgressTotals(&report.Totals),
+		Absent:   restProgressTotals(&report.Absent),
+		Done:     report.Done,
 		Progress: show.List(report.Teams, c.restTeamProgress),
 		More:     report.More,
 	}, nil
@@ -58,6 +60,9 @@ func (c *call) restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
 		Clock:    *t.Clock,
 		Stuck:    wholeSeconds(p.Stuck),
 		NotBack:  p.NotBack,
+		Absent:   p.Absent,
+		Done:     p.Done,
+		JoinedAt: t.JoinedAt,
 		CheckIn:  restCheckIn(p.CheckIn),
 		Clues:    show.List(p.Clues, restClueProgress),
 	}
@@ -72,6 +77,7 @@ func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 		OpenFor:    wholeSeconds(c.OpenFor),
 		Attempts:   c.Attempts,
 		Exhausted:  c.Exhausted,
+		Spent:      c.State == view.ClueSpent,
 		Hints:      c.Hints,
 		Away:       c.Away,
 	}
@@ -89,7 +95,7 @@ func restCheckIn(c *standings.CheckIn) *rest.CheckIn {
 	if c == nil {
 		return nil
 	}
-	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue}
+	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue, Missed: c.Missed}
 	if p := input.PositionOf(c.Position); p != nil {
 		out.Source = "position"
 		out.Lat = &p.Lat

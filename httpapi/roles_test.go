@@ -20,6 +20,8 @@ const lake = `{"id": "lake", "public": true, "clues": [{"id": "one", "points": 1
 //	f  403: has a token, and not for this
 //	n  404: it is not there, or is a private hunt
 //
+// Any other status stands for itself.
+//
 // The fixture is rebuilt after every change, so rows may delete things. A word in
 // capitals is the id of a file; see matrixFiles. TestRoles derives the other cases from each row:
 // cookies, other sites, private hunts and tokens that are not valid.
@@ -180,6 +182,7 @@ DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f  
 DELETE /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/reset                   a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/erase                             a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/reset                             a    f     f    f    f        409  409    409   f
 GET    /v1/hunts/maze/retention                         a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/export?results=true               a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/results                           a    f     f    f    f        y    y      y     f
@@ -295,6 +298,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/colleagues":            `{"name":"Ada","role":"judge"}`,
 	"POST /v1/invitations:accept":               `{"invitation":"cairn_i_x","nonce":"` + sessionKey + `"}`,
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
+	"POST /v1/hunts/maze/reset":                 `{}`,
 	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
 	"POST /v1/hunts/maze/webhooks":              `{"url":"https://example.org/hook"}`,

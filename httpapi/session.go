@@ -52,6 +52,10 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, c.ChargeJoin(err)
 	}
 
+	if !in.DryRun {
+		c.game.Teams.RecordJoin(c.Ctx, c.session, joined.Team)
+	}
+
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
 		Team:      c.profile(joined.Team),

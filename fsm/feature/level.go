@@ -20,7 +20,8 @@ var levels = [...]string{
 		"across runs, test teams that ignore dates, results by a team's current division, rejudging in order, " +
 		"late play, reports of phones, previews of places, " +
 		"prizes by rank, by staff and after a judge's decision, limits of wins per address, undone collections, " +
-		"the times of restores, categories, clues that break no tie, and the ranking by release time",
+		"the times of restores, categories, clues that break no tie, the ranking by release time, " +
+		"an order without rounds, quiz questions, forgiving answers, the times of joining, and the reset of all play",
 }
 
 // Latest is the highest level that this build supports.

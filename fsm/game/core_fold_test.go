@@ -225,6 +225,7 @@ var arbitraryOthers = []*rapid.Generator[Command]{
 	arbitrary(func(*SetPageState) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
 	arbitrary(func(*ConfirmPack) {}),
+	arbitrary(func(*RecordJoin) {}),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
 	arbitrary(func(c *Adjust) {

@@ -8,6 +8,7 @@ func init() {
 	registerQuery(Reader.CheckToken)
 	registerQuery(Reader.ListTeams)
 	registerQuery(Reader.GetStarts)
+	registerQuery(Reader.GetDeadlines)
 	registerQuery(Reader.FindJoinCode)
 	registerQuery(Reader.ListSubmissions)
 	registerQuery(Reader.ListFeed)

@@ -14,8 +14,8 @@ import (
 //
 // A replay changes nothing. What it finds is recorded by ordinary rejudged events, one clue at a time.
 
-// replay is a team at some point of its past play. The team's hints, skips and purchases, and what staff have unlocked
-// or granted, are there from the start: each has its time, and so unlocks nothing earlier.
+// replay is a team at some point of its past play. The team's hints, skips, spent clues and purchases, and what staff
+// have unlocked or granted, are there from the start: each has its time, and so unlocks nothing earlier.
 type replay struct {
 	h    *hunt
 	team state.Team

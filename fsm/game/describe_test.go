@@ -99,6 +99,7 @@ func describeTeam(t *view.Team) string {
 		option(b, c.SolvedAt != 0 && !c.Ranked, " unranked")
 		option(b, c.NextAttemptAt != 0, " next=%s", since(c.NextAttemptAt))
 		option(b, c.Skipped, " skipped")
+		option(b, c.Spent, " spent")
 		option(b, c.Closed, " closed")
 		if c.Skip != nil {
 			fmt.Fprintf(b, " skip=%d from %s", c.Skip.Cost, since(c.Skip.AvailableAt))

@@ -95,6 +95,8 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, g.create(hunt, inc)
 	case n < 950:
 		return now, g.patch(hunt, inc)
+	case n == 950:
+		return now, &RecordJoin{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}}
 	case n < 957:
 		return now, &ConfirmPack{
 			Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}, PackVersion: uint64(g.pick(4)),

@@ -16,3 +16,15 @@ func (h *modelHunt) confirmPack(now fsm.Time, c *ConfirmPack) outcome {
 	}
 	return outcome{Team: new(h.viewAt(t, now))}
 }
+
+func (h *modelHunt) recordJoin(now fsm.Time, c *RecordJoin) outcome {
+	t := h.teams[c.Team]
+	if t == nil {
+		return rejected(fsm.NotFound)
+	}
+	if t.JoinedAt == 0 {
+		t.JoinedAt = now
+		t.record(view.Entry{At: now, Type: "joined"})
+	}
+	return outcome{Team: new(h.viewAt(t, now))}
+}

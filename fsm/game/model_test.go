@@ -104,6 +104,8 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.patch(w.now, c) })
 	case *ConfirmPack:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.confirmPack(w.now, c) })
+	case *RecordJoin:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.recordJoin(w.now, c) })
 	case *ReplaceJoinCode:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.replaceJoinCode(w.now, c) })
 	case *RotateToken:
@@ -263,6 +265,9 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		codes: map[string]joincode.Sealed{}, arrivals: map[fsm.ClueID]uint32{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 		divisionOnly: c.Division != "",
+	}
+	if c.Public {
+		h.teams[c.Team].JoinedAt = now
 	}
 	h.teams[c.Team].record(view.Entry{At: now, Type: "registered"})
 	shown := h.issued(h.teams[c.Team], "create", c.JoinCode, now)

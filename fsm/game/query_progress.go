@@ -95,6 +95,8 @@ func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {
 	row.Team.Meta = ""
 	row.Stuck = u.Stuck(clock, now)
 	row.NotBack = u.NotBack(clock)
+	row.Absent = t.Absent()
+	row.Done = u.Done(clock)
 
 	for i := range h.Numbers {
 		if at := u.At(i); at <= now && h.Rules.State != rules.Draft {

@@ -83,6 +83,8 @@ type guessReplay struct {
 	guesses []uint32              // the journal positions that have uses or arrivals
 	uses    map[uint32][]guessUse // by journal position
 	clues   []*replayedClue       // by position in the rules; nil for a clue that no guess may count for
+
+	mistakes map[uint32][]uint64 // by clue number: the digests of the wrong answers so far, if the clue continues
 }
 
 // guessUse is a clue that a guess may count for.
@@ -113,6 +115,7 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 		arrivals:      map[uint32][]int{},
 		arrived:       map[int]bool{},
 		uses:          map[uint32][]guessUse{},
+		mistakes:      map[uint32][]uint64{},
 		clues:         make([]*replayedClue, len(h.Numbers)),
 	}
 	g.team.Wrong = slices.Clone(t.Wrong) // see count
@@ -147,6 +150,8 @@ func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudg
 		}
 	}
 
+	g.prepareSpending()
+
 	var d guessDecoder
 	slices.Sort(g.guesses)
 	for _, seq := range slices.Compact(g.guesses) {
@@ -155,6 +160,7 @@ func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudg
 			Received: at, Queued: e.queued.Queued, GraceClaim: e.graceClaim, AfterFinish: e.afterFinish,
 		}
 		g.play(seq, e, timing)
+		g.spendAttempt(seq, e, timing)
 
 		// As in withArrivals, a scan serves all open clues of its station, also those that it has just unlocked.
 		for _, i := range g.arrivals[seq] {
@@ -316,7 +322,10 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 
 	revokedByStaff := seq < g.decisions[p.Clue].unsolvedAt
 	closed := h.Missed(rule.Closes, timing.GraceClaim, timing.Counted())
-	if revokedByStaff || closed || !g.wasPlaying(p.Clue, timing) {
+	// What a team sends after a solve uses no attempt. If that solve was a wrong answer to a quiz question, the team
+	// must not get the points for having tried the other choices afterwards.
+	afterLastAttempt := e.verdict == view.VerdictAlreadySolved && g.wasSpentBefore(p.Clue, seq)
+	if revokedByStaff || closed || afterLastAttempt || !g.wasPlaying(p.Clue, timing) {
 		return false
 	}
 
@@ -388,6 +397,7 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 			Right:    found.right,
 			Revoke:   g.query.Revoke,
 			Replayed: true,
+			Spent:    g.team.Progress(g.h.Numbers[i]).Spent,
 		}
 		was := g.actual.Progress(g.h.Numbers[i])
 		suspended := g.actual.SuspendedGuesses(was)

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -26,9 +27,10 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		ClosesAt:      rule.Closes,
 		Closed:        h.Missed(rule.Closes, 0, now),
 		Skipped:       p.Skipped,
+		Spent:         p.Spent != 0 && !p.Solved,
 		GivesKeys:     rule.GivesKeys,
 	}
-	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
+	if skip := h.SkipTerms(rule, p); skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
 			Cost: skip.Cost, Penalty: fsm.Duration(skip.Penalty), AvailableAt: h.Estimate(unlockedAt, skip.After, now),
 		}
@@ -65,7 +67,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 	}
 
-	var played, remaining bool
+	var played, remaining, finishSpent bool
 	orders := map[string][]state.Stop{} // what remains of each route
 	for i := range h.Gates.Current.Routes {
 		r := &h.Gates.Current.Routes[i]
@@ -102,13 +104,14 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
 		remaining = remaining || !clue.Done() && !clue.Closed
+		finishSpent = finishSpent || clue.Spent && clue.ID == h.Rules.Finish
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
 	}
 
-	shown.Complete = shown.Clock.Finished || h.Rules.Finish == "" && played && !remaining
+	shown.Complete = shown.Clock.Finished || finishSpent || h.Rules.Finish == "" && played && !remaining
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
 		expect(h.Scoring.GraceEnds)
 	}
@@ -224,6 +227,23 @@ func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {
 		}
 	}
 	return starts, nil
+}
+
+func (r Reader) GetDeadlines(view.GetDeadlines) (deadlines view.Deadlines, _ error) {
+	if r.hunt == nil {
+		return deadlines, nil
+	}
+	for t := range r.hunt.AllTeams() {
+		r.count(teamSteps)
+		if t.HasRow() {
+			at := cmp.Or(r.hunt.ClockDeadline(t, r.now()), fsm.Never)
+			deadlines.Add(view.Deadlines{First: at, Last: at})
+		}
+		if deadlines.Differ() {
+			break
+		}
+	}
+	return deadlines, nil
 }
 
 func (r Reader) GetPageState(q view.GetPageState) (view.PageState, error) {

@@ -233,8 +233,8 @@ type consequences struct {
 	solve   *solved
 }
 
-// consequencesOf returns an error unless the events after the first are unsolved, solved and arrived, each optional
-// and in that order.
+// consequencesOf returns an error unless the events after the first are unsolved, solved, spent and arrived, each
+// optional and in that order.
 func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	c := consequences{find[*unsolved](rec), find[*solved](rec)}
 	rest := rec.events[1:]
@@ -244,7 +244,14 @@ func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 		}
 		rest = rest[:len(rest)-1]
 	}
-	if len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
+	if e := find[*spent](rec); e != nil {
+		if len(rest) == 0 || rest[len(rest)-1] != event(e) || !e.canFollow(rec.events[0]) {
+			return c, impossible("only a wrong answer or a rejudge can spend a clue")
+		}
+		rest = rest[:len(rest)-1]
+	}
+	if slices.ContainsFunc(rest, func(e event) bool { return e != event(c.unsolve) && e != event(c.solve) }) ||
+		len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
 		return c, impossible("a line can revoke one solve, and then add one")
 	}
 

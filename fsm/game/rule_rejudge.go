@@ -25,7 +25,7 @@ func init() {
 //
 // The clue is solved by the first guess with which the team has everything that the clue needs, at
 // the time of that guess. A later solve moves to that time. What followed on the clue is then
-// free, and so are the accepted guesses. Attempts and strikes remain as they were recorded.
+// free, and so are the accepted guesses. Attempts and strikes remain as they were recorded; but see Spent.
 //
 // A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
 // closing time, or is a code without a clue that was sent while the clue was locked or before the team arrived.
@@ -49,6 +49,10 @@ type Rejudge struct {
 
 	// Replayed means that PlanRejudges has chosen Right, so the team had the clue's task for each of those guesses.
 	Replayed bool `cbor:"110,keyasint,omitempty" level:"3"`
+
+	// Spent is the journal position of the wrong answer with which PlanRejudges has found the clue to be spent, or 0.
+	// If the team loses its solve, it then keeps what follows the clue, and gets no further attempt.
+	Spent uint32 `cbor:"190,keyasint,omitempty" level:"3"`
 }
 
 // RightGuess is a recorded guess that matches an answer.
@@ -111,6 +115,9 @@ func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 		return nil, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
 	if m := cmd.Mark; m.Seq == 0 || int64(m.Seq) > int64(t.Journal.Len()) || t.RecordTime(m.Seq) != m.At {
+		return nil, errOutdatedScan()
+	}
+	if cmd.Spent != 0 && !t.IsSubmission(cmd.Spent) {
 		return nil, errOutdatedScan()
 	}
 	var d guessDecoder
@@ -312,6 +319,10 @@ func (r *review) events(now fsm.Time) []event {
 		}
 		e.after = state.Completion(r.rule, after)
 		effects = revocation(r.was)
+		if r.Spent != 0 && r.was.Spent == 0 {
+			attempts := max(r.was.Attempts, min(r.rule.Limit, rules.MaxSubmissions))
+			effects = append(effects, &spent{clue: e.clue, guess: r.Spent, attempts: attempts})
+		}
 		if len(accepted) > 0 {
 			e.guess = accepted[len(accepted)-1].Seq
 		}

@@ -35,7 +35,7 @@ var SkipNotAvailable = fsm.DeclareKind(25, fsm.KindInfo{
 // Skipping a clue that is solved or skipped has no effect. As with hints, the score may
 // become negative, and nothing is charged while solves would earn nothing.
 //
-// The command fails with SkipNotAvailable if the clue has no rules.Skip or it is too early,
+// The command fails with SkipNotAvailable if the clue has no SkipTerms or it is too early,
 // and with ClueClosed if the clue has closed.
 type SkipClue struct {
 	partition.Envelope `cbor:"-" json:"-"`
@@ -68,7 +68,8 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
-		return h.Estimate(h.UnlockedAt(t, i), deref(h.Rules.Clues[i].Skip).After, now)
+		terms := h.SkipTerms(&h.Rules.Clues[i], t.Progress(h.Numbers[i]))
+		return h.Estimate(h.UnlockedAt(t, i), deref(terms).After, now)
 	})
 	if err := h.CheckTiming(t, timing, now); err != nil {
 		return record{}, err
@@ -91,10 +92,11 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
-	if rule.Skip == nil {
+	terms := h.SkipTerms(rule, p)
+	if terms == nil {
 		return record{}, fsm.Errorf(SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
 	}
-	if at := h.Estimate(h.UnlockedAt(t, i), rule.Skip.After, now); now < at {
+	if at := h.Estimate(h.UnlockedAt(t, i), terms.After, now); now < at {
 		return record{}, state.WaitUntil(SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
 
@@ -104,12 +106,12 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		clue:     p.Clue,
 		unlocked: h.UnlockedBy(t, p, now),
 		player:   cmd.Player,
-		free:     t.Kind == view.Test,
+		free:     t.Kind == view.Test || terms != rule.Skip, // see SkipTerms
 		queued:   queued{timing.Queued},
 	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.Counted()) {
-		e.cost = rule.Skip.Cost
-		e.penalty = rule.Skip.Penalty
+		e.cost = terms.Cost
+		e.penalty = terms.Penalty
 	}
 	return newRecord(now, e), nil
 }

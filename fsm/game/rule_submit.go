@@ -14,12 +14,13 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Submit is the largest rule, and has six files:
+// Submit is the largest rule, and has seven files:
 //
 //	rule_submit.go           the command, and decide, which calls everything else
 //	rule_submit_code.go      codes that are sent without a clue
 //	rule_submit_verdict.go   verdicts: duplicates, parts, strikes, and guesses that were played before a solve
 //	rule_submit_arrival.go   scans and check-ins that reveal a clue's task
+//	rule_submit_spent.go     wrong answers after which the team goes on, as in a quiz
 //	rule_submit_event.go     the event submitted
 //	rule_submit_result.go    the response, also to a retry
 
@@ -202,6 +203,7 @@ func (cmd *Submit) timeClaim() timeClaim {
 //	submitted   always, with the verdict
 //	unsolved    if a queued guess moves an existing solve to an earlier time; solved then follows
 //	solved      in that case, and if the verdict is correct
+//	spent       if it is the last wrong answer to a clue that continues
 //	arrived     if the guess reveals the tasks of clues
 //
 // A retry never gets here: the partition recognizes its idempotency key, and calls Replay.
@@ -279,6 +281,8 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if p.Solved {
 		// A teammate's solve was received first, but this guess may have been played before it.
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)
+	} else if e.verdict == view.VerdictIncorrect && p.Spent == 0 && state.SpendsAt(rule, e.attempts) {
+		rec.events = append(rec.events, h.spend(t, p, e, timing, now))
 	}
 	return cmd.withArrivals(h, t, rec, timing, now), nil
 }

@@ -70,6 +70,11 @@ func (h *hunt) submission(key string, rec *record) view.Submission {
 			s.Unlocked = append(s.Unlocked, h.ClueID(n))
 		}
 	}
+	if spent := find[*spent](rec); spent != nil {
+		for _, n := range spent.unlocked {
+			s.Unlocked = append(s.Unlocked, h.ClueID(n))
+		}
+	}
 	return s
 }
 

@@ -109,6 +109,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 
 		ignoresDates: h.ignoresDates(cmd.Kind),
 		divisionOnly: cmd.Division != "" && h.level() >= 3,
+		joined:       cmd.Public && h.level() >= 3,
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
@@ -148,6 +149,7 @@ type registered struct {
 	ignoresDates bool              `level:"3"`
 	divisionOnly bool              `level:"3"` // see state.Team.DivisionOnly
 	categories   rules.CategorySet `level:"3"`
+	joined       bool              `level:"3"` // see state.Team.CreatorJoined
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -168,6 +170,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Added(c, 2, &e.ignoresDates, wire.Bool)
 	wire.Added(c, 3, &e.divisionOnly, wire.Bool)
 	wire.Added(c, 4, &e.categories, codeCategories)
+	wire.Added(c, 5, &e.joined, wire.Bool)
 }
 
 func codeCategories(c *wire.Codec, set *rules.CategorySet) {
@@ -191,6 +194,7 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Kind = e.kind
 	t.IgnoresDates = e.ignoresDates && e.kind == view.Test
 	t.Public = e.public
+	t.CreatorJoined = e.joined
 	t.VisitDay = e.visitDay
 	t.Created = at
 	t.SetOpened(e.opened)
@@ -222,6 +226,7 @@ func (e *registered) fields(f *field.Walker) {
 	f.Categories("categories", &e.categories)
 	f.Count("position", &e.position)
 	f.Visit("self_registered", &e.public)
+	f.Visit("joined", &e.joined)
 	f.Time("starts_at", &e.startsAt)
 	f.Duration("time_limit", &e.timeLimit)
 	f.Time("opened_at", &e.opened)

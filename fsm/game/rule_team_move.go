@@ -20,7 +20,7 @@ import (
 // back changes nothing.
 //
 // A skip unlocks what a solve would, but cannot be suspended. If the team has skipped a clue that it could not have
-// reached on the new course, the move is rejected.
+// reached on the new course, the move is rejected. The same holds for a clue that it has spent.
 //
 // A move matches no guess again. A team that has played the new course by mistake gets those solves by a rejudge.
 
@@ -59,15 +59,15 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		}
 	}
 
-	for _, c := range t.Charges {
-		i, exists := h.Index[h.ClueID(c.Clue)]
-		if c.Kind != state.ChargeSkip || !exists || !moved.Counts(c.Clue) || !courses.onOtherCourse(c.Seq) {
+	for _, passed := range unsolvedPasses(t) {
+		i, exists := h.Index[h.ClueID(passed.clue)]
+		if !exists || !moved.Counts(passed.clue) || !courses.onOtherCourse(passed.seq) {
 			continue
 		}
-		if at := t.Progress(c.Clue).SkippedAt; !r.wasReached(i, at) {
-			return nil, fsm.Errorf(fsm.Conflict, "team %s has skipped clue %s, which it could not have reached in "+
+		if !r.wasReached(i, passed.at) {
+			return nil, fsm.Errorf(fsm.Conflict, "team %s has %s clue %s, which it could not have reached in "+
 				"that division; to move it, first unlock that clue for it as of %v, or reset it",
-				t.ID, h.ClueID(c.Clue), at)
+				t.ID, passed.verb, h.ClueID(passed.clue), passed.at)
 		}
 		if r.tooMuchWork() {
 			return nil, errMoveTooLarge(t)
@@ -90,6 +90,28 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		return nil, errMoveTooLarge(t)
 	}
 	return changes, nil
+}
+
+// pass is a way past a clue other than a solve.
+type pass struct {
+	clue, seq uint32
+	at        fsm.Time // of play
+	verb      string
+}
+
+// unsolvedPasses returns t's skips, and the answers with which it has spent clues.
+func unsolvedPasses(t *state.Team) (passes []pass) {
+	for _, c := range t.Charges {
+		if c.Kind == state.ChargeSkip {
+			passes = append(passes, pass{c.Clue, c.Seq, t.Progress(c.Clue).SkippedAt, "skipped"})
+		}
+	}
+	for p := range t.Clues.All() {
+		if p.Spent != 0 {
+			passes = append(passes, pass{p.Clue, p.Spent, t.PlayTime(p.Spent), "used up its attempts at"})
+		}
+	}
+	return passes
 }
 
 func errMoveTooLarge(t *state.Team) *fsm.Error {

@@ -4,6 +4,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -19,11 +20,22 @@ func init() {
 type ResetTeam struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
+
+	// IfDraft makes the command fail with ErrNotDraft unless the hunt is a draft. A reset of all teams takes many
+	// commands, and one that is delayed must not discard the play of a hunt that has been started again.
+	IfDraft bool `cbor:"190,keyasint,omitempty" level:"3"`
 }
+
+// ErrNotDraft rejects the reset of all teams of a hunt that can be played.
+var ErrNotDraft = fsm.Errorf(fsm.Conflict, "all play can be reset only in a draft; set the hunt's state to draft first")
 
 func (*ResetTeam) validate() *fsm.Error { return nil }
 
-func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if cmd.IfDraft && h.Rules.State != rules.Draft {
+		return record{}, ErrNotDraft
+	}
+
 	w := &rewrite{removeFiles: true, removePages: true}
 	var discarded []state.Request
 	for i := range t.Journal.Len() {

@@ -365,7 +365,7 @@ func (s *script) duration(v string) time.Duration {
 // rules reads the options of an install and one clue a line:
 //
 //	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER[/AT/REQUIRES],…]
-//		[unlock=COND] [parts=NEEDED/ID,…] [costs=KEYS] [gives=KEYS]
+//		[unlock=COND] [parts=NEEDED/ID,…] [costs=KEYS] [gives=KEYS] [then=continue]
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN] [wrong=COST/PENALTY[/solved]] [staff=1]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *rules.Hunt {
@@ -429,6 +429,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 		if f := strings.Split(w.opt["wrong"], "/"); len(f) > 1 {
 			c.Wrong = rules.WrongAnswer{Cost: int64(s.number(f[0])), Penalty: s.duration(f[1]), IfSolved: len(f) > 2}
 		}
+		c.Continues = w.opt["then"] == "continue"
 		c.Staff = w.opt["staff"] != ""
 		c.NoTieBreak = w.opt["tie_break"] == "false"
 		s.route(r, &c, w)

@@ -57,6 +57,16 @@ var (
 		Errors:     []fsm.Kind{fsm.Invalid},
 		Idempotent: true, Fresh: true,
 	})
+	ResetHunt = declare[HuntPath, NewReset, Reset](Operation{
+		ID: "resetHunt", Method: "POST", Path: huntPath + "/reset", Access: permission.Organize,
+		Summary: "Discard the play of all teams of a draft",
+		Doc: "Each team is reset as by `resetTeam`, and a freeze or reveal by request is undone. The teams, their " +
+			"codes, announcements and won prizes stay. It is a conflict unless the hunt is a draft, so a late retry " +
+			"cannot discard real play. One request works for at most half of its timeout; repeat it with " +
+			"`page_token` until `done` is true. After an error, start again.",
+		Errors: []fsm.Kind{fsm.Conflict},
+		Keyed:  true, Fresh: true,
+	})
 	GetRetention = declare[HuntPath, None, Retention](Operation{
 		ID: "getRetention", Method: "GET", Path: huntPath + "/retention", Access: permission.Organize,
 		Summary: "Get the dates on which personal data expires",
@@ -105,6 +115,19 @@ type Erasure struct {
 	// Done is true if all teams have been examined.
 	Done bool `json:"done"`
 	// NextPageToken continues the erasure, on any node. It is absent once Done is true.
+	NextPageToken string `json:"next_page_token,omitempty"`
+}
+
+// NewReset continues a reset of all play. It is empty in the first request.
+type NewReset struct {
+	PageToken string `json:"page_token,omitempty"` // the next_page_token of the previous response
+}
+
+// Reset is the result of one request of a reset of all play.
+type Reset struct {
+	Teams int  `json:"teams"` // the number of teams that were reset
+	Done  bool `json:"done"`  // whether no team is left
+	// NextPageToken continues the reset, on any node. It is absent once Done is true.
 	NextPageToken string `json:"next_page_token,omitempty"`
 }
 

@@ -159,7 +159,7 @@ type Finding struct {
 
 // NewTrial is a guess at a clue of a document that need not be stored.
 type NewTrial struct {
-	// Document is the hunt. Only its id, its normalize and the clue's answers need to be valid.
+	// Document is the hunt. Only its id, its settings of matching and the clue's answers need to be valid.
 	Document json.RawMessage `json:"document"`
 	// Clue is the id of a clue in the document.
 	Clue fsm.ClueID `json:"clue"`

@@ -102,4 +102,6 @@ type Screen struct {
 	// Awards has the first 20 winners of each prize by rank, once those are awarded. Without a leaderboard, only
 	// displays and staff get them.
 	Awards []Award `json:"awards,omitempty"`
+	// Deadline is present if the hunt has a time limit, and the time of all teams on the leaderboard runs out at once.
+	Deadline fsm.Time `json:"deadline,omitzero"`
 }

@@ -34,6 +34,11 @@ type Progress struct {
 	Totals   ProgressTotals `json:"totals"`   // of the division, or of the hunt; not_back and limit do not affect them
 	Progress []TeamProgress `json:"progress"` // the longest stuck first, or with not_back the earliest deadline first
 	More     bool           `json:"more"`     // whether more teams match than are listed
+
+	// Absent counts those teams of totals that no phone has joined, and that have not played. Their clocks may run.
+	Absent ProgressTotals `json:"absent"`
+	// Done counts those teams of totals.playing that have nothing left to answer. It is 0 in a hunt with a finish clue.
+	Done int `json:"done"`
 }
 
 // ProgressTotals counts teams by the state of their clock.
@@ -63,6 +68,10 @@ type TeamProgress struct {
 	NotBack bool           `json:"not_back"`
 	CheckIn *CheckIn       `json:"check_in,omitempty"` // where the team was last known to be
 	Clues   []ClueProgress `json:"clues"`              // its unlocked clues in the hunt's order; all others are locked
+
+	JoinedAt *fsm.Time `json:"joined_at,omitempty"` // as in Team
+	Absent   bool      `json:"absent,omitempty"`    // no phone has joined the team, and it has not played
+	Done     bool      `json:"done,omitempty"`      // it is one of the teams that done counts
 }
 
 // ClueProgress is a team's state of an unlocked clue.
@@ -71,10 +80,11 @@ type ClueProgress struct {
 	// State is pending while a photo awaits a judge, and closed after the clue's closing time.
 	State      string    `json:"state" enum:"open,pending,solved,skipped,closed"`
 	UnlockedAt fsm.Time  `json:"unlocked_at"`         // when the team unlocked the clue
-	DoneAt     *fsm.Time `json:"done_at,omitempty"`   // when the team solved or skipped it
+	DoneAt     *fsm.Time `json:"done_at,omitempty"`   // when the team solved, skipped or spent it
 	OpenFor    string    `json:"open_for,omitempty"`  // unpaused time since the unlock, as a Go duration, if it is open and the team is playing
 	Attempts   uint32    `json:"attempts,omitempty"`  // the number of incorrect answers
 	Exhausted  bool      `json:"exhausted,omitempty"` // whether it is open and no attempt is left
+	Spent      bool      `json:"spent,omitempty"`     // whether it is exhausted and the team has gone on, as in a quiz
 	Hints      uint32    `json:"hints,omitempty"`     // the number of hints taken
 	Away       bool      `json:"away,omitempty"`      // the team has yet to arrive, and does not have the task
 }
@@ -82,11 +92,12 @@ type ClueProgress struct {
 // CheckIn is the latest evidence of a team's location.
 type CheckIn struct {
 	// Source is position for a guess that included the device's position, and station for an arrival or the
-	// solve of a clue that has a location or a code. Erased positions are not used.
+	// solve of a clue that needs a code or a check-in. Erased positions are not used.
 	Source    string     `json:"source" enum:"position,station"`
 	At        fsm.Time   `json:"at"`                   // the time of the guess
 	Clue      fsm.ClueID `json:"clue,omitempty"`       // the clue of the guess; absent for an unknown code
 	Lat       *float64   `json:"lat,omitempty"`        // degrees north on WGS84; absent for a station without a location
 	Lon       *float64   `json:"lon,omitempty"`        // degrees east on WGS84; absent for a station without a location
 	AccuracyM float64    `json:"accuracy_m,omitempty"` // the accuracy that the device reported, in meters
+	Missed    bool       `json:"missed,omitempty"`     // the team sent this position, but has neither solved the clue nor arrived there
 }

@@ -25,8 +25,8 @@ import (
 
 // removalActions are the actions of removals in the audit log.
 var removalActions = []string{
-	"hunt.erase", "hunt.expire", "team.reset", "team.delete", "team.replace_join_code", "team.rotate_token",
-	"media.delete",
+	"hunt.erase", "hunt.expire", "hunt.reset", "team.reset", "team.delete", "team.replace_join_code",
+	"team.rotate_token", "media.delete",
 }
 
 // auditMargin is how long before a backup the comparison begins. It covers requests that were in progress, and clocks
@@ -205,7 +205,7 @@ func (s *Service) repetitionOf(h *catalog.Hunt, r *audit.Record) game.Repetition
 		if retain := h.Document.Privacy.Retain; r.Detail == retain.AuditDetail() {
 			rep.Retain = retain.Period
 		}
-	case "team.reset":
+	case "hunt.reset", "team.reset":
 		rep.Command = new(game.ResetTeam)
 	case "team.delete":
 		rep.Command = new(game.DeleteTeam)

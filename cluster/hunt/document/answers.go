@@ -44,6 +44,12 @@ func (d *Document) Guessable(c *Clue) *answer.Clue {
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 	}
+	if d.Forgiving {
+		out.Forgiving = d.Languages
+		if len(d.Languages) == 0 {
+			out.Forgiving = []string{"en"}
+		}
+	}
 	for _, choice := range c.Choices {
 		out.Choices = append(out.Choices, choice.ID)
 	}
@@ -135,26 +141,35 @@ func readAnswer(in inputValue, a *answer.Answer) {
 
 	in.variant(a, a.Kind.String())
 	a.Explicit = in.has("normalize")
+	a.NoTypos = in.has("typos") && a.Typos == 0
 }
 
-// defaultNormalization gives the hunt's normalization to the text answers that set none.
-func (d *Document) defaultNormalization(answers []answer.Answer) {
+// defaultMatching gives the hunt's normalization to the text answers that set none.
+func (d *Document) defaultMatching(answers []answer.Answer) {
 	for i := range answers {
-		if a := &answers[i]; a.Kind == answer.Text && !a.Explicit {
+		a := &answers[i]
+		if a.Kind == answer.Text && !a.Explicit {
 			a.Normalize = d.Normalize.DefaultFor(a.Value)
 		}
+
+		// Only a forgiving hunt has typos to turn off. Elsewhere zero is the default, and is not stored.
+		a.NoTypos = a.NoTypos && d.Forgiving
 	}
 }
 
 // writeAnswer writes the shortest form from which readAnswer returns the same answer.
 func writeAnswer(w *writer, from *answer.Answer) node {
 	a := *from
+	var keep []string
+	if a.NoTypos {
+		keep = append(keep, "typos")
+	}
 	if a.Kind == answer.Text && (a.Explicit || a.Normalize != w.normalize.DefaultFor(a.Value)) {
-		return w.object(&a, "normalize")
+		return w.object(&a, append(keep, "normalize")...)
 	}
 
 	a.Normalize = 0 // inherited
-	out := w.object(&a)
+	out := w.object(&a, keep...)
 	switch {
 	case len(out.keys) == 0, slices.Equal(out.keys, []string{"value"}):
 		return textOf(a.Value)

@@ -3,9 +3,11 @@ package document
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game/rules"
 )
 
@@ -15,6 +17,9 @@ import (
 type Attempts struct {
 	// The number of wrong answers that a team may give. The default is none.
 	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"to allow any number, set the limit to none"`
+	// What follows once the limit is reached. With continue, the clue earns nothing and opens what its solve would,
+	// as in a quiz. The default is stop.
+	Then string `field:"then" enum:"stop continue" level:"3"`
 	// The wait after repeated wrong answers, or none.
 	Cooldown OrNone[Cooldown] `field:"cooldown"`
 	// The price of each wrong answer in points. An edit applies to the past.
@@ -83,6 +88,31 @@ func (d *Document) attemptLimit(c *Clue) uint32 {
 		return 0
 	}
 	return uint32(cmp.Or(c.Attempts.Limit.Value, d.Attempts.Limit.Value))
+}
+
+// continues reports whether a team goes on once it has used up its attempts at a clue. Only a wrong answer uses an
+// attempt, so that cannot happen at a clue that staff judge, or that has only a button.
+func (d *Document) continues(c *Clue) bool {
+	canBeWrong := func(a answer.Answer) bool {
+		return !a.Kind.Judged() && a.Kind != answer.Staff && a.Kind != answer.Continue
+	}
+	return cmp.Or(c.Attempts.Then, d.Attempts.Then) == "continue" && d.attemptLimit(c) > 0 &&
+		slices.ContainsFunc(c.Answers, canBeWrong)
+}
+
+// warnQuiz reports likely mistakes with clues that continue.
+func (d *Document) warnQuiz(w *Problems) {
+	for i := range d.Clues {
+		if c := &d.Clues[i]; c.Attempts.Then == "continue" && d.attemptLimit(c) == 0 {
+			w.add(0, under(at("clues", i), "attempts.then"), "has no effect, because the attempts are not limited")
+		}
+	}
+
+	revealsSolution := func(c Clue) bool { return c.Solution != "" && d.continues(&c) }
+	if d.Solutions == "on_solve" && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
+		w.add(0, "solutions", "are also shown after a wrong answer to a quiz question, so a player can register a "+
+			"second team to read them; add the teams yourself, or show the solutions once the hunt is closed")
+	}
 }
 
 func init() {

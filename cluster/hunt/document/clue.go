@@ -101,6 +101,7 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		GivesKeys: uint32(c.GivesKeys),
 
 		NoTieBreak: c.NoTieBreak,
+		Continues:  d.continues(c),
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())

@@ -99,6 +99,9 @@ type Document struct {
 	Clock Clock `field:"clock"`
 	// The default of all text answers.
 	Normalize answer.Normalization `field:"normalize" use:"matcher"`
+	// With forgiving, text answers ignore a leading article and one typo, and number words equal digits. That
+	// follows the hunt's languages, or English without any. The default is strict.
+	Forgiving bool `field:"matching" enum:"strict forgiving" use:"matcher" level:"3"`
 	// The default of all clues.
 	Attempts Attempts `field:"attempts"`
 	// Teams spend keys on the clues that have a key_cost.
@@ -125,6 +128,8 @@ type Document struct {
 	Categories []Category `field:"categories" items:"MaxCategories" level:"3"`
 	// The physical places, each with one printed sheet. An answer of kind code can name one.
 	Stations []Station `field:"stations" items:"MaxClues" use:"matcher"`
+	// With fixed, the clues that are in no round open one after another. The default is any, which opens them at once.
+	Ordered bool `field:"order" enum:"any fixed" level:"3"`
 	// Groups of clues.
 	Rounds []Round `field:"rounds" items:"MaxRounds"`
 	// In the order in which teams see them.
@@ -190,6 +195,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 	for i := range d.Clues {
 		compiled.Clues[i] = d.Clues[i].rule(d, conditions)
 	}
+	d.compileOrder(compiled)
 	return compiled
 }
 
@@ -277,8 +283,8 @@ func readDocument(root *node) (*Document, Problems) {
 
 	// These defaults come from other parts of the document, which may follow the clue in the source.
 	for i := range d.Clues {
-		d.defaultNormalization(d.Clues[i].Answers)
-		d.defaultNormalization(d.Clues[i].Nudges)
+		d.defaultMatching(d.Clues[i].Answers)
+		d.defaultMatching(d.Clues[i].Nudges)
 		d.locateAtStation(&d.Clues[i])
 	}
 	return d, problems

@@ -39,7 +39,7 @@ type gate struct {
 	op     rules.CondOp  // for MinScore and MinSolves, need counts points or clues, and there are no inputs
 	delay  time.Duration // after the inputs are open
 	date   fsm.Time      // before which the gate does not open
-	route  string        // the round whose route the gate represents
+	route  string        // the name in messages of the route that the gate represents
 }
 
 // alwaysOpen stands for a condition without a gate.
@@ -74,6 +74,7 @@ func newUnlockGraph(d *Document) *unlockGraph {
 			g.addRoute(r)
 		}
 	}
+	g.addRoute(new(d.outsideRounds()))
 
 	g.feeds = make([][]int, len(g.gates))
 	for i, gate := range g.gates {
@@ -152,10 +153,15 @@ func (g *unlockGraph) addRoute(r *Round) {
 		return
 	}
 
+	name := "the route of round " + r.ID
+	if r.ID == "" {
+		name = "the hunt's route"
+	}
+
 	var passed []int // for each station so far, a gate that opens when it is solved or closed
 	for position, clue := range g.stations(r) {
 		if position >= r.Open && !r.Spread {
-			g.require(clue, g.add(gate{need: position - r.Open + 1, inputs: passed, route: r.ID}))
+			g.require(clue, g.add(gate{need: position - r.Open + 1, inputs: passed, route: name}))
 		}
 		done := clue
 		if closes := g.doc.Clues[clue].ClosesAt; closes != 0 {
@@ -166,7 +172,7 @@ func (g *unlockGraph) addRoute(r *Round) {
 	}
 
 	if finish, ok := g.index[g.doc.FinishClue]; ok && g.doc.Clues[finish].Round == r.ID {
-		g.require(finish, g.add(gate{need: len(passed), inputs: passed, route: r.ID}))
+		g.require(finish, g.add(gate{need: len(passed), inputs: passed, route: name}))
 	}
 }
 

@@ -3,6 +3,7 @@ package document
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/content"
@@ -192,4 +193,19 @@ func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
 	price := d.WrongAnswer(c)
 	free := d.attemptLimit(c) == 0 && price.Cost == 0 && price.Penalty == 0
 	return free && c.Require == 0 && c.Form().Location.RadiusM > 0
+}
+
+// needsPresence reports whether a team must be at the clue's place for any guess to be judged.
+func (c *Clue) needsPresence() bool {
+	return c.Arrive != nil || c.Location != nil && c.Location.RequiredWithinM > 0
+}
+
+// ProvesPlace reports whether a team that has solved the clue by its own guess must have been at its place.
+func (c *Clue) ProvesPlace() bool {
+	fromAnywhere := func(a answer.Answer) bool {
+		return a.Kind != answer.Code && a.Kind != answer.Geo && a.Kind != answer.Staff
+	}
+	onlyThere := func(a answer.Answer) bool { return !fromAnywhere(a) && a.Part == "" }
+	return c.Location != nil && c.Location.RequiredWithinM > 0 || !slices.ContainsFunc(c.Answers, fromAnywhere) ||
+		c.Require == RequireAll && slices.ContainsFunc(c.Answers, onlyThere)
 }

@@ -20,10 +20,10 @@ func (c *Clue) TakesUpload() bool { return c.HasKind(answer.Photo) || c.HasKind(
 
 // OpenToAll reports whether every team has the clue as soon as it starts.
 func (d *Document) OpenToAll(c *Clue) bool {
-	locksClue := func(r Round) bool { return r.ID == c.Round && (r.Unlock.Op != rules.Always || r.Open > 0) }
+	round := d.roundOf(c)
 	lacksClue := func(division Division) bool {
 		return c.Round != "" && len(division.Rounds) > 0 && !slices.Contains(division.Rounds, c.Round)
 	}
-	return c.Unlock.Op == rules.Always && !slices.ContainsFunc(d.Rounds, locksClue) &&
+	return c.Unlock.Op == rules.Always && round.Unlock.Op == rules.Always && round.Open == 0 &&
 		!slices.ContainsFunc(d.Divisions, lacksClue)
 }

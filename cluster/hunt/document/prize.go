@@ -275,16 +275,14 @@ func (d *Document) warnUnearnedPrizes(w *Problems) {
 }
 
 // needsOnlyPress reports whether a team can solve the clue from anywhere by pressing Continue.
-func (c *Clue) needsOnlyPress() bool {
-	needsPresence := c.Arrive != nil || c.Location != nil && c.Location.RequiredWithinM > 0
-	return c.HasKind(answer.Continue) && !needsPresence
-}
+func (c *Clue) needsOnlyPress() bool { return c.HasKind(answer.Continue) && !c.needsPresence() }
 
 // passesIdle reports whether a team can get past a clue without an effort. To be sure that it has the keys, the clue
 // must leave it with as many as it had.
 func (d *Document) passesIdle(c *Clue) bool {
 	affordable := c.KeyCost <= d.Keys.Start && c.KeyLoss() == 0
-	return affordable && (c.Skip != nil || c.needsOnlyPress())
+	guessesPast := d.continues(c) && !c.needsPresence()
+	return affordable && (c.Skip != nil || c.needsOnlyPress() || guessesPast)
 }
 
 // warnSharedPrizeClues reports each prize whose clue also wins an earlier one. Organizers list gold, silver and bronze

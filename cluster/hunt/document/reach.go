@@ -14,7 +14,7 @@ import (
 // blocker is what keeps a clue locked: another clue, or a gate of MinScore or MinSolves.
 type blocker struct {
 	gate  int
-	route string // the round whose route leads to it, if any
+	route string // the name of the route that leads to it, if any
 }
 
 // blocker follows the closed inputs of a locked clue until it reaches another clue, or a gate without inputs.
@@ -106,7 +106,7 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 		}
 		cycle := strings.Join(append(ids, ids[0]), " needs ")
 		if route != "" {
-			cycle += fmt.Sprintf("; on the route of round %s, a clue needs those before it", route)
+			cycle += fmt.Sprintf("; on %s, a clue needs those before it", route)
 		}
 		p.add(0, under(at("clues", first), "unlock"), "%s%s", cycleDetail, cycle)
 	}

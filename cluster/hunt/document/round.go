@@ -54,8 +54,8 @@ func checkRoundReference(v *validator, path string, id *string) {
 
 // checkRoutes reports whether the rounds' routes are within their limits.
 func (v *validator) checkRoutes() bool {
-	fit := true
-	routes := 0
+	fit := v.checkOrder()
+	routes := v.doc.outsideRounds().Open // 1 if the hunt has an order
 	for i, r := range v.doc.Rounds {
 		if r.Open == 0 {
 			continue
@@ -81,12 +81,12 @@ func (v *validator) checkRoutes() bool {
 // DisplayTitle is the title, or the id of a round without one.
 func (r *Round) DisplayTitle() string { return cmp.Or(r.Title, r.ID) }
 
-// roundOf returns the zero Round for a clue without one.
+// roundOf returns outsideRounds for a clue without a round.
 func (d *Document) roundOf(c *Clue) Round {
 	if i := slices.IndexFunc(d.Rounds, func(r Round) bool { return r.ID == c.Round }); i >= 0 {
 		return d.Rounds[i]
 	}
-	return Round{}
+	return d.outsideRounds()
 }
 
 // InitialRounds returns the rounds that every team has from the start: those

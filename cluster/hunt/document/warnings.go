@@ -45,6 +45,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPerTeam(&w)
 	d.warnLate(&w)
 	d.warnKeys(&w)
+	d.warnOrder(&w)
+	d.warnQuiz(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
 	d.warnPrizes(&w)
@@ -114,7 +116,7 @@ func (d *Document) offlineDeadline() string {
 	switch {
 	case d.EndsAt != 0:
 		return "the hunt's end"
-	case d.hasTimeLimit():
+	case d.HasTimeLimit():
 		return "the team's time limit"
 	case d.Clock.Enabled && d.FinishClue != "":
 		return "a teammate's finish"
@@ -129,7 +131,7 @@ func (d *Document) gainOfFalseTimes() string {
 	switch {
 	case byTime == 0:
 		return "appear faster"
-	case d.hasTimeLimit():
+	case d.HasTimeLimit():
 		return "play beyond its time limit"
 	case hasBonus && slices.Contains(d.Ranking, "points"):
 		return "take the bonus for a first solve"
@@ -139,6 +141,7 @@ func (d *Document) gainOfFalseTimes() string {
 	return ""
 }
 
-func (d *Document) hasTimeLimit() bool {
+// HasTimeLimit reports whether the hunt or one of its divisions limits the time of teams.
+func (d *Document) HasTimeLimit() bool {
 	return d.Clock.Limit != 0 || slices.ContainsFunc(d.Divisions, func(v Division) bool { return v.Limit != 0 })
 }

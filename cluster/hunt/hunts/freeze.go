@@ -39,6 +39,17 @@ func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, e
 	return s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return 0, false })
 }
 
+// RestoreFreeze undoes Freeze and Reveal, so that the document's freeze_at applies again. It needs permission.Organize.
+func (s *Service) RestoreFreeze(ctx context.Context, session *access.Session) error {
+	if !session.Hunt().Freeze.Set {
+		return session.Require(permission.Organize)
+	}
+	_, err := s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) {
+		return session.Hunt().Document.FreezeAt, false
+	})
+	return err
+}
+
 // SetFreeze changes the hunt's freeze. choose is given the current one, and returns the At and Immediate of the new
 // controller.Freeze. It may be called several times. It needs permission.Organize.
 func (s *Service) SetFreeze(

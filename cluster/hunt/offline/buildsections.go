@@ -199,6 +199,9 @@ func (b *sectionBuilder) taskMatch(i int, m *match.Clue) payload.Match {
 	out.AllCodes = !hasUnsealedCode(m)
 	out.Complete = out.AllCodes && len(m.Nudges) == 0 && m.Arrival.WithinM == 0
 
+	// No code leads to what a wrong answer to a quiz question reveals, so that answer waits for the server.
+	out.Complete = out.Complete && !b.graph.Continues(i)
+
 	lastSealed := -1
 	for j := range m.Answers {
 		if b.graph.SealsAnswer(i, j) {

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/teams"
 )
 
-// Privacy erases personal data. It is safe for concurrent use.
+// Privacy erases personal data, and all play of a draft. It is safe for concurrent use.
 type Privacy struct {
 	engine  engine.Engine
 	meta    engine.Metadata

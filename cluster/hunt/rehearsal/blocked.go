@@ -64,12 +64,17 @@ type mishap struct {
 func (c *course) checkMishaps(ideal *team) {
 	c.checkMishap(ideal, mishap{
 		move:     exhaust,
-		possible: (*clue).exhaustible,
+		possible: (*clue).stops,
 		code:     Stranded,
 		field:    "attempts",
 		text:     "A team that uses up its attempts at %s%s is left with no open clue and no way to the end",
-		advice:   "Remove the limit on attempts, or give teams another way on, such as a skip.",
+		advice:   "Let teams continue once their attempts are used up, or give them another way on, such as a skip.",
 	})
+	if c.finish != none && c.clues[c.finish].continues() {
+		const text = "A team that answers %s wrongly gets the ending, but does not count as finished"
+		c.report(c.clues[c.finish].finding(Stranded, "attempts", text),
+			"End the hunt with a clue that cannot go wrong, such as a step with one button, or have no finish clue.")
+	}
 
 	// Waiting for staff harms a team only if time counts.
 	hasClock := c.rules.Clock.Enabled || c.limit != 0 || c.doc.EndsAt != 0
@@ -121,6 +126,14 @@ func (c *course) checkMishaps(ideal *team) {
 			field:    "skip",
 			text:     "A team that skips %s%s is left with too few points to open the next clues",
 			advice:   advice,
+		})
+		c.checkMishap(ideal, mishap{
+			move:     exhaust,
+			possible: func(q *clue) bool { return q.continues() && q.ID != c.doc.FinishClue },
+			code:     Stranded,
+			field:    "attempts",
+			text:     "A team that answers %s%s wrongly is left with too few points to open the next clues",
+			advice:   "Lower the score that later clues need.",
 		})
 	}
 

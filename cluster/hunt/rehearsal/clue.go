@@ -157,6 +157,14 @@ func (c *clue) exhaustible() bool {
 	return c.guessable() && c.rule.Limit > 0 && c.rule.Limit <= rules.MaxSubmissions
 }
 
+// stops reports whether a team that uses up its attempts is left at the clue.
+func (c *clue) stops() bool { return c.exhaustible() && !c.rule.Continues }
+
+// continues reports whether such a team goes on, with few enough wrong answers to send them all.
+func (c *clue) continues() bool {
+	return c.exhaustible() && c.rule.Continues && c.rule.Limit <= maxWrongAnswers
+}
+
 // timeToExhaust returns the time to use up the attempts if each one has the longest cooldown.
 func (c *clue) timeToExhaust() fsm.Time {
 	return fsm.Time(c.rule.Limit) * c.rule.Cooldown.Wait(c.rule.Limit)

@@ -156,7 +156,8 @@ func (c *course) translate(cond rules.Cond) rules.Cond {
 
 // route returns the route that a clue is on, or nil.
 func (r *rehearsal) route(c *clue) *rules.Route {
-	if i := slices.IndexFunc(r.rules.Routes, func(route rules.Route) bool { return route.Round == c.Round }); i >= 0 {
+	isOfClue := func(route rules.Route) bool { return route.Round == c.rule.Round }
+	if i := slices.IndexFunc(r.rules.Routes, isOfClue); i >= 0 {
 		return &r.rules.Routes[i]
 	}
 	return nil

@@ -58,7 +58,7 @@ func (c *course) keyMishaps() (mishaps []decision) {
 		tooManyAttempts := clue.rule.Limit > maxWrongAnswers && clue.timeToExhaust() >= c.due(s)-s.start
 		if c.canMissClosing(clue) {
 			mishaps = append(mishaps, decision{i, abandon})
-		} else if clue.exhaustible() && clue.Skip == nil && !tooManyAttempts {
+		} else if clue.stops() && clue.Skip == nil && !tooManyAttempts {
 			mishaps = append(mishaps, decision{i, exhaust})
 		}
 

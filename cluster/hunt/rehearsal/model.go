@@ -324,10 +324,13 @@ func (c *clue) worstCase(m move) (worst setback) {
 		}
 	}
 
-	if givesUp := m == exhaust || m == unjudged || m == skip; givesUp && c.Skip == nil {
+	switch givesUp := m == exhaust || m == unjudged || m == skip; {
+	case m == exhaust && c.rule.Continues:
+		worst.points += c.Points
+	case givesUp && c.Skip == nil:
 		worst.lost = true
 		worst.wait = 0 // the team plays other clues meanwhile
-	} else if givesUp {
+	case givesUp:
 		worst.points += c.Points + c.Skip.Cost
 		worst.wait += micros(c.Skip.After)
 	}

@@ -91,6 +91,25 @@ var cases = []struct {
 		[2]string{"arrive: {station: s}, ", ""},
 	},
 	{
+		"a limit in a hunt with an order",
+		"order: fixed; clues: [{id: a, attempts: {limit: 1}, X}, {id: b, X}]", nil,
+		"stranded clues[0].attempts",
+		[2]string{"limit: 1", "limit: 1, then: continue"},
+	},
+	{
+		"a quiz whose last question is the finish",
+		"FINISH; order: fixed; attempts: {limit: 1, then: continue}; clues: [{id: a, X}, {id: z, X}]", nil,
+		"stranded clues[1].attempts",
+		[2]string{"FINISH; ", ""},
+	},
+	{
+		"a score that needs a quiz question",
+		"FINISH; clues: [{id: a, points: 5, attempts: {limit: 1, then: continue}, X}, {id: z, unlock: {score: 5}, X}]",
+		nil,
+		"stranded clues[0].attempts",
+		[2]string{"{score: 5}", "a"},
+	},
+	{
 		"the only key can be spent on a side clue",
 		"FINISH; keys: {start: 1}; clues: [{id: a, key_cost: 1, gives_keys: 1, X}, {id: side, key_cost: 1, X}, " +
 			"{id: z, unlock: a, key_cost: 1, X}]", nil,

@@ -24,7 +24,7 @@ const (
 	walkSteps   = 6
 )
 
-// move is what a team does with a clue. After exhaust and unjudged, it skips the clue if it can.
+// move is what a team does with a clue. After exhaust and unjudged, it skips the clue if it has to and can.
 type move uint8
 
 const (
@@ -118,7 +118,7 @@ type progress struct {
 	misses   uint32   // the wrong answers of misguess
 	hints    []string // taken
 	blocked  bool     // the team has no attempt left, or waits for staff
-	skipped  bool
+	skipped  bool     // or spent, which has the same effect
 }
 
 // affected reports whether a move other than solve has had an effect.
@@ -429,7 +429,7 @@ func (m *machine) submit(t *team, a action) {
 	}
 
 	steps := c.unlocks.solveSteps(a.clue)
-	if cmd.Match == game.Wrong {
+	if cmd.Match == game.Wrong && !rule.Continues {
 		steps = 2 * c.unlocks.checkSteps(a.clue)
 	}
 	result, err := game.DecodeResult[view.Submission](m.send(t, t.now, steps, cmd))
@@ -447,6 +447,9 @@ func (m *machine) submit(t *team, a action) {
 	case result.Verdict == view.VerdictArrived,
 		result.Verdict == view.VerdictPartial && p.tasks+1 < len(c.clues[a.clue].tasks):
 		p.tasks++
+	case result.Verdict == view.VerdictIncorrect && rule.Continues && result.Attempts == result.Limit:
+		p.skipped = true
+		t.keys += int64(rule.GivesKeys)
 	case result.Verdict == view.VerdictIncorrect:
 		p.cooldown = result.NextAttemptAt
 		p.blocked = result.Attempts == result.Limit

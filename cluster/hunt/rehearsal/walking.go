@@ -241,7 +241,10 @@ func (r *rehearsal) checkCrowding() {
 		f := c.finding(Crowding, "", "About %[2]d teams reach %[1]s within two minutes, and have to queue", teams)
 		f.Path = c.path
 		advice := "Start the teams a few minutes apart, or give them more stations to begin with."
-		if route != nil && !route.Spread {
+		if route != nil && c.Round == "" {
+			f.Path = "order"
+			advice = "Start the teams a few minutes apart, or make the stations a round with an order for each team."
+		} else if route != nil && !route.Spread {
 			round := slices.IndexFunc(r.doc.Rounds, func(round document.Round) bool { return round.ID == c.Round })
 			f.Path = fmt.Sprintf("rounds[%d].order", round)
 			advice = "Give each team its own order of the stations, or start the teams a few minutes apart."

@@ -66,6 +66,10 @@ type Clue struct {
 	Skip         *view.SkipOffer   `json:"skip,omitempty"`           // present while the clue can be given up
 	Accepted     []Guess           `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
 
+	// Spent is present if the team has used up its attempts and gone on, as in a quiz: the clue has opened what its
+	// solve would. Its state stays open, and it takes guesses again if an organizer grants attempts.
+	Spent bool `json:"spent,omitempty"`
+
 	Directions string `json:"directions,omitempty"` // Markdown; the way to the clue's place
 	After      string `json:"after,omitempty"`      // Markdown; present once the team has solved it
 	// Arrive is present until the team has arrived. The task, with its hints, choices and files, is then absent, and
@@ -145,7 +149,7 @@ type Round struct {
 
 	Description string `json:"description,omitempty"` // in a clue list: Markdown
 	Total       int    `json:"total,omitempty"`       // in a clue list: the round's number of clues, locked ones too
-	Solved      *int   `json:"solved,omitempty"`      // in a clue list: how many of them the team has solved or skipped
+	Solved      *int   `json:"solved,omitempty"`      // in a clue list: how many of them the team has solved, skipped or spent
 	Needed      int    `json:"needed,omitempty"`      // in a clue list: the next value of Solved that an at_least condition asks for, or the last
 }
 
@@ -180,6 +184,7 @@ func clue(c *content.Clue, progress *view.Clue, withSolution bool, now fsm.Time)
 		ClosesAt:      Time(progress.ClosesAt),
 		SolvedAt:      Time(progress.SolvedAt),
 		Attempts:      progress.Attempts,
+		Spent:         progress.Spent,
 		NextAttemptAt: cooldownEnd(progress, now),
 		Hints:         []view.Hint{},
 	}
@@ -314,7 +319,7 @@ func rounds(all []content.Round, clues []Clue) (out []Round) {
 	for i := range clues {
 		c := &clues[i]
 		n := done[c.Round]
-		if c.State == "solved" || c.State == "skipped" { // unlock conditions count both
+		if c.State == "solved" || c.State == "skipped" || c.Spent { // unlock conditions count all three
 			n++
 		}
 		done[c.Round] = n

@@ -162,7 +162,7 @@ func (h *Hunt) showsSolution(t *view.Team, c *view.Clue, complete bool) bool {
 	finished := complete && (c.Done() || clockStopped)
 	switch h.Texts.Solutions {
 	case "on_solve":
-		return finished || c.SolvedAt != 0
+		return finished || c.SolvedAt != 0 || c.Spent && c.Done()
 	case "on_finish":
 		return finished
 	}

@@ -30,6 +30,9 @@ type Team struct {
 	// absent in a hunt without keys, in lists, and in the response to a change of the team.
 	Keys *int64 `json:"keys,omitempty"`
 
+	// JoinedAt is when the first phone joined with the team's code, or when the team registered itself.
+	JoinedAt *fsm.Time `json:"joined_at,omitempty"`
+
 	Categories []string `json:"categories,omitempty"` // the sorted ids of the hunt's categories that it is in
 
 	Visitor bool `json:"visitor,omitempty"` // it has a generated name, and is deleted when it is idle
@@ -111,6 +114,7 @@ func profile(t *view.Team) Team {
 		Visitor:  t.Visitor,
 		JoinCode: t.JoinCode.String(),
 		Created:  t.Created,
+		JoinedAt: Time(t.JoinedAt),
 
 		Score:         t.Score,
 		Solves:        t.Solves,

@@ -32,6 +32,8 @@ const scanStep = 2048
 type Progress struct {
 	At     fsm.Time // at which clocks and unlocks were evaluated
 	Totals view.ProgressTotals
+	Absent view.ProgressTotals // the teams of Totals that have neither joined nor played
+	Done   int                 // see view.ProgressScan
 	Teams  []TeamProgress
 	More   bool // teams that match the filter were left out
 }
@@ -42,13 +44,15 @@ type TeamProgress struct {
 	CheckIn *CheckIn // nil if there is none
 }
 
-// CheckIn is the latest evidence of a team's location: a guess with a position, or the solve
-// of a station, which is a clue with a location or a code.
+// CheckIn is the latest evidence of a team's location: a guess with a position, an arrival, or the solve
+// of a clue that cannot be solved from elsewhere.
 type CheckIn struct {
 	At       fsm.Time
 	Clue     fsm.ClueID
 	Position view.Position // of the team's device; not valid for a station
 	Station  *geo.Point    // nil for a position, and for a station without a location
+
+	Missed bool // the position was sent for Clue, but the team has not shown that it got there
 }
 
 // Progress returns at most limit teams, the longest stuck first. It needs permission.Organize.
@@ -94,7 +98,7 @@ func (s *Service) Progress(
 	return out, nil
 }
 
-// scanProgress returns the first limit keys of all partitions, and sets p.Totals.
+// scanProgress returns the first limit keys of all partitions, and sets the counts of p.
 func scanProgress(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, f view.ProgressFilter, limit int,
 	c engine.Consistency, p *Progress,
@@ -106,6 +110,8 @@ func scanProgress(
 			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
 			part.Next = step.Next
 			part.Totals.Add(step.Totals)
+			part.Absent.Add(step.Absent)
+			part.Done += step.Done
 			if err != nil || part.Next == "" {
 				return part, err
 			}
@@ -116,6 +122,8 @@ func scanProgress(
 	for _, part := range parts {
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
+		p.Absent.Add(part.Absent)
+		p.Done += part.Done
 	}
 	return view.FirstKeys(keys, limit), oldest, err
 }
@@ -144,6 +152,9 @@ func progressRows(
 func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 	if row.Position.Valid {
 		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
+		last.Missed = !slices.ContainsFunc(row.Clues, func(c view.ClueProgress) bool {
+			return c.ID == row.PositionClue && (c.Guessed || c.ArrivedAt != 0)
+		})
 	}
 
 	isLatest := func(at fsm.Time) bool { return last == nil || at > last.At }
@@ -160,6 +171,7 @@ func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 		}
 		switch clue := d.Clue(c.ID); {
 		case clue == nil: // the partition has another version of the hunt
+		case !clue.ProvesPlace(): // a team can type the answer to a riddle about the town hall at home
 		case clue.Location != nil:
 			last = &CheckIn{At: c.DoneAt, Clue: c.ID, Station: clue.Location.Point}
 		case slices.ContainsFunc(clue.Answers, isCode):

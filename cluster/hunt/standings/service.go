@@ -20,6 +20,7 @@ type Service struct {
 
 	histories *aggregate.Shared[historyArgs, History]
 	stats     *aggregate.Shared[struct{}, view.Stats]
+	deadlines *aggregate.Shared[struct{}, view.Deadlines]
 }
 
 // New returns the service of a node.
@@ -29,5 +30,6 @@ func New(
 	s := &Service{engine: e, meta: e.Metadata(), catalog: catalog, snapshots: snapshots, values: values}
 	s.histories = aggregate.NewShared(aggregates, aggregate.IDHistory, s.readHistory)
 	s.stats = aggregate.NewShared(aggregates, aggregate.IDStats, s.readSharedStats)
+	s.deadlines = aggregate.NewShared(aggregates, aggregate.IDDeadlines, s.readDeadlines)
 	return s
 }

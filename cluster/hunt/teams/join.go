@@ -3,6 +3,7 @@ package teams
 import (
 	"context"
 	"encoding/binary"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -148,4 +149,31 @@ func codesLapsed(h *catalog.Hunt, now fsm.Time) bool {
 		over = max(over, doc.EndsAt)
 	}
 	return now.Std().Sub(over.Std()) > document.SuggestedRetain
+}
+
+// recordJoinTimeout bounds the wait of RecordJoin.
+const recordJoinTimeout = 2 * time.Second
+
+// RecordJoin sets the JoinedAt of a result of Join, for a phone that gets its token. It is best effort: a
+// player must be able to join while the team's partition takes no writes, and the team counts as present anyway once
+// it plays.
+func (s *Service) RecordJoin(ctx context.Context, session *access.Session, t *view.Team) {
+	cmd := &game.RecordJoin{Envelope: partition.Envelope{
+		Hunt:        session.Ref().ID,
+		Incarnation: session.Ref().Incarnation,
+		Team:        t.ID,
+		Generation:  t.Generation,
+	}}
+	if t.JoinedAt != 0 || s.meta.CheckLevel(ctx, cmd) != nil {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, recordJoinTimeout)
+	defer cancel()
+	recorded, _, err := Propose(ctx, s.engine, admission.Player, cmd)
+	if err != nil {
+		s.log.Debug("cannot record that a phone has joined", "hunt", cmd.Hunt, "team", t.ID, "err", err)
+		return
+	}
+	t.JoinedAt = recorded.JoinedAt
 }

@@ -38,6 +38,9 @@ type Clue struct {
 
 	// NoTieBreak leaves the time of its solve out of every criterion that is a time. Its points count.
 	NoTieBreak bool `cbor:"120,keyasint,omitempty" level:"3"`
+
+	// Continues makes the wrong answer that reaches Limit unlock what a solve would, as in a quiz.
+	Continues bool `cbor:"190,keyasint,omitempty" level:"3"`
 }
 
 // Arrival is how a team shows that it has reached a clue, before it gets the task. Values are stored: append only.

@@ -19,7 +19,7 @@ const (
 // CondOp is the operator of a Cond. Values are stored: append only.
 type CondOp uint8
 
-// In all conditions a skipped clue counts as solved, and delays exclude pauses.
+// In all conditions a skipped or spent clue counts as solved, and delays exclude pauses.
 const (
 	Always      CondOp = iota
 	Solved             // the team has solved Clue

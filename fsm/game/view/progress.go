@@ -33,6 +33,19 @@ type ProgressTotals struct {
 	NotBack int              `cbor:"2,keyasint,omitempty"`
 }
 
+// AddTeam counts a team.
+func (p *ProgressTotals) AddTeam(clock *Clock, notBack bool) {
+	// Without a clock a team may play on after the finish, so its clock still runs. Staff are not waiting for it.
+	if clock.Finished {
+		p.Clocks[ClockFinished]++
+	} else {
+		p.Clocks[clock.State]++
+	}
+	if notBack {
+		p.NotBack++
+	}
+}
+
 // Add adds other's counts.
 func (p *ProgressTotals) Add(other ProgressTotals) {
 	for state, n := range other.Clocks {
@@ -46,6 +59,9 @@ type ProgressScan struct {
 	Keys   []ProgressKey  `cbor:"1,keyasint,omitempty"` // of the teams that match: the first Limit, in order
 	Totals ProgressTotals `cbor:"2,keyasint,omitzero"`
 	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
+
+	Absent ProgressTotals `cbor:"190,keyasint,omitzero"`  // the teams of Totals that have neither joined nor played
+	Done   int            `cbor:"191,keyasint,omitempty"` // those whose clock runs although they have nothing left to answer
 }
 
 // TeamProgress is one row of a progress report.
@@ -59,6 +75,9 @@ type TeamProgress struct {
 	Position     Position   `cbor:"5,keyasint,omitempty"`
 	PositionAt   fsm.Time   `cbor:"6,keyasint,omitempty"`
 	PositionClue fsm.ClueID `cbor:"7,keyasint,omitempty"`
+
+	Absent bool `cbor:"190,keyasint,omitempty"` // it has neither joined nor played
+	Done   bool `cbor:"191,keyasint,omitempty"` // see ProgressScan
 }
 
 // ClueProgress is one cell of a progress report.
@@ -66,13 +85,13 @@ type ClueProgress struct {
 	ID         fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	State      ClueState  `cbor:"2,keyasint,omitempty"`
 	UnlockedAt fsm.Time   `cbor:"3,keyasint,omitempty"`
-	// DoneAt is the time of the solve, or else of the skip; zero if there is neither.
+	// DoneAt is the time of the solve, or else of the skip or of the answer that spent it; zero if there is none.
 	DoneAt  fsm.Time `cbor:"4,keyasint,omitempty"`
 	Guessed bool     `cbor:"5,keyasint,omitempty"` // the team's own guess solved it
 	// OpenFor is unpaused time. It is 0 unless the clue is open and the team is playing.
 	OpenFor   time.Duration `cbor:"6,keyasint,omitempty"`
 	Attempts  uint32        `cbor:"7,keyasint,omitempty"` // incorrect answers
-	Exhausted bool          `cbor:"8,keyasint,omitempty"` // it is open, and no attempt is left
+	Exhausted bool          `cbor:"8,keyasint,omitempty"` // it is open or spent, and no attempt is left
 	Hints     uint32        `cbor:"9,keyasint,omitempty"` // taken
 
 	Away      bool     `cbor:"15,keyasint,omitempty"` // see Clue
@@ -88,11 +107,12 @@ const (
 	ClueSolved
 	ClueSkipped
 	ClueClosed
+	ClueSpent // no attempt is left, and the team has gone on
 )
 
-// String returns the state's name in the API.
+// String returns the state's name in the API, where a spent clue is an open one with a flag.
 func (s ClueState) String() string {
-	return nameOf(s, "open", "pending", "solved", "skipped", "closed")
+	return nameOf(s, "open", "pending", "solved", "skipped", "closed", "open")
 }
 
 // FirstKeys sorts keys, and returns at most limit.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 )
@@ -49,8 +50,8 @@ type Team struct {
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
 	// NextChange is when a clue is offered, unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
-	// Complete means that the team has solved the finish clue. In a hunt without one, it has played, and has no
-	// clue left to unlock or to answer. A guess that awaits a judge does not count: it may be anything.
+	// Complete means that the team has solved or spent the finish clue. In a hunt without one, it has played, and has
+	// no clue left to unlock or to answer. A guess that awaits a judge does not count: it may be anything.
 	Complete bool `cbor:"35,keyasint,omitempty"`
 	// Keys is nil in a hunt without keys.
 	Keys *Keys `cbor:"95,keyasint,omitempty"`
@@ -69,6 +70,8 @@ type Team struct {
 	ClaimedSolves uint32 `cbor:"61,keyasint,omitempty"` // solves that count at a time that a phone claimed
 	// InFinishGrace means that the team has finished, but guesses that were queued still count. Only GetTeam sets it.
 	InFinishGrace bool `cbor:"62,keyasint,omitempty"`
+
+	JoinedAt fsm.Time `cbor:"190,keyasint,omitempty"` // of its first phone; zero if none has joined
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.
@@ -159,6 +162,10 @@ type Clue struct {
 	Closed   bool       `cbor:"14,keyasint,omitempty"` // ClosesAt has passed
 	Skipped  bool       `cbor:"15,keyasint,omitempty"`
 	Skip     *SkipOffer `cbor:"16,keyasint,omitempty"` // nil unless the clue is open and can be skipped
+
+	// Spent means that the team has gone on after wrong answers, and has not solved the clue since. It may have
+	// attempts again.
+	Spent bool `cbor:"190,keyasint,omitempty"`
 
 	GivesKeys uint32 `cbor:"95,keyasint,omitempty"` // for solving or skipping it
 
@@ -292,3 +299,32 @@ func (s *Starts) Add(other Starts) {
 		s.Last = max(s.Last, other.Last)
 	}
 }
+
+// GetDeadlines returns the deadlines of the teams on the leaderboard. It visits teams until their deadlines differ.
+type GetDeadlines struct{}
+
+func (GetDeadlines) Number() Number[Deadlines] { return 190 }
+
+// FeatureLevel implements feature.Leveled.
+func (GetDeadlines) FeatureLevel() feature.Level { return 3 }
+
+// Deadlines is the range of the times at which the clocks of some teams end. The zero value is that of no teams.
+type Deadlines struct {
+	First fsm.Time `cbor:"1,keyasint,omitempty"`
+	Last  fsm.Time `cbor:"2,keyasint,omitempty"` // never if a team has no deadline
+}
+
+// deadlineSpread is how far apart deadlines may be that count as one. Clocks that start when a hunt leaves draft start
+// when their partition learns of that, which is not at the same instant in all.
+const deadlineSpread = fsm.Time(5 * time.Second / time.Microsecond)
+
+// Add includes other teams.
+func (d *Deadlines) Add(other Deadlines) {
+	if other.First != 0 {
+		d.First = min(cmp.Or(d.First, fsm.Never), other.First)
+		d.Last = max(d.Last, other.Last)
+	}
+}
+
+// Differ reports whether the teams do not share a deadline.
+func (d Deadlines) Differ() bool { return d.Last == fsm.Never || d.Last-d.First > deadlineSpread }

@@ -52,6 +52,7 @@ type EntryType string
 // The types of entries.
 const (
 	EntryRegistered        EntryType = "registered"
+	EntryJoined            EntryType = "joined"
 	EntryUpdated           EntryType = "updated"
 	EntryStarted           EntryType = "started"
 	EntryTokenRotated      EntryType = "token_rotated"

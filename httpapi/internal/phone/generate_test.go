@@ -65,6 +65,8 @@ func (g *generator) hunt(mode string, now fsm.Time) object {
 	g.maybe(2, h, "finish_clue", clueID(len(clues)-1))
 	g.maybe(6, h, "ends_at", now+15*minute)
 	g.maybe(2, h, "after_end", "unranked")
+	g.maybe(5, h, "order", "fixed")
+	g.maybe(2, h, "matching", "forgiving")
 	g.maybe(5, h, "divisions", []object{{"id": "short", "rounds": []string{"round-a"}}, {"id": "long"}})
 	g.maybe(2, h, "attempts", object{"cooldown": "none"}, object{"cooldown": object{"after": 1, "base": "20s"}})
 	g.maybe(2, h, "clock", object{"start": "team"}, object{"start": "team", "limit": "15m"},
@@ -111,7 +113,8 @@ func (g *generator) clue(i int, mode string, later fsm.Time) object {
 	}
 	g.maybe(2, c, "round", "round-a", "round-a", "round-b")
 	g.maybe(4, c, "nudges", []object{{"value": "almost", "reply": translated("Nearly")}})
-	g.maybe(4, c, "attempts", object{"limit": 2}, object{"cost": 2}, object{"penalty": "1m", "only_if_solved": true})
+	g.maybe(3, c, "attempts", object{"limit": 2}, object{"cost": 2}, object{"penalty": "1m", "only_if_solved": true},
+		object{"limit": 1, "then": "continue"})
 	g.maybe(4, c, "skip", object{"cost": 3}, object{"after": "2m", "penalty": "5m"})
 	g.maybe(10, c, "closes_at", later)
 	g.maybe(2, c, "hints", []object{

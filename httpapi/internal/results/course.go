@@ -67,6 +67,7 @@ func newCourse(doc *document.Document, divisionRounds []string) *course {
 		default:
 			// The order is fixed only if each control follows the previous one, by a route or by its condition.
 			routed := c.Round == previous.Round && round != nil && round.Open == 1 && !round.Spread
+			routed = routed || doc.Ordered && c.Round == "" && previous.Round == ""
 			chained := c.Unlock.Op == rules.Solved && c.Unlock.Clue == previous.ID
 			out.ordered = out.ordered && (routed || chained)
 			if round != out.round {

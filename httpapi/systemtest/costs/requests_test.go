@@ -84,6 +84,7 @@ var bodies = map[*rest.Operation]string{
 	rest.ReportPhone.Operation:    `{"phone":"$N"}`,
 	rest.SendNotice.Operation:     `{"text":"Lunch"}`,
 	rest.CreateWebhook.Operation:  `{"url":"https://example.org/$N"}`,
+	rest.ResetHunt.Operation:      `{}`,
 	rest.EraseHunt.Operation:      `{"photos":true,"positions":true}`,
 
 	rest.CreateTeam.Operation:        `{"name":"Team $N"}`,
@@ -137,6 +138,7 @@ var neverSucceed = map[*rest.Operation]string{
 	rest.StartSignIn.Operation:  "it needs an identity provider, and reads no hunt",
 	rest.FinishSignIn.Operation: "it needs an identity provider, and reads no hunt",
 	rest.RestoreHunt.Operation:  "it needs a backup, and only admins may call it",
+	rest.ResetHunt.Operation:    "it needs a draft, and does what resetTeam does in the steps of eraseHunt",
 	rest.AwardPrizes.Operation:  "it needs the end of the hunt, and reads what previewAwards does",
 }
 

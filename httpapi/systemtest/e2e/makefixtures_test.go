@@ -85,6 +85,7 @@ func makeFixture(t *testing.T) string {
 	f.AdminToken = c.AdminToken()
 	f.TeamToken = firstString(red, "token")
 	f.JoinCode = firstString(c.mustSend("GET", "/v1/hunts/log-open/teams/red", ""), "join_code")
+	c.mustSend("POST", "/v1/hunts/log-open/join", `{"code": "`+f.JoinCode+`"}`)
 	for _, path := range reads {
 		f.Responses[path] = c.response(strongRead(path))
 		if hunt, ok := f.Responses[path].(map[string]any); ok {

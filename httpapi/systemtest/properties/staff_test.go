@@ -225,7 +225,7 @@ func checkMove(tr *trial, hunt object) {
 	w.setTime(w.now + 4*3600_000_000) // after all timers
 	before, atHome := everything(), w.result()
 	if r := w.send("PATCH", huntPath+"/teams/red", adminToken, object{"division": away}); r.Code != http.StatusOK {
-		if !strings.Contains(r.Body.String(), "has skipped clue") {
+		if !strings.Contains(r.Body.String(), "could not have reached") {
 			tr.Fatalf("the move failed: %s", r.Body)
 		}
 		tr.count("a skip prevents the move", true)

@@ -106,6 +106,7 @@ type Answer struct {
 	// For text. The default is the hunt's.
 	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
 	// For text: 1 forgives one wrong, missing, extra or swapped letter in a word of five letters or more.
+	// In a hunt with forgiving matching that is the default, and 0 turns it off.
 	Typos int `field:"typos" max:"1" kinds:"text" level:"2"`
 	// For text: whole words that do not count in the answer or in a guess, such as articles.
 	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text" level:"2"`
@@ -135,6 +136,7 @@ type Answer struct {
 	Translations []string // of a text: Value in other languages, which match alike
 
 	Explicit bool // the document sets Normalize, which is kept even if it equals the default
+	NoTypos  bool `json:",omitempty"` // the document sets Typos to 0, against a hunt that forgives one
 	Multiple bool // Value was a list and is separated by commas; teams may select several choices
 }
 
@@ -157,6 +159,9 @@ type Clue struct {
 	Nudges  []Answer
 	Choices []string // ids
 	Limited bool     // attempts are limited, or a limit would be of no use
+
+	// Forgiving has the codes of the hunt's languages if its matching is forgiving, and is otherwise empty.
+	Forgiving []string `json:",omitempty"`
 
 	Series string // the id of the hunt's first run, or empty
 	Secret string `json:"-"` // of a PerTeam answer; never sent to phones

@@ -41,7 +41,7 @@ func checkChoice(a *Answer, c *Clue, report Report) {
 
 func warnChoice(_ *Answer, c *Clue, report Report) {
 	if !c.Limited {
-		report("", "a team can try every choice; limit the attempts to 1")
+		report("", "a team can try every choice; allow one attempt, and let teams continue after a wrong answer")
 	}
 }
 

@@ -15,6 +15,7 @@ type Cost struct {
 func (c *Clue) Cost() (cost Cost) {
 	const perEntry, perPoint = 100 * time.Nanosecond, 200 * time.Nanosecond
 	const perInstruction, perNormalization = 30 * time.Nanosecond, 60 * time.Nanosecond
+	const perComparedByte, perRewriting = 20 * time.Nanosecond, time.Microsecond
 
 	for _, a := range slices.Concat(c.Answers, c.Nudges) {
 		variants := time.Duration(1 + len(a.Translations))
@@ -26,6 +27,15 @@ func (c *Clue) Cost() (cost Cost) {
 		if a.isLenient() {
 			cost.PerByte += variants * perNormalization
 		}
+		if c.forgives(&a) {
+			cost.Fixed += variants * (perEntry + perComparedByte*time.Duration(len(a.Value)))
+			if len(a.Ignore) > 0 {
+				cost.PerByte += variants * perRewriting
+			}
+		}
+	}
+	if len(c.Forgiving) > 0 {
+		cost.PerByte += perRewriting
 	}
 	return cost
 }

@@ -66,7 +66,7 @@ type span struct{ start, end int }
 func lenientTexts(c *Clue) (list []lenientText) {
 	for index := range len(c.Answers) + len(c.Nudges) {
 		a := c.entry(index)
-		if !a.isLenient() {
+		if !a.isLenient() || c.forgives(a) {
 			continue
 		}
 		list = append(list, newLenientText(index, a))
@@ -201,9 +201,15 @@ func withinOneEdit(a, b []rune) bool {
 // matchLenient matches a guess that no entry accepts as it was typed, and returns the entry's index or noMatch. Typos
 // are tried last, so that a guess which spells another answer or a nudge is never taken for a typo.
 func (m *Matcher) matchLenient(guess string) int {
-	split := splitWords(guess)
-	typo := noMatch
-	var mistyped string
+	exact, typo, mistyped := m.forgiving.match(guess)
+	if exact != noMatch {
+		return exact
+	}
+
+	var split words
+	if m.lenient != nil {
+		split = splitWords(guess)
+	}
 	for i := range m.lenient {
 		t := &m.lenient[i]
 		stripped := t.strip(split)

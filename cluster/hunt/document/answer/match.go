@@ -87,7 +87,7 @@ type Result struct {
 	Reply  string // of the entry that matched, or the reason why the guess was not judged
 	Index  int    // of the answer, if Match is Correct or Pending
 
-	Lenient bool // it matched only because of Answer.Typos or Answer.Ignore
+	Lenient bool // it matched only because of Answer.Typos, Answer.Ignore or Clue.Forgiving
 }
 
 // Matcher matches guesses against one clue. It is immutable and safe for concurrent use.
@@ -95,7 +95,8 @@ type Matcher struct {
 	clue  *Clue
 	kinds []kindMatcher // in the order of bySyntax
 
-	lenient []lenientText
+	lenient   []lenientText
+	forgiving *forgivingMatcher // nil if the clue has no such entry
 }
 
 // kindMatcher is the matcher of one kind, with what Match needs to know about it.
@@ -126,7 +127,7 @@ func NewMatcher(c *Clue) *Matcher {
 		}
 	}
 
-	m := &Matcher{clue: c, lenient: lenientTexts(c)}
+	m := &Matcher{clue: c, lenient: lenientTexts(c), forgiving: newForgivingMatcher(c)}
 	for _, k := range bySyntax {
 		if byKind[k] != nil {
 			m.kinds = append(m.kinds, kindMatcher{matcher: byKind[k], takes: kinds[k].takes, accepts: c.Has(k)})
@@ -169,7 +170,7 @@ func (m *Matcher) Match(g Guess) Result {
 		best = min(best, index)
 	}
 
-	if best == noMatch && m.lenient != nil && g.form() == typed {
+	if best == noMatch && (m.lenient != nil || m.forgiving != nil) && g.form() == typed {
 		best = m.matchLenient(g.Text)
 		r.Lenient = best != noMatch
 	}

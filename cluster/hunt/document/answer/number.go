@@ -67,12 +67,15 @@ func readNumber(guess string) (readings []*big.Rat) {
 }
 
 // numberMatcher computes with fractions, so a guess at the edge of the tolerance is always correct.
-type numberMatcher struct{ entries[interval] }
+type numberMatcher struct {
+	entries[interval]
+	vocabulary vocabulary // empty unless the hunt's matching is forgiving
+}
 
 // interval includes its bounds.
 type interval struct{ low, high *big.Rat }
 
-func newNumberMatcher(*Clue) matcher { return &numberMatcher{} }
+func newNumberMatcher(c *Clue) matcher { return &numberMatcher{vocabulary: vocabularyOf(c.Forgiving)} }
 
 func (m *numberMatcher) add(index int, a *Answer) {
 	value := parseDecimal(a.Value)
@@ -82,6 +85,11 @@ func (m *numberMatcher) add(index int, a *Answer) {
 
 func (m *numberMatcher) match(g Guess) (int, uint64, error) {
 	readings := readNumber(g.Text)
+	if readings == nil && len(m.vocabulary) > 0 {
+		if n, isWord := m.vocabulary.number(Alnum.Apply(g.Text)); isWord {
+			readings = []*big.Rat{big.NewRat(int64(n), 1)}
+		}
+	}
 	if readings == nil {
 		return noMatch, 0, errNotNumber
 	}

@@ -105,7 +105,9 @@ var (
 
 func warnText(a *Answer, c *Clue, report Report) {
 	warnNumber(a, c, report)
-	warnRomanTypo(a, report)
+	if !c.forgives(a) { // forgiving matching compares the numerals
+		warnRomanTypo(a, report)
+	}
 	switch form := a.Normalize.Apply(a.Value); {
 	case form == "":
 		report("", "matching ignores all of %s, so a guess must be exactly that text", quote(a.Value))

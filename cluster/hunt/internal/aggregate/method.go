@@ -32,6 +32,7 @@ const (
 	IDPrizeStatus     ID = 80
 	IDSweepPrize      ID = 81
 	IDAnnouncedAwards ID = 160
+	IDDeadlines       ID = 190
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

@@ -76,6 +76,9 @@ func (g *Graph) SealsArrival(i int) bool {
 	return obstacle == None
 }
 
+// Continues reports whether wrong answers to clue i can unlock what follows it.
+func (g *Graph) Continues(i int) bool { return g.rules.Clues[i].Continues }
+
 // Codes returns the sorted arguments of seal.DeriveCode that packs need.
 func (g *Graph) Codes() []string {
 	var codes []string
@@ -207,7 +210,7 @@ func (g *Graph) build(included []bool, route []fsm.ClueID) *builder {
 	}
 
 	if finish, ok := g.index[g.rules.Finish]; ok {
-		ending = seal.Solved(finish)
+		ending = b.or(seal.Solved(finish), b.unprotectedIf(g.rules.Clues[finish].Continues, seal.Task(finish)))
 	}
 	b.connect(ending, seal.Ending)
 	b.connect(b.unprotected(seal.Start), seal.Intro)
@@ -335,7 +338,8 @@ func (b *builder) addSolve(i int) {
 	}
 	b.connect(solved, seal.Solved(i))
 
-	// A clue is done once it is solved or skipped.
+	// A clue is done once it is solved, skipped or spent.
 	b.connect(seal.Solved(i), seal.Done(i))
 	b.connect(b.unprotectedIf(b.rules.Clues[i].Skip != nil, seal.Unlocked(i)), seal.Done(i))
+	b.connect(b.unprotectedIf(b.rules.Clues[i].Continues, seal.Task(i)), seal.Done(i))
 }

@@ -102,7 +102,7 @@ func (s *Sealer) Earned(t *view.Team, found map[fsm.ClueID][]uint32) map[seal.No
 		release(seal.Unlocked(i), true)
 		release(seal.Task(i), !c.Away)
 		release(seal.Solved(i), c.SolvedAt != 0)
-		release(seal.Done(i), c.Skipped)
+		release(seal.Done(i), c.Skipped || c.Spent)
 		release(seal.Passed(i), c.Pending || c.Closed)
 		for p, id := range s.graph.rules.Clues[i].Parts.IDs {
 			release(seal.Part(i, p), !c.Away && slices.Contains(found[c.ID], id))

@@ -170,6 +170,6 @@ func (h *Hunt) completed(t *state.Team) bool {
 	}
 	return len(h.Numbers) > 0 && !slices.ContainsFunc(h.Numbers, func(n uint32) bool {
 		p := t.Progress(n)
-		return !p.Solved && !p.Skipped
+		return !p.Solved && !p.Skipped && p.Spent == 0
 	})
 }

@@ -144,6 +144,9 @@ func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
 	return k
 }
 
+// ClockDeadline returns the Deadline of t's view.Clock.
+func (h *Ruleset) ClockDeadline(t *Team, now fsm.Time) fsm.Time { return h.clock(t, now).Deadline }
+
 func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
 	started := h.Start(t) != fsm.Never
 	expired := now >= h.limitAt(t)

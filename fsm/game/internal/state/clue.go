@@ -27,10 +27,35 @@ func AttemptLimit(r *rules.Clue, p Progress) uint32 {
 	return uint32(min(int64(r.Limit)+p.Granted, math.MaxUint32))
 }
 
+// Exhausted reports whether an unsolved clue has no attempt left.
+func Exhausted(r *rules.Clue, p Progress) bool {
+	limit := AttemptLimit(r, p)
+	return !p.Solved && limit > 0 && p.Attempts >= limit
+}
+
+// SpendsAt reports whether a team goes on without solving a clue once it has given that many wrong answers. The clue
+// is then called spent. Attempts that staff grant let the team answer it again, but lock nothing again, so they do
+// not count here.
+func SpendsAt(r *rules.Clue, wrongAnswers uint32) bool {
+	return r.Continues && r.Limit > 0 && wrongAnswers >= r.Limit
+}
+
+// SkipTerms returns the terms on which a team may skip an unsolved clue, or nil if it may not.
+func (h *Ruleset) SkipTerms(r *rules.Clue, p Progress) *rules.Skip {
+	switch {
+	case p.Spent != 0: // it has gone on already
+		return nil
+	case r.Continues && Exhausted(r, p) && r.ID != h.Rules.Finish:
+		// The team ran out of attempts before an edit made the clue continue. A free skip lets it go on too.
+		return new(rules.Skip)
+	}
+	return r.Skip
+}
+
 // CheckAttempt returns AttemptsExhausted or Cooldown if the clue may not be answered.
 func CheckAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses, imported bool, now fsm.Time) *fsm.Error {
-	if limit := AttemptLimit(r, p); !p.Solved && limit > 0 && p.Attempts >= limit {
-		return fsm.Errorf(fsm.AttemptsExhausted, "all %d attempts on clue %s are spent", limit, r.ID)
+	if Exhausted(r, p) {
+		return fsm.Errorf(fsm.AttemptsExhausted, "all %d attempts on clue %s are spent", AttemptLimit(r, p), r.ID)
 	}
 	if next := NextAttempt(r, t, p, pauses); !imported && now < next {
 		return WaitUntil(fsm.Cooldown, "too many wrong answers; this clue accepts no answer", next, now)

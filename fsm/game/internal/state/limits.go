@@ -83,6 +83,7 @@ const (
 	teamMemory       = 1100
 	TombstoneMemory  = 400
 	divisionMemory   = 400 // a team may be the only one of its division
+	rareMemory       = 192
 	itemMemory       = 256
 	hintMemory       = 80
 	chargeMemory     = 80

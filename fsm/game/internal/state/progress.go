@@ -49,7 +49,8 @@ type rareProgress struct {
 	ClaimedAt   fsm.Time // the claimed time of the solve, if it is Offline or met a deadline by it
 
 	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review
-	PendingAt fsm.Time // of the first such photo, whatever became of it; 0 if there was none
+	Spent     uint32   // journal position, from 1, of the wrong answer after which the team went on; see SpendsAt
+	PendingAt fsm.Time // of the first photo that was queued, whatever became of it; 0 if there was none
 }
 
 // Grant says how a solve counts. Values are stored: append only.

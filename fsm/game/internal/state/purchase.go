@@ -41,7 +41,7 @@ func (h *Ruleset) Balance(t *Team) int64 {
 		}
 		rule := &h.Rules.Clues[i]
 		keys -= int64(min(t.Purchases()[n].Paid, rule.KeyCost))
-		if rule.GivesKeys > 0 && t.Progress(n).doneAt() != fsm.Never {
+		if rule.GivesKeys > 0 && t.doneAt(n) != fsm.Never {
 			keys += int64(rule.GivesKeys)
 		}
 	}

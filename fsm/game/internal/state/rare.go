@@ -19,6 +19,7 @@ type rareState struct {
 	categories  rules.CategorySet
 	meta        string
 	opened      fsm.Time
+	joined      fsm.Time
 	releases    map[uint32]fsm.Time // by clue number; see ExportedRelease
 }
 
@@ -71,4 +72,21 @@ func (t *Team) SetOpened(at fsm.Time) {
 	if at != t.Opened() {
 		t.editRare().opened = at
 	}
+}
+
+// JoinedAt returns when the first phone joined t, or 0.
+func (t *Team) JoinedAt() fsm.Time {
+	switch {
+	case t.CreatorJoined:
+		return t.Created
+	case t.rare == nil:
+		return 0
+	}
+	return t.rare.joined
+}
+
+// SetJoinedAt replaces the result of JoinedAt for a team that an organizer has registered.
+func (t *Team) SetJoinedAt(at fsm.Time) {
+	t.editRare().joined = at
+	t.Retained += rareMemory
 }

@@ -14,15 +14,14 @@ func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) 
 	clock := u.H.clock(u.T, now)
 	notBack := u.NotBack(clock)
 
-	// Without a clock a team may play on after the finish, so its clock still runs. Staff are not waiting for it.
-	if clock.Finished {
-		s.Totals.Clocks[view.ClockFinished]++
-	} else {
-		s.Totals.Clocks[clock.State]++
+	s.Totals.AddTeam(clock, notBack)
+	if u.T.Absent() {
+		s.Absent.AddTeam(clock, notBack)
 	}
-	if notBack {
-		s.Totals.NotBack++
+	if u.Done(clock) {
+		s.Done++
 	}
+
 	switch {
 	case !onlyNotBack:
 		s.Keys = append(s.Keys, view.ProgressKey{Order: -int64(u.Stuck(clock, now)), Team: u.T.ID})
@@ -38,6 +37,21 @@ func (u *Unlocks) NotBack(k *view.Clock) bool {
 	return started && !k.Finished && u.H.Rules.Finish != "" && u.T.Kind != view.Test
 }
 
+// Done reports whether the team's clock runs although it has nothing left to answer, as at the end of a quiz. It is
+// false in a hunt with a finish clue.
+func (u *Unlocks) Done(k *view.Clock) bool {
+	if u.H.Rules.Finish != "" || k.State != view.ClockRunning && k.State != view.ClockPaused || u.T.Clues.Len() == 0 {
+		return false
+	}
+	for i, n := range u.H.Numbers {
+		p := u.T.Progress(n)
+		if u.H.DivisionHas(u.T, uint16(n)) && !p.Solved && !p.Skipped && !Exhausted(&u.H.Rules.Clues[i], p) {
+			return false
+		}
+	}
+	return true
+}
+
 func (u *Unlocks) state(i int, p Progress, now fsm.Time) view.ClueState {
 	switch {
 	case p.Solved:
@@ -46,6 +60,8 @@ func (u *Unlocks) state(i int, p Progress, now fsm.Time) view.ClueState {
 		return view.ClueSkipped
 	case p.Pending != 0:
 		return view.CluePending
+	case p.Spent != 0 && Exhausted(&u.H.Rules.Clues[i], p):
+		return view.ClueSpent
 	case u.H.Missed(u.H.Rules.Clues[i].Closes, 0, now):
 		return view.ClueClosed
 	}
@@ -61,7 +77,7 @@ func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
 	advanced := u.H.firstPlay(u.T)
 	since := fsm.Never
 	for p := range u.T.Clues.All() {
-		if at := p.passedAt(); at != fsm.Never {
+		if at := p.passedAt(u.T); at != fsm.Never {
 			advanced = max(advanced, at)
 		}
 	}
@@ -89,9 +105,11 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 		c.Guessed = p.Accepted.Len() > 0
 	case view.ClueSkipped:
 		c.DoneAt = p.SkippedAt
+	case view.ClueSpent:
+		c.DoneAt = u.T.PlayTime(p.Spent)
+		c.Exhausted = true
 	case view.ClueOpen:
-		limit := AttemptLimit(rule, p)
-		c.Exhausted = limit != 0 && p.Attempts >= limit
+		c.Exhausted = Exhausted(rule, p)
 		if playing {
 			c.OpenFor = Duration(u.H.Rules.Pauses.Between(unlockedAt, now))
 		}

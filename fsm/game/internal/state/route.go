@@ -44,7 +44,7 @@ func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
 		if i >= open {
 			times[s.Clue] = passed[i-open]
 		}
-		at := min(t.countedProgress(uint32(s.Clue)).passedAt(), cmp.Or(s.Closes, fsm.Never))
+		at := min(t.countedProgress(uint32(s.Clue)).passedAt(t), cmp.Or(s.Closes, fsm.Never))
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)
 	}

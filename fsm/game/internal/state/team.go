@@ -52,12 +52,13 @@ type Team struct {
 	Items     []Item       // its questions and photos, oldest first
 	Lineage
 
-	Name         string
-	JoinCode     joincode.Sealed
-	Position     uint32   // see CreateTeam.Position
-	VisitDay     view.Day // see CreateTeam.VisitDay
-	IgnoresDates bool     // conditions on the date hold for it; only for a test team, from feature level 3
-	StartedAt    fsm.Time // StartsAt if the team took it, else 0
+	Name          string
+	JoinCode      joincode.Sealed
+	Position      uint32   // see CreateTeam.Position
+	VisitDay      view.Day // see CreateTeam.VisitDay
+	IgnoresDates  bool     // conditions on the date hold for it; only for a test team, from feature level 3
+	CreatorJoined bool     // it was registered by one of its own phones; see JoinedAt
+	StartedAt     fsm.Time // StartsAt if the team took it, else 0
 
 	CodeStrikes, LastCodeStrike uint32 // as in Progress, of codes that belong to no unlocked clue
 
@@ -86,6 +87,9 @@ func (t *Team) IdleSince() fsm.Time { return max(t.Created, t.LastEvent) }
 func (t *Team) HasRow() bool {
 	return t.Generation > 0 && t.Kind != view.Test && t.Status == view.Active && !t.Unindexed
 }
+
+// Absent reports whether t has neither joined nor played. A team that plays on paper or through the API never joins.
+func (t *Team) Absent() bool { return t.JoinedAt() == 0 && !t.Retention.Played }
 
 // AwaitsStart reports whether t has an assigned start, and has not played.
 func (t *Team) AwaitsStart() bool { return t.StartsAt != 0 && !t.Retention.Played }
@@ -194,6 +198,7 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 		Meta:        t.Meta(),
 		Visitor:     t.IsVisitor(),
 		Created:     t.Created,
+		JoinedAt:    t.JoinedAt(),
 		Generation:  t.Generation,
 		SealedCode:  t.JoinCode,
 		PackVersion: t.PackVersion(),

@@ -33,9 +33,9 @@ func (u *Unlocks) At(i int) fsm.Time {
 }
 
 // earliest returns the first time at which a gate of a clue was open while it applied. A
-// clue that is solved, skipped or bought, or that an organizer unlocked, needs no gate.
+// clue that is solved, skipped, spent or bought, or that an organizer unlocked, needs no gate.
 func (u *Unlocks) earliest(clue uint16) fsm.Time {
-	return min(max(u.T.countedProgress(uint32(clue)).doneAt(), u.H.firstPlay(u.T)), u.reached(clue))
+	return min(max(u.T.doneAt(uint32(clue)), u.H.firstPlay(u.T)), u.reached(clue))
 }
 
 // reached is earliest without regard to the clue's own solve or skip.
@@ -118,11 +118,11 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	pauses := g.pauses
 	switch cond.Op {
 	case rules.Solved:
-		return u.T.countedProgress(uint32(cond.Clue)).doneAt()
+		return u.T.doneAt(uint32(cond.Clue))
 	case rules.SinceStart:
 		return pauses.Add(u.start(g), cond.Delay)
 	case rules.SinceSolve:
-		return pauses.Add(u.T.countedProgress(uint32(cond.Clue)).doneAt(), cond.Delay)
+		return pauses.Add(u.T.doneAt(uint32(cond.Clue)), cond.Delay)
 	case rules.SinceUnlock:
 		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
 	case rules.AtTime:
@@ -242,14 +242,14 @@ func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
 	return changes
 }
 
-// solvedCount returns when the team had solved or skipped k clues, or never.
+// solvedCount returns when the team had solved, skipped or spent k clues, or never.
 func (u *Unlocks) solvedCount(k int) fsm.Time {
 	if k > u.T.Clues.Len() {
 		return fsm.Never
 	}
 	if u.solves == nil {
 		for _, row := range u.T.Clues.Rows {
-			at := u.T.countedProgress(uint32(row.Clue)).doneAt()
+			at := u.T.doneAt(uint32(row.Clue))
 			// Revoking a clue locks nothing again. But under the installed rules alone, it could not have been solved.
 			if u.CurrentOnly && u.H.Scoring.prices(uint32(row.Clue)).Revoked {
 				at = fsm.Never
@@ -261,8 +261,11 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 	return u.solves[k-1]
 }
 
-// doneAt returns when the clue was solved or skipped, or never.
-func (p Progress) doneAt() fsm.Time {
+// doneAt returns when t solved, skipped or spent a clue. It is never if it has not, or if the clue does not count.
+func (t *Team) doneAt(clue uint32) fsm.Time { return t.countedProgress(clue).doneAt(t) }
+
+// doneAt is Team.doneAt for a progress of t, whether or not its clue counts.
+func (p Progress) doneAt(t *Team) fsm.Time {
 	at := fsm.Never
 	if p.Solved {
 		at = p.PlayedAt()
@@ -270,11 +273,14 @@ func (p Progress) doneAt() fsm.Time {
 	if p.Skipped {
 		at = min(at, p.SkippedAt)
 	}
+	if p.Spent != 0 {
+		at = min(at, t.PlayTime(p.Spent))
+	}
 	return at
 }
 
-// passedAt returns when the clue stopped holding up a route, or never. A photo need not have been judged.
-func (p Progress) passedAt() fsm.Time { return min(p.doneAt(), cmp.Or(p.PendingAt, fsm.Never)) }
+// passedAt returns when the clue stopped holding up a route of t, or never. A photo need not have been judged.
+func (p Progress) passedAt(t *Team) fsm.Time { return min(p.doneAt(t), cmp.Or(p.PendingAt, fsm.Never)) }
 
 // UnlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
 // should share one Unlocks instead.

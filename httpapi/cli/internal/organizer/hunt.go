@@ -27,7 +27,7 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntFreeze(a), huntReveal(a), huntAddPause(a), huntRemovePause(a), huntBudget(a), huntRepairTime(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a), huntSharedAnswers(a),
 		huntLatePlay(a), huntAcceptLate(a), huntDismissLate(a),
-		huntResults(a), huntExport(a), huntErase(a), huntRetention(a),
+		huntResults(a), huntExport(a), huntReset(a), huntErase(a), huntRetention(a),
 		huntExportTexts(a), huntImportTexts(a), huntRunAgain(a), huntVisits(a),
 		huntDelete(a), huntValidate(a), huntRehearse(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))

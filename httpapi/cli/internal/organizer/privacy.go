@@ -15,6 +15,46 @@ import (
 	"cairn/httpapi/rest"
 )
 
+func huntReset(a *command.App) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "reset HUNT --yes",
+		Short: "Make a hunt a draft again, and discard all play",
+		Long: `Make the hunt a draft, and discard the guesses, points, hints, questions and photos of all
+teams. The clues, the teams and their codes stay, and phones stay signed in. So do announcements,
+and prizes that were won. If the command is interrupted, run it again.`,
+		Example: "  cairn hunt reset spring --yes",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			if !yes {
+				return command.Usagef(
+					"a reset cannot be undone, and \"cairn hunt export --results\" keeps a copy; confirm with --yes",
+				)
+			}
+
+			hunt := rest.HuntPath{Hunt: fsm.HuntID(args[0])}
+			if _, err := client.Call(ctx, c, rest.SetHuntState, hunt, rest.HuntState{State: "draft"}); err != nil {
+				return err
+			}
+
+			var total rest.Reset
+			for in := (rest.NewReset{}); !total.Done; {
+				step, err := client.Call(ctx, c, rest.ResetHunt, hunt, in)
+				if err != nil {
+					return err
+				}
+				total.Teams += step.Teams
+				total.Done = step.Done
+				in.PageToken = step.NextPageToken
+			}
+			return a.Print(&total, func(p *term.Page) {
+				p.Printf("Hunt %s is a draft again. Reset %s.\n", hunt.Hunt, term.Count(total.Teams, "team"))
+			})
+		}),
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm the reset")
+	return cmd
+}
+
 func huntErase(a *command.App) *cobra.Command {
 	var yes bool
 	var teams []string

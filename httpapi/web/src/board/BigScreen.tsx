@@ -51,7 +51,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
       {t.bigScreen.offline}
     </Chip>
   );
-  const { notices, solves, photos, awards: allAwards = [] } = useHighlights();
+  const { notices, solves, photos, deadline, awards: allAwards = [] } = useHighlights();
   const awards = awardsOf(allAwards, division, category);
   const slideshow = photos.length > 0 && <Slideshow photos={photos} />;
   const held = resultsHeld(hunt, board, useNow(5000));
@@ -76,7 +76,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
             <Ceremony hunt={hunt} awards={awards} />
           </Suspense>
         )}
-        <Countdown hunt={hunt} />
+        <Countdown hunt={hunt} deadline={deadline} />
       </header>
       <Announcement notice={notices[0]} />
       {hunt.leaderboard === 'none' ? (

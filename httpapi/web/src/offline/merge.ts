@@ -8,7 +8,10 @@ const STAGES = { open: 0, closed: 1, pending: 2, skipped: 3, solved: 4 };
 function isFurther(a: Clue, b: Clue): boolean {
   if (a.state !== b.state) return STAGES[a.state] > STAGES[b.state];
   const steps = (clue: Clue) =>
-    Number(!clue.arrive) + (clue.parts?.found ?? 0) + clue.hints.filter((hint) => hint.taken).length;
+    Number(!clue.arrive) +
+    Number(!!clue.spent) +
+    (clue.parts?.found ?? 0) +
+    clue.hints.filter((hint) => hint.taken).length;
   return steps(a) > steps(b);
 }
 

@@ -23,7 +23,8 @@ export function usePlay() {
   // A permanent trail never ends, so its visitors need no finish to get their results.
   const visited = !!state.team?.visitor && state.team.solves > 0 && idle;
   // Once the hunt is closed, teams that have not finished have the ending too.
-  const earned = !!state.ending && (state.hunt?.state !== 'closed' || !state.clues.some((c) => c.state === 'open'));
+  const earned =
+    !!state.ending && (state.hunt?.state !== 'closed' || !state.clues.some((c) => c.state === 'open' && !c.spent));
   const finished = clock.state === 'finished' || !!state.team?.finished_at || earned || visited;
   // In a hunt without a clock, a team that has finished may go on with its open clues.
   const done = finished && clock.state === 'running' && idle;

@@ -4,10 +4,11 @@ import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Live, Schemas } from '../../data/model';
 import { format } from '../../i18n';
-import { editor as catalog } from '../../i18n/console';
+import { editor as catalog, live } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { downloadUrl, updates, useAction, useHunt } from '../data';
+import { BackToDraftDialog } from '../live/BackToDraft';
 import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { FollowStartDialog } from '../teams/ShiftStarts';
@@ -77,7 +78,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const saving = useAction();
   const [listing, setListing] = useState(false);
   const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
-  const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[] });
+  const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[], keptUnlocks: false });
+  const [resetting, setResetting] = useState(false);
   const [rejudging, setRejudging] = useState(false);
   const [moved, setMoved] = useState<Move>();
   format.setZone(asText(document.time_zone));
@@ -101,6 +103,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       setAfterSave(({ rejudge }) => ({
         rejudge: rejudge || affected,
         warnings: describeWarnings(result.after, warnings),
+        keptUnlocks: warnings.some(({ path }) => path === 'clues'),
       }));
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
@@ -186,8 +189,12 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           )}
           {afterSave.warnings.length > 0 && (
             <Banner text={afterSave.warnings.join('\n')}>
+              {afterSave.keptUnlocks && <Button onClick={() => setResetting(true)}>{live.reset.action}</Button>}
               <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{catalog.save.dismiss}</Button>
             </Banner>
+          )}
+          {resetting && (
+            <BackToDraftDialog onClose={() => (setResetting(false), setAfterSave({ ...afterSave, warnings: [] }))} />
           )}
           {afterSave.rejudge && (
             <Banner text={catalog.save.rejudge}>

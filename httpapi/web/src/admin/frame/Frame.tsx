@@ -24,12 +24,13 @@ import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
-import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
+import { useAction, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
 import { ColleaguesDialog } from './ColleaguesDialog';
 import './frame.css';
+import { OpenItems } from './OpenItems';
 import { RetentionBanner } from './Retention';
 import { icons, sectionsOf, type Section } from './sections';
 import { StorageWarning } from './Storage';
@@ -156,19 +157,6 @@ function UnscheduledBanner({ hunt }: { hunt: Hunt }) {
         <Link to={`h/${hunt.id}/live`}>{text.unscheduled.action}</Link>
       </span>
     </p>
-  );
-}
-
-function OpenItems({ hunt }: { hunt: string }) {
-  const params = { path: { hunt }, query: { page_size: 1 } };
-  const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
-  const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;
-  if (!open) return null;
-  return (
-    <span className="console-badge">
-      <span aria-hidden="true">{open > 99 ? '99+' : open}</span>
-      <span className="visually-hidden">{text.openItems({ n: open })}</span>
-    </span>
   );
 }
 

@@ -31,7 +31,8 @@ export function usePlaced(): (team: TeamProgress) => Placed | undefined {
   const plan = planOf(useHunt().map);
   const { byId } = useClues();
   return (team) => {
-    const at = plan ? byId.get(team.check_in?.clue ?? '')?.location : team.check_in;
+    const reached = team.check_in?.missed ? undefined : team.check_in?.clue;
+    const at = plan ? byId.get(reached ?? '')?.location : team.check_in;
     return at?.lat === undefined ? undefined : ({ ...team, check_in: { ...team.check_in, ...at } } as Placed);
   };
 }

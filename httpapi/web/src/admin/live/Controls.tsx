@@ -9,6 +9,7 @@ import {
   Snowflake,
   TimerReset,
   Trophy,
+  Undo2,
 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
@@ -20,8 +21,10 @@ import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
 import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
-import { endedAs } from './cells';
+import { BackToDraftDialog } from './BackToDraft';
+import { endedAs, presentTotals } from './cells';
 import { PausesDialog } from './PausesDialog';
+import { useSharedDeadline, type Progress } from './progress';
 import {
   EndDialog,
   ExtendDialog,
@@ -44,12 +47,14 @@ const dialogs = {
   reopen: ReopenDialog,
   pauses: PausesDialog,
   shift: ShiftDialog,
+  reset: BackToDraftDialog,
 };
 
 type Totals = Schemas['ProgressTotals'];
 
 /** The hunt's state and clock, and the buttons that change them. */
-export function Controls({ totals }: { totals?: Totals }) {
+export function Controls({ report }: { report?: Progress }) {
+  const totals = report && presentTotals(report);
   const [hunt, now] = [useHunt(), useNow()];
   const [open, setOpen] = useState<keyof typeof dialogs>();
   const [resuming, setResuming] = useState(false);
@@ -74,7 +79,7 @@ export function Controls({ totals }: { totals?: Totals }) {
     <section className="live-controls" data-phase={phase} aria-label={t.label}>
       <div className="live-controls-state brand">
         <Clock {...{ hunt, phase, now }} />
-        {totals && totals.teams > 0 && <Counts totals={totals} ended={phase === 'over'} />}
+        {totals && totals.teams > 0 && <Counts totals={totals} absent={report.absent.teams} ended={phase === 'over'} />}
       </div>
       <div className="live-controls-actions">
         {!started && (
@@ -128,12 +133,18 @@ export function Controls({ totals }: { totals?: Totals }) {
           items={[
             { label: teams.shift.title, icon: ArrowLeftRight, onSelect: () => setOpen('shift') },
             started && { label: live.pauses.title, icon: History, onSelect: () => setOpen('pauses') },
+            phase === 'draft' && { label: live.reset.ofDraft, icon: Undo2, onSelect: () => setOpen('reset') },
           ]}
         />
         {hunt.freeze_at && (hunt.frozen || Date.parse(hunt.freeze_at) > now) && (
           <p className="live-controls-freeze row small" role="status">
             <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)({ time: format.time(hunt.freeze_at) })}
           </p>
+        )}
+        {phase !== 'draft' && (
+          <Button variant="quiet" className="live-controls-reset" icon={Undo2} onClick={() => setOpen('reset')}>
+            {live.reset.action}
+          </Button>
         )}
       </div>
       {Open && <Open totals={totals} onClose={() => setOpen(undefined)} />}
@@ -142,7 +153,11 @@ export function Controls({ totals }: { totals?: Totals }) {
 }
 
 function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) {
-  const { starts_at, ends_at, clock, state, reason } = hunt;
+  const { starts_at, clock, state, reason } = hunt;
+  const deadline = useSharedDeadline();
+  const shared = phase === 'running' ? deadline : undefined;
+  const timeUp = !!shared && Date.parse(shared) <= now;
+  const ends_at = timeUp ? hunt.ends_at : (shared ?? hunt.ends_at);
   const target = phase === 'upcoming' ? starts_at : phase === 'running' ? ends_at : undefined;
   const ended = ends_at && Date.parse(ends_at) <= now;
   const facts = [
@@ -151,7 +166,7 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
     state === 'closed' && t.closed,
     phase === 'upcoming' && t.startsAt({ time: format.time(starts_at!) }),
     ends_at && (ended || state !== 'closed') && (ended ? t.endedAt : t.endsAt)({ time: format.time(ends_at) }),
-    phase === 'running' && !ends_at && t.noEnd,
+    timeUp ? t.timeUp : phase === 'running' && !ends_at && t.noEnd,
     phase !== 'over' && clock?.limit && t.limit({ duration: format.duration(parseDuration(clock.limit)) }),
   ];
   return (
@@ -173,8 +188,11 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
 }
 
 /** After the end, the clocks of a hunt that allows unranked play still count as running. */
-function Counts({ totals, ended }: { totals: Totals; ended: boolean }) {
-  const states = (['waiting', 'playing', 'late', 'finished', 'over'] as const).filter((state) => totals[state] > 0);
+function Counts({ totals, absent, ended }: { totals: Totals; absent: number; ended: boolean }) {
+  const counts = { ...totals, absent };
+  const states = (['waiting', 'playing', 'late', 'finished', 'over', 'absent'] as const).filter(
+    (state) => counts[state] > 0,
+  );
   const over = endedAs(useHunt());
   const labels = { ...t.totals, ...(ended && { playing: t.played }), ...(over && { over: t[over] }) };
   return (
@@ -182,7 +200,7 @@ function Counts({ totals, ended }: { totals: Totals; ended: boolean }) {
       {states.map((state) => (
         <div key={state}>
           <dt className="muted small">{labels[state]}</dt>
-          <dd className="numeric">{format.number(totals[state])}</dd>
+          <dd className="numeric">{format.number(counts[state])}</dd>
         </div>
       ))}
     </dl>

@@ -18,6 +18,7 @@ const MAX_ROOMY = 12;
 const icons: Partial<Record<CellState, LucideIcon>> = {
   solved: Check,
   skipped: SkipForward,
+  spent: X,
   pending: Hourglass,
   closed: Ban,
 };
@@ -87,7 +88,7 @@ export function Grid({ teams, clues, threshold, onSelect, hunt }: Props) {
           </tbody>
         </table>
       </div>
-      <Legend compact={compact} />
+      <Legend compact={compact} quiz={teams.some((team) => team.clues.some((clue) => clue.spent))} />
     </div>
   );
 }
@@ -142,10 +143,11 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
 
 const shortDuration = (duration?: string) => shortTime(Math.floor(parseDuration(duration) / 60_000));
 
-function TeamState({ team: { stuck, clock }, threshold }: { team: TeamProgress; threshold: number }) {
+function TeamState({ team: { stuck, clock, absent, done }, threshold }: { team: TeamProgress; threshold: number }) {
   const over = endedAs(useHunt());
+  if (absent) return <span>{t.absent}</span>;
   // Without a clock, the finish does not end a team's play, and its state stays as it is.
-  if (clock.elapsed) return <span>{t.clocks.finished}</span>;
+  if (clock.elapsed || done) return <span>{t.clocks.finished}</span>;
   if (over && clock.state === 'over') return <span>{t[over]}</span>;
   if (!stuck) return <span>{clock.state === 'running' ? t.waitingForClue : t.clocks[clock.state]}</span>;
   const [heat, label] = [heatOf(stuck, threshold), t.stuckFor({ duration: format.duration(parseDuration(stuck)) })];
@@ -197,8 +199,9 @@ export function describe({ state, progress }: Cell): string[] {
   ].filter((fact): fact is string => !!fact);
 }
 
-function Legend({ compact }: { compact: boolean }) {
+function Legend({ compact, quiz }: { compact: boolean; quiz: boolean }) {
   const states: CellState[] = ['locked', 'untouched', 'fresh', 'slow', 'stuck', 'pending', 'solved', 'skipped'];
+  if (quiz) states.push('spent');
   return (
     <ul className="team-grid-legend plain small muted" aria-label={t.legend}>
       {states.map((state) => (

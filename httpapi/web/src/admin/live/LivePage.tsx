@@ -1,13 +1,14 @@
 import { Megaphone, MonitorPlay, Share2, Smartphone } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
+import { phaseOf } from '../../data/phase';
 import { live as t } from '../../i18n/console';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
-import { useHunt } from '../data';
+import { useHunt, useNow } from '../data';
 import { LatePlayNotice, useLatePlay } from '../results/LatePlay';
 import { useRoute } from '../route';
 import { PackSummary } from '../teams/Packs';
@@ -28,6 +29,8 @@ const views = ['grid', 'guesses', 'map', 'notices'] as const;
 
 /** The teams that the grid has at first. */
 const FIRST_ROWS = 50;
+/** No event announces that a phone has joined, so the lobby asks this often, in milliseconds. */
+const LOBBY_POLL_MS = 3000;
 /** Late play can wait for the results, so this page looks for it seldom. */
 const LATE_POLL_MS = 30_000;
 
@@ -39,9 +42,10 @@ export default function LivePage() {
   const [sharing, setSharing] = useState(false);
   const [division, setDivision] = useState('');
   const [rows, setRows] = useState(FIRST_ROWS);
+  const lobby = ['draft', 'upcoming'].includes(phaseOf(hunt, useNow(5000)));
   // Every report scans all teams, so one serves both the totals and the view.
-  const limit = { grid: rows, map: 500, guesses: 1, notices: 1 }[view];
-  const progress = useProgress({ division: limit > 1 ? division : '', limit });
+  const limit = { grid: lobby ? 500 : rows, map: 500, guesses: 1, notices: 1 }[view];
+  const progress = useProgress({ division: limit > 1 ? division : '', limit }, lobby ? LOBBY_POLL_MS : undefined);
   const late = useLatePlay(LATE_POLL_MS);
 
   return (
@@ -66,7 +70,7 @@ export default function LivePage() {
       }
     >
       <AsOf time={progress.asOf} />
-      <Controls totals={progress.data?.totals} />
+      <Controls report={progress.data} />
       <PackSummary />
       <LatePlayNotice report={late.data} />
       <div className="live-views">
@@ -77,7 +81,7 @@ export default function LivePage() {
           onChange={(next) => navigate(`h/${hunt.id}/live/${next}`, { replace: true })}
         />
       </div>
-      {view === 'grid' && <ProgressView {...{ progress, division, setDivision, rows, setRows }} />}
+      {view === 'grid' && <ProgressView {...{ progress, division, setDivision, rows, setRows, lobby }} />}
       {view === 'guesses' && (
         <div className="live-split">
           <div className="stack">

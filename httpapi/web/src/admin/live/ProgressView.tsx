@@ -11,6 +11,7 @@ import { CellDialog } from './CellDialog';
 import { cellsOf, type TeamProgress } from './cells';
 import { useClues } from './clues';
 import { Grid } from './Grid';
+import { Lobby } from './Lobby';
 import { DivisionSelect, type DivisionProps, type Progress } from './progress';
 
 const t = live.grid;
@@ -46,9 +47,11 @@ interface Props extends DivisionProps {
   progress: Live<Progress>;
   rows: number;
   setRows: (rows: number) => void;
+  /** The hunt has not started. */
+  lobby: boolean;
 }
 
-export function ProgressView({ progress, division, setDivision, rows, setRows }: Props) {
+export function ProgressView({ progress, division, setDivision, rows, setRows, lobby }: Props) {
   const hunt = useHunt();
   const { clues, byId } = useClues();
   const [threshold, setThreshold] = useThreshold(hunt.id);
@@ -59,7 +62,8 @@ export function ProgressView({ progress, division, setDivision, rows, setRows }:
   team.current = progress.data?.progress.find((row) => row.team === selected?.team) ?? (selected && team.current);
   const clue = selected && byId.get(selected.clue);
 
-  function grid({ progress: teams, totals, more }: Progress) {
+  function grid(report: Progress) {
+    const { totals, more } = report;
     if (totals.teams === 0) {
       return (
         <div className="empty-state panel">
@@ -72,6 +76,19 @@ export function ProgressView({ progress, division, setDivision, rows, setRows }:
         </div>
       );
     }
+    // Test teams, and those with a start of their own, can play before the hunt starts.
+    if (lobby) {
+      const teams = report.progress.filter(({ clock, absent }) => clock.state !== 'waiting' && !absent);
+      return (
+        <>
+          <Lobby report={report} />
+          {teams.length > 0 && <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />}
+        </>
+      );
+    }
+
+    // By its clock, a team that has never come is stuck longest. It needs no help.
+    const teams = [...report.progress].sort((a, b) => Number(!!a.absent) - Number(!!b.absent));
     return (
       <>
         <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />
@@ -91,16 +108,18 @@ export function ProgressView({ progress, division, setDivision, rows, setRows }:
     <>
       <div className="live-tools row wrap">
         <DivisionSelect {...{ division, setDivision }} />
-        <Select
-          compact
-          label={t.threshold}
-          options={thresholds.map((ms) => ({
-            value: String(ms),
-            label: t.slowAfter({ duration: format.duration(ms) }),
-          }))}
-          value={String(threshold)}
-          onChange={(ms) => setThreshold(Number(ms))}
-        />
+        {!lobby && (
+          <Select
+            compact
+            label={t.threshold}
+            options={thresholds.map((ms) => ({
+              value: String(ms),
+              label: t.slowAfter({ duration: format.duration(ms) }),
+            }))}
+            value={String(threshold)}
+            onChange={(ms) => setThreshold(Number(ms))}
+          />
+        )}
       </div>
       <Loaded query={progress}>{grid}</Loaded>
       {team.current && clue && (

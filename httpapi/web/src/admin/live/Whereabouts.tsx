@@ -76,8 +76,8 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
   const placed = usePlaced();
   function seen({ check_in }: TeamProgress): string {
     if (!check_in) return t.never;
-    const { source, clue, at } = check_in;
-    const place = !clue ? t.somewhere : (source === 'station' ? t.at : t.near)({ clue: titleOf(clue) });
+    const { source, clue, at, missed } = check_in;
+    const place = !clue || missed ? t.somewhere : (source === 'station' ? t.at : t.near)({ clue: titleOf(clue) });
     return `${place}, ${ago(at, now)}`;
   }
   return (

@@ -9,8 +9,8 @@ export type ClueProgress = Schemas['ClueProgress'];
 /** slow: open for at least the threshold. stuck: for twice as long, or without attempts left. */
 export type Heat = 'fresh' | 'slow' | 'stuck';
 
-/** An open clue has its heat, or is untouched. */
-export type CellState = Exclude<ClueProgress['state'], 'open'> | Heat | 'untouched' | 'locked';
+/** An open clue has its heat, or is untouched. A spent one is a quiz question that the team got wrong. */
+export type CellState = Exclude<ClueProgress['state'], 'open'> | Heat | 'untouched' | 'locked' | 'spent';
 
 /** A team with more open clues than this is assumed to work only on those that it has tried. */
 const MAX_FOCUS = 3;
@@ -26,13 +26,18 @@ export interface Cell {
 }
 
 /** Returns a team's cells in the order of the given clues. The threshold is in milliseconds. */
-export function cellsOf(team: Pick<TeamProgress, 'clues'>, clues: { id: string }[], threshold: number): Cell[] {
+export function cellsOf(
+  team: Pick<TeamProgress, 'clues' | 'absent'>,
+  clues: { id: string }[],
+  threshold: number,
+): Cell[] {
   const unlocked = new Map(team.clues.map((progress) => [progress.clue, progress]));
-  const focused = team.clues.filter(({ state }) => state === 'open').length <= MAX_FOCUS;
+  const focused = team.clues.filter(({ state, spent }) => state === 'open' && !spent).length <= MAX_FOCUS;
   function stateOf(progress?: ClueProgress): CellState {
     if (!progress) return 'locked';
     if (progress.state !== 'open') return progress.state;
-    if (!progress.open_for || !(focused || progress.attempts || progress.hints)) return 'untouched';
+    if (progress.spent) return 'spent';
+    if (team.absent || !progress.open_for || !(focused || progress.attempts || progress.hints)) return 'untouched';
     return progress.exhausted ? 'stuck' : heatOf(progress.open_for, threshold);
   }
   return clues.map(({ id }) => ({ state: stateOf(unlocked.get(id)), progress: unlocked.get(id) }));
@@ -42,4 +47,16 @@ export function cellsOf(team: Pick<TeamProgress, 'clues'>, clues: { id: string }
 export function endedAs({ state, finish_clue }: Hunt): 'notFinished' | 'stopped' | undefined {
   if (state !== 'closed') return undefined;
   return finish_clue ? 'notFinished' : 'stopped';
+}
+
+/** Returns the counts of the teams that take part. One that has nothing left to answer counts as finished. */
+export function presentTotals({ totals, absent, done }: Schemas['Progress']): Schemas['ProgressTotals'] {
+  return {
+    ...totals,
+    waiting: totals.waiting - absent.waiting,
+    playing: totals.playing - absent.playing - done,
+    late: totals.late - absent.late,
+    finished: totals.finished + done,
+    over: totals.over - absent.over,
+  };
 }

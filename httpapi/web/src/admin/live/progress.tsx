@@ -10,7 +10,10 @@ export type Progress = Schemas['Progress'];
 const LARGE_HUNT = 2000;
 
 /** Returns a report that is kept up to date. The previous one stays while that of a new query loads. */
-export function useProgress(query: { division: string; limit: number; not_back?: boolean }): Live<Progress> {
+export function useProgress(
+  query: { division: string; limit: number; not_back?: boolean },
+  interval = 10_000,
+): Live<Progress> {
   const { id: hunt } = useHunt();
   const large = useRef(false);
   async function read(consistency?: 'stale') {
@@ -19,13 +22,21 @@ export function useProgress(query: { division: string; limit: number; not_back?:
     large.current = report.data.totals.teams > LARGE_HUNT;
     return report;
   }
-  return useQuery(JSON.stringify([hunt, query]), async () => (await read()).data, {
+  return useQuery(JSON.stringify([hunt, query, interval]), async () => (await read()).data, {
     readStale: () => read('stale'),
     on: ({ type }) => type === 'hunt' || (!large.current && (type === 'submission' || type === 'leaderboard')),
     spacing: 1500,
-    interval: 10_000,
+    interval: large.current ? Math.max(interval, 10_000) : interval,
     keep: true,
   });
+}
+
+/** Returns when the time limit runs out, if that is the same for all teams. */
+export function useSharedDeadline(): string | undefined {
+  const { id, version, clock, divisions } = useHunt();
+  const limited = !!clock?.limit || !!divisions?.some(({ limit }) => limit);
+  const read = () => body(api.GET('/v1/hunts/{hunt}/screen', { params: { path: { hunt: id } } }));
+  return useQuery(`${id} ${version}`, async () => (limited ? read() : undefined)).data?.deadline;
 }
 
 export interface DivisionProps {

@@ -41,6 +41,7 @@ const SHOWN_AT_ONCE = 100;
 
 const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   registered: [UserPlus, 'neutral'],
+  joined: [UserPlus, 'neutral'],
   updated: [Pencil, 'neutral'],
   started: [Flag, 'neutral'],
   token_rotated: [KeyRound, 'neutral'],

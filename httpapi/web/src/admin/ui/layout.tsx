@@ -1,5 +1,7 @@
 import { ArrowLeft, CloudOff } from 'lucide-preact';
 import { use, useEffect, useId, type ReactNode } from 'preact/compat';
+import { useObservable } from '../../data/live';
+import { Cell } from '../../data/observable';
 import { phaseOf } from '../../data/phase';
 import { t } from '../../i18n';
 import { frame as text } from '../../i18n/console';
@@ -23,10 +25,16 @@ interface PageProps {
   children?: ReactNode;
 }
 
+/** A number of things that wait, with which the document's title begins. */
+export const titleCount = new Cell(0);
+
 /** The root of every page: its header and a column of content. It sets the document's title. */
 export function Page({ title, subtitle, actions, back, wide, children }: PageProps) {
   const context = use(CurrentHunt)?.title ?? t.common.product;
-  useEffect(() => void (document.title = t.common.pageTitle({ screen: title, hunt: context })), [title, context]);
+  const count = useObservable(titleCount);
+  useEffect(() => {
+    document.title = (count > 0 ? `(${count}) ` : '') + t.common.pageTitle({ screen: title, hunt: context });
+  }, [title, context, count]);
   return (
     <div className={wide ? 'console-page wide' : 'console-page'}>
       <header className="page-header">

@@ -16,6 +16,7 @@ import {
   SkipForward,
   UserCheck,
   Video,
+  X,
   type LucideIcon,
 } from 'lucide-preact';
 import type { Clue, Position } from '../../data';
@@ -28,7 +29,7 @@ import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
 import './clues.css';
 import { Direction } from './Direction';
-import { isOpen, placeOf, solvers } from './summary';
+import { isOpen, isSpent, placeOf, solvers } from './summary';
 
 const kindIcons = {
   text: Puzzle,
@@ -49,6 +50,7 @@ export function clueStyle(clue: Clue): { icon: LucideIcon; tone: Tone } {
   if (isOpen(clue)) return { icon: clue.finish ? Flag : kindIcons[clue.kinds[0] ?? 'text'], tone: 'accent' };
   if (clue.state === 'solved') return { icon: Check, tone: 'good' };
   if (clue.state === 'pending') return { icon: Hourglass, tone: 'info' };
+  if (isSpent(clue)) return { icon: X, tone: 'bad' };
   return { icon: clue.state === 'skipped' ? SkipForward : Lock, tone: 'neutral' };
 }
 
@@ -144,6 +146,7 @@ export function Bonus({ clue }: { clue: Clue }) {
 
 function Facts({ clue, position, solver }: { clue: Clue; position?: Position; solver?: string }) {
   if (clue.state === 'solved' && solver) return <span>{t.clues.solvedBy({ player: solver })}</span>;
+  if (isSpent(clue)) return <span>{t.verdict.incorrect}</span>;
   if (!isOpen(clue)) return <span>{t.clues.states[clue.state === 'open' ? 'exhausted' : clue.state]}</span>;
   const place = placeOf(clue);
   return (

@@ -8,18 +8,19 @@ import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
 import { useAction } from '../errors';
 import { usePlay } from '../usePlay';
-import { describePrice } from './summary';
+import { describePrice, isSpent } from './summary';
 
 /** A clue's hints and its skip. */
 export function Hints({ clue }: { clue: Clue }) {
   const game = useGame();
   const { phase, hunt } = usePlay();
-  const hints = clue.hints.filter((hint) => hint.taken || phase !== 'ended' || hunt.state === 'closed');
+  const useless = phase === 'ended' || isSpent(clue); // a further hint would only cost points
+  const hints = clue.hints.filter((hint) => hint.taken || !useless || hunt.state === 'closed');
   const skip = clue.state === 'open' && phase !== 'ended' && clue.skip;
   if (hints.length === 0 && !skip) return null;
   return (
     <section className="stack tight">
-      <h2>{clue.state === 'open' && phase !== 'ended' ? t.hints.title : t.hints.taken}</h2>
+      <h2>{clue.state === 'open' && !useless ? t.hints.title : t.hints.taken}</h2>
       {hints.map((hint) => {
         const n = clue.hints.indexOf(hint) + 1;
         const words = {

@@ -26,6 +26,11 @@ export function isOpen(clue: Clue): boolean {
   return clue.state === 'open' && clue.attempts_left !== 0;
 }
 
+/** Whether the clue is a quiz question that the team got wrong. It has opened what follows. */
+export function isSpent(clue: Clue): boolean {
+  return clue.state === 'open' && !!clue.spent && clue.attempts_left === 0;
+}
+
 export interface Group {
   /** Absent for the clues that belong to no round. */
   round?: Round;

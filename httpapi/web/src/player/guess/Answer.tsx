@@ -6,12 +6,13 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
-import { describePrice, isOpen, openedByPhoto } from '../clues/summary';
+import { describePrice, isOpen, isSpent, openedByPhoto } from '../clues/summary';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';
 import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
+import { Spent } from './Spent';
 import { useSender, type Sender } from './useSender';
 import { Solved, Unconfirmed, Unlocked, Verdict } from './Verdict';
 
@@ -68,6 +69,7 @@ export function Answer({ clue }: { clue: Clue }) {
         {solved && !current && <Solved clue={clue} />}
         {clue.state === 'pending' && !current && entry?.unconfirmed && <Unconfirmed />}
       </Verdict>
+      {isSpent(clue) && <Spent clue={clue} judged={current?.result?.verdict === 'incorrect'} />}
       {clue.state === 'pending' && phase !== 'ended' && <NextAfterPhoto clue={clue} />}
     </section>
   );
@@ -174,7 +176,7 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
 
 function Unplayable({ clue }: { clue: Clue }) {
   const { awaitsJudge } = usePlay();
-  if (clue.state === 'solved' || isOpen(clue)) return null;
+  if (clue.state === 'solved' || isOpen(clue) || isSpent(clue)) return null;
   const { icon, title, text } = {
     pending: {
       icon: Hourglass,

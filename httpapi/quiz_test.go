@@ -1,0 +1,215 @@
+package httpapi_test
+
+import (
+	"crypto/rand"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+// wantClues compares the ids of the clues that a team has, and returns its list.
+func (h *timedHunt) wantClues(team string, want ...string) (list rest.Clues) {
+	h.t.Helper()
+	h.get(&list, "/teams/"+team+"/clues", h.tokens[team])
+	var got []string
+	for _, c := range list.Clues {
+		got = append(got, string(c.ID))
+	}
+	if !slices.Equal(got, want) {
+		h.t.Errorf("%s has the clues %q, want %q", team, got, want)
+	}
+	return list
+}
+
+// A round may have the id that the rules would otherwise give to the clues outside rounds.
+func TestOrderWithoutARound(t *testing.T) {
+	const hunt = `"order":"fixed","finish_clue":"cake","rounds":[{"id":"order"},{"id":"extra"}],
+		"divisions":[{"id":"small","rounds":["order"]}],"clues":[
+		{"id":"cake","answers":["x"]},{"id":"one","answers":["x"]},{"id":"two","answers":["x"]},
+		{"id":"bonus","round":"order","answers":["x"]},{"id":"hard","round":"extra","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add(`red,"division":"small"`)
+		if list := h.wantClues("red", "one", "bonus"); list.Clues[0].Round != "" || len(list.Rounds) != 1 {
+			t.Errorf("the team sees a round that the hunt lacks: %+v", list)
+		}
+		h.solve("one", "red")
+		h.wantClues("red", "one", "two", "bonus")
+		h.solve("two", "red")
+		h.wantClues("red", "one", "two", "cake", "bonus")
+
+		cycle := `"order":"fixed","clues":[{"id":"a","unlock":"b","answers":["x"]},{"id":"b","answers":["x"]}]`
+		h.wantText(h.try("PUT", "", testDocument(cycle)), "on the hunt's route, a clue needs those before it")
+	})
+}
+
+func TestQuiz(t *testing.T) {
+	quiz := func(first string) string {
+		return `"order":"fixed","matching":"forgiving","solutions":"on_solve","ending":"Bye",
+			"attempts":{"limit":1,"then":"continue"},"clues":[
+			{"id":"legs","points":1,"solution":"Count.","answers":["` + first + `"]},
+			{"id":"keys","points":1,"solution":"Play.","answers":["piano"]}]`
+	}
+	withTimedHunt(t, quiz("6"), func(t *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		if s := h.guess("red", "legs", "eight"); s.Verdict != "incorrect" || len(s.Unlocked) != 1 {
+			t.Errorf("the wrong answer got %+v", s)
+		}
+		list := h.wantClues("red", "legs", "keys")
+		if c := list.Clues[0]; !c.Spent || c.Solution == "" || list.Clues[1].Solution != "" || list.Ending != "" {
+			t.Errorf("after a wrong answer, the team sees %+v", list)
+		}
+		h.guess("red", "keys", "a piano")
+		if list := h.wantClues("red", "legs", "keys"); list.Ending != "Bye" {
+			t.Errorf("the quiz has not ended: %+v", list)
+		}
+		h.guess("blue", "legs", "six")
+		h.guess("blue", "keys", "the pinao")
+		h.wantText(h.organize("GET", "/progress", ""), `"exhausted":true,"spent":true`, `"done":2`)
+
+		// The answer was wrong. Correcting it moves one point, and takes no later question away.
+		h.update(quiz("8"))
+		h.organize("POST", "/rejudge", `{"revoke":true}`)
+		h.wantText(h.organize("GET", "/teams/red", ""), `"score":2`)
+		h.wantText(h.organize("GET", "/teams/blue", ""), `"score":1`)
+		h.wantText(h.play("blue", "/submissions", `{"clue":"legs","answer":"8"}`), "attempts_exhausted")
+
+		archive := h.organize("GET", "/export?results=true", "").body
+		h.must(t, nil, "POST", "/v1/archives?id=copy&results=true", apitest.Organizer, archive)
+		h.wantText(h.must(t, nil, "GET", "/v1/hunts/copy/teams/blue/clues", apitest.Organizer, ""), `"spent":true`)
+	})
+}
+
+func TestTrialsFollowTheHuntsMatching(t *testing.T) {
+	s := newServer(t)
+	for settings, want := range map[string]string{
+		`"matching":"forgiving","languages":["de"]`: "correct",
+		`"matching":"forgiving"`:                    "incorrect",
+		`"languages":["de"]`:                        "incorrect",
+	} {
+		var trial rest.Trial
+		s.must(t, &trial, "POST", "/v1/hunts:try", apitest.Organizer, `{"clue":"a","answer":"die acht",`+
+			`"document":{"id":"h",`+settings+`,"clues":[{"id":"a","answers":["8"]}]}}`)
+		if trial.Verdict != want {
+			t.Errorf("%s: got %+v, want %s", settings, trial, want)
+		}
+	}
+}
+
+func TestJoined(t *testing.T) {
+	withTimedHunt(t, `"registration":"open","clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
+		h.add("phone", "paper", "absent")
+		h.solve("a", "paper")
+		var own rest.TeamCreated
+		h.must(t, &own, "POST", "/v1/hunts/h/teams", "", `{"name":"Own"}`, "Idempotency-Key", rand.Text())
+		if own.Team.JoinedAt == nil {
+			t.Errorf("a team that has registered itself is %+v", own.Team)
+		}
+
+		var team rest.Team
+		h.get(&team, "/teams/phone", apitest.Organizer)
+		join := func(at, fields string) rest.Team {
+			var joined rest.Joined
+			h.at(at).post(&joined, "/join", "", `{"code":"`+team.JoinCode+`"`+fields+`}`)
+			return joined.Team
+		}
+		if got := join("1m", `,"dry_run":true`); got.JoinedAt != nil {
+			t.Errorf("a look at the code has joined: %+v", got)
+		}
+		first := join("2m", "").JoinedAt
+		h.organize("POST", "/teams/phone/reset", "")
+		if again := join("3m", "").JoinedAt; first == nil || again == nil || *again != *first {
+			t.Errorf("the team joined at %v, and then at %v", first, again)
+		}
+
+		var report rest.Progress
+		h.get(&report, "/progress", apitest.Organizer)
+		if report.Totals.Playing != 4 || report.Absent != (rest.ProgressTotals{Teams: 1, Playing: 1}) {
+			t.Errorf("of %+v, %+v are absent", report.Totals, report.Absent)
+		}
+	})
+}
+
+func TestOnlyProvedPlacesAreShown(t *testing.T) {
+	const hunt = `"clues":[{"id":"hall","location":{"lat":47,"lon":8},"answers":["x"]},
+		{"id":"well","answers":[{"kind":"geo","lat":47.1,"lon":8}]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		checkIn := func() *rest.CheckIn {
+			var report rest.Progress
+			h.get(&report, "/progress", apitest.Organizer)
+			return report.Progress[0].CheckIn
+		}
+		h.solve("hall", "red")
+		if got := checkIn(); got != nil {
+			t.Errorf("a typed answer shows %+v", got)
+		}
+		h.play("red", "/submissions", `{"clue":"well","position":{"lat":47.2,"lon":8,"accuracy_m":5}}`)
+		if got := checkIn(); got == nil || !got.Missed {
+			t.Errorf("a missed check-in shows %+v", got)
+		}
+		h.play("red", "/submissions", `{"clue":"well","position":{"lat":47.1,"lon":8,"accuracy_m":5}}`)
+		if got := checkIn(); got == nil || got.Missed {
+			t.Errorf("a check-in shows %+v", got)
+		}
+	})
+}
+
+func TestSharedDeadline(t *testing.T) {
+	const hunt = `"state":"draft","clock":{"limit":"1h"},"clues":[{"id":"a","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		left := func(at string) time.Duration {
+			time.Sleep(time.Minute) // the cached result expires
+			var screen rest.Screen
+			h.at(at).get(&screen, "/screen", apitest.Organizer)
+			if screen.Deadline == 0 {
+				return 0
+			}
+			return screen.Deadline.Std().Sub(timeAt(at).Std()).Round(time.Second)
+		}
+		h.add("red", "blue", "green", "gray", `tester,"kind":"test"`)
+		h.at("0s").setState("open")
+		if got := left("10m"); got != 50*time.Minute {
+			t.Errorf("%v are left after the start", got)
+		}
+
+		h.setState("paused")
+		h.at("15m").setState("open")
+		if got := left("20m"); got != 45*time.Minute {
+			t.Errorf("%v are left after a pause", got)
+		}
+
+		h.organize("PATCH", "/teams/red", `{"time_limit":"2h"}`)
+		if got := left("30m"); got != 0 {
+			t.Errorf("%v are left, although one team has more time", got)
+		}
+	})
+}
+
+func TestResetOfAllPlay(t *testing.T) {
+	const hunt = `"order":"fixed","clues":[{"id":"a","points":1,"answers":["x"]},{"id":"b","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red", "blue")
+		h.solve("a", "red", "blue")
+		h.organize("POST", "/freeze", `{}`)
+		if a := h.try("POST", "/reset", `{}`); a.status != http.StatusConflict {
+			t.Errorf("the reset of an open hunt got %d %s", a.status, a.body)
+		}
+
+		h.at("1m").setState("draft")
+		h.wantText(h.organize("POST", "/reset", `{}`, "Idempotency-Key", "k"), `{"teams":2,"done":true}`)
+		if opened := h.at("2m").setState("open"); opened.Frozen {
+			t.Error("the freeze of the trial remains")
+		}
+		h.wantClues("red", "a")
+		h.wantText(h.organize("GET", "/teams/blue", ""), `"score":0`)
+
+		// A retry that arrives after the real start discards nothing.
+		h.solve("a", "red")
+		h.wantText(h.try("POST", "/reset", `{}`, "Idempotency-Key", "k"), "only in a draft")
+		h.wantClues("red", "a", "b")
+	})
+}

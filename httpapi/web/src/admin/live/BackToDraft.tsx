@@ -1,0 +1,50 @@
+import { useState } from 'preact/compat';
+import { live } from '../../i18n/console';
+import { Callout } from '../../ui/Callout';
+import { api, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
+import { ConfirmAction, toast } from '../ui';
+import { setState } from './schedule';
+
+const t = live.reset;
+
+/** With more guesses than this, the play may be real, and the organizer has to type the hunt's id. */
+const MAX_TRIAL_GUESSES = 50;
+
+/** Makes the hunt a draft, and discards all play. In a draft it finishes an attempt that was interrupted. */
+export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
+  // The hunt becomes a draft while the dialog is open, which must not change its words.
+  const [{ id, state, has_prizes }] = useState(useHunt());
+  const path = { hunt: id };
+  const stats = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/stats', { params: { path } })));
+  if (!stats.data && !stats.error) return null;
+  const guesses = Object.values(stats.data?.submissions ?? {}).reduce((sum, n) => sum + n, 0);
+
+  async function reset(key: string) {
+    await setState(id, 'draft');
+    const params = { path, header: { 'Idempotency-Key': key } };
+    let page_token: string | undefined;
+    do {
+      const request = { params, body: { page_token }, ...withTimeout(LONG_TIMEOUT) };
+      page_token = (await body(api.POST('/v1/hunts/{hunt}/reset', request))).next_page_token;
+    } while (page_token);
+    toast(t.done);
+  }
+  return (
+    <ConfirmAction
+      title={state === 'draft' ? t.ofDraft : t.title}
+      action={state === 'draft' ? t.ofDraft : t.action}
+      danger
+      phrase={!stats.data || guesses > MAX_TRIAL_GUESSES ? id : undefined}
+      onSubmit={reset}
+      onClose={onClose}
+    >
+      <p>{t.help}</p>
+      <Callout tone="warn" title={t.lost}>
+        {t.lostHelp} {guesses > 0 && t.guesses({ n: guesses })}
+      </Callout>
+      <Callout tone="neutral" title={t.kept}>
+        {t.keptHelp} {has_prizes && t.prizes}
+      </Callout>
+    </ConfirmAction>
+  );
+}
