@@ -174,6 +174,7 @@ func (c *call) respond(out any) error {
 	}
 
 	c.setStaleness()
+	c.localizeBody(out)
 	c.unload()
 	return c.Write(status, out)
 }

@@ -90,6 +90,7 @@ const (
 	KeyHeader        = "Idempotency-Key"
 	SessionKeyHeader = "Cairn-Session-Key"
 	RestoredHeader   = "Cairn-Restored-At"
+	LanguageHeader   = "Cairn-Language"
 )
 
 // StaffCookie is the name of the cookie that holds the session of staff.

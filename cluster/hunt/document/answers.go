@@ -309,7 +309,7 @@ func (v *validator) checkUniqueCode(path, field, code string) {
 	normalized := answer.CodeKey(code)
 	if first, twice := v.codes[normalized]; twice {
 		v.problem(under(path, field), "is the same code as %s; codes ignore case, punctuation, O for 0, and I or L "+
-			"for 1. To use one code for several clues, make it a shared station", inWords(first))
+			"for 1. To use one code for several clues, make it a shared station", v.doc.inWords(first))
 		return
 	}
 	v.codes[normalized] = path

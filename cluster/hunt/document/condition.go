@@ -198,7 +198,7 @@ func (v *validator) checkOperands(path string, operands []Condition, depth int) 
 			continue
 		}
 		if named[c.Clue] {
-			v.problem(at(path, i), "clue %s is listed twice", c.Clue)
+			v.problem(at(path, i), "clue %s is listed twice", v.doc.clueName(c.Clue))
 		}
 		named[c.Clue] = true
 	}

@@ -108,7 +108,7 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 
 		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
 			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
-				inWords(places[j].path))
+				d.inWords(places[j].path))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -90,16 +91,53 @@ func (e *Error) Error() string {
 // Unwrap returns the error as an *fsm.Error of kind Invalid.
 func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
 
-var listElement = regexp.MustCompile(`(\w+)s\[(\d+)\]`)
+var listElement = regexp.MustCompile(`(\w+)\[(\d+)\]`)
 
-// inWords names the list element at a path for use in a message: clues[2].answers[0] is "answer 1 of clue 3".
-func inWords(path string) string {
+// elementNames are the formats that name an element of a list by its number.
+var elementNames = map[string]string{
+	"answers":    "answer %d",
+	"categories": "category %d",
+	"choices":    "choice %d",
+	"clues":      "clue %d",
+	"divisions":  "division %d",
+	"hints":      "hint %d",
+	"nudges":     "near miss %d",
+	"prizes":     "prize %d",
+	"rounds":     "round %d",
+	"stations":   "station %d",
+}
+
+// inWords names the list element at a path for use in a message: clues[2].answers[0] is `answer 1 of clue "Tower"`, or
+// "answer 1 of clue 3" if the clue has no title.
+func (d *Document) inWords(path string) string {
 	var parts []string
 	for _, m := range slices.Backward(listElement.FindAllStringSubmatch(path, -1)) {
 		index, _ := strconv.Atoi(m[2]) // at wrote it
-		parts = append(parts, fmt.Sprintf("%s %d", strings.Replace(m[1], "nudge", "near miss", 1), index+1))
+		if m[1] == "clues" && d.Clues[index].Title != "" {
+			parts = append(parts, "clue "+d.Clues[index].name())
+		} else {
+			parts = append(parts, fmt.Sprintf(cmp.Or(elementNames[m[1]], "element %d"), index+1))
+		}
 	}
 	return strings.Join(parts, " of ")
+}
+
+// name returns the clue's quoted title for use in a message, or its id if it has none.
+func (c *Clue) name() string {
+	if c.Title == "" {
+		return string(c.ID)
+	}
+	return quote(c.Title)
+}
+
+// clueName is Clue.name for an id, which the document may lack.
+func (d *Document) clueName(id fsm.ClueID) string {
+	for i := range d.Clues {
+		if d.Clues[i].ID == id {
+			return d.Clues[i].name()
+		}
+	}
+	return string(id)
 }
 
 // quote quotes user input, truncated for use in a message.

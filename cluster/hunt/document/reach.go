@@ -63,7 +63,7 @@ func (d *Document) validateReach(p *Problems) {
 			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable",
 				gate.need, r.solves)
 		default:
-			p.add(0, path, "can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].ID)
+			p.add(0, path, "can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].name())
 		}
 	}
 }
@@ -97,14 +97,14 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 			route = max(route, blockers[i].route)
 		}
 
-		var ids []string
-		for i := first; len(ids) == 0 || i != first; i = blockers[i].gate {
-			ids = append(ids, string(d.Clues[i].ID))
+		var names []string
+		for i := first; len(names) == 0 || i != first; i = blockers[i].gate {
+			names = append(names, d.Clues[i].name())
 		}
-		if more := len(ids) - shownCycle; more > 0 {
-			ids = append(ids[:shownCycle], fmt.Sprintf("… (%d more)", more))
+		if more := len(names) - shownCycle; more > 0 {
+			names = append(names[:shownCycle], fmt.Sprintf("… (%d more)", more))
 		}
-		cycle := strings.Join(append(ids, ids[0]), " needs ")
+		cycle := strings.Join(append(names, names[0]), " needs ")
 		if route != "" {
 			cycle += fmt.Sprintf("; on %s, a clue needs those before it", route)
 		}
@@ -149,7 +149,7 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 			p.add(0, under(at("rounds", i), "order"),
 				"can leave a team without an open clue: its route may begin with %s, whose unlock "+
 					"needs other stations; move that clue to another round, open more at a time, or use the listed order",
-				g.doc.Clues[waiting[id][0]].ID)
+				g.doc.Clues[waiting[id][0]].name())
 		}
 	}
 }

@@ -86,7 +86,7 @@ func checkID(v *validator, path string, id *string) {
 			"%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
 			quote(*id), fsm.MaxID)
 	case twice:
-		v.problem(path, "%s is already the id of %s", *id, inWords(first))
+		v.problem(path, "%s is already the id of %s", *id, v.doc.inWords(first))
 	default:
 		v.ids[key] = path
 	}

@@ -25,22 +25,22 @@ const PastedControls = "\t\n\r"
 // characters are not, because they are invisible in the history and terminals interpret them.
 func CheckAnswer(guess string) error {
 	if guess != "" && answer.Blank(guess) {
-		return invalidText("the answer", "is blank")
+		return invalidText("the answer %s", "is blank")
 	}
-	return invalidText("the answer", LineProblem(guess, 1, MaxAnswer, PastedControls))
+	return invalidText("the answer %s", LineProblem(guess, 1, MaxAnswer, PastedControls))
 }
 
 // CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
 // characters. Joiners, emoji sequences and direction marks do not count as control characters.
 func CheckName(name string) error {
-	return invalidText("the name", LineProblem(name, 1, MaxName, ""))
+	return invalidText("the name %s", LineProblem(name, 1, MaxName, ""))
 }
 
-func invalidText(what, problem string) error {
+func invalidText(format, problem string) error {
 	if problem == "" {
 		return nil
 	}
-	return fsm.Errorf(fsm.Invalid, "%s %s", what, problem)
+	return fsm.Errorf(fsm.Invalid, format, problem)
 }
 
 // LineProblem describes why s is invalid, or returns "". s must have between least and most
@@ -85,7 +85,7 @@ func StoredName(name string) (string, error) {
 	}
 
 	if name != "" && !strings.ContainsFunc(clean, visible) {
-		return "", invalidText("the name", "has no visible character")
+		return "", invalidText("the name %s", "has no visible character")
 	}
 	return clean, CheckName(clean)
 }

@@ -20,6 +20,10 @@ type Problem struct {
 	AvailableAt   *fsm.Time    `json:"available_at,omitempty"`    // for hint_not_available and skip_not_available: when the wait ends
 	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"` // for cooldown: when the wait ends
 	Late          bool         `json:"late,omitempty"`            // the queued action was kept as late play, which staff can accept
+
+	// LocalizedDetail is the detail in the language of the header Cairn-Language, which staff can send: de, en, es or
+	// fr. It names clues by their titles. It is absent if there is no translation.
+	LocalizedDetail string `json:"localized_detail,omitempty"`
 }
 
 // FieldError is an error or a warning about one part of a request.

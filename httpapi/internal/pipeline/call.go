@@ -173,7 +173,12 @@ func (c *Call) Problem(err error) *rest.Problem {
 	if fsm.KindOf(err) == fsm.Internal {
 		c.Log().Error("request failed", "error", err)
 	}
-	return problem.Of(err)
+
+	p := problem.Of(err)
+	if localizer, ok := c.handler.(Localizer); ok {
+		localizer.Localize(p)
+	}
+	return p
 }
 
 // writeError writes the response for err.

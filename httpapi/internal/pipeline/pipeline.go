@@ -73,6 +73,12 @@ type Handler interface {
 	Failed(error)
 }
 
+// Localizer is a Handler that can translate the errors of its request.
+type Localizer interface {
+	// Localize adds the translation that the request asks for, if any, to a problem that is about to be sent.
+	Localize(*rest.Problem)
+}
+
 // Config configures a Pipeline. The fields are described in httpapi.Config. Only Tracer may be zero.
 type Config struct {
 	Logger   *slog.Logger

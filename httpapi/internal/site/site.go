@@ -149,7 +149,7 @@ func (s *Site) Wrap(h http.Handler) http.Handler {
 		AllowedHeaders: []string{
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
 			"If-None-Match", "If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
-			rest.RestoredHeader, rest.SessionKeyHeader,
+			rest.LanguageHeader, rest.RestoredHeader, rest.SessionKeyHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",

@@ -68,3 +68,39 @@ test('a phone follows the languages of a private hunt, chooses another, and keep
   await page.evaluate(() => document.body.append('3 attempts left'));
   await expect(expectNoEnglish(page)).rejects.toThrow('attempts left');
 });
+
+test('a German console shows the server’s warnings, findings and errors in German', async ({ cluster, organizer }) => {
+  const de = messagesIn('de', 'console');
+  await cluster.api('POST', '/hunts', {
+    id: 'hof',
+    title: 'Hofrallye',
+    finish_clue: 'c2',
+    clock: { offline_times: 'claimed' },
+    clues: [
+      { id: 'c1', title: 'Das Tor', attempts: { limit: 1 }, answers: ['Eisen'] },
+      { id: 'c2', title: 'Der Turm', unlock: 'c1', answers: ['Glocke'] },
+    ],
+  });
+  const { page } = await organizer('/h/hof/build', { locale: 'de-DE' });
+  const dialog = page.getByRole('dialog');
+  async function expectGerman(text: string) {
+    await expect(dialog).toContainText(text);
+    await expectNoEnglish(page, 'console');
+    await page.keyboard.press('Escape');
+  }
+
+  await button(page, de.editor.problems.warnings({ n: 1 })).click();
+  await expectGerman('Wirkt nur, wenn sich die Rallye ohne Empfang spielen lässt');
+
+  await button(page, de.editor.rehearsal.label({ n: 1 })).click();
+  await expectGerman('Ein Team, das seine Versuche bei „Das Tor“ aufbraucht');
+
+  await page.getByRole('navigation').getByRole('link', { name: de.frame.sections.teams, exact: true }).click();
+  await button(page, de.teams.add.open).click();
+  await dialog.getByRole('textbox', { name: de.teams.fields.name }).fill('\u200b');
+  await button(dialog, de.teams.add.action).click();
+  await expectGerman('hat kein sichtbares Zeichen');
+
+  await page.evaluate(() => document.body.append('The name has no visible character.'));
+  await expect(expectNoEnglish(page, 'console')).rejects.toThrow('no visible character');
+});

@@ -1,4 +1,5 @@
 import { expect, type Page } from '@playwright/test';
+import { readFileSync } from 'node:fs';
 import { compile, flatten, parseMessage, placeholders, read, type Catalog } from '../build/messages.ts';
 import type { Catalogs } from '../src/i18n/catalogs';
 import { bind } from '../src/i18n/message';
@@ -26,6 +27,15 @@ function phrases(catalog: Catalog, language: string): string[] {
     .map(words);
 }
 
+/** Returns the runs of at least three words in the English formats of the server's messages. */
+function serverPhrases(): string[] {
+  const file = new URL('../../internal/translate/catalog/de.json', import.meta.url);
+  return Object.keys(JSON.parse(readFileSync(file, 'utf8')) as object)
+    .flatMap((format) => format.split(/%[^a-z]*[a-z]/i))
+    .map(words)
+    .filter((phrase) => phrase.trim().split(' ').length >= 3);
+}
+
 /** Runs in the page. Returns its lines of text, and what only screen readers and tooltips show. */
 function shownTexts(): string[] {
   const labels = ['aria-label', 'title', 'placeholder', 'alt'].flatMap((name) =>
@@ -42,7 +52,8 @@ export async function expectNoEnglish(page: Page, catalog: Catalog = 'player'): 
   const html = page.locator('html');
   await expect(html).not.toHaveAttribute('lang', 'en');
   const own = phrases(catalog, (await html.getAttribute('lang'))!).join('');
-  const english = phrases(catalog, 'en').filter((phrase) => phrase.trim().length > 2 && !own.includes(phrase));
+  const all = [...phrases(catalog, 'en'), ...(catalog === 'console' ? serverPhrases() : [])];
+  const english = all.filter((phrase) => phrase.trim().length > 2 && !own.includes(phrase));
   const isEnglish = (line: string) =>
     english.some((phrase) => (phrase.trim().includes(' ') ? line.includes(phrase) : line === phrase));
   const found = (await page.evaluate(shownTexts)).filter((text) => isEnglish(words(text)));

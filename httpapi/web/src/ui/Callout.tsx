@@ -30,7 +30,7 @@ export function Callout({ tone, icon: Icon = icons[tone], title, children }: Pro
 export function Alert({ children }: { children?: string }) {
   if (!children) return null;
   return (
-    <div role="alert">
+    <div role="alert" className="alert">
       <Callout tone="bad">{children}</Callout>
     </div>
   );

@@ -6,6 +6,7 @@ import { addCredentials } from '../../data/credentials';
 import type { Problem } from '../../data/model';
 import { Cell } from '../../data/observable';
 import type { paths } from '../../data/schema';
+import { language } from '../../i18n';
 
 type Query = Record<string, string | number | boolean | undefined>;
 
@@ -31,9 +32,17 @@ function fail(cause: unknown): never {
   throw error;
 }
 
+/** Asks the server for its warnings, findings and errors in the console's language. */
+export const languageHeader = ['Cairn-Language', language] as const;
+
 /** Returns the option that gives one request another timeout, in milliseconds. */
 export function withTimeout(timeout: number) {
-  return { fetch: (request: Request) => send(request, timeout).catch(fail) };
+  return {
+    fetch(request: Request) {
+      request.headers.set(...languageHeader);
+      return send(request, timeout).catch(fail);
+    },
+  };
 }
 
 /** The typed client, for JSON bodies. */
@@ -47,6 +56,7 @@ export const api = createClient<paths>({
 export async function request(path: string, { query, ...init }: RequestInit & { query?: Query } = {}) {
   try {
     const headers = addCredentials(new Headers(init.headers));
+    headers.set(...languageHeader);
     const response = await fetch(apiUrl(path, query), { redirect: 'error', cache: 'no-store', ...init, headers });
     if (response.ok) return response;
     const fromNode = response.headers.get('Content-Type')?.startsWith('application/problem+json');

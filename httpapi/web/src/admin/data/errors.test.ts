@@ -6,3 +6,8 @@ test('a feature that awaits finalizing is told apart from other conflicts', () =
   expect(errorMessage({ code: 'conflict', detail })).toMatch(/new feature .*intro.*Ask an admin/);
   expect(errorMessage({ code: 'conflict', detail: 'the hunt is closed' })).toBe('The hunt is closed.');
 });
+
+test('the server’s translation is preferred to its detail', () => {
+  const problem = { code: 'conflict', detail: 'clue c7 has closed', localized_detail: 'clue “Tower” has closed' };
+  expect(errorMessage(problem)).toBe('Clue “Tower” has closed.');
+});

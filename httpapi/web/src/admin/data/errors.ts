@@ -1,6 +1,7 @@
 import { useRef, useState } from 'preact/compat';
 import { ApiError, newKey } from '../../data/api';
 import type { Problem } from '../../data/model';
+import { language } from '../../i18n';
 import { frame as text } from '../../i18n/console';
 import { refresh } from './query';
 
@@ -12,9 +13,14 @@ export function pendingFeature({ code, detail }: Partial<Problem>): string | und
   return code === 'conflict' ? detail?.match(/(\S+) needs feature level \d/)?.[1] : undefined;
 }
 
+function sentence(detail: string): string {
+  return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');
+}
+
 /**
  * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
- * in the catalog. For the others, the server's text names the field or the rule.
+ * in the catalog. For the others, the server's text names the field or the rule. If the server has no translation of
+ * it, the English text is on a second line, below a sentence for the error's code.
  */
 export function errorMessage(cause: unknown): string {
   if (cause instanceof UserError) return cause.message;
@@ -23,8 +29,11 @@ export function errorMessage(cause: unknown): string {
   const feature = pendingFeature(problem);
   if (feature) return text.upgradePending({ feature });
   const known = (text.errors as Partial<Record<string, string>>)[problem.code];
-  const detail = known ?? problem.detail ?? problem.title ?? text.errors.internal;
-  return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');
+  const translated = known ?? problem.localized_detail ?? (language === 'en' ? problem.detail : undefined);
+  if (translated) return sentence(translated);
+
+  const summary = (text.rejections as Partial<Record<string, string>>)[problem.code] ?? text.rejections.conflict;
+  return problem.detail ? `${summary}\n${sentence(problem.detail)}` : summary;
 }
 
 /**

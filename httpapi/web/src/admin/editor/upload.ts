@@ -1,7 +1,7 @@
 import { ApiError, asApiError } from '../../data/api';
 import { credentials } from '../../data/credentials';
 import type { Problem } from '../../data/model';
-import { apiUrl } from '../data';
+import { apiUrl, languageHeader } from '../data/api';
 
 type Query = Parameters<typeof apiUrl>[1];
 type Progress = (fraction: number) => void;
@@ -16,6 +16,7 @@ export function postFile<T>(path: string, query: Query, file: Blob, onProgress: 
     request.open('POST', apiUrl(path, query));
     request.responseType = 'json';
     request.setRequestHeader('Content-Type', 'application/octet-stream');
+    request.setRequestHeader(...languageHeader);
     for (const [name, value] of Object.entries(credentials())) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / (total || 1));
     request.onloadend = () => {

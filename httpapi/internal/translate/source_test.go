@@ -1,0 +1,256 @@
+package translate
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"unicode"
+)
+
+// sourceFiles have the messages that an organizer can meet in the console. The paths are relative to the module.
+var sourceFiles = []string{
+	"cluster/hunt/document/*.go",
+	"cluster/hunt/document/*/*.go",
+	"cluster/hunt/rehearsal/*.go",
+	"cluster/hunt/access/*.go",
+	"cluster/hunt/archive/*.go",
+	"cluster/hunt/catalog/*.go",
+	"cluster/hunt/hunts/*.go",
+	"cluster/hunt/input/*.go",
+	"cluster/hunt/media/*.go",
+	"cluster/hunt/media/*/*.go",
+	"cluster/hunt/notices/*.go",
+	"cluster/hunt/organize/*.go",
+	"cluster/hunt/play/*.go",
+	"cluster/hunt/prizes/*.go",
+	"cluster/hunt/standings/*.go",
+	"cluster/hunt/teams/*.go",
+	"cluster/hunt/webhook/*.go",
+	"fsm/controller/budget.go",
+	"fsm/controller/catalog.go",
+	"fsm/controller/invitations.go",
+	"fsm/controller/notices.go",
+	"fsm/controller/runs.go",
+	"fsm/controller/tokens.go",
+	"fsm/controller/webhooks.go",
+	"fsm/game/*.go",
+	"fsm/game/internal/state/*.go",
+	"fsm/game/rules/category.go",
+	"fsm/game/view/inbox.go",
+	"httpapi/colleagues.go",
+	"httpapi/imports.go",
+	"httpapi/sheets.go",
+	"httpapi/internal/geocoder/*.go",
+	"httpapi/internal/rehearse/*.go",
+}
+
+// englishOnly lists the texts of sourceFiles that need no translation.
+const englishOnly = "testdata/english.txt"
+
+var (
+	// prose matches a text that has a word and a space.
+	prose = regexp.MustCompile(`(?s)\pL\pL.* | .*\pL\pL`)
+	// internalCall matches the functions whose arguments no organizer reads.
+	internalCall = regexp.MustCompile(`^(panic|impossible|violation|digestf|newReplacer|regexp\.\w+|c\.Require|` +
+		`g\.derive|g\.newCode|strings\.(Contains|HasPrefix|TrimPrefix))$|\blog\.\w+$`)
+	// codedError matches the kinds of errors for which the console has a sentence of its own.
+	codedError = regexp.MustCompile(
+		`^fsm\.(Internal|OutcomeUnknown|Overloaded|PreconditionFailed|RateLimited|Stale|Unauthenticated|Unavailable)$`)
+	// internalField matches the fields whose values are documentation.
+	internalField = regexp.MustCompile(`^(schema|Help|Title)$`)
+)
+
+// sourceTexts are the strings of sourceFiles, as formats, each with the position of its first use.
+type sourceTexts struct {
+	files     *token.FileSet
+	positions map[string]token.Position
+}
+
+func readSource(t *testing.T) map[string]token.Position {
+	s := sourceTexts{files: token.NewFileSet(), positions: map[string]token.Position{}}
+	for _, pattern := range sourceFiles {
+		names, _ := filepath.Glob("../../../" + pattern)
+		if len(names) == 0 {
+			t.Errorf("no file matches %s", pattern)
+		}
+		for _, name := range names {
+			if strings.HasSuffix(name, "_test.go") {
+				continue
+			}
+			file, err := parser.ParseFile(s.files, name, nil, parser.SkipObjectResolution)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ast.Inspect(file, s.visit)
+		}
+	}
+	return s.positions
+}
+
+func (s sourceTexts) visit(node ast.Node) bool {
+	switch n := node.(type) {
+	case *ast.CallExpr:
+		function := types.ExprString(n.Fun)
+		if function == "strings.Join" {
+			s.add(n, "%s"+s.concatenate(n.Args[1])+"%s")
+		}
+		hasCode := len(n.Args) > 0 && codedError.MatchString(types.ExprString(n.Args[0]))
+		return !hasCode && !internalCall.MatchString(function)
+	case *ast.KeyValueExpr:
+		return !internalField.MatchString(types.ExprString(n.Key))
+	case *ast.CompositeLit:
+		return !slices.ContainsFunc(n.Elts, func(element ast.Expr) bool {
+			field, ok := element.(*ast.KeyValueExpr)
+			return ok && codedError.MatchString(types.ExprString(field.Value))
+		})
+	case *ast.Field:
+		if n.Tag != nil {
+			tag := reflect.StructTag(strings.Trim(n.Tag.Value, "`"))
+			s.add(n, tag.Get("advice"))
+			s.add(n, tag.Get("missing"))
+		}
+		return false
+	case *ast.BinaryExpr:
+		if n.Op == token.ADD {
+			s.add(n, s.concatenate(n))
+			return false
+		}
+	case *ast.BasicLit:
+		s.add(n, s.concatenate(n))
+	}
+	return true
+}
+
+// operand stands for a part of a concatenation that is not a literal.
+const operand = "\x00"
+
+// concatenate returns the text of a sum of strings.
+func (s sourceTexts) concatenate(e ast.Expr) string {
+	if sum, ok := e.(*ast.BinaryExpr); ok && sum.Op == token.ADD {
+		return s.concatenate(sum.X) + s.concatenate(sum.Y)
+	}
+	if literal, ok := e.(*ast.BasicLit); ok {
+		text, _ := strconv.Unquote(literal.Value) // empty for a number
+		return text
+	}
+	ast.Inspect(e, s.visit)
+	return operand
+}
+
+var (
+	// touchesWord matches an operand at either end that no space separates from the text. Such an operand is a
+	// fragment with a space of its own, and the text is its argument.
+	touchesWord = regexp.MustCompile(`^\x00+(\pL)|(\pL)\x00+$`)
+	// continues matches a fragment that is appended to another text.
+	continues = regexp.MustCompile(`^[ ,;]`)
+)
+
+// add records a text as a format. The texts that it is concatenated with become arguments.
+func (s sourceTexts) add(at ast.Node, text string) {
+	text = touchesWord.ReplaceAllString(text, "$1$2")
+	if continues.MatchString(text) {
+		text = operand + text
+	}
+	if strings.HasSuffix(text, " ") {
+		text += operand
+	}
+
+	format := strings.ReplaceAll(text, operand, "%s")
+	if _, seen := s.positions[format]; !seen {
+		s.positions[format] = s.files.Position(at.Pos())
+	}
+}
+
+// isMessage reports whether a format could be a message. A single word can be one too, but most are not.
+func isMessage(format string) bool {
+	return prose.MatchString(verbs.ReplaceAllString(format, "0")) && !strings.Contains(format, "\n")
+}
+
+func readEnglishOnly(t *testing.T) map[string]bool {
+	data, err := os.ReadFile(englishOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
+	formats := map[string]bool{}
+	for line := range strings.Lines(string(data)) {
+		if line = strings.TrimSuffix(line, "\n"); line != "" && !strings.HasPrefix(line, "# ") {
+			formats[line] = true
+		}
+	}
+	return formats
+}
+
+// TestCatalogsMatchSource reads the source, so that it covers the messages that no other test causes.
+func TestCatalogsMatchSource(t *testing.T) {
+	inSource := readSource(t)
+	exempt := readEnglishOnly(t)
+	catalogs := readFiles()
+
+	needed := map[string]bool{}
+	for format := range inSource {
+		if isMessage(format) && !exempt[format] {
+			needed[format] = true
+		}
+	}
+	for language, translations := range catalogs {
+		for format := range translations {
+			// A format without words joins other messages, in many ways that the source does not show.
+			hasWords := strings.ContainsFunc(verbs.ReplaceAllString(format, ""), unicode.IsLetter)
+			if _, ok := inSource[format]; hasWords && !ok || exempt[format] {
+				t.Errorf("obsolete in %s.json: %q", language, format)
+			} else {
+				needed[format] = true
+			}
+		}
+	}
+	for format := range exempt {
+		if _, ok := inSource[format]; !ok {
+			t.Errorf("obsolete in %s: %q", englishOnly, format)
+		}
+	}
+
+	for _, format := range slices.Sorted(maps.Keys(needed)) {
+		var lacking []string
+		for _, language := range slices.Sorted(maps.Keys(catalogs)) {
+			if catalogs[language][format] == "" {
+				lacking = append(lacking, language)
+			}
+		}
+		if lacking != nil {
+			t.Errorf("%s: missing in %v: %q", inSource[format], lacking, format)
+		}
+	}
+	if t.Failed() {
+		t.Logf("Translate a new message in catalog/*.json. If the console cannot show it, add it to %s.", englishOnly)
+	}
+}
+
+func TestTranslationsHaveTheirArguments(t *testing.T) {
+	for language, translations := range readFiles() {
+		for format, translation := range translations {
+			var want []string
+			for i, k := range loadCatalog().byFormat[format].kinds {
+				if k == freeText { // in any language
+					want = append(want, "{"+strconv.Itoa(i+1)+", text}")
+				} else {
+					want = append(want, "{"+strconv.Itoa(i+1)+"}")
+				}
+			}
+
+			got := slices.Compact(slices.Sorted(slices.Values(placeholder.FindAllString(translation, -1))))
+			if !slices.Equal(got, want) {
+				t.Errorf("%s.json: %q has the arguments %v, want %v", language, format, got, want)
+			}
+		}
+	}
+}

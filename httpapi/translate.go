@@ -1,0 +1,115 @@
+package httpapi
+
+import (
+	"regexp"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/translate"
+	"cairn/httpapi/rest"
+)
+
+// translator returns the translator for the server's messages in one response, or nil if they stay as they are.
+//
+// Only staff get one. It names clues by their titles, which a team must not learn before the clues are unlocked.
+func (c *call) translator() *translate.Translator {
+	language := c.R.Header.Get(rest.LanguageHeader)
+	if language == "" || c.Principal == nil || c.Principal.IsTeam() {
+		return nil
+	}
+	return translate.New(language, c.clueTitle)
+}
+
+// clueTitle returns the title of a clue of the request's hunt, or "".
+func (c *call) clueTitle(id string) string {
+	if c.session == nil || c.session.Hunt() == nil || !c.session.Judges() {
+		return ""
+	}
+	if clue := c.session.Hunt().Document.Clue(fsm.ClueID(id)); clue != nil {
+		return clue.Title
+	}
+	return ""
+}
+
+// Localize implements pipeline.Localizer.
+func (c *call) Localize(p *rest.Problem) {
+	t := c.translator()
+	if t == nil {
+		return
+	}
+	if len(p.Errors) == 0 {
+		if text, ok := t.Text(p.Detail); ok {
+			p.LocalizedDetail = text
+		}
+		return
+	}
+
+	// The detail lists the invalid fields by their paths, which mean nothing to someone who has filled in a form.
+	// The translation names a simple field, and leaves out a path such as clues[2].points.
+	const shownFields = 5
+	var details []string
+	complete := true
+	fields := p.Errors
+	p.Errors = nil // the error still owns the list
+	for i, field := range fields {
+		detail, ok := t.Text(field.Detail)
+		p.Errors = append(p.Errors, rest.FieldError{Path: field.Path, Detail: detail})
+		if i >= shownFields {
+			continue
+		}
+
+		if field.Path != "" && !strings.Contains(field.Path, "[") {
+			detail, ok = t.Text(field.Path + ": " + field.Detail)
+		}
+		details = append(details, detail)
+		complete = complete && ok
+	}
+	if complete {
+		p.LocalizedDetail = strings.Join(details, "; ")
+	}
+}
+
+// localizeBody translates the warnings, findings and notes in the body of a response.
+func (c *call) localizeBody(body any) {
+	t := c.translator()
+	if t == nil {
+		return
+	}
+	localize := func(text *string) { *text, _ = t.Text(*text) }
+
+	switch body := body.(type) {
+	case *rest.Hunt:
+		for i := range body.Warnings {
+			localize(&body.Warnings[i].Detail)
+		}
+	case *rest.Validation:
+		for i := range body.Errors {
+			localize(&body.Errors[i].Detail)
+		}
+		for i := range body.Warnings {
+			localize(&body.Warnings[i].Detail)
+		}
+		for _, clue := range body.Offline {
+			for i := range clue.Obstacles {
+				localize(&clue.Obstacles[i].Text)
+			}
+		}
+	case *rest.Rehearsal:
+		for i := range body.Findings {
+			localize(&body.Findings[i].Text)
+		}
+	case *rest.Import:
+		for i := range body.Notes {
+			note := &body.Notes[i]
+			localize(&note.Detail)
+			note.Item = generatedItem.ReplaceAllStringFunc(note.Item, func(name string) string {
+				localize(&name)
+				return name
+			})
+		}
+	}
+}
+
+// generatedItem matches what an importer has written in a note's list of items. The rest are names from the source,
+// which must not be translated even if they look like a message, as "Tower of London" does.
+var generatedItem = regexp.MustCompile(`(^|; )([a-z]+ \d+|the source itself)\b| and \d+ more$`)
