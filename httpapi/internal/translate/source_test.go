@@ -54,6 +54,9 @@ var sourceFiles = []string{
 	"httpapi/internal/rehearse/*.go",
 }
 
+// skippedFile matches the files among them that are tests, or lists of words.
+var skippedFile = regexp.MustCompile(`(_test|/vocabulary)\.go$`)
+
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"
 
@@ -84,7 +87,7 @@ func readSource(t *testing.T) map[string]token.Position {
 			t.Errorf("no file matches %s", pattern)
 		}
 		for _, name := range names {
-			if strings.HasSuffix(name, "_test.go") {
+			if skippedFile.MatchString(name) {
 				continue
 			}
 			file, err := parser.ParseFile(s.files, name, nil, parser.SkipObjectResolution)
