@@ -33,7 +33,7 @@ archives:
       - docs/reference
       - docs/examples
       - docs/images
-      - docs/deploy/{README.md,cairn.service,cairn.yaml,Caddyfile,nginx.conf,kubernetes.yaml}
+      - docs/deploy/{README.md,cairn.service,cairn.yaml,Caddyfile,nginx.conf,kubernetes.yaml,user-data.sh}
 
 sboms:
   - id: binaries

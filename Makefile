@@ -98,7 +98,7 @@ test-upgrade: ## upgrade from the program of 1.0.0, roll back and finalize, also
 
 test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
 	CAIRN_LONG=1 $(TEST) -count 1 -v -run 'TestProxies' ./httpapi/systemtest/e2e
-	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
+	for check in systemd user-data compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
 	@.ci/vulncheck.sh

@@ -17,19 +17,25 @@ import (
 	"cairn/httpapi/cli"
 )
 
-// docs holds the example hunts. They are embedded here because go:embed cannot name a file above its package.
+// docs holds the example hunts and the help. They are embedded here because go:embed cannot name a file above its
+// package.
 //
 //go:embed docs/examples/*/*
+//go:embed docs/*.md docs/*/*.md docs/images docs/deploy/user-data.sh
 var docs embed.FS
 
 func main() {
 	examples, _ := fs.Sub(docs, "docs/examples") // fails only for an invalid path
+	help, _ := fs.Sub(docs, "docs")
 	app := cli.New(cli.Config{
 		Stdin:    os.Stdin,
 		Stdout:   os.Stdout,
 		Stderr:   os.Stderr,
 		Getenv:   os.Getenv,
+		Environ:  os.Environ,
+		Program:  os.Args[0],
 		Examples: examples,
+		Help:     help,
 	})
 
 	// The first Ctrl-C, SIGTERM or hangup cancels ctx, which asks the command to shut down in order.

@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/show"
+	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
@@ -131,7 +132,24 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 }
 
 func searchAddresses(c *call, p rest.AddressQuery, _ rest.None) (*rest.Addresses, error) {
-	return c.api.geocoder.Search(c.Ctx, p.Query)
+	if c.api.Geocoder != "" {
+		return c.api.geocoder.Search(c.Ctx, p.Query)
+	}
+
+	// An admin may just have changed the setting through another node. No text may leave after it was turned off.
+	if err := c.game.Metadata().ReadIndex(c.Ctx); err != nil {
+		return nil, err
+	}
+	out := rest.Addresses{Addresses: []rest.Address{}}
+	if c.api.siteSettings().AddressSearch {
+		found, err := c.api.geocoder.Search(c.Ctx, p.Query)
+		if err != nil {
+			return nil, err
+		}
+		out = *found
+	}
+	out.Service = geocoder.OpenStreetMapHost
+	return &out, nil
 }
 
 // loadTemplates reads each directory of dir, which may be nil, as a template.

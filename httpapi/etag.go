@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"fmt"
+	"hash/crc32"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,12 +20,17 @@ func eTag(version uint64, incarnation fsm.Incarnation) string {
 
 // viewTag is the eTag of a view, with its language unless that is the default. A browser validates its copy in
 // one language when it wants another.
-func viewTag(v *hunts.View) string {
-	tag := eTag(v.Version, v.Incarnation)
-	if v.Language == "" || v.Language == v.Languages[0] {
-		return tag
+//
+// The hunt's url can also change without a new version, unless a flag fixes it, so the tag has a checksum of it.
+func (a *api) viewTag(v *hunts.View) string {
+	tag := strings.TrimSuffix(eTag(v.Version, v.Incarnation), `"`)
+	if v.Language != "" && v.Language != v.Languages[0] {
+		tag += "." + v.Language
 	}
-	return strings.TrimSuffix(tag, `"`) + "." + v.Language + `"`
+	if url := a.site.LinkURL(); url != "" && a.Site.PublicURL == "" {
+		tag += fmt.Sprintf(".%08x", crc32.ChecksumIEEE([]byte(url)))
+	}
+	return tag + `"`
 }
 
 // codingSuffix is what a compressing proxy such as Caddy or Apache appends to an ETag.

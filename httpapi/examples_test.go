@@ -179,6 +179,8 @@ GET /cluster
 GET /cluster/nodes
 POST /cluster/keys/rotate {"team_tokens": false}
 GET /cluster/keys
+PATCH /cluster/site {"address_search": true}
+GET /cluster/site
 POST /cluster/finalize
 GET /cluster/partitions
 GET /cluster/snapshots

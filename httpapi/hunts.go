@@ -57,7 +57,7 @@ func (c *call) documentJSON(body []byte) ([]byte, error) {
 // organizers see more.
 func (c *call) presentHunt(v *hunts.View) *rest.Hunt {
 	if v.Stable {
-		c.W.Header().Set("ETag", viewTag(v))
+		c.W.Header().Set("ETag", c.api.viewTag(v))
 	}
 	c.vary("Authorization, Cookie")
 	return new(c.api.restHunt(v))
@@ -114,7 +114,7 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 
 func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	v := c.game.Hunts.Get(c.session)
-	tag := viewTag(v)
+	tag := c.api.viewTag(v)
 
 	// The tag names a version. A freeze can begin without a new one, and a preview has the same tag as the full view.
 	tagSuffices := v.FreezeAt == 0 && !v.Preview

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/httpapi/internal/help"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
@@ -18,7 +20,8 @@ import (
 const pageLookupTimeout = 2 * time.Second
 
 func pageRoutes(a *api) []route {
-	p := pages{a, web.New(a.Pages, a.site.Prefix)}
+	p := pages{api: a, site: web.New(a.Pages, a.site.Prefix)}
+	p.help = help.New(help.Config{Files: a.Help, Prefix: a.site.Prefix, Stylesheet: p.site.HelpStylesheet()})
 	p.site.FrameSources = func(r *http.Request) []string {
 		return a.site.Sources(r, a.site.Prefix+rest.PageFilesPrefix)
 	}
@@ -34,8 +37,11 @@ func pageRoutes(a *api) []route {
 				BigScreen:  true,
 				Localized:  strings.Contains(path, "{hunt}"),
 			},
-			page:   true,
-			handle: handle,
+			page: true,
+			handle: func(c *call) error {
+				c.noticeTunnel()
+				return handle(c)
+			},
 		}
 	}
 
@@ -49,6 +55,7 @@ func pageRoutes(a *api) []route {
 		get("/admin/*", p.getConsole),
 		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
 		get("/docs", func(c *call) error { return p.site.ServePage(c.W, c.R, web.Docs, web.Hunt{}) }),
+		get("/docs/*", p.getHelp),
 		get("/sw.js", func(c *call) error { return served(p.site.ServeWorker(c.W, c.R)) }),
 		get("/assets/{file}", func(c *call) error { return served(p.site.ServeAsset(c.W, c.R, c.Param("file"))) }),
 		get("/icons/{file}", func(c *call) error { return served(web.ServeIcon(c.W, c.R, c.Param("file"))) }),
@@ -65,6 +72,12 @@ func served(found bool) error {
 type pages struct {
 	api  *api
 	site *web.Site
+	help *help.Site
+}
+
+func (p pages) getHelp(c *call) error {
+	found, err := p.help.Serve(c.W, c.R, c.Param("*"))
+	return cmp.Or(err, served(found))
 }
 
 func (p pages) getHome(c *call) error { return p.site.ServePage(c.W, c.R, web.Home, web.Hunt{}) }

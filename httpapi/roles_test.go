@@ -209,6 +209,8 @@ POST   /v1/cluster/recover                              a    f     f    f    f  
 POST   /v1/cluster/consistency-checks                   a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/keys                                 a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/keys/rotate                          a    f     f    f    f        f    f      y     f
+GET    /v1/cluster/site                                 a    f     f    f    f        f    f      y     f
+PATCH  /v1/cluster/site                                 a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/finalize                             a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y     f
@@ -235,6 +237,7 @@ GET    /docs                                            y    y     y    y    y  
 GET    /sw.js                                           y    y     y    y    y        y    y      y     y
 GET    /sandbox/forged/index.html                       n    n     n    n    n        n    n      n     n
 GET    /assets/player-1.js                              y    y     y    y    y        y    y      y     y
+GET    /docs/nowhere.md                                 n    n     n    n    n        n    n      n     n
 GET    /icons/64.png                                    y    y     y    y    y        y    y      y     y
 `
 
@@ -255,6 +258,7 @@ var displayRows = []string{
 var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/media":                 photo(2),
 	"POST /v1/hunts/maze/media?team=red":        photo(2),
+	"PATCH /v1/cluster/site":                    `{"public_url":"https://hunt.example.org"}`,
 	"POST /v1/hunts":                            maze,
 	"PUT /v1/hunts/maze":                        strings.Replace(maze, "The maze", "The new maze", 1),
 	"POST /v1/hunts:validate":                   maze,

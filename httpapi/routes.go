@@ -35,7 +35,7 @@ func routes(a *api) []route {
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
 		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, lateRoutes,
-		pageRoutes(a),
+		siteRoutes, pageRoutes(a),
 	)
 
 	// A move needs a handler of its own only if its response is more than the command's result.

@@ -43,6 +43,11 @@ type Config struct {
 	// Templates has a directory for each template of a new hunt, with a hunt.yaml and its files.
 	// Default: there are none.
 	Templates fs.FS
+	// Help holds the documents that are served below /docs. Default: there are none.
+	Help fs.FS
+	// RedeemSignIn, if set, reports whether a secret that begins with rest.SingleUsePrefix is valid, and invalidates
+	// it. Such a secret signs a browser in as an admin.
+	RedeemSignIn func(secret string) bool
 	// Version is the program version shown in the OpenAPI document.
 	Version string
 	// MaxRequests bounds the requests in progress, including event streams. It must be below the
@@ -63,7 +68,8 @@ type Config struct {
 	Limits pipeline.Limits
 	// Site describes how browsers reach the node.
 	Site site.Config
-	// Geocoder is the service that finds addresses for the editor. Default: there is none.
+	// Geocoder is the service that finds addresses for the editor. Default: OpenStreetMap's, once an admin has
+	// turned it on.
 	Geocoder geocoder.URL
 	// OIDC is the identity provider through which staff sign in, if any.
 	OIDC sso.Config
@@ -135,6 +141,7 @@ type api struct {
 	game      *hunt.Service
 	events    *eventStreams
 	site      *site.Site
+	tunnels   site.Tunnels
 	geocoder  *geocoder.Client
 	sso       *sso.Client
 	document  func() []byte                  // the result of openAPI, which is computed on first use
@@ -170,12 +177,13 @@ func New(cfg Config) *Handler {
 		Config:    cfg,
 		game:      cfg.Cluster.Game(),
 		site:      site.New(cfg.Site, cfg.Limits.Proxies),
-		geocoder:  geocoder.New(cfg.Geocoder, cfg.Version),
+		geocoder:  geocoder.New(cmp.Or(cfg.Geocoder, geocoder.OpenStreetMap), cfg.Version),
 		sso:       sso.New(cfg.OIDC, cfg.Logger),
 		scrape:    metrics.Handler(cfg.Registry),
 		metrics:   newMetrics(cfg.Registry),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
 	}
+	a.site.Confirmed = func() string { return a.siteSettings().PublicURL }
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
 	a.document = sync.OnceValue(a.openAPI)

@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cairn/cluster/auth"
@@ -10,6 +12,7 @@ import (
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -87,7 +90,7 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 	if auth.IsSession(secret) {
 		return nil, errNotAToken
 	}
-	who, err := c.api.verify(c.Ctx, secret, Default)
+	who, err := c.api.signingIn(c, secret)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +104,29 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 	}
 	c.cookies().set(cookieOf(who), secret)
 	return c.whoAmI(who), nil
+}
+
+// signingIn returns the principal of a token or of a single-use secret.
+func (a *api) signingIn(c *call, secret string) (*access.Principal, error) {
+	if !strings.HasPrefix(secret, rest.SingleUsePrefix) {
+		return a.verify(c.Ctx, secret, Default)
+	}
+	if a.RedeemSignIn == nil || !a.RedeemSignIn(secret) {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "this sign-in link has been used; start Cairn again for a new one")
+	}
+
+	// A session belongs to a token. The secret has none of its own, so it stands for the oldest admin token that does
+	// not expire. A cluster always has such a token.
+	tokens, err := c.allTokens()
+	if err != nil {
+		return nil, err
+	}
+	tokens = slices.DeleteFunc(tokens, func(t controller.Token) bool { return !t.PermanentAdmin() })
+	if len(tokens) == 0 {
+		return nil, fsm.Errorf(fsm.Conflict, "the cluster has no admin token that does not expire")
+	}
+	oldest := slices.MinFunc(tokens, func(x, y controller.Token) int { return cmp.Compare(x.Created, y.Created) })
+	return &access.Principal{Role: access.RoleAdmin, Token: oldest.ID}, nil
 }
 
 // replaceSession revokes the session whose cookie is about to be overwritten, and returns a new one.

@@ -2,19 +2,14 @@
 # Runs cairn.service under a real systemd, as process 1 of new namespaces with a root of its own.
 # Two more nodes run beside it. A system call that the unit denies kills the node here.
 . "$(dirname "$0")/common.sh"
-need /lib/systemd/systemd unshare nsenter ip openssl
-[ "$(id -u)" -eq 0 ] || skip "needs root"
-root=$dir/root
-diagnose() { tail -n 20 "$root"/log/*; }
+. .ci/deploy/machine.sh
 
-mkdir -p "$root"/{usr,proc,sys,dev,run,tmp,var/tmp,var/lib,log,local/bin,units/cairn.service.d,etc/cairn}
-chmod 1777 "$root"/{tmp,var/tmp}
-for link in bin sbin lib lib64; do ln -s "usr/$link" "$root/$link"; done
+create_root
+mkdir "$root/etc/cairn"
 CGO_ENABLED=0 go build -o "$root/local/bin/cairn" .
 cp "$dir/hunt.json" "$root"
-printf 'root:x:0:0::/:/bin/sh\ncairn:x:999:999::/:/bin/false\n' >"$root/etc/passwd"
-printf 'root:x:0:\ncairn:x:999:\n' >"$root/etc/group"
-openssl rand -hex 16 >"$root/etc/machine-id"
+echo 'cairn:x:999:999::/:/bin/false' >>"$root/etc/passwd"
+echo 'cairn:x:999:' >>"$root/etc/group"
 create_secrets "$root/etc/cairn/secrets"
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost \
 	-keyout "$root/etc/cairn/tls.key" -out "$root/etc/cairn/tls.crt" 2>/dev/null
@@ -31,30 +26,13 @@ tls-key: /etc/cairn/tls.key
 END
 cp docs/deploy/cairn.service "$root/units"
 printf '[Service]\nSystemCallErrorNumber=kill\nStandardOutput=append:/log/unit\n' >"$root/units/cairn.service.d/test.conf"
-for target in sysinit basic; do printf '[Unit]\nDefaultDependencies=no\n' >"$root/units/$target.target"; done
 
-# Only the units above exist, and everything of the host is read-only or absent.
-boot() {
-	mount --bind "$1" "$1" && cd "$1"
-	mount --bind -o ro /usr usr && mount --bind local usr/local
-	mount -t proc proc proc && mount --bind -o ro proc/sys proc/sys
-	mount -t sysfs -o ro sysfs sys && mount -t cgroup2 cgroup2 sys/fs/cgroup
-	mount -t tmpfs -o mode=755 tmpfs run && mount -t tmpfs -o mode=755 tmpfs dev
-	cp -a /dev/{null,zero,full,random,urandom,tty} dev && mkdir dev/{pts,shm} && ln -s pts/ptmx dev/ptmx
-	mount -t devpts -o newinstance devpts dev/pts
-	ip link set lo up && ip address add 192.0.2.1/32 dev lo
-	pivot_root . log && umount -l /log && mount --make-rshared /
-	exec env -i container=test SYSTEMD_UNIT_PATH=/units /lib/systemd/systemd --unit=basic.target
-}
-isolate bash -ec "$(declare -f boot); boot $root"
-await pgrep -x -P $! systemd
-init=$(pgrep -P $!)
+boot_systemd
 inside() {
 	nsenter -a -t "$init" env -i PATH=/usr/local/bin:/usr/bin CAIRN_ADDR=https://localhost CAIRN_CA_CERT=/etc/cairn/tls.crt \
 		CAIRN_TOKEN="$(cat "$root/etc/cairn/secrets/admin-token")" "$@"
 }
 is() { inside systemctl show -P "$1" cairn | grep -x -- "$2"; }
-echo '127.0.0.1 localhost' >"$root/etc/hosts"
 
 await inside systemctl start --no-block cairn
 await is StatusText '..*'

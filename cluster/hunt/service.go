@@ -101,3 +101,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s
 }
+
+// Metadata returns the controller's state, for the settings of the cluster that belong to no hunt. It authorizes
+// nothing.
+func (s *Service) Metadata() engine.Metadata { return s.meta }

@@ -87,6 +87,7 @@ var commands = [...]Command{
 	81: (*RestoreHunt)(nil),
 
 	110: (*SetReplicas)(nil),
+	205: (*SetSite)(nil),
 }
 
 // logEntry is the stored form of a command.

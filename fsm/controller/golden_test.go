@@ -90,6 +90,7 @@ func goldenCommands() []Command {
 		&SignIn{"a1", "Ada", "admin", hash, Session{hash, hash, now, now}},
 		&RecordUpgradeWait{1, 2},
 		&SetReplicas{5},
+		&SetSite{Site{"https://a.example", true}, Site{"https://b.example", true}},
 		&RemoveWebhook{"w1"},
 		&BeginRotation{generation},
 		&SetKeys{Keys{Switching, generation, &Generation{Number: 1}}},

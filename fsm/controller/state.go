@@ -92,6 +92,8 @@ type metadata struct {
 	UpgradeWaited time.Duration `cbor:"13,keyasint,omitempty"` // see Upgrade
 
 	Replicas int `cbor:"110,keyasint,omitempty" level:"2"` // see State.Replicas
+
+	Site Site `cbor:"205,keyasint,omitempty" level:"3"`
 }
 
 var initialMetadata = metadata{NextReplica: 1, NextHunt: 1}

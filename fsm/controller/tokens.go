@@ -112,7 +112,7 @@ func (c *RevokeToken) apply(t *tx) Result {
 	if old == nil {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)
 	}
-	if old.permanentAdmin() && !t.hasOtherAdmin(old.ID) {
+	if old.PermanentAdmin() && !t.hasOtherAdmin(old.ID) {
 		return reject(fsm.Conflict,
 			"this is the last admin token that does not expire: create another before you revoke it")
 	}
@@ -147,12 +147,12 @@ func (t *tx) dropHuntTokens(h fsm.HuntID) {
 	}
 }
 
-// permanentAdmin reports whether k is an admin token that never expires, and needs no identity provider.
-func (k *Token) permanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
+// PermanentAdmin reports whether k is an admin token that never expires, and needs no identity provider.
+func (k *Token) PermanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
 
 func (t *tx) hasOtherAdmin(id string) bool {
 	for other, k := range sorted.All(t.tokens) {
-		if other != id && k.permanentAdmin() {
+		if other != id && k.PermanentAdmin() {
 			return true
 		}
 	}

@@ -124,6 +124,8 @@ func inEffect(s *State, c Command) bool {
 			!slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
 	case *SetReplicas:
 		return s.Replicas() == c.Replicas
+	case *SetSite:
+		return s.Site() == c.To
 	case *SetKeys:
 		return s.meta.Keys.Compare(c.Keys) == 0
 	case *AdmitMember:
@@ -206,7 +208,7 @@ func (r *random) huntCommand(s *State) Command {
 func (r *random) clusterCommand(s *State) Command {
 	node := r.node()
 	slot := fsm.Slot(r.n(16) * fsm.Slots / 16)
-	switch r.n(10) {
+	switch r.n(11) {
 	case 0:
 		return &PublishSplit{Seed{s.PartitionOf(slot), uint64(r.n(9))}, slot, []fsm.NodeID{node, r.node()}, node}
 	case 1:
@@ -224,6 +226,8 @@ func (r *random) clusterCommand(s *State) Command {
 		return &RecordUpgradeWait{From: s.Upgrade().Waited, To: s.Upgrade().Waited + 1}
 	case 7:
 		return &SetReplicas{3 + r.n(3)}
+	case 8:
+		return &SetSite{From: s.Site(), To: Site{fmt.Sprintf("https://%d.example", r.n(3)), r.often(2)}}
 	default:
 		m := r.member()
 		m.Level = feature.Latest

@@ -41,10 +41,16 @@ type Config struct {
 	Stderr io.Writer // progress, hints and errors
 	// Getenv returns an environment variable, or "" if it is unset.
 	Getenv func(string) string
+	// Environ returns all variables as NAME=VALUE, and Program is the program's name among the process's arguments.
+	// They show whether it was started without any configuration. If Environ is nil, it never was.
+	Environ func() []string
+	Program string
 	// Version defaults to the version in the build information.
 	Version string
 	// Examples has a directory for each example hunt, for "cairn demo" and "cairn hunt init".
 	Examples fs.FS
+	// Help has the documents that a node serves, as in the directory docs.
+	Help fs.FS
 
 	// Serve, RecoverController and KeyToken default to the functions of package server. Tests
 	// replace them.
@@ -79,6 +85,10 @@ func New(cfg Config) *CLI {
 // Run executes one command line (without the program's name) and returns the
 // exit code. It prints the error, if any, on stderr.
 func (c *CLI) Run(ctx context.Context, args []string) int {
+	if c.wantsDesktop(args) {
+		return c.runDesktop(ctx, args)
+	}
+
 	a := &command.App{
 		Stdin:    command.Interruptible(ctx, c.cfg.Stdin),
 		Stdout:   c.cfg.Stdout,
@@ -120,6 +130,7 @@ func (c *CLI) root(a *command.App) *cobra.Command {
 teams submit answers to clues. Every answer is judged, scored and stored exactly once,
 even if a node fails.
 
+  cairn serve                         run Cairn on this computer, and open it in the browser
   cairn demo                          play a sample hunt on three nodes
   cairn hunt init ./trail             start a hunt of your own from an example
   cairn serve --data ./n1             bootstrap a cluster of one node

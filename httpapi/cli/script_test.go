@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 			ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 			defer stop()
 			os.Exit(New(Config{
-				Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv,
+				Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Environ: os.Environ,
 				Version: "v0.0.0-test", Serve: printConfig, RecoverController: aloneOfThree,
 				KeyToken: func(data server.DataDir) (string, error) { return "cairn_k_of_" + data.Path, nil },
 			}).Run(ctx, os.Args[1:]))

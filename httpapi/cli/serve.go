@@ -74,7 +74,8 @@ type ServeConfig struct {
 // Validate checks the configuration without accessing the system.
 func (c ServeConfig) Validate() error {
 	if c.Data == "" {
-		return errors.New("--data DIR is required: the directory for the node's durable state")
+		return errors.New("--data DIR is required with any flag or CAIRN_ variable: " +
+			"the directory for the node's durable state")
 	}
 
 	for _, a := range []struct{ flag, addr string }{
@@ -183,13 +184,18 @@ func (c *CLI) serveCommand(a *command.App) *cobra.Command {
 	var cfg ServeConfig
 	cmd := &cobra.Command{
 		Annotations: map[string]string{command.OwnSettings: ""},
-		Use:         "serve --data DIR",
+		Use:         "serve [--data DIR]",
 		Short:       "Run a node, bootstrapping a cluster if its directory is empty",
 		GroupID:     command.GroupNode,
-		Long: `Run a node until it is stopped. With an empty data directory, it bootstraps a cluster of
-one node and prints the admin token and a join token (reusable, valid for 24 hours) once
-on stderr. With --admin-token-file or --join-token-file it prints neither. With an
-existing data directory, it rejoins its cluster.
+		Long: `Run a node until it is stopped.
+
+Without any flag or CAIRN_ variable, it keeps its data in your user folder, chooses a free
+port, and opens the console in your browser, signed in. A double click on the program does
+the same. The rest of this text is about a node with flags, which needs --data.
+
+With an empty data directory, it bootstraps a cluster of one node and prints the admin token
+and a join token (reusable, valid for 24 hours) once on stderr. With --admin-token-file or
+--join-token-file it prints neither. With an existing data directory, it rejoins its cluster.
 
 Nodes with the same --bootstrap-expect, --join and secret form one cluster, in any order.
 A node that returns with an empty directory replaces the member that had its name.
@@ -197,7 +203,8 @@ A node that returns with an empty directory replaces the member that had its nam
 The first SIGTERM or Ctrl-C transfers leaderships and shuts down. A second one kills the
 process, which does not lose data either. SIGHUP reloads the log level and the rate limits
 from --config.`,
-		Example: `  cairn serve --data ./n1
+		Example: `  cairn serve
+  cairn serve --data ./n1
   cairn serve --data ./n1 --acme-domain hunt.example.org
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400
   cairn serve --data /var/lib/cairn --bootstrap-expect 3 --join cairn.example.com:7400 --secret-file /etc/cairn/secret
@@ -373,6 +380,7 @@ func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) erro
 	cfg.Version = a.Version
 	cfg.Stderr = a.Stderr
 	cfg.Templates = a.Examples
+	cfg.Help = c.cfg.Help
 	return c.runNode(a, cmd, cfg)
 }
 

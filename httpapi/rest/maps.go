@@ -6,7 +6,8 @@ import "cairn/cluster/hunt/access/permission"
 var SearchAddresses = declare[AddressQuery, None, Addresses](Operation{
 	ID: "searchAddresses", Method: "GET", Path: "/v1/addresses", Access: permission.Create,
 	Summary: "Find the coordinates of an address",
-	Doc: "The node asks the service that its `--geocoder` flag names, at most once a second. " +
+	Doc: "The node asks the service that its `--geocoder` flag names, or else OpenStreetMap's if an admin has " +
+		"turned that on with `updateSite`, at most once a second. " +
 		"Without `q`, the response only says whether there is one.",
 })
 
@@ -20,6 +21,8 @@ type Addresses struct {
 	Enabled     bool      `json:"enabled"`               // whether the node has a geocoder
 	Addresses   []Address `json:"addresses"`             // up to 5, the best first
 	Attribution string    `json:"attribution,omitempty"` // the credit that the geocoder asks for
+	// Service is the host that receives searches once an admin has turned them on. It is absent with --geocoder.
+	Service string `json:"service,omitempty"`
 }
 
 // Address is a place that a geocoder found.

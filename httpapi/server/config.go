@@ -101,6 +101,12 @@ type Config struct {
 
 	// Templates holds the templates of new hunts; see httpapi.Config.
 	Templates fs.FS
+	// Help holds the documents that the node serves, and RedeemSignIn checks single-use secrets; see httpapi.Config.
+	Help         fs.FS                    `json:"-"`
+	RedeemSignIn func(secret string) bool `json:"-"`
+	// BeforeFatalExit, if set, is called with an unrecoverable error just before the process exits with code. It must
+	// not wait, because the node is still running.
+	BeforeFatalExit func(err error, code int) `json:"-"`
 	// Version is the version of the binary.
 	Version string
 	// LogLevel is the lowest level that is logged, and LogFormat is LogText or LogJSON.

@@ -49,12 +49,14 @@ type logger struct {
 	level  slog.LevelVar
 	recent *debug.Log       // for the debug port
 	sink   *cluster.LogSink // Raft must never block on a slow terminal
+
+	beforeExit func(err error, code int) // may be nil
 }
 
 // newLogger returns a logger that writes to conf.Stderr. It also becomes the default logger, which
 // net/http uses. The caller must close its sink.
 func newLogger(conf Config) *logger {
-	l := &logger{recent: debug.NewLog()}
+	l := &logger{recent: debug.NewLog(), beforeExit: conf.BeforeFatalExit}
 	l.level.Set(conf.LogLevel)
 	direct := slog.New(conf.LogHandler(conf.Stderr, nil))
 	l.sink = cluster.NewLogSink(conf.Stderr, func(lines int) {
@@ -69,5 +71,10 @@ func newLogger(conf Config) *logger {
 func (l *logger) fatal(err error) {
 	l.Error("fatal error, exiting", "err", err)
 	l.sink.Close()
-	os.Exit(cmp.Or(ExitCode(err), exitFatal))
+
+	code := cmp.Or(ExitCode(err), exitFatal)
+	if l.beforeExit != nil {
+		l.beforeExit(err, code)
+	}
+	os.Exit(code)
 }

@@ -170,6 +170,8 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.Geocoder = p.conf.Geocoder
 	api.OIDC = p.conf.OIDC
 	api.Templates = p.conf.Templates
+	api.Help = p.conf.Help
+	api.RedeemSignIn = p.conf.RedeemSignIn
 	api.HideMetrics = p.conf.Metrics != ""
 	api.SeparateAdmin = p.conf.Admin != ""
 

@@ -81,7 +81,7 @@ func firstLoad(t *testing.T, s *Site, language, coding string) int {
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
 	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
-		s.assets(Docs, true), s.offlineAssets())
+		s.assets(Docs, true), s.offlineAssets(), []string{s.HelpStylesheet()})
 	for _, code := range s.languages(Player) {
 		listed = slices.Concat(listed, s.catalogs(Player, code), s.catalogs(Admin, code))
 	}

@@ -63,6 +63,9 @@ const offlineModule = "src/offline/index.ts"
 // mathModule is the source of the chunk that renders formulas. Only hunts with offline play load it in advance.
 const mathModule = "src/ui/math.ts"
 
+// HelpStylesheet returns the path of the style sheet of the help pages, or "" if the pages are not built.
+func (s *Site) HelpStylesheet() string { return s.chunks["src/help/help.css"].File }
+
 // assets returns the sorted files that an entry loads at once and, if lazy is set, on demand,
 // except for offlineAssets.
 func (s *Site) assets(entry Entry, lazy bool) []string {

@@ -22,6 +22,7 @@ export default defineConfig({
         home: 'home.html',
         admin: 'admin.html',
         docs: 'docs.html',
+        help: 'src/help/help.css',
         sw: 'src/worker/sw.ts',
       },
       // The service worker needs a fixed URL. It is a classic script, so it must share no module with the pages.

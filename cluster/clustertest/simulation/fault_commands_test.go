@@ -38,6 +38,7 @@ var (
 		"controller.RestorePartition":    losesWrites + "TestRecoverControllerThatMissedSplit",
 		"controller.RenewMember":         "it needs a damaged disk; see recovery_corruption_test.go",
 		"controller.AddMember":           "it announces a new address or version; see membership_announce_test.go",
+		"controller.SetSite":             "only the REST API proposes it; see TestSetSite",
 		"controller.SetFeatureLevel":     "it needs two releases; see TestUpgrade",
 		"controller.RecordUpgradeWait":   "it needs two releases; see TestFinalizesAfterADay",
 		"controller.RewindHunt":          tooRare + "TestOneGuessUnderWrongClock",

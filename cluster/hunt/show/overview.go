@@ -26,7 +26,7 @@ type Overview struct {
 	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
 	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create, an update or a change of state: at most 100 things that the author may not expect
 
-	URL          string     `json:"url,omitempty"`                                 // the address of the player app; present if the node has a public URL
+	URL          string     `json:"url,omitempty"`                                 // the address of the player app; present if the node knows one
 	Registration string     `json:"registration" enum:"closed,open,code,visitors"` // whether teams may register themselves; code means with a registration code
 	Privacy      Privacy    `json:"privacy,omitzero"`                              // what to tell a player before joining
 	Preview      bool       `json:"preview,omitempty"`                             // the hunt is private, and this view has only what its registration form needs

@@ -39,6 +39,13 @@ const (
 	timeout = 4 * time.Second
 )
 
+// OpenStreetMap is the public Nominatim, which needs no key. The client keeps to its usage policy,
+// https://operations.osmfoundation.org/policies/nominatim/, and so must callers: no search as the user types.
+const (
+	OpenStreetMapHost     = "nominatim.openstreetmap.org"
+	OpenStreetMap     URL = "https://" + OpenStreetMapHost + "/search?format=geojson&limit=5&q=" + placeholder
+)
+
 // URL is the address of a search, with {query} in place of the text. It is the value of a flag.
 type URL string
 

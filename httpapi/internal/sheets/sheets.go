@@ -10,11 +10,11 @@ import (
 	_ "embed"
 	"html/template"
 	"io"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 
+	"cairn/httpapi/internal/reach"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
@@ -76,24 +76,19 @@ func LinkWarning(link string) string {
 	return map[string]string{
 		"unreachable": "which phones cannot reach",
 		"insecure":    "where phones allow no scanner, location or offline play, because it is not HTTPS",
+		"local":       "which is not HTTPS, and works only on this network while the server keeps that address",
+		"temporary":   "a tunnel's random name, which will stop working when the tunnel restarts",
 	}[linkProblem(link)]
 }
 
 // linkProblem returns the name of the message that warns of a link, or "".
 func linkProblem(link string) string {
-	u, err := url.Parse(link)
-	if err != nil {
-		return ""
-	}
-
-	ip, _ := netip.ParseAddr(u.Hostname())
-	switch {
-	case u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified():
-		return "unreachable"
-	case u.Scheme == "http":
-		return "insecure"
-	}
-	return ""
+	return map[string]string{
+		reach.Computer:  "unreachable",
+		reach.Insecure:  "insecure",
+		reach.Network:   "local",
+		reach.Temporary: "temporary",
+	}[reach.Of(link)]
 }
 
 // CardPages groups the cards as the style sheet's grid does. Instructions in several languages need larger cards.

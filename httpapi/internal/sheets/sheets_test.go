@@ -204,7 +204,9 @@ func TestLinkWarning(t *testing.T) {
 		"http://127.0.0.1:8080/h/x":    "cannot reach",
 		"https://localhost/h/x":        "cannot reach",
 		"http://[::1]:8080/h/x":        "cannot reach",
-		"http://192.168.1.9:8080/h/x":  "not HTTPS",
+		"http://192.168.1.9:8080/h/x":  "while the server keeps that address",
+		"http://hunt.example.org/h/x":  "not HTTPS",
+		"https://a.trycloudflare.com":  "when the tunnel restarts",
 		"https://hunt.example.org/h/x": "",
 	} {
 		if got := sheets.LinkWarning(link); !strings.Contains(got, want) || (got == "") != (want == "") {

@@ -3,6 +3,7 @@
 package site
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -31,6 +32,9 @@ type Config struct {
 	// CORS lists the origins, such as https://app.example.org, whose pages may call the
 	// API, with tokens or cookies. The single entry "*" admits any origin, with tokens only.
 	CORS []string
+	// NetworkURL, if set, returns the node's base URL on the local network, or "" while it has none. Links lead there
+	// unless there is a public URL, because the organizer's own browser is at localhost.
+	NetworkURL func() string `json:"-"`
 }
 
 // reservedSegments are the first segments of the node's own paths. Requests are served with and without
@@ -94,6 +98,11 @@ type Site struct {
 	url    string // the public URL without a trailing slash, or ""
 	Prefix string // its path: "" or "/cairn"
 
+	// Confirmed, if set, returns the origin that an admin has confirmed, or "". Only links depend on it. Unlike a
+	// public URL it does not make requests Secure, because phones on the local network go on using plain HTTP.
+	Confirmed  func() string
+	networkURL func() string // may be nil
+
 	corsOrigins []string
 	AnyOrigin   bool // pages of any origin may call the API with a token
 	origins     *http.CrossOriginProtection
@@ -102,7 +111,12 @@ type Site struct {
 
 // New returns the site of a valid Config. proxies are the peers whose headers are trusted.
 func New(conf Config, proxies []netip.Prefix) *Site {
-	s := &Site{AnyOrigin: conf.allowsAnyOrigin(), origins: http.NewCrossOriginProtection(), proxies: proxies}
+	s := &Site{
+		AnyOrigin:  conf.allowsAnyOrigin(),
+		networkURL: conf.NetworkURL,
+		origins:    http.NewCrossOriginProtection(),
+		proxies:    proxies,
+	}
 	if origin, prefix, err := splitURL(conf.PublicURL); err == nil {
 		s.url = origin + prefix
 		s.Prefix = prefix
@@ -118,23 +132,48 @@ func New(conf Config, proxies []netip.Prefix) *Site {
 	return s
 }
 
-// BaseURL returns the public URL, or else the origin that r was sent to.
+func (s *Site) confirmed() string {
+	if s.Confirmed == nil {
+		return ""
+	}
+	return s.Confirmed()
+}
+
+// NetworkURL returns the result of Config.NetworkURL, or "".
+func (s *Site) NetworkURL() string {
+	if s.networkURL == nil {
+		return ""
+	}
+	return s.networkURL()
+}
+
+// LinkURL returns the base URL of links and printed codes: the public URL, or else the confirmed one, or else that on
+// the local network. It returns "" if there is none of these.
+func (s *Site) LinkURL() string {
+	if url := cmp.Or(s.url, s.confirmed()); url != "" {
+		return url
+	}
+	return s.NetworkURL()
+}
+
+// BaseURL returns LinkURL, or else the origin that r was sent to.
 func (s *Site) BaseURL(r *http.Request) string {
-	switch {
-	case s.url != "":
-		return s.url
+	switch url := s.LinkURL(); {
+	case url != "":
+		return url
 	case s.Secure(r):
 		return "https://" + r.Host
 	}
 	return "http://" + r.Host
 }
 
-// HuntURL returns the address of a hunt's player app, or "" without a public URL.
+// HuntURL returns the address of a hunt's player app, or "" without a LinkURL.
 func (s *Site) HuntURL(id fsm.HuntID) string {
-	if s.url == "" {
+	url := s.LinkURL()
+	if url == "" {
 		return ""
 	}
-	return s.url + "/h/" + string(id)
+	return url + "/h/" + string(id)
 }
 
 // Wrap adds the removal of the prefix, HSTS and CORS to h.
@@ -232,7 +271,8 @@ var policyOrigin = regexp.MustCompile(`^https?://[\w.-]+(:\d+)?$`)
 // Sources returns a path, for a Content-Security-Policy, under each origin to which a browser may have sent r. A
 // proxy that is not configured may have changed the scheme.
 func (s *Site) Sources(r *http.Request, path string) (sources []string) {
-	for _, origin := range []string{"http://" + r.Host, "https://" + r.Host, strings.TrimSuffix(s.url, s.Prefix)} {
+	public := cmp.Or(strings.TrimSuffix(s.url, s.Prefix), s.confirmed())
+	for _, origin := range []string{"http://" + r.Host, "https://" + r.Host, public} {
 		if policyOrigin.MatchString(origin) && !slices.Contains(sources, origin+path) {
 			sources = append(sources, origin+path)
 		}
@@ -255,8 +295,9 @@ var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-
 // of one, in the configuration or in the request, makes the client remote.
 func (s *Site) Local(r *http.Request) bool {
 	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
-	proxyConfigured := s.url != "" || pipeline.Trusted(peer, s.proxies)
-	if !peer.IsLoopback() || !LoopbackHost(r) || proxyConfigured {
+	// A node with a NetworkURL takes no flags, so a tunnel in front of it is never configured.
+	proxyLikely := s.url != "" || s.confirmed() != "" || s.networkURL != nil || pipeline.Trusted(peer, s.proxies)
+	if !peer.IsLoopback() || !LoopbackHost(r) || proxyLikely {
 		return false
 	}
 
@@ -279,13 +320,13 @@ func (s *Site) Secure(r *http.Request) bool {
 }
 
 // LacksHTTPS reports whether players' browsers will not be in a secure context, because the address in links and QR
-// codes is plain HTTP and not loopback (W3C Secure Contexts, section 3.1). It is for warnings only: without a public
-// URL it believes any sign in r of a proxy that serves HTTPS.
+// codes is plain HTTP and not loopback (W3C Secure Contexts, section 3.1). It is for warnings only: without a
+// LinkURL it believes any sign in r of a proxy that serves HTTPS.
 func (s *Site) LacksHTTPS(r *http.Request) bool {
 	behindHTTPS := strings.HasPrefix(r.Header.Get("Origin"), "https:") ||
 		strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https")
 	base, err := url.Parse(s.BaseURL(r))
-	if err != nil || s.url == "" && behindHTTPS {
+	if err != nil || s.LinkURL() == "" && behindHTTPS {
 		return false
 	}
 	host := base.Hostname()

@@ -118,6 +118,7 @@ var bodies = map[*rest.Operation]string{
 	rest.StartSignIn.Operation:      `{}`,
 	rest.FinishSignIn.Operation:     `{"code":"a","state":"b"}`,
 
+	rest.UpdateSite.Operation:         `{"address_search":false}`,
 	rest.SplitPartition.Operation:     `{"at":100}`,
 	rest.TransferLeadership.Operation: `{"to":"n1"}`,
 	rest.CheckConsistency.Operation:   `{}`,

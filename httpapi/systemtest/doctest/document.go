@@ -18,12 +18,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
 	"github.com/yuin/goldmark/text"
+
+	"cairn/httpapi/internal/help"
 )
 
 // Root is the repository's directory, relative to that of the running test.
@@ -160,14 +161,4 @@ func (d *Document) addAnchor(heading string) {
 }
 
 // Anchor returns the fragment that GitHub assigns to a heading.
-func Anchor(heading string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == ' ':
-			return '-'
-		case r == '-', r == '_', unicode.IsLetter(r), unicode.IsDigit(r):
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, heading)
-}
+func Anchor(heading string) string { return help.Anchor(heading) }

@@ -9,7 +9,7 @@ import type { Schemas, Team } from '../src/data/model';
 import { Proxy } from './proxy';
 
 export const repository = resolve(import.meta.dirname, '../../..');
-const binary = process.env.CAIRN_BINARY ?? join(repository, 'cairn');
+export const binary = process.env.CAIRN_BINARY ?? join(repository, 'cairn');
 
 interface Node {
   name: string;

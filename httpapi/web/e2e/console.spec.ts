@@ -33,8 +33,8 @@ test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
   expect(page.url()).toBe(`${cluster.url}/admin`);
   await expect(sections).toHaveText(['Hunts']);
   await expect(page.getByText('Phones cannot reach 127.0.0.1')).toBeVisible();
-  await page.getByText('What to do').click();
-  await expect(page.getByRole('code')).toHaveText('./cairn serve --data data --acme-domain ADDRESS');
+  const remedy = page.getByRole('link', { name: 'How to go online' });
+  await expect(remedy).toHaveAttribute('href', '/games/docs/organize/online.md');
   await phone.audit('console-hunts');
   await phone.open('/admin/h/theirs/teams');
   await expect(page.getByText('There is no such page')).toBeVisible();

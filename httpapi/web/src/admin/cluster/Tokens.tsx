@@ -174,7 +174,10 @@ function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => v
 
 function Secret({ created, nodes, onClose }: { created: Created; nodes: Node[]; onClose: () => void }) {
   const { role, hunt, token } = created;
-  const link = `${location.origin}${href(hunt ? `h/${hunt}` : '')}#token=${token}`;
+  // The console of a server without flags is at localhost, but the link is for another device.
+  const site = useQuery('site', () => body(api.GET('/v1/cluster/site'))).data;
+  const origin = site && !site.fixed && addressProblem(location.origin) === 'loopback' ? site.url : location.origin;
+  const link = `${origin}${href(hunt ? `h/${hunt}` : '')}#token=${token}`;
   const peers = nodes
     .filter(isUp)
     .slice(0, 3)

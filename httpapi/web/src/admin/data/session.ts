@@ -28,6 +28,9 @@ const stale = { query: { consistency: 'stale' } } as const;
 /** How often a token that is held in memory is offered for a session, in milliseconds. */
 const EXCHANGE_INTERVAL = 5000;
 
+/** Begins the secret with which a server that was started without flags signs its owner in. */
+const SINGLE_USE_PREFIX = 'cairn_l_';
+
 export const session = new Cell<Session>({ state: 'loading' });
 
 /** A sign-in link that would replace the session, until the user has decided. */
@@ -98,6 +101,9 @@ async function whoAmI(): Promise<Staff | undefined> {
 
 /** Signs in with a link's token. Anyone can send a link, so it replaces another token's session only on request. */
 async function followLink(token: string): Promise<void> {
+  // Only the server's owner has a single-use secret. It is in the browser's history now, so it is spent in any case.
+  if (token.startsWith(SINGLE_USE_PREFIX)) return signIn(token);
+
   const current = await whoAmI();
   if (!current) return signIn(token);
   session.set({ state: 'active', staff: current });

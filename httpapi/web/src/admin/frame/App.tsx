@@ -24,6 +24,7 @@ import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
   new: lazy(() => import('../editor/NewPage')),
+  online: lazy(() => import('../online/OnlinePage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
   audit: lazy(() => import('../audit/AuditPage')),
   build: lazy(() => import('../editor/EditorPage')),

@@ -57,7 +57,9 @@ export function Frame({ hunt, connection, children }: Props) {
 
   const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
   // The pages for operators are reached through the account, and are listed only while one of them is open.
-  const listed = ['cluster', 'audit'].includes(current) ? global : global.filter((section) => section === 'hunts');
+  const listed = ['online', 'cluster', 'audit'].includes(current)
+    ? global
+    : global.filter((section) => section === 'hunts');
   function invite() {
     setAccountOpen(false);
     setInviting(true);

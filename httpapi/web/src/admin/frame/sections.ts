@@ -2,6 +2,7 @@ import {
   ChartColumn,
   Compass,
   Gift,
+  Globe,
   Images,
   Inbox,
   PencilRuler,
@@ -16,6 +17,7 @@ import type { Staff } from '../data/session';
 
 export const icons = {
   hunts: Compass,
+  online: Globe,
   cluster: Server,
   audit: ScrollText,
   build: PencilRuler,
@@ -35,7 +37,7 @@ export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; o
   const prizes: Section[] = hunt?.has_prizes ? ['prizes'] : [];
   const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
-    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'cluster', 'audit'] : ['hunts', 'audit'],
+    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'online', 'cluster', 'audit'] : ['hunts', 'audit'],
     ofHunt:
       role === 'judge'
         ? ['inbox', 'gallery', ...prizes]

@@ -1,4 +1,4 @@
-import { ArrowLeft, CloudOff } from 'lucide-preact';
+import { ArrowLeft, CircleHelp, CloudOff } from 'lucide-preact';
 import { use, useEffect, useId, type ReactNode } from 'preact/compat';
 import { useObservable } from '../../data/live';
 import { Cell } from '../../data/observable';
@@ -11,6 +11,8 @@ import { Empty, Loading } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { errorMessage, refresh, useNow, type Hunt, type Live } from '../data';
 import { CurrentHunt } from '../data/hunt';
+import { useRoute } from '../route';
+import { helpUrl } from './help';
 
 interface PageProps {
   title: string;
@@ -45,15 +47,26 @@ export function Page({ title, subtitle, actions, back, wide, children }: PagePro
               {back.label}
             </Link>
           )}
-          <h1>
-            <bdi>{title}</bdi>
-          </h1>
+          <div className="page-title">
+            <h1>
+              <bdi>{title}</bdi>
+            </h1>
+            <HelpLink />
+          </div>
           {subtitle && <div className="row wrap muted">{subtitle}</div>}
         </div>
         {actions && <div className="row wrap">{actions}</div>}
       </header>
       {children}
     </div>
+  );
+}
+
+function HelpLink() {
+  return (
+    <a className="page-help" href={helpUrl(useRoute().page)} target="_blank" aria-label={text.help} title={text.help}>
+      <CircleHelp />
+    </a>
   );
 }
 

@@ -1,12 +1,12 @@
-import { LocateFixed, MapPin } from 'lucide-preact';
+import { LocateFixed, MapPin, Search } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as catalog, online } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
 import { Form } from '../../../ui/Form';
-import { api, body, useAction, UserError, type Schemas } from '../../data';
+import { api, body, useAction, UserError, useStaff, type Schemas } from '../../data';
 import { useLocate } from '../forms/place';
 import { parsePoint, type Point } from '../places';
 
@@ -21,6 +21,8 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
   const action = useAction();
   const [text, setText] = useState('');
   const [found, setFound] = useState<Schemas['Addresses']>();
+  const { role } = useStaff();
+  const enabling = useAction();
   useEffect(() => void search().then(setFound, () => {}), []);
   async function go() {
     const point = parsePoint(text);
@@ -29,6 +31,11 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
     setFound(result);
     if (result.addresses.length === 0)
       throw new UserError(result.enabled ? catalog.map.noAddress : catalog.place.unreadable);
+  }
+  async function enableSearch() {
+    await api.PATCH('/v1/cluster/site', { body: { address_search: true } });
+    setFound(await search());
+    if (text.trim()) void action.run(go);
   }
   return (
     <div className="card editor-find">
@@ -58,7 +65,15 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
             <p className="muted small">{found.attribution}</p>
           </div>
         )}
-        <Alert>{action.error ?? here.error}</Alert>
+        {found?.service && !found.enabled && role === 'admin' && (
+          <div className="stack tight">
+            <Button icon={Search} busy={enabling.busy} onClick={() => enabling.run(enableSearch)}>
+              {online.search.turnOn}
+            </Button>
+            <p className="muted small">{online.search.recipient({ service: found.service })}</p>
+          </div>
+        )}
+        <Alert>{enabling.error ?? action.error ?? here.error}</Alert>
         {onClose && <Button onClick={onClose}>{t.common.cancel}</Button>}
       </Form>
     </div>

@@ -1,0 +1,28 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/fsm"
+)
+
+func TestSetSite(t *testing.T) {
+	m := bootstrapped(t)
+	online, searching := Site{PublicURL: "https://a.example"}, Site{AddressSearch: true}
+	if res := apply(t, m, &SetSite{To: online}); res.Err != nil || !res.Changed {
+		t.Fatalf("the first change: %+v", res)
+	}
+	if res := apply(t, m, &SetSite{To: online}); res.Err != nil || res.Changed {
+		t.Errorf("a retry: %+v", res)
+	}
+
+	for kind, c := range map[fsm.Kind]*SetSite{
+		fsm.Conflict: {To: searching}, // its proposer has not seen the first change
+		fsm.Invalid:  {From: online, To: Site{PublicURL: strings.Repeat("a", MaxAddress+1)}},
+	} {
+		if res := apply(t, m, c); res.Err == nil || res.Err.Kind != kind || m.State().Site() != online {
+			t.Errorf("%+v: %+v, and the site is %+v", c, res, m.State().Site())
+		}
+	}
+}

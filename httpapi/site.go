@@ -1,0 +1,100 @@
+package httpapi
+
+import (
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/reach"
+	"cairn/httpapi/internal/site"
+	"cairn/httpapi/rest"
+)
+
+var siteRoutes = []route{
+	bind(rest.GetSite, getSite),
+	bind(rest.UpdateSite, updateSite),
+}
+
+// siteSettings returns this node's copy of the settings that an admin changes.
+func (a *api) siteSettings() controller.Site { return a.game.Metadata().State().Site() }
+
+// noticeTunnel remembers the address of a request for a page, if it has come through a tunnel.
+func (c *call) noticeTunnel() {
+	if origin := c.api.site.TunnelOrigin(c.R); origin != "" {
+		c.api.tunnels.Notice(origin, c.game.Metadata().Now())
+	}
+}
+
+func getSite(c *call, _, _ rest.None) (*rest.Site, error) {
+	if err := c.game.Metadata().ReadIndex(c.Ctx); err != nil {
+		return nil, err
+	}
+	return c.restSite(), nil
+}
+
+func (c *call) restSite() *rest.Site {
+	settings := c.api.siteSettings()
+	url := c.api.site.BaseURL(c.R)
+	noticed, more := c.api.tunnels.List(c.game.Metadata().Now())
+	noticed = slices.DeleteFunc(noticed, func(a rest.NoticedAddress) bool { return a.URL == settings.PublicURL })
+
+	return &rest.Site{
+		URL:           url,
+		Reach:         reach.Of(url),
+		Fixed:         c.api.Site.PublicURL != "",
+		PublicURL:     settings.PublicURL,
+		NetworkURL:    c.api.site.NetworkURL(),
+		Noticed:       noticed,
+		NoticedMore:   more,
+		AddressSearch: settings.AddressSearch,
+	}
+}
+
+func updateSite(c *call, _ rest.None, in rest.SitePatch) (*rest.Site, error) {
+	meta := c.game.Metadata()
+	if err := meta.ReadIndex(c.Ctx); err != nil {
+		return nil, err
+	}
+	from := c.api.siteSettings()
+	to, err := c.api.patchSite(from, in)
+	if err != nil {
+		return nil, err
+	}
+
+	if to != from {
+		detail := fmt.Sprintf("public URL %q, address search %t", to.PublicURL, to.AddressSearch)
+		_, err := meta.Propose(c.Ctx, &controller.Audited{
+			Act:     c.session.Act().Describe("site.update", "", detail),
+			Command: &controller.SetSite{From: from, To: to},
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return c.restSite(), nil
+}
+
+// patchSite returns the settings after a patch. It rejects a change that a flag of this node would override.
+func (a *api) patchSite(s controller.Site, in rest.SitePatch) (_ controller.Site, err error) {
+	switch {
+	case in.PublicURL == nil:
+	case *in.PublicURL == "":
+		s.PublicURL = ""
+	case a.Site.PublicURL != "":
+		return s, fsm.Errorf(fsm.Conflict, "this server's address is set by its flag --public-url; change it there")
+	default:
+		if s.PublicURL, err = site.ParsePublicOrigin(*in.PublicURL); err != nil {
+			return s, problem.Invalid("public_url", err.Error())
+		}
+	}
+
+	if in.AddressSearch != nil {
+		if a.Geocoder != "" {
+			return s, fsm.Errorf(fsm.Conflict, "address search is set by this server's --geocoder; change it there")
+		}
+		s.AddressSearch = *in.AddressSearch
+	}
+	return s, nil
+}

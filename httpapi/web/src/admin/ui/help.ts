@@ -1,0 +1,28 @@
+/** Links to the documents that the server renders. A test of httpapi/internal/help checks that each one exists. */
+
+import { prefix } from '../../data/page';
+import type { Section } from '../frame/sections';
+
+const topics = {
+  hunts: 'organize/organizing.md',
+  new: 'organize/organizing.md#build',
+  build: 'organize/organizing.md#build',
+  teams: 'organize/organizing.md#add-teams',
+  visits: 'organize/organizing.md#a-trail-for-visitors',
+  live: 'organize/organizing.md#run-the-hunt',
+  inbox: 'organize/organizing.md#judge-photos-and-answer-questions',
+  gallery: 'organize/organizing.md#judge-photos-and-answer-questions',
+  prizes: 'organize/prizes.md',
+  results: 'organize/organizing.md#present-the-results',
+  online: 'organize/online.md',
+  cluster: 'operate/operations.md#monitoring',
+  audit: 'operate/security.md#audit-log',
+} satisfies Record<Section | 'new', string>;
+
+/** Returns the URL of the help for a page of the console, given as Route.page. */
+export function helpUrl(page: string): string {
+  return `${prefix}/docs/${topics[page as keyof typeof topics] ?? topics.hunts}`;
+}
+
+/** The script that installs Cairn on a rented server. */
+export const userDataUrl = `${prefix}/docs/` + 'deploy/user-data.sh';
