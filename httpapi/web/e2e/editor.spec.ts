@@ -2,6 +2,7 @@ import type { Page } from '@playwright/test';
 import type { Schemas } from '../src/data/model';
 import type { Cluster } from './cluster';
 import { expect, test } from './fixtures';
+import { showAdvanced } from './player';
 
 interface Stored {
   title: string;
@@ -32,12 +33,13 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   });
   const { page } = phone;
   await phone.moveTo(47.2, 8.5);
-  await button(page, /^Stations on a map/).click();
-  await field(page, 'Title').fill('Schoolyard Trail');
-  await button(page, 'Create hunt').click();
+  await page.getByRole('radio', { name: 'Outdoors' }).check();
+  await field(page, 'Name of the hunt').fill('Schoolyard Trail');
+  await button(page, 'Make my hunt').click();
   await button(page, 'Use my position').click();
   await expect(page.getByText('Tap to add a station')).toBeVisible();
-  expect(await cluster.api('GET', '/hunts/schoolyard-trail')).toMatchObject({
+  const [id] = /schoolyard-trail-\w+/.exec(page.url())!;
+  expect(await cluster.api('GET', `/hunts/${id}`)).toMatchObject({
     clock: { grace: '5m0s' },
     time_zone: 'Europe/Zurich',
   });
@@ -61,7 +63,7 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await expect(field(page, 'Text')).toBeFocused();
   await expect(field(page, 'Text')).toHaveAttribute('aria-invalid', 'true');
   await field(page, 'Text').fill('Oak');
-  await field(page, 'Task').fill('Which **tree** is this?');
+  await field(page, 'Task').fill('Which [b]tree[/b] is this?');
 
   page.once('dialog', (warning) => void warning.accept());
   await page.reload();
@@ -75,7 +77,7 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await expect(page.getByRole('group', { name: 'What teams see' })).toContainText('Which tree is this?');
   await save(page);
 
-  const { clues } = await stored(cluster, 'schoolyard-trail');
+  const { clues } = await stored(cluster, id);
   expect(clues).toHaveLength(5);
   expect(clues[0]).toMatchObject({
     location: { lat: 47.2, lon: 8.5 },
@@ -84,7 +86,7 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
       { kind: 'code', value: expect.any(String) },
     ],
   });
-  expect((await cluster.api<Schemas['Hunt']>('GET', '/hunts/schoolyard-trail')).state).toBe('draft');
+  expect((await cluster.api<Schemas['Hunt']>('GET', `/hunts/${id}`)).state).toBe('draft');
 
   const sheets = phone.context.waitForEvent('page');
   await button(page, 'More actions').click();
@@ -111,7 +113,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await drag(button(page, 'Pin of The end of the pier'), 30);
   await drag(page.getByTitle('Drag to change the radius'), 20);
   const chooser = page.waitForEvent('filechooser');
-  await section(page, 'More settings');
+  await showAdvanced(page);
   await section(page, 'Files');
   await button(page, 'Add files').click();
   await (await chooser).setFiles({ name: 'tides.txt', mimeType: 'text/plain', buffer: Buffer.from('High at noon') });
@@ -284,7 +286,7 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   await pick(page, 'Once more');
   await page.getByRole('combobox', { name: 'Station', exact: true }).selectOption('Station 4');
   await pick(page, 'Hunt settings');
-  await section(page, 'More settings');
+  await showAdvanced(page);
   await section(page, 'Divisions');
   await button(page, 'Add a division').click();
   await field(page, 'Name of the division').fill('Under 14');

@@ -86,24 +86,22 @@ for (const [id, engine] of Object.entries(engines)) {
     cluster,
     user,
   }) => {
-    const hunt = `${id}-trail`;
+    const name = `${id}-trail`;
     const { token } = await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer' });
     const desktop = await user(engine, DESKTOP);
     await desktop.open(`/admin/new#token=${token}`);
-    await desktop.click('Questions without a map');
-    await desktop.type('Title', hunt);
-    await desktop.click('Create hunt');
+    await desktop.type('Name of the hunt', name);
+    await desktop.fits('new-hunt');
+    await desktop.click('Make my hunt');
+    await desktop.see('No clues yet');
     await desktop.click('Clue');
     await desktop.type('Text', 'lime');
     await desktop.click('Save');
     await desktop.see('Saved');
     await desktop.fits('editor');
+    const { hunts } = await cluster.api<{ hunts: { id: string }[] }>('GET', '/hunts');
+    const hunt = hunts.find((each) => each.id.includes(name))!.id;
 
-    await desktop.click('Teams');
-    await desktop.click('Paste a list');
-    await desktop.type('One team on each line', 'Foxes');
-    await desktop.click('Add 1 team');
-    await desktop.expect(`document.querySelector('dialog')`, null);
     await desktop.click('Live');
     await desktop.click('Start now');
     await desktop.click('Start now', '//dialog');

@@ -1,5 +1,5 @@
 import { expect, test } from './fixtures';
-import { button, createHunt, join } from './player';
+import { button, createHunt, join, showAdvanced } from './player';
 
 test('a team gets its own flag beside a formula, and a shared flag is reported', async ({
   cluster,
@@ -16,6 +16,7 @@ test('a team gets its own flag beside a formula, and a shared flag is reported',
     clues: [{ id: 'rsa', title: 'Small primes', prompt, answers: ['x'] }],
   });
   const staff = (await organizer('/h/flags/build?clue=rsa')).page;
+  await showAdvanced(staff);
   await staff.getByLabel('Kind of answer').selectOption('A different answer for each team');
   await button(staff, 'Save').click();
   await expect(staff.getByRole('textbox', { name: 'Secret' })).toHaveValue(/^[0-9a-f]{32}$/);

@@ -7,7 +7,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { repository } from './cluster';
 import { engines } from './engines';
 import { expect } from './fixtures';
-import { button, join, verdicts } from './player';
+import { button, join, verdicts, showAdvanced } from './player';
 import { PHONE, test } from './user';
 
 const example = joinPath(repository, 'docs/examples/interactive');
@@ -38,7 +38,7 @@ test('two phones solve the template together, and the editor uploads it', async 
   for (const frame of frames) await expect(lit(frame)).toHaveCount(0);
 
   const { page } = await organizer('/h/night-signal/build?clue=object&view=preview');
-  await page.getByText('More settings', { exact: true }).click();
+  await showAdvanced(page);
   await page.getByText('Interactive page', { exact: true }).click();
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), button(page, 'Upload a folder').click()]);
   await chooser.setFiles(joinPath(example, 'windows'));

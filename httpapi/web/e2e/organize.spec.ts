@@ -33,9 +33,11 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
 
   await test.step('build five stations on the map', async () => {
     await teacher.moveTo(...gate);
-    await desk.getByRole('button', { name: /^Stations on a map/ }).click();
-    await field(desk, 'Title').fill('School Trail');
-    await button(desk, 'Create hunt').click();
+    await desk.getByRole('radio', { name: 'Any order' }).check();
+    await desk.getByRole('radio', { name: 'Outdoors' }).check();
+    await field(desk, 'Name of the hunt').fill('School Trail');
+    await field(desk, 'Teams').clear();
+    await button(desk, 'Make my hunt').click();
     await button(desk, 'Use my position').click();
     await expect(desk.getByText('Tap to add a station')).toBeVisible();
     const describe = async (number: number, title: string, points: number) => {
@@ -66,7 +68,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
   const station = await test.step('print the stations', () => print(button(desk, 'Print station sheets'), cluster.dir));
 
   const card = await test.step('add teams and print their cards', async () => {
-    await goTo(desk, 'Teams');
+    await desk.getByRole('link', { name: 'Add teams' }).click();
     await button(desk, 'Paste a list').click();
     await field(desk, 'One team on each line').fill('Foxes\nOwls\nHares');
     await desk.getByRole('button', { name: /^Add 3 teams/ }).click();

@@ -56,3 +56,6 @@ export const recording = Buffer.concat([
   Buffer.from('52494646641f000057415645666d74201000000001000100401f0000401f00000100080064617461401f0000', 'hex'),
   Buffer.alloc(8000, 128),
 ]);
+
+/** Turns on the editor's switch Advanced. */
+export const showAdvanced = (page: Page) => page.getByRole('switch', { name: 'Advanced' }).check();

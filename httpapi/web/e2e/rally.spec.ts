@@ -110,7 +110,7 @@ test('a company runs a rally from the template, without a terminal', async ({ cl
 
   await test.step('accepted photos are in the slideshow and the feed', async () => {
     await desk.getByRole('button', { name: /^Announce/ }).click();
-    await desk.getByRole('dialog').getByRole('textbox').first().fill('Dinner is at **six**.');
+    await desk.getByRole('dialog').getByRole('textbox').first().fill('Dinner is at six.');
     await desk.getByRole('dialog').getByRole('button', { name: /^Send/ }).click();
     await expect(hall.page.getByRole('region', { name: 'Announcement' })).toContainText('Dinner is at six.');
     await expectLoaded(slideshow.locator('img:visible'));

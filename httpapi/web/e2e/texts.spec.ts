@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from './fixtures';
-import { button, chooseFile, createHunt, picture } from './player';
+import { button, chooseFile, createHunt, picture, showAdvanced } from './player';
 
 test('a hunt is translated in the editor and in a spreadsheet', async ({ cluster, organizer }) => {
   const clues = [{ id: 'tree', title: 'Tree', prompt: 'Which tree is it?', answers: ['oak'] }];
@@ -38,6 +38,7 @@ test('the brand of a private hunt is shown to a card, and in print', async ({ cl
   const code = await createHunt(cluster, { id: 'branded', public: false, clock: { start: 'team' }, clues });
   const desktop = await organizer('/h/branded/build');
   const { page } = desktop;
+  await showAdvanced(page);
   await page.locator('summary', { hasText: 'Logo and color' }).click();
   await page.getByRole('textbox', { name: 'Color', exact: true }).fill('0057b8');
   await expect(page.getByLabel('Choose a color')).toHaveCSS('width', '56px');

@@ -1,5 +1,4 @@
-// Takes the pictures in docs/images. The first part follows docs/organize/first-hunt.md,
-// so it fails when the guide's steps do.
+// Takes the pictures in docs/images.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, expect, test, type Browser, type BrowserContextOptions, type Page } from '@playwright/test';
@@ -95,11 +94,22 @@ function joinLink(hunt: string, name: string): string {
   return `/h/${hunt}/join#${teams[0].join_code}`;
 }
 
+const BIRTHDAY = [
+  ['What has keys but opens no door?', 'piano'],
+  ['Roses are red, violets are blue,\nthe next clue is waiting inside a shoe.', ''],
+  ['How many candles are on the cake?', '8'],
+  ['The treasure is under the trampoline.', ''],
+] as const;
+
 test('a first hunt', async () => {
   const desk = await open(`/admin#token=${server.token}`, DESKTOP);
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
   const template = desk.getByRole('button', { name: /^City trail/ });
   await template.waitFor();
+  for (const [i, [task, answer]] of BIRTHDAY.entries()) {
+    await desk.getByRole('textbox', { name: `Clue ${i + 1}` }).fill(task);
+    await desk.getByRole('textbox', { name: `Answer ${i + 1}` }).fill(answer);
+  }
   await save('new-hunt', await capture(desk));
   await template.click();
   await desk.getByRole('textbox', { name: 'Name in links' }).fill('class-trip');

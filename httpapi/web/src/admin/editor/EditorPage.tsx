@@ -1,4 +1,15 @@
-import { Check, CircleAlert, Footprints, Printer, Redo2, RotateCcw, TriangleAlert, Undo2 } from 'lucide-preact';
+import {
+  Check,
+  CircleAlert,
+  Footprints,
+  IdCard,
+  Printer,
+  Redo2,
+  RotateCcw,
+  TriangleAlert,
+  Undo2,
+  X,
+} from 'lucide-preact';
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
@@ -7,10 +18,14 @@ import { format } from '../../i18n';
 import { editor as catalog, live } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { downloadUrl, updates, useAction, useHunt } from '../data';
 import { BackToDraftDialog } from '../live/BackToDraft';
+import { Link } from '../../ui/router';
+import { api, body, downloadUrl, updates, useAction, useHunt, useQuery } from '../data';
 import { session } from '../data/session';
+import { usesSheets } from '../data/uses';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { useRoute } from '../route';
+import { openSheets } from '../teams/shared';
 import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
@@ -81,6 +96,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[], keptUnlocks: false });
   const [resetting, setResetting] = useState(false);
   const [rejudging, setRejudging] = useState(false);
+  const { query } = useRoute();
+  const [ready, setReady] = useState(query.has('ready'));
   const [moved, setMoved] = useState<Move>();
   format.setZone(asText(document.time_zone));
 
@@ -91,7 +108,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       if (result.outcome === 'conflict') return setConflict(result);
       if (result.outcome === 'invalid') return setListing(true);
       if (result.merged) toast(catalog.save.merged);
-      else if (!result.before.clues && result.after.clues) toast(catalog.save.next);
+      if (!result.before.clues && result.after.clues) setReady(true);
       // Some warnings depend on what teams have played, so only a save returns them.
       // The one about the teams' starts is replaced by an offer to move them.
       const warnings = result.warnings.filter(
@@ -118,6 +135,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
     else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
   }
 
+  const hasSheets = usesSheets(document);
   const errors = check?.errors.length ?? 0;
   const broken = unparsed !== undefined && (state.offline || (check?.yaml === unparsed && !check.document));
   const actions = (
@@ -146,15 +164,17 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         disabled={state.undo.length === 0 || unparsed !== undefined}
         onClick={() => editor.undo()}
       />
-      <Button className="editor-wide" icon={Printer} onClick={print}>
-        {catalog.save.print}
-      </Button>
+      {hasSheets && !ready && (
+        <Button className="editor-wide" icon={Printer} onClick={print}>
+          {catalog.save.print}
+        </Button>
+      )}
       <Menu
         label={catalog.save.more}
         items={[
           state.redo.length > 0 &&
             unparsed === undefined && { label: catalog.save.redo, icon: Redo2, onSelect: () => editor.redo() },
-          { label: catalog.save.print, icon: Printer, onSelect: print },
+          hasSheets && { label: catalog.save.print, icon: Printer, onSelect: print },
           dirty && {
             label: catalog.save.discard,
             icon: RotateCcw,
@@ -180,6 +200,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       <Page wide title={catalog.title} actions={actions}>
         <Alert>{saving.error && catalog.save.failed({ reason: saving.error })}</Alert>
         <div className="editor-banners" role="status">
+          {ready && <NextSteps onPrint={hasSheets ? print : undefined} onClose={() => setReady(false)} />}
           {state.volatile && <Callout tone="warn">{catalog.save.volatile}</Callout>}
           {state.behind && <Callout tone="info">{catalog.save.behind}</Callout>}
           {broken && (
@@ -240,6 +261,43 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         <RejudgeDialog onClose={() => (setRejudging(false), setAfterSave({ ...afterSave, rejudge: false }))} />
       )}
     </div>
+  );
+}
+
+/** What is left to do once a hunt has its first clues. */
+function NextSteps({ onPrint, onClose }: { onPrint?: () => void; onClose: () => void }) {
+  const hunt = useHunt();
+  const params = { path: { hunt: hunt.id }, query: { page_size: 1 } };
+  const teams = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/teams', { params }))).data?.teams;
+  const words = catalog.next;
+  return (
+    <Callout tone="good">
+      <div className="row wrap editor-next">
+        <p className="editor-banner-text">{words.title}</p>
+        {onPrint && (
+          <Button icon={Printer} onClick={onPrint}>
+            {catalog.save.print}
+          </Button>
+        )}
+        {teams?.length === 0 && (
+          <Link
+            className="button secondary"
+            to={`h/${hunt.id}/${hunt.registration === 'visitors' ? 'visits' : 'teams'}`}
+          >
+            {hunt.registration === 'closed' ? words.addTeams : words.invite}
+          </Link>
+        )}
+        {!!teams?.length && (
+          <Button icon={IdCard} onClick={() => openSheets(hunt, 'cards')}>
+            {words.cards}
+          </Button>
+        )}
+        <Link className="button secondary" to={`h/${hunt.id}/live`}>
+          {words.start}
+        </Link>
+        <IconButton variant="quiet" icon={X} label={catalog.save.dismiss} onClick={onClose} />
+      </div>
+    </Callout>
   );
 }
 

@@ -89,7 +89,9 @@ function ItemMenu({
   const [asking, setAsking] = useState<{ solved?: number }>();
   const siblings = items.itemsOf(document, list).filter((other) => other.round === item.round);
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
-  const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
+  const rearrange = (change: (latest: JsonObject) => JsonObject) =>
+    editor.edit((latest) => items.renumber(latest, change(latest), catalog.outline.newClue));
+  const moveTo = (other: JsonObject) => rearrange((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
     const [first = 'und', ...others] = languagesOf(document);
     const named = withTranslation(item.title, [first, ...others], first, catalog.outline.copy({ title }));
@@ -108,7 +110,7 @@ function ItemMenu({
     else setAsking({ solved });
   }
   function remove(revoke: boolean) {
-    editor.edit((latest) => {
+    rearrange((latest) => {
       const tidied = item.arrive ? withArrival(latest, id) : latest;
       return revoke ? items.revoke(tidied, id) : items.remove(tidied, list, id);
     });

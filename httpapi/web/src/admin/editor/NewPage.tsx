@@ -1,14 +1,4 @@
-import {
-  FileUp,
-  Flag,
-  Footprints,
-  Gamepad2,
-  ListChecks,
-  MapPinned,
-  Puzzle,
-  Timer,
-  type LucideIcon,
-} from 'lucide-preact';
+import { FileUp, Flag, Footprints, Gamepad2, Puzzle, Timer, type LucideIcon } from 'lucide-preact';
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
@@ -19,16 +9,17 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
-import { api, body, defaultMap, useAction, useQuery } from '../data';
+import { api, body, useAction, useQuery } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { pendingFeature, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
+import { withDefaults, withForgiving } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
-import { asObject, asText, type JsonObject } from './json';
+import { asText, type JsonObject } from './json';
 import { itemsOf, newId, nextId, slug, titleOf } from './items';
-import { clockDefaults } from './places';
+import { Scratch } from './Scratch';
 import { validate } from './server';
 import { forgetDraft } from './storage';
 import { languagesOf } from './languages';
@@ -60,36 +51,37 @@ const icons: Record<string, LucideIcon | undefined> = {
 export default function NewPage() {
   const [source, setSource] = useState<Source>();
   const templates = useQuery('templates', () => body(api.GET('/v1/templates')), { interval: 3_600_000 });
-  const blank = (document: JsonObject) => () => setSource({ heading: words.title, document });
+  const importTable = async (text: string) => setSource(await readSource(new File([text], 'list.tsv'), () => {}));
+  // The other two ways to begin are below the list, where a small screen does not show them.
+  const jump = (id: string) => () => document.getElementById(id)!.scrollIntoView();
+  const actions = (
+    <>
+      <Button onClick={jump('templates')}>{words.toTemplates}</Button>
+      <Button onClick={jump('import')}>{words.import}</Button>
+    </>
+  );
   return (
-    <Page title={words.title} back={{ to: '', label: words.back }}>
-      <h2>{words.templates}</h2>
-      <Loaded query={templates}>
-        {({ templates }) => (
-          <>
-            <Templates templates={templates} onSelect={setSource} />
-            <h2>{words.scratch}</h2>
-            <div className="editor-sources">
-              <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap, clock: {} })} />
-              <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
-            </div>
-            <h2>{words.import}</h2>
-            <DropZone onRead={setSource} />
-          </>
-        )}
-      </Loaded>
+    <Page title={words.title} back={{ to: '', label: words.back }} actions={actions}>
+      <Scratch onTable={importTable} />
+      <h2 id="templates" className="editor-anchor">{words.templates}</h2>
+      <Loaded query={templates}>{({ templates }) => <Templates templates={templates} onSelect={setSource} />}</Loaded>
+      <h2 id="import" className="editor-anchor">{words.import}</h2>
+      <DropZone onRead={setSource} />
       {source && <CreateDialog source={source} onClose={() => setSource(undefined)} />}
     </Page>
   );
 }
 
 /** The templates that most organizers look for. They come first, with their covers. */
-const FEATURED = ['school-yard', 'company-rally', 'museum'];
+const FEATURED = ['birthday', 'school-yard', 'company-rally', 'museum'];
+/** The templates in which a guess that is almost right is wrong. */
+const STRICT = ['ctf', 'interactive', 'puzzle-hunt'];
 
 function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; onSelect: (source: Source) => void }) {
   function card(template: Schemas['Template']) {
     const { name, files } = template;
-    const document = template.document as JsonObject;
+    const original = template.document as JsonObject;
+    const document = STRICT.includes(name) ? original : withForgiving(original, 'en');
     const { title, help } = words.examples[name as keyof typeof words.examples] ?? { title: titleOf(document) };
     return (
       <SourceCard
@@ -212,12 +204,6 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
   );
 }
 
-/** Returns the browser's time zone, unless it has no name that the server would know. */
-function defaultZone(): string | undefined {
-  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return /^[A-Z]/.test(zone) && zone !== 'Etc/Unknown' ? zone : undefined;
-}
-
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
 
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
@@ -246,17 +232,10 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current !== id) {
-      const privacy = { retain: '90d', ...asObject(document.privacy) };
-      // No clock is added to a document without one, because a clock makes the finish end a team's play.
-      const clock = document.clock && { ...clockDefaults(document), ...asObject(document.clock) };
       const hunt = {
-        time_zone: defaultZone(),
-        ...document,
-        privacy,
-        clock,
+        ...withDefaults(document),
         id,
         title: typedTitle ? inEach(languages, typedTitle) : document.title,
-        state: 'draft',
       };
       const { response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
       checkNew(id, response.status === 201);

@@ -2,11 +2,28 @@ import { Layers, Plus, Settings2 } from 'lucide-preact';
 import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
 import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
+import { fromMarkdown } from '../data/typed';
 import { SearchBox } from '../ui';
+import { AdvancedSwitch, type AdvancedState } from './advanced';
 import type { Editor } from './editor';
+import { embedsOf, withMarkers } from './embeds';
 import { ProblemIcon, type Problem } from './forms/problems';
 import { asText, type JsonObject } from './json';
-import { groups, idOf, insert, itemsOf, mapItems, move, newId, subjectOf, titleOf, type List } from './items';
+import {
+  clueNumbers,
+  groups,
+  idOf,
+  insert,
+  itemsOf,
+  mapItems,
+  move,
+  newId,
+  renumber,
+  subjectOf,
+  titleOf,
+  type List,
+} from './items';
+import { DEFAULT_POINTS } from './list';
 import type { Select, ViewProps } from './Workspace';
 
 /** A longer list can be searched. */
@@ -14,7 +31,8 @@ const SEARCH_FROM = 15;
 const DRAG_TYPE = 'application/x-cairn-clue';
 
 /** The settings, rounds and clues of a hunt. */
-export function Outline({ editor, document, check, problems, selection, round, select }: ViewProps) {
+export function Outline(props: ViewProps & { advanced: AdvancedState }) {
+  const { editor, document, check, problems, selection, round, select, advanced } = props;
   const [query, setQuery] = useState('');
   const tones = new Map<string, Problem['tone']>();
   for (const { path, tone } of problems.toReversed()) {
@@ -23,7 +41,7 @@ export function Outline({ editor, document, check, problems, selection, round, s
   }
   const count = itemsOf(document, 'clues').length;
   const matches = (clue: JsonObject) =>
-    `${titleOf(clue)} ${idOf(clue)}`.toLowerCase().includes(query.trim().toLowerCase());
+    `${titleOf(clue)} ${idOf(clue)} ${asText(clue.prompt)}`.toLowerCase().includes(query.trim().toLowerCase());
 
   function add(list: List, item: JsonObject) {
     editor.edit((latest) => insert(latest, list, item));
@@ -35,7 +53,7 @@ export function Outline({ editor, document, check, problems, selection, round, s
       id: newId('clue'),
       round,
       title: catalog.outline.newClue({ n: count + 1 }),
-      points: 10,
+      points: DEFAULT_POINTS,
       answers: [''],
     });
   const addRound = () =>
@@ -44,19 +62,21 @@ export function Outline({ editor, document, check, problems, selection, round, s
       title: catalog.outline.newRound({ n: itemsOf(document, 'rounds').length + 1 }),
     });
 
-  function row(list: List, item: JsonObject, number?: number) {
+  const numbers = clueNumbers(document);
+  function row(list: List, item: JsonObject) {
     const [id, selected] = [idOf(item), selection?.list === list && selection.id === idOf(item)];
     return (
       <Row
         key={id}
-        {...{ editor, list, id, number, selected, select }}
+        {...{ editor, list, id, selected, select }}
+        number={numbers.get(id)}
+        prompt={asText(item.prompt)}
         title={titleOf(item)}
         points={asText(item.points)}
         tone={tones.get(`${list} ${id}`)}
       />
     );
   }
-  let number = 0;
   return (
     <nav className="editor-outline" aria-label={catalog.outline.label}>
       <button
@@ -78,7 +98,7 @@ export function Outline({ editor, document, check, problems, selection, round, s
         {groups(document).map(({ round, clues }) => (
           <div key={round ? idOf(round) : ''} className="editor-group">
             {round && row('rounds', round)}
-            {clues.map((clue) => ++number > 0 && matches(clue) && row('clues', clue, number))}
+            {clues.map((clue) => matches(clue) && row('clues', clue))}
           </div>
         ))}
         {count === 0 && <p className="muted small">{catalog.outline.empty}</p>}
@@ -87,12 +107,23 @@ export function Outline({ editor, document, check, problems, selection, round, s
         <Button icon={Plus} aria-label={catalog.outline.addClue} onClick={addClue}>
           {catalog.outline.clue}
         </Button>
-        <Button icon={Plus} aria-label={catalog.outline.addRound} onClick={addRound}>
-          {catalog.outline.round}
-        </Button>
+        {(advanced.on || !!document.rounds) && (
+          <Button icon={Plus} aria-label={catalog.outline.addRound} onClick={addRound}>
+            {catalog.outline.round}
+          </Button>
+        )}
       </div>
+      <AdvancedSwitch {...advanced} />
     </nav>
   );
+}
+
+/** A title such as "Clue 3" does not say which clue it is. */
+const isNumberOnly = (title: string) => title === catalog.outline.newClue({ n: Number(/\d+/.exec(title)) });
+
+function excerpt(prompt: string): string {
+  const line = withMarkers(prompt, embedsOf(prompt)).split('\n', 1)[0]!;
+  return (fromMarkdown(line) ?? line).replace(/\[\/?[bi]\]/g, '');
 }
 
 function Mark({ tone }: { tone?: Problem['tone'] }) {
@@ -104,6 +135,7 @@ interface RowProps {
   list: List;
   id: string;
   title: string;
+  prompt: string;
   number?: number;
   points: string;
   tone?: Problem['tone'];
@@ -112,7 +144,7 @@ interface RowProps {
 }
 
 /** A clue can be dropped on another, or on a round. The form's menu does the same without a mouse. */
-const Row = memo(function Row({ editor, list, id, title, number, points, tone, selected, select }: RowProps) {
+const Row = memo(function Row({ editor, list, id, title, prompt, number, points, tone, selected, select }: RowProps) {
   const [over, setOver] = useState(false);
   const ref = useRef<HTMLButtonElement>(null);
   useEffect(() => void (selected && ref.current?.scrollIntoView({ block: 'nearest' })), [selected]);
@@ -126,7 +158,10 @@ const Row = memo(function Row({ editor, list, id, title, number, points, tone, s
     setOver(false);
     const dragged = event.dataTransfer!.getData(DRAG_TYPE);
     const join = (clue: JsonObject) => (idOf(clue) === dragged ? { ...clue, round: id } : clue);
-    editor.edit((latest) => (list === 'clues' ? move(latest, list, dragged, id) : mapItems(latest, 'clues', join)));
+    editor.edit((latest) => {
+      const moved = list === 'clues' ? move(latest, list, dragged, id) : mapItems(latest, 'clues', join);
+      return renumber(latest, moved, catalog.outline.newClue);
+    });
   }
   return (
     <button
@@ -142,8 +177,17 @@ const Row = memo(function Row({ editor, list, id, title, number, points, tone, s
       onDragLeave={() => setOver(false)}
       onDrop={onDrop}
     >
-      {list === 'rounds' ? <Layers /> : <span className="editor-number">{number}</span>}
-      <bdi className="grow">{title}</bdi>
+      {list === 'rounds' ? (
+        <Layers />
+      ) : (
+        <span className="editor-number" data-plain={!number}>
+          {number}
+        </span>
+      )}
+      <span className="grow">
+        <bdi>{title}</bdi>
+        {prompt && isNumberOnly(title) && <bdi className="editor-excerpt muted small">{excerpt(prompt)}</bdi>}
+      </span>
       {tone ? <Mark tone={tone} /> : points && <span className="muted small numeric">{points}</span>}
     </button>
   );

@@ -7,7 +7,9 @@ import { IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
+import { usesAdvanced, usesMap, usesUnlocks } from '../data/uses';
 import { useRoute } from '../route';
+import { IsAdvanced, useAdvanced } from './advanced';
 import type { Editor, EditorState } from './editor';
 import { focusPath, type Problem } from './forms/problems';
 import { EditedLanguage } from './forms/translation';
@@ -16,8 +18,6 @@ import { asText, type JsonObject } from './json';
 import { languagesOf, withConfirmed } from './languages';
 import { Outline } from './Outline';
 import { idOf, itemsOf, selectionParameters, type Selection } from './items';
-import { pointOf, pointsOf } from './places';
-import { stationsOf } from './stations';
 import YamlView from './views/YamlView';
 
 const views = {
@@ -62,6 +62,7 @@ export function useNavigation(hunt: string) {
     (change: (query: URLSearchParams) => void, replace = true) => {
       const next = new URLSearchParams(location.search);
       next.delete('field');
+      next.delete('ready');
       change(next);
       navigate(`h/${hunt}/build?${next}`, { replace });
     },
@@ -99,12 +100,8 @@ export function Workspace({ navigation, ...state }: Props) {
   const languages = languagesOf(document);
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? '');
   const [expanded, setExpanded] = useState(false);
-  const [outdoors] = useState(
-    () =>
-      !!document.map ||
-      stationsOf(document).some(pointOf) ||
-      itemsOf(document, 'clues').some((clue) => pointsOf(clue)[0]),
-  );
+  const [outdoors] = useState(() => usesMap(document));
+  const advanced = useAdvanced(usesAdvanced(document) || unparsed !== undefined);
   const root = useRef<HTMLDivElement>(null);
   // The field may be missing until the next render. A later frame would take the focus from a user who is typing.
   const [revealed, setRevealed] = useState<typeof focus>();
@@ -131,7 +128,14 @@ export function Workspace({ navigation, ...state }: Props) {
     round: asText(clue ? clue.round : item?.id) || undefined,
   };
 
-  const offered = [...(wide ? [] : ['edit']), ...Object.keys(views)] as View[];
+  const applies: Record<View, boolean> = {
+    edit: !wide,
+    map: advanced.on || outdoors || usesMap(document),
+    preview: true,
+    graph: advanced.on || usesUnlocks(document),
+    yaml: advanced.on,
+  };
+  const offered = (Object.keys(applies) as View[]).filter((name) => applies[name]);
   const view = offered.find((name) => name === navigation.view) ?? (outdoors ? 'map' : wide ? 'preview' : 'edit');
   const Shown = view === 'edit' ? undefined : views[view];
   const editing = wide ? !expanded : !Shown;
@@ -153,19 +157,25 @@ export function Workspace({ navigation, ...state }: Props) {
         {!wide && tabs}
         {editing && (wide || !selection) && (
           <div className="editor-pane" inert={locked}>
-            <Outline {...props} />
+            <Outline {...props} advanced={advanced} />
           </div>
         )}
         {editing && selection && (
           <div className="editor-pane" inert={locked}>
-            <Inspector {...props} onBack={() => select(undefined)} />
+            <IsAdvanced value={advanced.on}>
+              <Inspector {...props} onBack={() => select(undefined)} />
+            </IsAdvanced>
           </div>
         )}
         {Shown && (
           <div className="editor-pane editor-viewer">
             {wide && (
               <div className="editor-toolbar row">
-                <div className="grow">{tabs}</div>
+                {offered.length > 1 ? (
+                  <div className="grow">{tabs}</div>
+                ) : (
+                  <h2 className="grow">{catalog.views[view]}</h2>
+                )}
                 <IconButton
                   variant="quiet"
                   icon={expanded ? Minimize2 : Maximize2}

@@ -63,6 +63,22 @@ export function groups(document: JsonObject): { round?: JsonObject; clues: JsonO
   return [...rounds, rest];
 }
 
+/** Returns the numbers, from 1, of the clues that all teams get in the order of the list. */
+export function clueNumbers(document: JsonObject): Map<string, number> {
+  const isFixed = (owner: JsonObject) => owner.order === 'fixed' || (!owner.order && owner.open !== undefined);
+  const ordered = groups(document).flatMap(({ round, clues }) => (isFixed(round ?? document) ? clues : []));
+  return new Map(ordered.map((clue, i) => [idOf(clue), i + 1]));
+}
+
+/** Keeps titles such as "Clue 3" true after clues have been moved or removed. `name` returns that of a number. */
+export function renumber(before: JsonObject, after: JsonObject, name: (values: { n: number }) => string) {
+  const [old, current] = [clueNumbers(before), clueNumbers(after)];
+  return mapItems(after, 'clues', (clue) => {
+    const [from, to] = [old.get(idOf(clue)), current.get(idOf(clue))];
+    return from && to && from !== to && clue.title === name({ n: from }) ? { ...clue, title: name({ n: to }) } : clue;
+  });
+}
+
 function withItems(document: JsonObject, list: List, items: JsonObject[]): JsonObject {
   return { ...document, [list]: items.length > 0 ? items : undefined };
 }
@@ -194,9 +210,10 @@ function rulesByClue(hunt: JsonObject): Map<string, JsonObject> {
       });
       rules.set(idOf(clue), {
         matching: { answers, require, stations, normalize: hunt.normalize, presence: needsPresence && location },
+        forgiving: hunt.matching === 'forgiving' && hunt.languages,
         opening: { unlock, closes_at, key_cost, gives_keys, keys: hunt.keys },
         round: { id: round.id, unlock: round.unlock, order: round.order, open: round.open },
-        position: round.order || round.open ? position : undefined,
+        position: round.order || round.open || hunt.order ? position : undefined,
         isFinish: hunt.finish_clue === clue.id,
       });
     }

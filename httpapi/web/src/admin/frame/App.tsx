@@ -85,7 +85,7 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): Reac
   }
   if (!hunt.data && ['not_found', 'forbidden'].includes(hunt.error?.code ?? '')) return <NotFound />;
   if (!hunt.data) return <Loaded query={hunt}>{() => null}</Loaded>;
-  // A trail has no link to its teams in the navigation, but other pages lead there.
+  // Other pages may lead to one that the navigation omits, such as the teams of a trail.
   const section = [...ofHunt, ...sectionsOf(staff).ofHunt].find((name) => name === route.page);
   if (!section) {
     const running = ofHunt.includes('visits') ? 'visits' : 'live';

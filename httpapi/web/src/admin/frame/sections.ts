@@ -14,6 +14,7 @@ import {
 } from 'lucide-preact';
 import type { Hunt } from '../data';
 import type { Staff } from '../data/session';
+import { usesPhotos } from '../data/uses';
 
 export const icons = {
   hunts: Compass,
@@ -32,15 +33,17 @@ export const icons = {
 
 export type Section = keyof typeof icons;
 
-/** Returns the sections that a user's role permits. The server enforces the permissions. */
+/** Returns the sections that a user's role permits and a hunt has a use for. The server enforces the permissions. */
 export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; ofHunt: Section[] } {
   const prizes: Section[] = hunt?.has_prizes ? ['prizes'] : [];
+  // A judge does not get the document.
+  const gallery: Section[] = !hunt?.document || usesPhotos(hunt.document) ? ['gallery'] : [];
   const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
     global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'online', 'cluster', 'audit'] : ['hunts', 'audit'],
     ofHunt:
       role === 'judge'
-        ? ['inbox', 'gallery', ...prizes]
-        : ['build', teams, 'live', 'inbox', 'gallery', ...prizes, 'results'],
+        ? ['inbox', ...gallery, ...prizes]
+        : ['build', teams, 'live', 'inbox', ...gallery, ...prizes, 'results'],
   };
 }

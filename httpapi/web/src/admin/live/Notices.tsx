@@ -7,6 +7,7 @@ import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useQuery, UserError, type Schemas } from '../data';
+import { toMarkdown } from '../data/typed';
 import { Checkbox, FormDialog, Loaded, Panel, SearchBox, Select, TextArea, toast } from '../ui';
 import { useClues } from './clues';
 
@@ -19,9 +20,10 @@ const MAX_MATCHES = 50;
 /** A notice to more teams than this shows only their number. */
 const MAX_NAMES = 3;
 
+/** Sends a notice, whose text teams see as it was typed. */
 export async function announce(hunt: string, notice: Schemas['NewNotice'], key: string): Promise<void> {
   const params = { path: { hunt }, header: { 'Idempotency-Key': key } };
-  await api.POST('/v1/hunts/{hunt}/notices', { params, body: notice });
+  await api.POST('/v1/hunts/{hunt}/notices', { params, body: { ...notice, text: toMarkdown(notice.text) } });
 }
 
 function useTeams() {

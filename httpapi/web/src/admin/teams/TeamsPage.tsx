@@ -23,6 +23,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Empty } from '../../ui/Empty';
 import { Link, navigate } from '../../ui/router';
 import { api, body, useHunt, useQuery, type Team } from '../data';
+import { usesSheets } from '../data/uses';
 import { StartDialog } from '../live/schedule';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
@@ -86,7 +87,11 @@ export default function TeamsPage() {
       items={[
         { label: text.print.cards, icon: IdCard, onSelect: () => openSheets(hunt, 'cards') },
         !!search && { label: text.print.found, icon: IdCard, onSelect: () => openSheets(hunt, 'cards', { search }) },
-        { label: text.print.stations, icon: MapPin, onSelect: () => openSheets(hunt, 'stations') },
+        usesSheets(hunt.document) && {
+          label: text.print.stations,
+          icon: MapPin,
+          onSelect: () => openSheets(hunt, 'stations'),
+        },
       ]}
     />
   );

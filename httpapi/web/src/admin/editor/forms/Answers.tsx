@@ -1,10 +1,12 @@
 /** The answers and nudges of a clue, with a form for each kind. */
 
 import { Plus, X } from 'lucide-preact';
-import type { ReactNode } from 'preact/compat';
+import { use, type ReactNode } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
+import { usesMap } from '../../data/uses';
 import { Checkbox, CopyButton } from '../../ui';
+import { Advanced, IsAdvanced } from '../advanced';
 import {
   asList,
   asObject,
@@ -18,6 +20,7 @@ import {
 } from '../json';
 import { idOf, newId, titleOf } from '../items';
 import * as places from '../places';
+import { stationsOf } from '../stations';
 import {
   Columns,
   exactNumber,
@@ -33,6 +36,7 @@ import {
 } from './fields';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
+import { PlayerText } from './text';
 
 /** Reads a plain string as a text answer, and writes one back where that is enough. */
 function expanded(at: Cursor): Cursor {
@@ -57,11 +61,16 @@ function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, k
   return withChoices({ ...clue, [list]: asList(clue[list]).map((old, i) => (i === index ? answer : old)) });
 }
 
+/** With more attempts, a team would simply try each choice. */
+const QUIZ = { limit: 1, then: 'continue' };
+
 function withChoices(clue: JsonObject): JsonObject {
-  return { ...clue, choices: hasChoice(clue) ? (clue.choices ?? [{ id: 'a' }, { id: 'b' }]) : undefined };
+  if (hasChoice(clue) === (clue.choices !== undefined)) return clue;
+  if (hasChoice(clue)) return { ...clue, choices: [{ id: 'a' }, { id: 'b' }], attempts: clue.attempts ?? QUIZ };
+  return { ...clue, choices: undefined, attempts: equal(clue.attempts, QUIZ) ? undefined : clue.attempts };
 }
 
-export function Answers({ clue, stations }: { clue: Cursor; stations: JsonObject[] }) {
+export function Answers({ clue, document }: { clue: Cursor; document: JsonObject }) {
   const tidied = clue.view(
     (value) => value,
     (value) => withChoices(asObject(value)),
@@ -73,8 +82,11 @@ export function Answers({ clue, stations }: { clue: Cursor; stations: JsonObject
   return (
     <>
       <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
-        {(answer) => <Answer clue={clue} stations={stations} list="answers" answer={expanded(answer)} />}
+        {(answer) => <Answer clue={clue} document={document} list="answers" answer={expanded(answer)} />}
       </Items>
+      {document.matching === 'forgiving' && answers.items.some(({ value }) => kindOf(value) === 'text') && (
+        <p className="muted small">{catalog.matching.examples}</p>
+      )}
       {(answers.items.length > 1 || require.value !== undefined) && (
         <SelectField
           at={require.view(asText, (value) => Number(value) || value)}
@@ -86,7 +98,7 @@ export function Answers({ clue, stations }: { clue: Cursor; stations: JsonObject
   );
 }
 
-export function Nudges({ clue }: { clue: Cursor }) {
+export function Nudges({ clue, document }: { clue: Cursor; document: JsonObject }) {
   return (
     <>
       <p className="muted small">{catalog.nudges.help}</p>
@@ -95,7 +107,7 @@ export function Nudges({ clue }: { clue: Cursor }) {
         name={catalog.nudges.name}
         add={{ label: catalog.nudges.add, item: () => '' }}
       >
-        {(nudge) => <Answer clue={clue} list="nudges" answer={expanded(nudge)} />}
+        {(nudge) => <Answer clue={clue} document={document} list="nudges" answer={expanded(nudge)} />}
       </Items>
     </>
   );
@@ -108,12 +120,35 @@ interface Props {
   stations?: JsonObject[];
 }
 
-function Answer({ clue, list, answer, stations }: Props & { list: 'answers' | 'nudges' }) {
+/** The kinds that are offered while the switch Advanced is off. A hunt with a map adds check-ins. */
+const COMMON_KINDS = ['text', 'number', 'choice', 'code', 'photo', 'video', 'open', 'continue'];
+/** The fields of an answer that are not below "More options". */
+const COMMON_FIELDS = [
+  'kind',
+  'value',
+  'tolerance',
+  'station',
+  'review',
+  'template',
+  'lat',
+  'lon',
+  'radius_m',
+  'part_id',
+];
+
+function Answer({ clue, list, answer, document }: Props & { list: 'answers' | 'nudges'; document: JsonObject }) {
+  const advanced = use(IsAdvanced);
   const kind = kindOf(answer.value);
   const { Form, Options } = forms[kind] ?? {};
-  const kinds = Object.entries(catalog.answers.kinds).filter(([kind]) => list === 'answers' || forms[kind]?.nudge);
+  const isOffered = (other: string) =>
+    advanced || other === kind || COMMON_KINDS.includes(other) || (other === 'geo' && usesMap(document));
+  const kinds = Object.entries(catalog.answers.kinds).filter(
+    ([other]) => isOffered(other) && (list === 'answers' || forms[other]?.nudge),
+  );
+  const stations = list === 'answers' ? stationsOf(document) : [];
+  const rare = Object.keys(asObject(answer.value)).filter((field) => !COMMON_FIELDS.includes(field));
   const index = answer.path.at(-1) as number;
-  const reply = <TextField at={answer.at('reply')} label={catalog.answers.reply[list]} />;
+  const reply = <PlayerText at={answer.at('reply')} label={catalog.answers.reply[list]} />;
   const kindField = answer.at('kind').with(kind, (to) => {
     clue.update((value) => withKind(asObject(value), list, index, asText(to)));
   });
@@ -124,13 +159,15 @@ function Answer({ clue, list, answer, stations }: Props & { list: 'answers' | 'n
       {list === 'nudges' && reply}
       <GroupProblems at={answer} />
       {(Options || list === 'answers') && kind !== 'staff' && (
-        <More>
-          {Options && <Options clue={clue} answer={answer} />}
-          {list === 'answers' && reply}
-          {list === 'answers' && clue.at('require').value !== undefined && (
-            <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
-          )}
-        </More>
+        <Advanced of={rare.map((field) => answer.at(field))}>
+          <More>
+            {Options && <Options clue={clue} answer={answer} />}
+            {list === 'answers' && reply}
+            {list === 'answers' && clue.at('require').value !== undefined && (
+              <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
+            )}
+          </More>
+        </Advanced>
       )}
     </>
   );
@@ -259,6 +296,7 @@ function Code({ answer, stations = [] }: Props) {
           verbatim
           at={answer.at('value')}
           label={catalog.answers.code}
+          hint={catalog.answers.codeHelp}
           placeholder={catalog.answers.generated}
         />
       )}

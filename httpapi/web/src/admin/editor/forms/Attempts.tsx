@@ -2,6 +2,7 @@ import { editor as catalog } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { describePrice } from '../../../player/clues/summary';
 import { Checkbox } from '../../ui';
+import { Advanced } from '../advanced';
 import { asNumber, asObject, asText, type Cursor } from '../json';
 import { localNumber } from '../numbers';
 import { Columns, DurationField, NumberField, Override, Section, Toggle } from './fields';
@@ -39,6 +40,15 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
           placeholder={typeof fallback === 'number' ? String(fallback) : catalog.attempts.unlimited}
         />
       )}
+      {(typeof effective === 'number' || at.at('then').text) && (
+        <Override
+          at={at.optional.at('then')}
+          label={catalog.attempts.thenContinue}
+          on="continue"
+          off="stop"
+          byDefault={defaults.then === 'continue'}
+        />
+      )}
       <Columns>
         <NumberField
           at={at.optional.at('cost')}
@@ -61,15 +71,17 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
           byDefault={defaults.only_if_solved === true}
         />
       )}
-      <Toggle at={cooldown} label={catalog.attempts.cooldown} off="none" />
-      {cooldown.value !== 'none' && (
-        <Columns>
-          <NumberField {...field('after')} label={catalog.attempts.after} />
-          <DurationField {...field('base')} seconds label={catalog.attempts.base} />
-          <NumberField {...field('factor')} label={catalog.attempts.factor} />
-          <DurationField {...field('max')} label={catalog.attempts.max} />
-        </Columns>
-      )}
+      <Advanced of={[cooldown]}>
+        <Toggle at={cooldown} label={catalog.attempts.cooldown} off="none" />
+        {cooldown.value !== 'none' && (
+          <Columns>
+            <NumberField {...field('after')} label={catalog.attempts.after} />
+            <DurationField {...field('base')} seconds label={catalog.attempts.base} />
+            <NumberField {...field('factor')} label={catalog.attempts.factor} />
+            <DurationField {...field('max')} label={catalog.attempts.max} />
+          </Columns>
+        )}
+      </Advanced>
     </Section>
   );
 }

@@ -3,10 +3,12 @@ import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
+import { usesMap } from '../../data/uses';
+import { Advanced } from '../advanced';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newHintId, removeHint, titleOf } from '../items';
 import { DEFAULT_AREA_M, formatPoint, placeClue, planPointOf, pointsOf, withRadius } from '../places';
-import { placedStation, stationsOf } from '../stations';
+import { placedStation } from '../stations';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
@@ -33,12 +35,13 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
   const of = (...fields: string[]) => fields.map((field) => clue.at(field));
   const offline = offlineClues?.find((each) => each.clue === clue.at('id').text);
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
+  const { withRound, inTurn, always } = catalog.unlock;
+  const opening = clue.at('round').value ? withRound : document.order ? inTurn : always;
   return (
     <>
       <div className="stack form editor-basics">
         <GroupProblems at={clue} />
         <f.TextField at={clue.at('title')} label={catalog.form.title} />
-        <Arrival hunt={hunt} clue={clue} />
         <MarkdownField at={clue.at('prompt')} label={catalog.clue.prompt} placeholder={catalog.clue.promptExample} />
         <f.Columns>
           <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />
@@ -50,37 +53,47 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
             />
           )}
         </f.Columns>
+        <Arrival hunt={hunt} clue={clue} />
       </div>
       <f.Section open title={catalog.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
-        <Answers clue={clue} stations={stationsOf(document)} />
+        <Answers clue={clue} document={document} />
       </f.Section>
       {offline && <OfflineSection hunt={hunt} clue={offline} />}
       <f.Section title={catalog.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>
-      <Place clue={clue} station={placedStation(document, asObject(clue.value))} />
+      <Advanced of={of('location')} used={usesMap(document)}>
+        <Place clue={clue} station={placedStation(document, asObject(clue.value))} />
+      </Advanced>
       <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
         <Hints at={clue.at('hints').optional} />
       </f.Section>
       <f.Section title={catalog.story.after} of={of('after')}>
         <MarkdownField bare at={clue.at('after')} label={catalog.story.after} hint={catalog.story.afterHelp} />
       </f.Section>
-      <f.Section title={catalog.clue.solution} of={of('solution')}>
-        <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
-      </f.Section>
-      <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
-      {!!document.keys && <ClueKeys clue={clue} />}
-      <f.Advanced>
-        <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
-          <Nudges clue={clue} />
+      <Advanced of={of('solution')} used={!!(clue.at('solution').value || document.solutions)}>
+        <f.Section title={catalog.clue.solution} of={of('solution')}>
+          <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
         </f.Section>
-        <Unlock
-          document={document}
-          at={clue.at('unlock')}
-          always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
-        />
-        {!document.keys && <ClueKeys clue={clue} />}
+      </Advanced>
+      <Advanced of={of('attempts')}>
+        <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
+      </Advanced>
+      <Advanced of={of('key_cost', 'gives_keys', 'teaser')}>
+        <ClueKeys clue={clue} />
+      </Advanced>
+      <Advanced of={of('nudges')}>
+        <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
+          <Nudges clue={clue} document={document} />
+        </f.Section>
+      </Advanced>
+      <Advanced of={of('unlock')}>
+        <Unlock document={document} at={clue.at('unlock')} always={opening} />
+      </Advanced>
+      <Advanced of={of('scoring', 'first_solves', 'tie_break')}>
         <Scoring clue={clue} />
+      </Advanced>
+      <Advanced of={of('skip', 'closes_at')}>
         <f.Section
           title={catalog.skip.title}
           of={of('skip', 'closes_at')}
@@ -91,16 +104,22 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           {clue.at('skip').value && <Price at={clue.at('skip')} />}
           <f.TimeField at={clue.at('closes_at')} label={catalog.skip.closes} />
         </f.Section>
+      </Advanced>
+      <Advanced of={of('files')}>
         <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
           <Files at={clue.at('files').optional} />
         </f.Section>
+      </Advanced>
+      <Advanced of={of('page')}>
         <PageSection at={clue.at('page')} />
+      </Advanced>
+      <Advanced of={of('tags', 'id', 'meta')} used={!!clue.at('tags').value}>
         <f.Section title={catalog.clue.more} of={of('tags', 'id', 'meta')}>
           <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
           {idField}
           <GroupProblems at={clue.at('meta')} />
         </f.Section>
-      </f.Advanced>
+      </Advanced>
     </>
   );
 }
@@ -118,16 +137,18 @@ function Hints({ at }: { at: Cursor }) {
         <>
           <MarkdownField at={hint.at('text')} label={catalog.hints.name({ n: Number(hint.path.at(-1)) + 1 })} />
           <Price at={hint} />
-          <f.More of={[hint.at('requires'), hint.at('at')]}>
-            {(names.length > 1 || hint.at('requires').text) && (
-              <f.SelectField
-                at={hint.at('requires')}
-                label={catalog.hints.requires}
-                options={[['', catalog.hints.anyOrder], ...names.filter(([id]) => id !== hint.at('id').text)]}
-              />
-            )}
-            <f.TimeField at={hint.at('at')} label={catalog.hints.at} />
-          </f.More>
+          <Advanced of={[hint.at('requires'), hint.at('at')]}>
+            <f.More of={[hint.at('requires'), hint.at('at')]}>
+              {(names.length > 1 || hint.at('requires').text) && (
+                <f.SelectField
+                  at={hint.at('requires')}
+                  label={catalog.hints.requires}
+                  options={[['', catalog.hints.anyOrder], ...names.filter(([id]) => id !== hint.at('id').text)]}
+                />
+              )}
+              <f.TimeField at={hint.at('at')} label={catalog.hints.at} />
+            </f.More>
+          </Advanced>
         </>
       )}
     </f.Items>
@@ -139,7 +160,9 @@ function Price({ at }: { at: Cursor }) {
   return (
     <f.Columns>
       <f.NumberField at={at.at('cost')} label={catalog.hints.cost} unit={catalog.units.points} placeholder="0" />
-      <f.DurationField at={at.at('penalty')} label={catalog.hints.penalty} placeholder="0" />
+      <Advanced of={[at.at('penalty')]}>
+        <f.DurationField at={at.at('penalty')} label={catalog.hints.penalty} placeholder="0" />
+      </Advanced>
       <f.DurationField at={at.at('after')} label={catalog.hints.after} placeholder="0" />
     </f.Columns>
   );

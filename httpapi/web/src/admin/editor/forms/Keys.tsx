@@ -4,6 +4,7 @@ import { format } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { asNumber, type Cursor } from '../json';
 import * as f from './fields';
+import { PlayerText } from './text';
 
 const words = catalog.keys;
 
@@ -32,7 +33,7 @@ export function ClueKeys({ clue }: { clue: Cursor }) {
         <f.NumberField at={gives} label={catalog.fields.gives_keys} hint={words.givesHelp} placeholder="0" />
       </f.Columns>
       {!!(cost.value || teaser.value) && (
-        <f.TextArea at={teaser} label={catalog.fields.teaser} hint={words.teaserHelp} />
+        <PlayerText at={teaser} label={catalog.fields.teaser} hint={words.teaserHelp} />
       )}
     </f.Section>
   );

@@ -1,9 +1,13 @@
 import { Upload } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { use, useState } from 'preact/compat';
 import { format } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
+import { usesMap, usesPhotos } from '../../data/uses';
+import { Checkbox } from '../../ui';
+import { Advanced, IsAdvanced } from '../advanced';
+import { withForgiving } from '../defaults';
 import { asList, asObject, type Cursor, type Value } from '../json';
 import { withRegistration } from '../prizes';
 import { clockDefaults } from '../places';
@@ -19,6 +23,7 @@ import { Prizes } from './Prizes';
 import { GroupProblems } from './problems';
 import { Stations } from './Stations';
 import { Story } from './Story';
+import { PlayerText } from './text';
 import { optionsOf } from './Unlock';
 
 const words = catalog.settings;
@@ -29,11 +34,16 @@ const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.repl
 export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps & { saved: boolean }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
+  const document = asObject(hunt.value);
   const revoked = hunt.at('revoked_clues').optional;
   const registration = hunt.at('registration');
   function setRegistration(value: Value) {
     if (value === 'visitors') of('registration_code', 'max_teams').forEach((field) => field.set(undefined));
-    hunt.update((document) => withRegistration(asObject(document), value));
+    hunt.update((latest) => withRegistration(asObject(latest), value));
+  }
+  function setForgiving(on: boolean) {
+    if (on) hunt.update((latest) => withForgiving(asObject(latest)));
+    else hunt.at('matching').set(undefined);
   }
   return (
     <>
@@ -46,6 +56,16 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           label={catalog.form.description}
           placeholder={words.descriptionExample}
         />
+        <Advanced of={of('order')} used={!document.rounds || !!document.order}>
+          <f.SelectField at={hunt.at('order')} label={words.order} options={words.orders} />
+        </Advanced>
+        <Checkbox
+          label={catalog.matching.forgiving}
+          hint={catalog.matching.examples}
+          value={document.matching === 'forgiving'}
+          onChange={setForgiving}
+        />
+        <GroupProblems at={hunt.at('matching')} />
       </div>
       <Story hunt={hunt} />
       <f.Section
@@ -55,15 +75,19 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       >
         <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
         <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
-        <f.SelectField at={hunt.at('time_zone')} label={words.zone} hint={words.zoneHelp} options={zoneOptions} />
-        <f.More of={of('after_end', 'freeze_at', 'reveal')}>
+        <Advanced of={of('time_zone')} used={false}>
+          <f.SelectField at={hunt.at('time_zone')} label={words.zone} hint={words.zoneHelp} options={zoneOptions} />
+        </Advanced>
+        <Advanced of={of('after_end', 'freeze_at', 'reveal')}>
           <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
           <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
           <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
-        </f.More>
+        </Advanced>
       </f.Section>
       <Clock hunt={hunt} />
-      <OfflineSettings {...{ hunt, offlineClues, select }} />
+      <Advanced of={of('offline')} used={!!document.offline || usesMap(document)}>
+        <OfflineSettings {...{ hunt, offlineClues, select }} />
+      </Advanced>
       <f.Section
         title={words.registration}
         of={of('registration', 'registration_code', 'max_teams')}
@@ -94,13 +118,21 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       </f.Section>
       <Prizes hunt={hunt} />
       <Languages hunt={hunt} saved={saved} />
-      <Brand at={hunt.at('brand').optional} />
       <Privacy hunt={hunt} />
       <Background at={hunt.at('map')} autoCheckIn={hunt.at('auto_check_in')} />
-      <f.Advanced>
+      <Advanced of={of('brand')}>
+        <Brand at={hunt.at('brand').optional} />
+      </Advanced>
+      <Advanced of={of('ranking', 'time_precision')}>
         <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
+      </Advanced>
+      <Advanced of={of('attempts')}>
         <Attempts at={hunt.at('attempts')} />
+      </Advanced>
+      <Advanced of={of('keys')}>
         <KeySettings at={hunt.at('keys')} />
+      </Advanced>
+      <Advanced of={of('normalize')}>
         <f.Section title={catalog.matching.title} of={of('normalize')}>
           <f.SelectField
             at={hunt.at('normalize').view(
@@ -111,18 +143,24 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
             options={catalog.matching.modes}
           />
         </f.Section>
+      </Advanced>
+      <Advanced of={of('divisions')}>
         <Divisions hunt={hunt} />
+      </Advanced>
+      <Advanced of={of('categories')}>
         <Categories hunt={hunt} />
+      </Advanced>
+      <Advanced of={of('stations')}>
         <Stations hunt={hunt} />
-        {revoked.value !== undefined && (
-          <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
-            <p className="muted small">{catalog.deletion.sectionHelp}</p>
-            <f.Items at={revoked} name={catalog.deletion.name}>
-              {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
-            </f.Items>
-          </f.Section>
-        )}
-      </f.Advanced>
+      </Advanced>
+      {revoked.value !== undefined && (
+        <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
+          <p className="muted small">{catalog.deletion.sectionHelp}</p>
+          <f.Items at={revoked} name={catalog.deletion.name}>
+            {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
+          </f.Items>
+        </f.Section>
+      )}
     </>
   );
 }
@@ -132,6 +170,7 @@ const PERIODS = ['7d', '30d', '90d', '180d', '365d'];
 function Privacy({ hunt }: { hunt: Cursor }) {
   const privacy = hunt.at('privacy').optional;
   const retain = privacy.at('retain');
+  const photos = hunt.at('photos').optional;
   const describe = (period: string) =>
     parseDuration(period) ? words.eraseAfter({ period: format.duration(parseDuration(period)) }) : words.keep;
   const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
@@ -141,12 +180,16 @@ function Privacy({ hunt }: { hunt: Cursor }) {
       of={[privacy, hunt.at('public'), hunt.at('leaderboard')]}
       summary={describe(retain.text)}
     >
-      <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
-      <f.Toggle at={hunt.at('leaderboard')} label={words.noLeaderboard} on="none" />
-      <f.Toggle at={hunt.at('photos').optional.at('slideshow')} label={words.slideshow} on={true} />
-      <f.Toggle at={hunt.at('photos').optional.at('feed')} label={words.feed} on={true} />
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
-      <f.TextArea at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
+      <Advanced of={[photos]} used={!!photos.value || usesPhotos(hunt.value)}>
+        <f.Toggle at={photos.at('slideshow')} label={words.slideshow} on={true} />
+        <f.Toggle at={photos.at('feed')} label={words.feed} on={true} />
+      </Advanced>
+      <Advanced of={[hunt.at('public'), hunt.at('leaderboard'), privacy.at('notice')]}>
+        <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
+        <f.Toggle at={hunt.at('leaderboard')} label={words.noLeaderboard} on="none" />
+        <PlayerText at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
+      </Advanced>
     </f.Section>
   );
 }
@@ -199,7 +242,9 @@ function Clock({ hunt }: { hunt: Cursor }) {
             </>
           )}
           {!offline && (
-            <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
+            <Advanced of={[clock.at('grace')]} used={false}>
+              <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
+            </Advanced>
           )}
         </>
       )}
@@ -224,12 +269,14 @@ function Ranking({ at, precision }: { at: Cursor; precision: Cursor }) {
       >
         {(key) => <f.SelectField bare at={key} label={words.rankBy} options={names} />}
       </f.Items>
-      <f.SelectField
-        at={precision.with(offered, precision.set)}
-        label={words.precision}
-        hint={words.precisionHelp}
-        options={words.precisions}
-      />
+      <Advanced of={[precision]}>
+        <f.SelectField
+          at={precision.with(offered, precision.set)}
+          label={words.precision}
+          hint={words.precisionHelp}
+          options={words.precisions}
+        />
+      </Advanced>
     </f.Section>
   );
 }
@@ -248,6 +295,9 @@ function Background({ at, autoCheckIn }: { at: Cursor; autoCheckIn: Cursor }) {
     choose(to === 'streets' ? '' : ((to as string) ?? ''));
     at.set(to === 'streets' ? defaultMap : undefined);
   }
+  const advanced = use(IsAdvanced);
+  const options = Object.entries(words.backgrounds).filter(([value]) => advanced || !value.endsWith('tiles'));
+
   const map = at.optional;
   const bounds = map.at('bounds').view(
     (value) => EDGES.map((_, i) => asList(value)[i] ?? ''),
@@ -265,7 +315,7 @@ function Background({ at, autoCheckIn }: { at: Cursor; autoCheckIn: Cursor }) {
         exact
         at={at.with(kind, setKind)}
         label={words.background}
-        options={words.backgrounds}
+        options={options}
         hint={kind ? words.backgroundHelp[kind] : undefined}
       />
       {kind === 'tiles' && (
@@ -300,8 +350,10 @@ function Background({ at, autoCheckIn }: { at: Cursor; autoCheckIn: Cursor }) {
         </f.More>
       )}
       {kind && kind !== 'streets' && <f.TextField at={map.at('attribution')} label={words.attribution} />}
-      <f.Toggle at={autoCheckIn} label={words.autoCheckIn} />
-      {!!autoCheckIn.value && <p className="muted small">{words.autoCheckInHelp}</p>}
+      <Advanced of={[autoCheckIn]}>
+        <f.Toggle at={autoCheckIn} label={words.autoCheckIn} on={true} />
+        {!!autoCheckIn.value && <p className="muted small">{words.autoCheckInHelp}</p>}
+      </Advanced>
     </f.Section>
   );
 }

@@ -1,6 +1,8 @@
 /** The forms of a hunt's story, and of a clue's arrival. */
 
 import { editor as catalog } from '../../../i18n/console';
+import { usesMap } from '../../data/uses';
+import { Advanced } from '../advanced';
 import { idOf, titleOf } from '../items';
 import { asObject, type Cursor, type JsonObject, type Value } from '../json';
 import { DEFAULT_RADIUS_M } from '../places';
@@ -19,7 +21,9 @@ export function Story({ hunt }: { hunt: Cursor }) {
     <f.Section title={words.title} of={[hunt.at('intro'), hunt.at('ending'), solutions]}>
       <MarkdownField at={hunt.at('intro')} label={words.intro} hint={words.introHelp} />
       <MarkdownField at={hunt.at('ending')} label={words.ending} hint={words.endingHelp} />
-      <f.SelectField at={solutions} label={words.solutions} options={words.times} />
+      <Advanced of={[hunt.at('solutions')]}>
+        <f.SelectField at={solutions} label={words.solutions} options={words.times} />
+      </Advanced>
     </f.Section>
   );
 }
@@ -40,6 +44,8 @@ export function Arrival({ hunt, clue }: { hunt: Cursor; clue: Cursor }) {
     .filter((other) => !own || idOf(other) !== id)
     .map((other): [string, string] => [idOf(other), words.shared({ station: titleOf(other) })]);
 
+  const checkIn: [string, string][] = usesMap(document) || choice === CHECK_IN ? [[CHECK_IN, words.checkIn]] : [];
+
   function chosen(latest: JsonObject, to: Value): JsonObject {
     if (to === OWN_SHEET) return withOwnSheet(latest, asObject(clue.value));
     const arrival = to === CHECK_IN ? { within_m: DEFAULT_RADIUS_M } : { station: to };
@@ -51,7 +57,7 @@ export function Arrival({ hunt, clue }: { hunt: Cursor; clue: Cursor }) {
         exact
         at={arrive.with(choice, (to) => hunt.update((latest) => chosen(asObject(latest), to)))}
         label={words.label}
-        options={[['', words.none], [OWN_SHEET, words.scan], [CHECK_IN, words.checkIn], ...shared]}
+        options={[['', words.none], [OWN_SHEET, words.scan], ...checkIn, ...shared]}
       />
       <GroupProblems at={arrive.at('station')} />
       {own && <f.TextField at={own.at('title')} label={words.sheet} hint={words.sheetHelp} />}

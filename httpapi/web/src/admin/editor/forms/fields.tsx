@@ -1,7 +1,7 @@
 /** Form fields that are bound to a value of the draft. They convert input, and leave its validation to the server. */
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
-import { use, useEffect, useId, useRef, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { format } from '../../../i18n';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
@@ -9,7 +9,7 @@ import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox, timeInput } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { localNumber, plainNumber } from '../numbers';
-import { AllProblems, GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
+import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 import { Original, useTranslation, type Translation } from './translation';
 
 export interface FieldProps {
@@ -342,21 +342,6 @@ export function Section({ title, of, summary, open: initially = false, children 
         {tone && <ProblemIcon tone={tone} label={catalog.problems.tones[tone]} />}
       </summary>
       <div className="stack form">{children}</div>
-    </details>
-  );
-}
-
-/** The sections that few hunts need. A problem in one of them opens it, and so this fold. */
-export function Advanced({ children }: { children: ReactNode }) {
-  const fold = useRef<HTMLDetailsElement>(null);
-  const problems = use(AllProblems);
-  useEffect(() => {
-    fold.current!.open ||= !!fold.current!.querySelector('.editor-problem-icon');
-  }, [problems]);
-  return (
-    <details ref={fold} className="editor-advanced disclosure">
-      <summary>{catalog.form.advanced}</summary>
-      {children}
     </details>
   );
 }

@@ -14,8 +14,9 @@ import { UserError } from '../../data/errors';
 import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
 import { asText } from '../json';
 import { uploadMedia } from '../upload';
-import { TranslatedArea, type FieldProps } from './fields';
+import type { FieldProps } from './fields';
 import { GroupProblems } from './problems';
+import { FormattedArea } from './text';
 import { useTranslation } from './translation';
 
 interface Props {
@@ -96,7 +97,7 @@ async function checkRecording(file: File): Promise<Blob> {
   return file;
 }
 
-/** Markdown with pictures and recordings. The text has a marker for each upload, which is shown below it. */
+/** A text with pictures and recordings. It has a marker for each upload, which is shown below it. */
 export function MarkdownField(props: FieldProps) {
   const translation = useTranslation(props.at);
   const { at } = translation;
@@ -115,9 +116,29 @@ export function MarkdownField(props: FieldProps) {
     at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
   const replace = ({ source }: Embed, by: string) =>
     at.type(at.text.replaceAll(source, () => by).trimEnd() || undefined);
+  const tools = (
+    <>
+      <UploadButton
+        quiet
+        icon={ImagePlus}
+        label={catalog.uploads.picture}
+        picture
+        prepare={preparePicture}
+        onUploaded={append}
+      />
+      <UploadButton
+        quiet
+        icon={CirclePlay}
+        label={catalog.uploads.recording}
+        accept="audio/*,video/*"
+        prepare={checkRecording}
+        onUploaded={(media, file) => append(`${media}#${recordingKind(file)}`)}
+      />
+    </>
+  );
   return (
-    <div className="editor-markdown">
-      <TranslatedArea {...props} translation={translation} at={marked} />
+    <div>
+      <FormattedArea {...props} translation={translation} at={marked} tools={tools} />
       {embeds.map(
         (embed, i) =>
           at.text.includes(embed.source) && (
@@ -140,24 +161,6 @@ export function MarkdownField(props: FieldProps) {
             </div>
           ),
       )}
-      <div className="row wrap">
-        <UploadButton
-          quiet
-          icon={ImagePlus}
-          label={catalog.uploads.picture}
-          picture
-          prepare={preparePicture}
-          onUploaded={append}
-        />
-        <UploadButton
-          quiet
-          icon={CirclePlay}
-          label={catalog.uploads.recording}
-          accept="audio/*,video/*"
-          prepare={checkRecording}
-          onUploaded={(media, file) => append(`${media}#${recordingKind(file)}`)}
-        />
-      </div>
     </div>
   );
 }

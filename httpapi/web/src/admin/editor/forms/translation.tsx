@@ -37,6 +37,8 @@ export interface Translation {
   language?: string;
   /** What to translate from. It is absent while the original itself is edited. */
   original?: Value;
+  /** Returns the original as the field would show it. */
+  display?: (text: string) => string;
 }
 
 /** Narrows a cursor to the language being edited, if its value is a text. */
@@ -53,7 +55,7 @@ export function useTranslation(whole: Cursor): Translation {
 }
 
 /** The text to translate from. A copy of it brings its pictures along. */
-export function Original({ at, original, language }: Translation) {
+export function Original({ at, original, language, display = String }: Translation) {
   const { issues, confirm } = use(EditedLanguage);
   if (!original) return null;
   const text = [original].flat().map(asText).join(', ');
@@ -63,7 +65,7 @@ export function Original({ at, original, language }: Translation) {
   const missing = !at.value && (needsTranslation(at.path) || own.length > outdated.length);
   return (
     <div className="editor-original small" data-attention={missing || outdated.length > 0}>
-      <p dir="auto">{withMarkers(text, embedsOf(text)).trim()}</p>
+      <p dir="auto">{display(withMarkers(text, embedsOf(text))).trim()}</p>
       {missing && (
         <div className="row wrap">
           <strong className="grow">{catalog.languages.untranslated}</strong>

@@ -15,7 +15,7 @@ import { Menu, Select } from '../../ui';
 import { UploadButton } from '../forms/media';
 import { useLocate } from '../forms/place';
 import { asList, type JsonObject } from '../json';
-import { groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
+import { clueNumbers, groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
 import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
 import type { ViewProps } from '../Workspace';
@@ -87,6 +87,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const backgroundProblem = !allowed ? catalog.map.saveForTiles : failed ? catalog.map.noBackground : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
+  const numbers = clueNumbers(document);
   const stations = stationsOf(document);
   const placed = clues.filter((clue) => placesOf(clue).length > 0).length + stations.filter(places.pointOf).length;
   const pin = selected && (placesOf(selected)[0] ?? places.pointOf(placedStation(document, selected)));
@@ -181,11 +182,11 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
       <div className="map editor-map" data-adding={close}>
         <MapCanvas label={catalog.map.title} onCreate={setUp} />
         {map &&
-          clues.map((clue, i) => (
+          clues.map((clue) => (
             <Station
               key={idOf(clue)}
               {...{ map, clue, onSelect, onChange }}
-              number={i + 1}
+              number={numbers.get(idOf(clue))}
               selected={clue === selected}
               labeled={placed <= MAX_LABELS}
             />

@@ -11,7 +11,7 @@ import { Button } from '../../../ui/Button';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { Menu, Select } from '../../ui';
 import { UploadButton } from '../forms/media';
-import { groups, idOf, insert, mapItems, newId, titleOf } from '../items';
+import { clueNumbers, groups, idOf, insert, mapItems, newId, titleOf } from '../items';
 import { asObject } from '../json';
 import { backgroundOf, placeOnPlan, planPointOf, stationKinds } from '../places';
 import type { ViewProps } from '../Workspace';
@@ -29,6 +29,7 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
   const [placing, setPlacing] = useState<string>();
   const background = backgroundOf(document);
   const clues = groups(document).flatMap((group) => group.clues);
+  const numbers = clueNumbers(document);
   const labeled = clues.filter(planPointOf).length <= MAX_LABELS;
   const unplaced = selected && !planPointOf(selected) ? selected : undefined;
   const target = unplaced && placing === idOf(unplaced) ? unplaced : undefined;
@@ -87,14 +88,14 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
         {map && (
           <>
             <BackgroundLayer allowed map={map} source={background} urlOf={mediaUrl} />
-            {clues.map((clue, i) => {
+            {clues.map((clue) => {
               const at = onPlan(planPointOf(clue));
               return (
                 at && (
                   <Pin
                     key={idOf(clue)}
                     {...{ map, clue, at, labeled, onSelect }}
-                    number={i + 1}
+                    number={numbers.get(idOf(clue))}
                     selected={clue === selected}
                     onMove={(to, source) => move(idOf(clue), to, source)}
                   />

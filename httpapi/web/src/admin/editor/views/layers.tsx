@@ -39,7 +39,8 @@ const MAX_HANDLES = 60;
 interface Props {
   map: L.Map;
   clue: JsonObject;
-  number: number;
+  /** Absent if the clues have no order. */
+  number?: number;
   selected: boolean;
   labeled: boolean;
   /** Both functions must be stable across renders. */

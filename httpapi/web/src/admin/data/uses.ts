@@ -1,0 +1,43 @@
+/** What a hunt's document uses, so that the console offers only the pages and settings that apply to it. */
+
+import { asList, asObject, type JsonObject } from '../editor/json';
+import { defaultMap } from './tiles';
+
+const listOf = (owner: unknown, field: string) => asList((owner as JsonObject | undefined)?.[field]).map(asObject);
+const cluesOf = (document: unknown) => listOf(document, 'clues');
+
+function hasAnswerOf(document: unknown, ...kinds: string[]): boolean {
+  const guesses = cluesOf(document).flatMap((clue) => [...listOf(clue, 'answers'), ...listOf(clue, 'nudges')]);
+  return guesses.some(({ kind }) => kinds.includes(kind as string));
+}
+
+export const usesPhotos = (document: unknown) => hasAnswerOf(document, 'photo', 'video');
+
+/** Reports whether there are station sheets to print. */
+export const usesSheets = (document: unknown) =>
+  listOf(document, 'stations').length > 0 || hasAnswerOf(document, 'code');
+
+export function usesMap(document: unknown): boolean {
+  return (
+    !!(document as JsonObject | undefined)?.map ||
+    cluesOf(document).some((clue) => clue.location) ||
+    listOf(document, 'stations').some((station) => station.lat !== undefined) ||
+    hasAnswerOf(document, 'geo', 'coordinates')
+  );
+}
+
+export const usesUnlocks = (document: unknown) =>
+  listOf(document, 'rounds').length > 0 || cluesOf(document).some((clue) => clue.unlock);
+
+/** Reports whether a hunt has a setting that turns on the editor's switch Advanced. */
+export function usesAdvanced(document: JsonObject): boolean {
+  const { tiles = defaultMap.tiles, pmtiles } = asObject(document.map);
+  const growsCooldown = (owner: JsonObject) => asObject(asObject(owner.attempts).cooldown).factor !== undefined;
+  return (
+    !!(document.keys || document.time_precision || pmtiles) ||
+    tiles !== defaultMap.tiles ||
+    growsCooldown(document) ||
+    cluesOf(document).some((clue) => clue.key_cost || clue.gives_keys || growsCooldown(clue)) ||
+    hasAnswerOf(document, 'regex', 'per_team')
+  );
+}

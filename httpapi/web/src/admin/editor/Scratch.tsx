@@ -1,0 +1,153 @@
+/** Makes a hunt from three questions and a list of clues. */
+
+import { useId, useRef, useState } from 'preact/compat';
+import { editor as catalog } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { Form } from '../../ui/Form';
+import { navigate } from '../../ui/router';
+import { api, asApiError, defaultMap, LONG_TIMEOUT, useAction, withTimeout } from '../data';
+import { ClueRows, EMPTY_ROW } from './ClueRows';
+import { withDefaults, withForgiving } from './defaults';
+import { newId, slug } from './items';
+import type { JsonObject } from './json';
+import { cluesOf, isEmpty, type Row } from './list';
+
+const words = catalog.create;
+
+/** The settings that follow from each answer to the three questions. */
+const SETTINGS = {
+  order: { fixed: { order: 'fixed' }, free: {} },
+  place: { indoors: {}, outdoors: { map: defaultMap, clock: {} }, online: {} },
+  players: {
+    group: {},
+    anyone: { registration: 'open', registration_code: 'generate' },
+    visitors: { registration: 'visitors', leaderboard: 'none', public: true },
+  },
+} satisfies Record<string, Record<string, JsonObject>>;
+
+type Question = keyof typeof SETTINGS;
+
+interface Plan {
+  order: keyof typeof SETTINGS.order;
+  place: keyof typeof SETTINGS.place;
+  players: keyof typeof SETTINGS.players;
+  title: string;
+  rows: Row[];
+}
+
+function documentOf({ order, place, players, title, rows }: Plan): JsonObject {
+  const clues = cluesOf(rows, { kind: place === 'online' ? 'continue' : 'code' });
+  return withDefaults(
+    withForgiving({
+      id: newId(slug(title) || 'hunt', 4), // many hunts keep the default title
+      title,
+      ...SETTINGS.order[order],
+      ...SETTINGS.place[place],
+      ...SETTINGS.players[players],
+      clues: clues.length > 0 ? clues : undefined,
+    }),
+  );
+}
+
+export function Scratch({ onTable }: { onTable: (text: string) => Promise<void> }) {
+  const [plan, setPlan] = useState<Plan>({
+    order: 'fixed',
+    place: 'indoors',
+    players: 'group',
+    title: words.defaultTitle,
+    rows: [EMPTY_ROW],
+  });
+  const [teams, setTeams] = useState<string>(words.defaultTeams);
+  const { busy, error, run } = useAction();
+  const change = (fields: Partial<Plan>) => setPlan({ ...plan, ...fields });
+
+  // A document has random ids. After a timeout the same one is sent again, so that there is still only one hunt.
+  const attempt = useRef<{ plan: Plan; document: JsonObject }>(undefined);
+  async function create() {
+    if (attempt.current?.plan !== plan) attempt.current = { plan, document: documentOf(plan) };
+    const { document } = attempt.current;
+    const hunt = document.id as string;
+    await api.POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) }).catch((cause) => {
+      if (!asApiError(cause).transient) attempt.current = undefined;
+      throw cause;
+    });
+
+    const names = plan.players === 'group' ? teams.split(/[,;]/).flatMap((name) => name.trim() || []) : [];
+    for (const [i, name] of [...new Set(names)].entries()) {
+      await api.POST('/v1/hunts/{hunt}/teams', { params: { path: { hunt } }, body: { id: `team-${i + 1}`, name } });
+    }
+    const hasClues = !plan.rows.every(isEmpty);
+    navigate(`h/${hunt}/build${hasClues ? '?ready' : ''}`);
+  }
+
+  const question = (name: Question) => (
+    <Choice {...words.questions[name]} value={plan[name]} onChange={(value) => change({ [name]: value })} />
+  );
+  return (
+    <div className="panel editor-scratch">
+      <Form onSubmit={() => !busy && void run(create)}>
+        <div className="editor-questions">
+          {question('order')}
+          {question('place')}
+          {question('players')}
+        </div>
+
+        <div>
+          <h2>{words.list.title}</h2>
+          <p className="muted small">{words.list.help[plan.place]}</p>
+        </div>
+        <ClueRows
+          rows={plan.rows}
+          numbered={plan.order === 'fixed'}
+          unanswered={plan.place === 'online' ? words.list.onlyRead : words.list.scan}
+          onChange={(rows) => change({ rows })}
+          onTable={(text) => void run(() => onTable(text))}
+        />
+
+        <div className="editor-names">
+          <Field required label={words.name} value={plan.title} onChange={(title) => change({ title })} />
+          {plan.players === 'group' && (
+            <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />
+          )}
+        </div>
+        <Alert>{error}</Alert>
+        <div className="row wrap">
+          <Button type="submit" variant="primary" busy={busy}>
+            {words.submitList}
+          </Button>
+          <span className="muted small">{words.later}</span>
+        </div>
+      </Form>
+    </div>
+  );
+}
+
+interface ChoiceProps {
+  label: string;
+  options: Record<string, { label: string; help: string }>;
+  value: string;
+  onChange: (value: string) => void;
+}
+
+/** A question. Only the chosen answer is explained, so that all three questions fit on a phone. */
+function Choice({ label, options, value, onChange }: ChoiceProps) {
+  const id = useId();
+  return (
+    <fieldset className="editor-radios" aria-describedby={id}>
+      <legend>{label}</legend>
+      <div className="segmented">
+        {Object.entries(options).map(([option, { label }]) => (
+          <label key={option}>
+            <input type="radio" name={id} checked={option === value} onChange={() => onChange(option)} />
+            {label}
+          </label>
+        ))}
+      </div>
+      <p id={id} className="muted small">
+        {options[value]!.help}
+      </p>
+    </fieldset>
+  );
+}

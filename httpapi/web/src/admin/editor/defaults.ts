@@ -1,0 +1,28 @@
+/** The settings that the console gives a new hunt. A hunt file has other defaults, which must never change. */
+
+import { language } from '../../i18n';
+import { asObject, type JsonObject } from './json';
+import { clockDefaults } from './places';
+
+/** Returns a document as a draft, with a time zone, a period of retention and a grace period unless it has them. */
+export function withDefaults(document: JsonObject): JsonObject {
+  return {
+    time_zone: defaultZone(),
+    ...document,
+    privacy: { retain: '90d', ...asObject(document.privacy) },
+    // No clock is added to a document without one, because a clock makes the finish end a team's play.
+    clock: document.clock && { ...clockDefaults(document), ...asObject(document.clock) },
+    state: 'draft',
+  };
+}
+
+/** Makes a hunt's answers forgiving. That needs its language, for which the default is that of the console. */
+export function withForgiving(document: JsonObject, written: string = language): JsonObject {
+  return { ...document, matching: 'forgiving', languages: document.languages ?? [written] };
+}
+
+/** Returns the browser's time zone, unless it has no name that the server would know. */
+function defaultZone(): string | undefined {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return /^[A-Z]/.test(zone) && zone !== 'Etc/Unknown' ? zone : undefined;
+}
