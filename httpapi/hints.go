@@ -28,7 +28,7 @@ func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustme
 	kind, ok := view.ParseAdjustmentKind(in.Kind)
 	if !ok {
 		return nil, problem.Invalid("kind",
-			"must be points, time, keys, attempts, cooldown_reset, unlock, arrive, solve or unsolve")
+			"must be points, time, keys, attempts, cooldown_reset, unlock, arrive, solve, unsolve or fast_forward")
 	}
 	value, err := parseValue(kind, in.Value)
 	if err != nil {
@@ -55,7 +55,7 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 	if raw == nil {
 		return 0, nil
 	}
-	if kind != view.AdjustTime {
+	if !kind.TakesDuration() {
 		if json.Unmarshal(raw, &value) != nil {
 			return 0, problem.Invalid("value", "must be an integer")
 		}

@@ -211,3 +211,29 @@ func TestWideBodyIsCheap(t *testing.T) {
 	s.must(t, nil, "POST", teamsPath+"/red/submissions", red,
 		`{"clue":"gate","answer":"`+strings.Repeat(escaped, 1000)+`","player":"`+strings.Repeat(escaped, 200)+`"}`)
 }
+
+func TestOnlyATestTeamPlaysADraft(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","state":"draft","clues":[
+		{"id":"a","prompt":"riddle","answers":["x"]},
+		{"id":"b","prompt":"later","unlock":{"after":"1h"},"answers":["y"]}]}`)
+	tokens := map[string]string{"red": s.team(t, "h", "red"), "crew": s.team(t, "h", "crew")}
+	s.must(t, nil, "PATCH", "/v1/hunts/h/teams/crew", apitest.Organizer, `{"kind":"test"}`)
+
+	for team, token := range tokens {
+		path := "/v1/hunts/h/teams/" + team
+		isTest := team == "crew"
+		for what, worked := range map[string]bool{
+			"guess": s.do(t, "POST", path+"/submissions", token, `{"clue":"a","answer":"x"}`).status < 300,
+			"fast-forward": s.do(t, "POST", path+"/adjustments", apitest.Organizer,
+				`{"kind":"fast_forward","value":"1h","reason":"trying"}`).status < 300,
+			"timed clue": strings.Contains(s.do(t, "GET", path+"/clues", token, "").body, "later"),
+			"no card": !strings.Contains(
+				s.must(t, nil, "GET", "/v1/hunts/h/sheets/cards", apitest.Organizer, "").body, "Team "+team),
+		} {
+			if worked != isTest {
+				t.Errorf("team %s, %s: %v", team, what, worked)
+			}
+		}
+	}
+}

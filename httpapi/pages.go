@@ -22,8 +22,12 @@ const pageLookupTimeout = 2 * time.Second
 func pageRoutes(a *api) []route {
 	p := pages{api: a, site: web.New(a.Pages, a.site.Prefix)}
 	p.help = help.New(help.Config{Files: a.Help, Prefix: a.site.Prefix, Stylesheet: p.site.HelpStylesheet()})
-	p.site.FrameSources = func(r *http.Request) []string {
-		return a.site.Sources(r, a.site.Prefix+rest.PageFilesPrefix)
+	p.site.FrameSources = func(r *http.Request, entry web.Entry) []string {
+		sources := a.site.Sources(r, a.site.Prefix+rest.PageFilesPrefix)
+		if entry == web.Admin { // the editor shows the player app
+			sources = append(sources, a.site.Sources(r, a.site.Prefix+"/h/")...)
+		}
+		return sources
 	}
 
 	get := func(path string, handle func(*call) error) route {

@@ -89,8 +89,12 @@ func TestPagePolicies(t *testing.T) {
 			t.Errorf("%s allows the wrong frames: %s", path, csp)
 		}
 		csp = strings.Replace(csp, frames, "", 1)
+		ancestors := "frame-ancestors 'none';"
+		if path == "/h/city" { // the editor frames the player app
+			ancestors = "frame-ancestors 'self';"
+		}
 		if !strings.Contains(csp, "default-src 'none'; script-src 'self';") ||
-			!strings.Contains(csp, "frame-ancestors 'none'") ||
+			!strings.Contains(csp, ancestors) ||
 			strings.Contains(csp, "unsafe") || strings.Contains(csp, "*") ||
 			strings.Count(csp, "http") != thirdParties {
 			t.Errorf("%s: %s", path, csp)

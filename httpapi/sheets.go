@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
@@ -85,6 +86,11 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 	if len(page) > maxCards {
 		page = page[:maxCards]
 		next = l.idToken(string(page[maxCards-1].ID))
+	}
+
+	// A test team's card must not be handed out with the others, because it shows the clues before the start.
+	if p.Search == "" {
+		page = slices.DeleteFunc(page, func(t view.Team) bool { return t.Kind == view.Test })
 	}
 	return show.List(page, c.profile), next, err
 }

@@ -17,7 +17,8 @@ var levels = [...]string{
 	2: "languages, stories, arrival, brands, plans, runs, visitors, shared photos, invitations, offline play, " +
 		"prizes, keys, answers by team, interactive clues, five replicas and single sign-on",
 	3: "a reserve for admins beyond the cluster's limits, outdated translations, voucher codes that are unique " +
-		"across runs, test teams that ignore dates, results by a team's current division, rejudging in order, " +
+		"across runs, test teams that ignore dates, play in a draft and fast-forward, " +
+		"results by a team's current division, rejudging in order, " +
 		"late play, reports of phones, previews of places, " +
 		"an address and an address search that an admin sets, " +
 		"prizes by rank, by staff and after a judge's decision, limits of wins per address, undone collections, " +

@@ -186,7 +186,7 @@ func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
 	case 1:
 		return &Undo{Envelope: e, ID: uint32(g.pick(1 + g.pick(24)))}
 	}
-	c := &Adjust{Envelope: e, Kind: view.AdjustmentKind(g.pick(len(adjustmentKinds))), Reason: "because"}
+	c := &Adjust{Envelope: e, Kind: view.AdjustmentKind(g.pick(int(modeledAdjustments))), Reason: "because"}
 	kind := adjustmentKinds[c.Kind]
 	if kind.needClue || g.one(2) {
 		c.Clue = g.clue()

@@ -45,7 +45,7 @@ func TestModelLongHistories(t *testing.T) {
 	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
 	want = append(want, "status over_time", "status not_finished", "status guest",
 		"poor_fix", "not_there", "arrived", "not_arrived", "priced answer", "solve at", "unlock at")
-	for kind := range view.AdjustmentKinds {
+	for kind := range modeledAdjustments {
 		want = append(want, kind.String()+" undone=false", kind.String()+" undone=true")
 	}
 	for _, name := range want {

@@ -227,7 +227,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		return rejected(fsm.Forbidden)
 	case r.State == rules.Paused:
 		return rejected(fsm.HuntPaused)
-	case r.State == rules.Draft, r.State == rules.Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
+	case h.stateFor(t) == rules.Draft, h.stateFor(t) == rules.Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
 		return rejected(fsm.HuntNotOpen)
 	case h.start(t) == fsm.Never || now < t.StartsAt:
 		return rejected(fsm.HuntOver)
@@ -362,4 +362,15 @@ func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adju
 		a.Points = t.now().earned() - t.valued(before, h.current()).earned()
 	}
 	return outcome{Adjustment: &a}
+}
+
+// modeledAdjustments is the number of kinds that the model has. The script trial.txt covers the fast-forward.
+const modeledAdjustments = view.AdjustFastForward
+
+// stateFor returns the hunt's state, except that a draft is open to a test team.
+func (h *modelHunt) stateFor(t *modelTeam) rules.State {
+	if h.rules.State == rules.Draft && t.Kind == view.Test {
+		return rules.Open
+	}
+	return h.rules.State
 }

@@ -304,7 +304,7 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	r, start, expired := h.rules, h.start(t), now >= h.limitAt(t, h.rules.Pauses)
 	k := &view.Clock{State: view.ClockRunning, Finished: h.hasFinish(t)}
 	switch {
-	case r.State == rules.Draft:
+	case h.stateFor(t) == rules.Draft:
 		k.State = view.ClockWaiting
 	case h.finished(t):
 		k.State = view.ClockFinished
@@ -322,7 +322,7 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	if !r.Unranked || now < r.Ends {
 		k.Deadline = r.Ends
 	}
-	if start != fsm.Never && (r.State != rules.Draft || h.scheduled(t) != 0) {
+	if start != fsm.Never && (h.stateFor(t) != rules.Draft || h.scheduled(t) != 0) {
 		k.Start = start
 		if limit := h.limitAt(t, h.resumed(now)); limit < cmp.Or(k.Deadline, fsm.Never) {
 			k.Deadline = limit
@@ -345,12 +345,12 @@ func (h *modelHunt) startClock(now fsm.Time, c *Start) outcome {
 		return rejected(fsm.Unauthenticated)
 	case t.keyTimes["start "+c.Key] != 0:
 		now = t.keyTimes["start "+c.Key]
-	case r.State != rules.Draft && h.start(t) <= now:
+	case h.stateFor(t) != rules.Draft && h.start(t) <= now:
 	case t.Status == view.Disqualified:
 		return rejected(fsm.Forbidden)
 	case r.State == rules.Paused:
 		return rejected(fsm.HuntPaused)
-	case r.State == rules.Draft, r.State == rules.Open && now < h.scheduled(t):
+	case h.stateFor(t) == rules.Draft, h.stateFor(t) == rules.Open && now < h.scheduled(t):
 		return rejected(fsm.HuntNotOpen)
 	case h.over(now):
 		return rejected(fsm.HuntOver)

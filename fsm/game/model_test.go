@@ -397,7 +397,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 	}{
 		{c.Version != h.version, fsm.Stale},
 		{t.Status == view.Disqualified, fsm.Forbidden},
-		{r.State == rules.Draft, fsm.HuntNotOpen},
+		{h.stateFor(t) == rules.Draft, fsm.HuntNotOpen},
 		{r.State == rules.Paused, fsm.HuntPaused},
 		{r.State == rules.Closed, fsm.HuntOver},
 		{at > now, fsm.Invalid},

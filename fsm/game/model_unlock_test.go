@@ -335,7 +335,7 @@ func (h *modelHunt) moveRejection(t *modelTeam, now fsm.Time) fsm.Kind {
 	return map[rules.State]fsm.Kind{
 		rules.Open: h.clockRejection(t, 0, now), rules.Draft: fsm.HuntNotOpen, rules.Paused: fsm.HuntPaused,
 		rules.Closed: fsm.HuntOver,
-	}[h.rules.State]
+	}[h.stateFor(t)]
 }
 
 func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {

@@ -32,7 +32,9 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	}
 	if skip := h.SkipTerms(rule, p); skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
-			Cost: skip.Cost, Penalty: fsm.Duration(skip.Penalty), AvailableAt: h.Estimate(unlockedAt, skip.After, now),
+			Cost:        skip.Cost,
+			Penalty:     fsm.Duration(skip.Penalty),
+			AvailableAt: h.Estimate(t, unlockedAt, skip.After, now),
 		}
 	}
 

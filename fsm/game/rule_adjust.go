@@ -41,6 +41,7 @@ var adjustmentKinds = [...]struct {
 	view.AdjustUnsolve:       {true, 0, 0},
 	view.AdjustArrive:        {true, 0, 0},
 	view.AdjustKeys:          {false, -rules.MaxKeys, rules.MaxKeys},
+	view.AdjustFastForward:   {false, 1, int64(rules.MaxDuration)},
 }
 
 // checkAdjustment returns Invalid unless the kind allows the clue and the value.
@@ -56,9 +57,9 @@ func checkAdjustment(k view.AdjustmentKind, hasClue bool, value int64) *fsm.Erro
 		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s takes no value", k)
 	case kind.max != 0 && value == 0:
 		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s requires a nonzero value", k)
-	case k == view.AdjustTime && (value < kind.min || value > kind.max):
-		return fsm.Errorf(fsm.Invalid, "the value of a time adjustment must be from -%v to %v",
-			rules.MaxDuration, rules.MaxDuration)
+	case k.TakesDuration() && (value < kind.min || value > kind.max):
+		return fsm.Errorf(fsm.Invalid, "the value of a %s adjustment must be from %v to %v",
+			k, time.Duration(kind.min), time.Duration(kind.max))
 	case value < kind.min || value > kind.max:
 		return fsm.Errorf(fsm.Invalid, "the value of an adjustment of kind %s must be from %d to %d",
 			k, kind.min, kind.max)
@@ -137,6 +138,11 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s shows its task without a scan or a check-in", cmd.Clue)
 	case cmd.Kind == view.AdjustKeys && !h.Rules.UsesKeys():
 		return record{}, fsm.Errorf(fsm.Conflict, "the hunt has no keys")
+	case cmd.Kind == view.AdjustFastForward && t.Kind != view.Test:
+		return record{}, fsm.Errorf(fsm.Conflict, "time can pass faster only for a test team")
+	case cmd.Kind == view.AdjustFastForward && t.FastForwards() >= state.MaxFastForwards:
+		return record{}, fsm.Errorf(fsm.TooLarge,
+			"time can pass faster only %d times for a team; start over", state.MaxFastForwards)
 	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
@@ -273,6 +279,8 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			h.SetProgress(t, p)
 		}
 	case view.AdjustKeys: // see Ruleset.Balance
+	case view.AdjustFastForward:
+		t.FastForward(at, time.Duration(e.Value))
 	case view.AdjustArrive:
 		p.Admissions++
 		h.SetProgress(t, p)
@@ -312,7 +320,7 @@ func (e *adjusted) fields(f *field.Walker) {
 		e.Clue = 0
 	}
 
-	if e.Kind == view.AdjustTime {
+	if e.Kind.TakesDuration() {
 		f.Visit("value", (*time.Duration)(&e.Value))
 	} else {
 		f.Visit("value", &e.Value)
@@ -327,6 +335,8 @@ func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	switch {
 	case len(t.Adjustments) >= MaxAdjustments:
 		return tooMany(MaxAdjustments, "adjustments")
+	case e.Kind == view.AdjustFastForward && t.FastForwards() >= state.MaxFastForwards:
+		return tooMany(state.MaxFastForwards, "fast-forwards")
 	case c.solve != nil && c.solve.adjustment != e.id:
 		return impossible("the solve names another adjustment")
 	}

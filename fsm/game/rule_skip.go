@@ -69,7 +69,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
 		terms := h.SkipTerms(&h.Rules.Clues[i], t.Progress(h.Numbers[i]))
-		return h.Estimate(h.UnlockedAt(t, i), deref(terms).After, now)
+		return h.Estimate(t, h.UnlockedAt(t, i), deref(terms).After, now)
 	})
 	if err := h.CheckTiming(t, timing, now); err != nil {
 		return record{}, err
@@ -96,7 +96,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if terms == nil {
 		return record{}, fsm.Errorf(SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
 	}
-	if at := h.Estimate(h.UnlockedAt(t, i), terms.After, now); now < at {
+	if at := h.Estimate(t, h.UnlockedAt(t, i), terms.After, now); now < at {
 		return record{}, state.WaitUntil(SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
 

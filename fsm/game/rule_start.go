@@ -39,7 +39,7 @@ func (cmd *Start) validate() *fsm.Error {
 }
 
 func (cmd *Start) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if h.Start(t) <= now && h.Rules.State != rules.Draft {
+	if h.Start(t) <= now && !h.IsDraftFor(t) {
 		return newRecord(now), nil
 	}
 	if err := h.CheckOpen(t, now, now); err != nil {

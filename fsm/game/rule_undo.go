@@ -45,6 +45,8 @@ func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Erro
 	switch p := t.Progress(a.Clue); {
 	case a.Undone:
 		return newRecord(now), nil
+	case a.Kind == view.AdjustFastForward: // it would lock clues again
+		return record{}, fsm.Errorf(fsm.Conflict, "time that has passed cannot be taken back; reset the team instead")
 	case a.Kind == view.AdjustSolve && p.SolvedBy != cmd.ID:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"a later adjustment or rejudge has already replaced this solve of clue %s", h.adjustedClue(a.Change))
@@ -96,7 +98,7 @@ func (e *undone) points() int64 { return e.refund }
 
 func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	a := t.Adjustment(e.id)
-	if a == nil || a.Undone || e.refund != -a.ValueIf(view.AdjustPoints) {
+	if a == nil || a.Undone || a.Kind == view.AdjustFastForward || e.refund != -a.ValueIf(view.AdjustPoints) {
 		return errors.New("the undo matches no adjustment in effect")
 	}
 

@@ -58,12 +58,13 @@ type TakenHint = view.HintResult
 // NewAdjustment is an organizer's correction of a team. The kinds attempts, unlock, arrive,
 // solve and unsolve need a clue; cooldown_reset without one applies to all clues.
 // Value is an integer for points, keys and attempts, a duration such as "-5m" for
-// time, and absent otherwise.
+// time and fast_forward, and absent otherwise. A fast_forward lets that much time pass for the running timers of a
+// test team, and cannot be undone.
 type NewAdjustment struct {
-	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve,arrive,keys"` // what to change
-	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                                   // required by attempts, unlock, arrive, solve and unsolve; without it, cooldown_reset applies to all clues
-	Value  json.RawMessage `json:"value,omitempty"`                                                                  // an integer for points, keys and attempts, a duration such as "-5m" for time, and otherwise absent
-	Reason string          `json:"reason"`                                                                           // shown in the team's timeline
+	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve,arrive,keys,fast_forward"` // what to change
+	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                                                // required by attempts, unlock, arrive, solve and unsolve; without it, cooldown_reset applies to all clues
+	Value  json.RawMessage `json:"value,omitempty"`                                                                               // an integer for points, keys and attempts, a duration such as "-5m" for time and fast_forward, and otherwise absent
+	Reason string          `json:"reason"`                                                                                        // shown in the team's timeline
 
 	// At is for solve and unlock: the past time at which it happened. The solve then counts as play at that time,
 	// and replaces a later solve of the clue.

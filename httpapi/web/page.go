@@ -64,7 +64,7 @@ func (h Hunt) tileOrigin() string {
 
 // basePolicy allows no inline script or style, and nothing from another origin.
 const basePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; " +
-	"manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+	"manifest-src 'self'; base-uri 'none'; form-action 'none'; "
 
 // defaultTileOrigin serves the console's base map for a hunt that has none; see src/admin/data/tiles.ts.
 const defaultTileOrigin = "https://tile.openstreetmap.org"
@@ -72,6 +72,7 @@ const defaultTileOrigin = "https://tile.openstreetmap.org"
 // setPolicies sets the security headers of a page.
 func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string) {
 	sources := "media-src 'self'; img-src 'self'"
+	ancestors := "frame-ancestors 'none'; "
 	camera := "()"
 	microphone := "()"
 	geolocation := "()"
@@ -91,15 +92,16 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string)
 			"worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin,
 		)
 		camera = "(self)"
-		microphone = "(self)" // for videos
+		microphone = "(self)"                  // for videos
+		ancestors = "frame-ancestors 'self'; " // the editor, in which an organizer tries the hunt
 		geolocation = "(self)"
 	}
 
-	// The frames are those of interactive clues. frame-src also limits where such a frame can navigate itself.
+	// Most frames are those of interactive clues. frame-src also limits where such a frame can navigate itself.
 	if len(frames) > 0 && (entry == Player || entry == Admin) {
 		sources = "frame-src " + strings.Join(frames, " ") + "; " + sources
 	}
-	h.Set("Content-Security-Policy", basePolicy+sources)
+	h.Set("Content-Security-Policy", basePolicy+ancestors+sources)
 
 	compass := geolocation // the three sensors of an absolute orientation
 	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone="+microphone+
@@ -214,7 +216,7 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 
 	var frames []string
 	if s.FrameSources != nil {
-		frames = s.FrameSources(r)
+		frames = s.FrameSources(r, entry)
 	}
 	setPolicies(w.Header(), entry, data.Tiles, frames)
 	write(w, r, htmlType, pageCaching, strings.NewReader(page))

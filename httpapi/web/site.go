@@ -31,7 +31,7 @@ func Embedded() fs.FS {
 // Site serves one build of the pages. It is safe for concurrent use.
 type Site struct {
 	// FrameSources, if set, returns the URLs under which the player app and the console may load frames.
-	FrameSources func(*http.Request) []string
+	FrameSources func(*http.Request, Entry) []string
 
 	files  fs.FS
 	prefix string

@@ -127,10 +127,10 @@ func Form(f view.Form) string {
 
 // AdjustmentValue encodes an adjustment's value; a time is given in nanoseconds.
 func AdjustmentValue(kind string, value int64) json.RawMessage {
-	switch {
+	switch k, _ := view.ParseAdjustmentKind(kind); {
 	case value == 0:
 		return nil
-	case kind == view.AdjustTime.String():
+	case k.TakesDuration():
 		return strconv.AppendQuote(nil, time.Duration(value).String())
 	}
 	return strconv.AppendInt(nil, value, 10)

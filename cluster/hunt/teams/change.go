@@ -170,7 +170,7 @@ func (s *Service) Adjust(
 func describeAdjustment(a *game.Adjust) string {
 	change := a.Kind.String()
 	switch {
-	case a.Kind == view.AdjustTime:
+	case a.Kind.TakesDuration():
 		change += " " + time.Duration(a.Value).String()
 	case a.Value != 0:
 		change += fmt.Sprintf(" %+d", a.Value)

@@ -127,10 +127,9 @@ func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
 		return t.Clock.State == view.ClockRunning
 	}
 
-	// Test teams play before the hunt's start, but not in a draft.
-	state, _ := document.ParseState(h.State)
+	// Test teams play before the hunt's start. In a draft, only the partition knows whether this one may.
 	if t.Kind == view.Test {
-		return state != rules.Draft
+		return !catalog.IsDraft(&h.Hunt) || t.Clock != nil && t.Clock.State != view.ClockWaiting
 	}
 	played := slices.ContainsFunc(t.Clues, func(c view.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
 	return catalog.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)

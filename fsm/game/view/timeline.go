@@ -145,6 +145,7 @@ const (
 	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
 	AdjustArrive                              // gives the team the clue's task without a scan or a check-in
 	AdjustKeys                                // adds Value keys, which may be negative
+	AdjustFastForward                         // shortens a test team's running timers by the duration Value
 	AdjustmentKinds                           // the number of kinds
 )
 
@@ -153,6 +154,8 @@ func (k AdjustmentKind) FeatureLevel() feature.Level {
 	switch k {
 	case AdjustArrive, AdjustKeys:
 		return 2
+	case AdjustFastForward:
+		return 3
 	default:
 		return 1
 	}
@@ -160,8 +163,12 @@ func (k AdjustmentKind) FeatureLevel() feature.Level {
 
 // String returns the kind's name in the API.
 func (k AdjustmentKind) String() string {
-	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive", "keys")
+	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive", "keys",
+		"fast_forward")
 }
+
+// TakesDuration reports whether the value of such an adjustment is a duration, in nanoseconds.
+func (k AdjustmentKind) TakesDuration() bool { return k == AdjustTime || k == AdjustFastForward }
 
 // ParseAdjustmentKind is the inverse of String.
 func ParseAdjustmentKind(name string) (AdjustmentKind, bool) {

@@ -2,7 +2,7 @@ import type { Page } from '@playwright/test';
 import { LAN_HOST } from './device';
 import { expect, onEmptyServer } from './fixtures';
 import { print } from './paper';
-import { button } from './player';
+import { button, join } from './player';
 
 const test = onEmptyServer();
 
@@ -152,4 +152,56 @@ test('a quiz is typed on a phone, and a choice gets one attempt', async ({ clust
     registration: 'open',
     clues: [{ answers: ['star'] }, { attempts: { limit: 1, then: 'continue' } }],
   });
+});
+
+test('an organizer plays a draft beside the editor, and pretends to walk, scan and wait', async ({
+  cluster,
+  device,
+  organizer,
+}) => {
+  const place = (lat: number) => ({ location: { lat, lon: 8.5 }, answers: [{ kind: 'geo', lat, lon: 8.5 }] });
+  const clues = [
+    { id: 'gate', title: 'The gate', ...place(47.2) },
+    { id: 'oak', title: 'The oak', ...place(47.21) },
+    { id: 'shed', title: 'The shed', answers: [{ kind: 'code' }] },
+    { id: 'dusk', title: 'At dusk', unlock: { after: '1h' }, answers: ['owl'] },
+  ];
+  await cluster.api('POST', '/hunts', { id: 'park', title: 'Park', state: 'draft', clues });
+  const desk = await organizer('/h/park/build');
+  const { page } = desk;
+  const app = page.frameLocator('iframe');
+  async function pretend(menu: string, item: string | RegExp) {
+    await button(page, menu).click();
+    await page.getByRole('menuitem', { name: item }).click();
+  }
+  const solves = async () =>
+    (await cluster.api<{ clues: { state: string }[] }>('GET', '/hunts/park/teams/play-it-yourself/clues')).clues.filter(
+      ({ state }) => state === 'solved',
+    ).length;
+
+  await button(page, 'Play it yourself').click();
+  await expect(app.getByRole('link', { name: 'The oak' })).toBeVisible();
+  await expect(app.getByRole('link', { name: 'At dusk' })).toBeHidden();
+  await desk.audit('editor-play');
+
+  await pretend('Stand at', 'The oak');
+  await app.getByRole('link', { name: 'The oak' }).click();
+  await app.getByRole('button', { name: 'I am here' }).click();
+  await expect(app.getByRole('status').filter({ hasText: 'Correct!' })).toBeVisible();
+  await pretend('Scan a sheet', 'The shed');
+  await expect.poll(solves).toBe(2);
+  await pretend('Let time pass', /^1\s*h/);
+
+  await pretend('More for the test team', 'Play on a phone');
+  await expect(page.getByRole('img', { name: 'Play on a phone' })).toBeVisible();
+  await page.keyboard.press('Escape');
+  const { join_code } = await cluster.api<{ join_code: string }>('GET', '/hunts/park/teams/play-it-yourself');
+  const phone = await device('phone');
+  await join(phone, 'park', join_code);
+  await expect(phone.page.getByRole('link', { name: 'At dusk' })).toBeVisible();
+
+  await pretend('More for the test team', 'Start over');
+  await expect(phone.page.getByRole('link', { name: 'At dusk' })).toBeHidden();
+  expect(await solves()).toBe(0);
+  expect(await cluster.api('GET', '/hunts/park')).toMatchObject({ state: 'draft' });
 });

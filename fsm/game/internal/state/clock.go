@@ -14,10 +14,10 @@ import (
 // from is Never, or while a pause stops the timer; see Estimate.
 func (h *Ruleset) after(from fsm.Time, d time.Duration) fsm.Time { return h.Rules.Pauses.Add(from, d) }
 
-// Estimate is like after, but assumes that a pause in progress ends now. It gives
-// the time to show to a team.
-func (h *Ruleset) Estimate(from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
-	return h.Rules.Pauses.End(now).Add(from, d)
+// Estimate is like Team.Timer, but assumes that a pause in progress ends now. It gives
+// the time to show to the team.
+func (h *Ruleset) Estimate(t *Team, from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
+	return t.Timer(h.Rules.Pauses.End(now), from, d)
 }
 
 // Start returns when t's clock starts, which may be in the future, or never if the
@@ -93,7 +93,7 @@ func (h *Ruleset) limitUnder(t *Team, pauses fsm.Pauses) fsm.Time {
 	if limit < 0 {
 		return start + limit
 	}
-	return pauses.Add(start, Duration(limit))
+	return t.Timer(pauses, start, Duration(limit))
 }
 
 // finish returns t's progress on the finish clue, which is unsolved if there is none.
@@ -152,7 +152,7 @@ func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
 	expired := now >= h.limitAt(t)
 
 	switch r := h.Rules; {
-	case r.State == rules.Draft:
+	case h.IsDraftFor(t):
 		return view.ClockWaiting
 	case h.FinishedPlay(t):
 		return view.ClockFinished

@@ -13,7 +13,7 @@ import (
 // uses the installed rules, so an edit also affects running cooldowns.
 func NextAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses) fsm.Time {
 	if wait := r.Cooldown.Wait(p.Strikes); wait > 0 && !p.Solved {
-		return pauses.Add(t.lastStrike(p), Duration(wait))
+		return t.Timer(pauses, t.lastStrike(p), Duration(wait))
 	}
 	return 0
 }
@@ -133,7 +133,7 @@ func (h *Ruleset) HintTerms(
 		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
 
-	terms := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(unlockedAt, rule.After, now), rule.At)}
+	terms := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(t, unlockedAt, rule.After, now), rule.At)}
 	if !r.Ended(now) {
 		if rule.Requires != "" && !t.HasHint(p.Clue, rule.Requires) {
 			terms.Requires = rule.Requires
@@ -147,7 +147,7 @@ func (h *Ruleset) HintTerms(
 	if !r.Unranked {
 		terms.AvailableAt = min(unlockedAt, now)
 	}
-	if graceEnd := h.Estimate(r.Ends, r.Clock.Grace, now); now < graceEnd {
+	if graceEnd := r.Pauses.End(now).Add(r.Ends, r.Clock.Grace); now < graceEnd {
 		terms.AvailableAt = max(terms.AvailableAt, graceEnd)
 	}
 	return terms

@@ -21,6 +21,8 @@ type rareState struct {
 	opened      fsm.Time
 	joined      fsm.Time
 	releases    map[uint32]fsm.Time // by clue number; see ExportedRelease
+
+	fastForwards []fastForward // oldest first
 }
 
 // editRare replaces t.rare with a copy, which it returns, because copies of t share the original.

@@ -62,7 +62,7 @@ func (h *Ruleset) checkOpen(t *Team, timing Timing, now fsm.Time) *fsm.Error {
 	switch r := h.Rules; {
 	case t.Status == view.Disqualified:
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.ID)
-	case r.State == rules.Draft:
+	case h.IsDraftFor(t):
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is not open yet")
 	case r.State == rules.Paused:
 		return fsm.Errorf(fsm.HuntPaused, "the hunt is paused; try again when it resumes")

@@ -56,7 +56,7 @@ type Team struct {
 	JoinCode      joincode.Sealed
 	Position      uint32   // see CreateTeam.Position
 	VisitDay      view.Day // see CreateTeam.VisitDay
-	IgnoresDates  bool     // conditions on the date hold for it; only for a test team, from feature level 3
+	IgnoresDates  bool     // it plays in a draft, and conditions on the date hold for it; a test team of level 3
 	CreatorJoined bool     // it was registered by one of its own phones; see JoinedAt
 	StartedAt     fsm.Time // StartsAt if the team took it, else 0
 

@@ -120,11 +120,11 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	case rules.Solved:
 		return u.T.doneAt(uint32(cond.Clue))
 	case rules.SinceStart:
-		return pauses.Add(u.start(g), cond.Delay)
+		return u.T.Timer(pauses, u.start(g), cond.Delay)
 	case rules.SinceSolve:
-		return pauses.Add(u.T.doneAt(uint32(cond.Clue)), cond.Delay)
+		return u.T.Timer(pauses, u.T.doneAt(uint32(cond.Clue)), cond.Delay)
 	case rules.SinceUnlock:
-		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
+		return u.T.Timer(pauses, u.anchor(cond.Clue), cond.Delay)
 	case rules.AtTime:
 		if u.T.IgnoresDates { // a test team tries the hunt days before its clues are released
 			return 0

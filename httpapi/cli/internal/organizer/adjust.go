@@ -30,6 +30,7 @@ undo" reverses it. KIND is one of:
   arrive          show the task of --clue without a scan or a check-in
   solve           mark --clue as solved and award its points
   unsolve         revoke the solve of --clue and its points
+  fast_forward    let VALUE, a duration, pass for the timers of a test team
 
 With --at, a solve or an unlock counts as if it had happened at that past time. Use it for
 a finish, which otherwise has the time of this command. It also moves a later solve.`,
@@ -62,7 +63,7 @@ a finish, which otherwise has the time of this command. It also moves a later so
 }
 
 func adjustmentValue(kind, value string) (json.RawMessage, error) {
-	if kind == "time" {
+	if kind == "time" || kind == "fast_forward" {
 		d, err := time.ParseDuration(value)
 		if err != nil {
 			return nil, command.Usagef("VALUE must be a duration like 10m or -90s")

@@ -2,6 +2,7 @@ import {
   Check,
   CircleAlert,
   Footprints,
+  Gamepad2,
   IdCard,
   Printer,
   Redo2,
@@ -40,6 +41,7 @@ import { settingName } from './names';
 import { RehearsalDialog, useRehearsal } from './Rehearsal';
 import { hasGuesses, serverOf } from './server';
 import { draftStorage } from './storage';
+import { TRIAL_TEAM } from './trial';
 import { useNavigation, Workspace } from './Workspace';
 
 export default function EditorPage() {
@@ -130,6 +132,10 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
     if (unparsed !== undefined) navigation.show('yaml');
     else navigation.select(subjectOf(check?.document ?? document, path), { path });
   }
+  function play() {
+    navigation.show('play');
+    if (dirty) void save();
+  }
   function print() {
     if (dirty) toast(catalog.save.beforePrinting, { tone: 'bad' });
     else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
@@ -149,6 +155,9 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           {errors ? catalog.problems.errors({ n: errors }) : catalog.problems.warnings({ n: problems.length })}
         </Button>
       )}
+      <Button className="editor-wide" icon={Gamepad2} onClick={play}>
+        {catalog.play.title}
+      </Button>
       <Button
         className="editor-rehearse"
         icon={Footprints}
@@ -267,8 +276,9 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
 /** What is left to do once a hunt has its first clues. */
 function NextSteps({ onPrint, onClose }: { onPrint?: () => void; onClose: () => void }) {
   const hunt = useHunt();
-  const params = { path: { hunt: hunt.id }, query: { page_size: 1 } };
-  const teams = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/teams', { params }))).data?.teams;
+  const params = { path: { hunt: hunt.id }, query: { page_size: 2 } };
+  const listed = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/teams', { params }))).data?.teams;
+  const teams = listed?.filter(({ id }) => id !== TRIAL_TEAM);
   const words = catalog.next;
   return (
     <Callout tone="good">

@@ -23,6 +23,7 @@ import YamlView from './views/YamlView';
 const views = {
   map: lazy(() => import('./views/MapView')),
   preview: lazy(() => import('./views/Preview')),
+  play: lazy(() => import('./views/PlayView')),
   graph: lazy(() => import('./views/GraphView')),
   yaml: YamlView,
 };
@@ -132,6 +133,7 @@ export function Workspace({ navigation, ...state }: Props) {
     edit: !wide,
     map: advanced.on || outdoors || usesMap(document),
     preview: true,
+    play: true,
     graph: advanced.on || usesUnlocks(document),
     yaml: advanced.on,
   };
@@ -171,11 +173,7 @@ export function Workspace({ navigation, ...state }: Props) {
           <div className="editor-pane editor-viewer">
             {wide && (
               <div className="editor-toolbar row">
-                {offered.length > 1 ? (
-                  <div className="grow">{tabs}</div>
-                ) : (
-                  <h2 className="grow">{catalog.views[view]}</h2>
-                )}
+                <div className="grow">{tabs}</div>
                 <IconButton
                   variant="quiet"
                   icon={expanded ? Minimize2 : Maximize2}

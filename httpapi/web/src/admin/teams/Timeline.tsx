@@ -192,7 +192,7 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
     >
       {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} video={event.form === 'video'} />}
       {undone && <Chip>{text.timeline.undone}</Chip>}
-      {event.type === 'adjustment' && !undone && (
+      {event.type === 'adjustment' && event.kind !== 'fast_forward' && !undone && (
         <Button aria-label={text.timeline.undoLabel({ what: title })} onClick={undo}>
           {text.timeline.undo}
         </Button>

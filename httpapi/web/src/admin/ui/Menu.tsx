@@ -72,10 +72,10 @@ export function Menu({ label, icon, items }: Props) {
       {open && (
         <div ref={list} className="menu-list" role="menu" aria-label={label} onKeyDown={onKeyDown}>
           {items.map(
-            (item) =>
+            (item, i) =>
               item && (
                 <button
-                  key={item.label}
+                  key={i}
                   type="button"
                   role="menuitem"
                   tabIndex={-1}

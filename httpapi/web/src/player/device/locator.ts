@@ -17,6 +17,8 @@ const DISPLAY_MS = 30_000;
 
 export type LocatorError = keyof typeof t.position.errors;
 
+export type Receiver = Pick<Geolocation, 'watchPosition' | 'clearWatch'>;
+
 export interface LocatorState {
   /** Whether the position can be watched without a permission prompt that the player did not ask for. */
   allowed: boolean;
@@ -32,7 +34,7 @@ export class Locator {
   private expiry?: ReturnType<typeof setTimeout>;
 
   /** The geolocation is absent on a page that is not served over HTTPS. */
-  constructor(private readonly geolocation?: Pick<Geolocation, 'watchPosition' | 'clearWatch'>) {}
+  constructor(private readonly geolocation?: Receiver) {}
 
   /** Lets screens watch the position from now on. The browser may ask for permission. */
   allow(): void {

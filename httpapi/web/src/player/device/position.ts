@@ -1,8 +1,14 @@
 import { useEffect } from 'preact/compat';
 import { useCell } from '../storage';
 import { Locator, type LocatorState } from './locator';
+import { pretendedReceiver } from './pretend';
 
-export const locator = new Locator(isSecureContext ? navigator.geolocation : undefined);
+// Only the editor can frame the app.
+const frame = window.frameElement as HTMLElement | null;
+const receiver = isSecureContext ? navigator.geolocation : undefined;
+
+export const locator = new Locator(frame ? pretendedReceiver(frame) : receiver);
+if (frame) locator.allow();
 
 document.addEventListener('visibilitychange', () => locator.setVisible(!document.hidden));
 
