@@ -33,7 +33,8 @@ func checkNumber(a *Answer, _ *Clue, report Report) {
 }
 
 func warnNumber(a *Answer, c *Clue, report Report) {
-	if !c.Limited && shortNumber.MatchString(a.Value) {
+	// A forgiving hunt is played for fun, and a limit would leave a child stuck at the candles on the cake.
+	if !c.Limited && len(c.Forgiving) == 0 && shortNumber.MatchString(a.Value) {
 		report("", "a team can try every number until it reaches %s; limit the attempts", a.Value)
 	}
 }

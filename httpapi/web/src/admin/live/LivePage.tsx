@@ -9,6 +9,7 @@ import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { useHunt, useNow } from '../data';
+import { usesMap } from '../data/uses';
 import { LatePlayNotice, useLatePlay } from '../results/LatePlay';
 import { useRoute } from '../route';
 import { PackSummary } from '../teams/Packs';
@@ -37,7 +38,9 @@ const LATE_POLL_MS = 30_000;
 export default function LivePage() {
   const hunt = useHunt();
   const { rest } = useRoute();
-  const view = views.find((name) => name === rest[0]) ?? 'grid';
+  // Beside the map is the list of the teams that have not reached the finish.
+  const offered = views.filter((name) => name !== 'map' || usesMap(hunt.document) || hunt.finish_clue);
+  const view = offered.find((name) => name === rest[0]) ?? 'grid';
   const [announcing, setAnnouncing] = useState(false);
   const [sharing, setSharing] = useState(false);
   const [division, setDivision] = useState('');
@@ -76,7 +79,7 @@ export default function LivePage() {
       <div className="live-views">
         <Segmented
           label={t.views.label}
-          options={views.map((value) => ({ value, label: t.views[value] }))}
+          options={offered.map((value) => ({ value, label: t.views[value] }))}
           value={view}
           onChange={(next) => navigate(`h/${hunt.id}/live/${next}`, { replace: true })}
         />

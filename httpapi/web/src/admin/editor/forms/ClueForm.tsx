@@ -36,7 +36,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
   const offline = offlineClues?.find((each) => each.clue === clue.at('id').text);
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
   const { withRound, inTurn, always } = catalog.unlock;
-  const opening = clue.at('round').value ? withRound : document.order ? inTurn : always;
+  const opening = clue.at('round').value ? withRound : document.order === 'fixed' ? inTurn : always;
   return (
     <>
       <div className="stack form editor-basics">
