@@ -104,19 +104,19 @@ const BIRTHDAY = [
 test('a first hunt', async () => {
   const desk = await open(`/admin#token=${server.token}`, DESKTOP);
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
-  const template = desk.getByRole('button', { name: /^City trail/ });
-  await template.waitFor();
+  await desk.getByRole('button', { name: /^Birthday/ }).waitFor();
   for (const [i, [task, answer]] of BIRTHDAY.entries()) {
     await desk.getByRole('textbox', { name: `Clue ${i + 1}` }).fill(task);
     await desk.getByRole('textbox', { name: `Answer ${i + 1}` }).fill(answer);
   }
   await save('new-hunt', await capture(desk));
-  await template.click();
-  await desk.getByRole('textbox', { name: 'Name in links' }).fill('class-trip');
-  await button(desk, 'Create hunt').click();
-  await desk.getByText('The end of the pier').first().click();
-  await button(desk, 'Pin of The end of the pier').waitFor();
+  await desk.getByRole('textbox', { name: 'Teams' }).clear();
+  await button(desk, 'Make my hunt').click();
+  await desk.getByRole('button', { name: /Clue 1/ }).click();
+  await button(desk, 'Play it yourself').click();
+  await desk.frameLocator('iframe').getByRole('link', { name: 'Clue 1' }).first().click();
   await save('build', await capture(desk));
+  const hunt = /h\/([^/]+)\//.exec(desk.url())![1]!;
 
   await goTo(desk, 'Teams');
   await button(desk, 'Paste a list').click();
@@ -134,20 +134,16 @@ test('a first hunt', async () => {
   await save('cards', await capture(cards));
 
   await goTo(desk, 'Live');
-  await button(desk, 'Start now').click();
-  await button(desk.getByRole('dialog'), 'Start now').click();
-  await button(desk, 'Pause').waitFor();
-
-  const phone = await open(joinLink('class-trip', 'Puffins'), PHONE);
+  const phone = await open(joinLink(hunt, 'Puffins'), PHONE);
   await button(phone, 'Join team').waitFor();
   const screens = [await capture(phone)];
   await button(phone, 'Join team').click();
   await button(phone, 'Live').waitFor();
   screens.push(await capture(phone));
-  await button(phone, 'Start').click();
-  await button(phone, 'Start now').click();
-  await openClue(phone, 'Signal flags');
-  await phone.getByRole('textbox', { name: 'Your answer' }).fill('kelp');
+  await button(desk, 'Start now').click();
+  await button(desk.getByRole('dialog'), 'Start now').click();
+  await openClue(phone, 'Clue 1');
+  await phone.getByRole('textbox', { name: 'Your answer' }).fill('a piano');
   await button(phone, 'Submit').click();
   await expect(phone.getByRole('status').filter({ hasText: 'Correct!' })).toBeVisible({ timeout: 30_000 });
   await save('join', ...screens, await capture(phone));

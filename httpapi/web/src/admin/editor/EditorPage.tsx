@@ -162,6 +162,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         className="editor-rehearse"
         icon={Footprints}
         aria-label={catalog.rehearsal.label({ n: findings.length })}
+        title={catalog.rehearsal.title}
         onClick={() => setRehearsing(true)}
       >
         <span className="editor-wide">{catalog.rehearsal.action}</span>
