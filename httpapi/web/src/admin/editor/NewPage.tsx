@@ -63,9 +63,13 @@ export default function NewPage() {
   return (
     <Page title={words.title} back={{ to: '', label: words.back }} actions={actions}>
       <Scratch onTable={importTable} />
-      <h2 id="templates" className="editor-anchor">{words.templates}</h2>
+      <h2 id="templates" className="editor-anchor">
+        {words.templates}
+      </h2>
       <Loaded query={templates}>{({ templates }) => <Templates templates={templates} onSelect={setSource} />}</Loaded>
-      <h2 id="import" className="editor-anchor">{words.import}</h2>
+      <h2 id="import" className="editor-anchor">
+        {words.import}
+      </h2>
       <DropZone onRead={setSource} />
       {source && <CreateDialog source={source} onClose={() => setSource(undefined)} />}
     </Page>

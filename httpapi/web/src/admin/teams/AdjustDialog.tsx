@@ -8,7 +8,8 @@ import type { TeamDialogProps } from './forms';
 import { timestamp } from './starts';
 import { When } from './When';
 
-export type Kind = Schemas['NewAdjustment']['kind'];
+/** Time passes faster only in the editor's view Play. */
+export type Kind = Exclude<Schemas['NewAdjustment']['kind'], 'fast_forward'>;
 
 export interface Preset {
   kind: Kind;
