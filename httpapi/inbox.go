@@ -158,6 +158,9 @@ func downloadInboxMedia(c *call, p rest.ItemMediaPath, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+	if p.Thumbnail {
+		return c.serveThumbnail(p.Media, f)
+	}
 	return c.serveFile(p.Media, f)
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -10,8 +11,14 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/zipfs"
+	"cairn/fsm"
+	"cairn/fsm/partition"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
@@ -29,25 +36,58 @@ const openTimeout = pipeline.MaxTimeout
 const immutableFile = "private, max-age=31536000, immutable, no-transform"
 
 func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, error) {
-	pool := c.Pools.Files
-	if c.Principal.Role == access.RoleTeam {
-		pool = c.Pools.Photos
+	in = unloadingReader{in, c.session}
+	var err error
+	switch {
+	case c.Principal.Role == access.RoleTeam:
+		err = c.Acquire(c.Pools.Photos)
+	case p.Page && p.Team == "":
+		in, err = c.cleanPage(in)
+	default:
+		err = c.Acquire(c.Pools.Files)
 	}
-	if err := c.Acquire(pool); err != nil {
+	if err != nil {
 		return nil, err
 	}
 
+	hevc := false
 	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
 		Picture:   p.Picture,
+		Clean:     p.Clean,
+		FoundHEVC: func() { hevc = true },
 		ClaimedAt: timeOrZero(p.ClaimedAt),
 		Team:      p.Team,
 		Size:      c.R.ContentLength,
-		Body:      unloadingReader{in, c.session},
+		Body:      in,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size}, nil
+	return &rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size, HEVC: hevc}, nil
+}
+
+const (
+	// maxPageUpload leaves room for the directory of a bundle whose files are not compressed.
+	maxPageUpload = zipfs.MaxBundleBytes + 4<<20
+	// cleanPageWork is for unpacking and copying a byte of a bundle.
+	cleanPageWork admission.Work = 10 * time.Nanosecond
+)
+
+// cleanPage returns an uploaded bundle without metadata. It is cleaned in memory, and so counts as an import.
+func (c *call) cleanPage(in io.Reader) (io.Reader, error) {
+	if err := c.session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
+	data, err := c.readImport(in, maxPageUpload)
+	if err != nil {
+		return nil, err
+	}
+
+	c.Account().Spend(cleanPageWork * admission.Work(len(data)))
+	if data, err = zipfs.CleanBundle(data); err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "the page %v", err)
+	}
+	return bytes.NewReader(data), nil
 }
 
 // unloadingReader is the body of an upload, whose session does not keep its hunt while the client sends it.
@@ -74,6 +114,9 @@ func downloadMedia(c *call, p rest.DownloadMediaParams, _ rest.None) error {
 	if media.VariesByTeam(c.session, id, f) {
 		return c.servePersonalized(p, f)
 	}
+	if p.Thumbnail && f.Owner != "" {
+		return c.serveThumbnail(id, f)
+	}
 	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) {
 		file, err := c.openFile(f)
 		if err != nil {
@@ -86,6 +129,31 @@ func downloadMedia(c *call, p rest.DownloadMediaParams, _ rest.None) error {
 // serveFile responds with a file, observing ranges and conditions.
 func (c *call) serveFile(id string, f *media.File) error {
 	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) { return c.openFile(f) })
+}
+
+// serveThumbnail responds with the thumbnail of a file, or with the file if it has none.
+func (c *call) serveThumbnail(id string, f *media.File) error {
+	ctx, cancel, err := c.beginDownload()
+	if err != nil {
+		return err
+	}
+	defer cancel()
+
+	thumbnail, err := c.game.Media.Thumbnail(ctx, c.session, f)
+	if err != nil {
+		return err
+	}
+	if thumbnail == nil {
+		return c.serveContent(id, f, func() (io.ReadSeekCloser, error) { return c.game.Media.Open(ctx, c.session, f) })
+	}
+
+	small := media.File{Blob: partition.Blob{Owner: f.Owner, Type: picture.JPEG, Size: int64(len(thumbnail))}}
+	return c.serveContent(id+"-thumbnail", &small, func() (io.ReadSeekCloser, error) {
+		return struct {
+			io.ReadSeeker
+			io.Closer
+		}{bytes.NewReader(thumbnail), io.NopCloser(nil)}, nil
+	})
 }
 
 // serveContent is serveFile with the headers of f and other content. It calls open only if the response has a body.
@@ -121,13 +189,22 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 	return nil
 }
 
-// openFile takes a lease for the download and opens the file.
-func (c *call) openFile(f *media.File) (io.ReadSeekCloser, error) {
+// beginDownload takes a lease for a download, and returns the context in which to open its file.
+func (c *call) beginDownload() (context.Context, context.CancelFunc, error) {
 	if err := c.Acquire(c.Pools.Downloads); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	c.Extend(openTimeout + pipeline.TransferIdle)
 	ctx, cancel := context.WithTimeout(c.R.Context(), openTimeout)
+	return ctx, cancel, nil
+}
+
+// openFile takes a lease for the download and opens the file.
+func (c *call) openFile(f *media.File) (io.ReadSeekCloser, error) {
+	ctx, cancel, err := c.beginDownload()
+	if err != nil {
+		return nil, err
+	}
 	defer cancel()
 	return c.game.Media.Open(ctx, c.session, f)
 }

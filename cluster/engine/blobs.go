@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"io"
+	"os"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -22,6 +23,9 @@ type Blobs interface {
 	// delay. It keeps a file that has another reference. After an error, the remaining copies are
 	// deleted like any others that have no reference.
 	Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error
+	// Scratch returns an empty file on the node's data disk, for an upload that must be read more than once. The caller
+	// closes and removes it. It is Unavailable if the disk is too full for uploads.
+	Scratch() (*os.File, error)
 }
 
 // Upload is a file to be stored.

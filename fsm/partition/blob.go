@@ -172,7 +172,7 @@ func (s *blobs) admit(b Blob, quota BlobUsage, memory Usage) (existing Blob, fou
 func (s *blobs) apply(c *Command, slot fsm.Slot, memory Usage) (Result, error) {
 	switch c.Kind {
 	case KindExpireBlobs:
-		return applyBody(c, s.expire)
+		return applyBody(c, func(body expireBody) Result { return s.expire(c.Team, body) })
 	case KindRemoveBlob:
 		return applyBody(c, func(b Blob) Result {
 			s.remove(Blob{Hash: b.Hash, Owner: c.Team})

@@ -1,7 +1,9 @@
 package partition
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -9,7 +11,8 @@ import (
 )
 
 // Limits of one owner's temporary references; see Blob.Expires. Beyond them AddBlob is RateLimited.
-// Evicting older references instead would not bound the disk, because their content remains for a while.
+// Evicting older references instead would not bound the disk, because their content remains for a while. A caller
+// that deletes the content can make room with a Replacement.
 const (
 	MaxTemporaryFiles = 32
 	MaxTemporaryBytes = 10 << 20
@@ -54,14 +57,54 @@ func (m *Machine) ExpireBlobs(h fsm.HuntRef, now fsm.Time) *Command {
 		return nil
 	}
 	to := Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: first.Owner} // any team of this partition
-	return &Command{Kind: KindExpireBlobs, Envelope: to, Body: wire.Marshal(expireBody{now})}
+	return &Command{Kind: KindExpireBlobs, Envelope: to, Body: wire.Marshal(expireBody{Now: now})}
 }
 
 type expireBody struct {
 	Now fsm.Time `cbor:"1,keyasint,omitempty"`
+	// Replace, if set, applies instead of Now.
+	Replace *Replacement `cbor:"2,keyasint,omitempty" level:"3"`
 }
 
-func (s *blobs) expire(body expireBody) Result {
+// Replacement removes an owner's temporary references, the first to expire first, until another of Size bytes is
+// within MaxTemporaryBytes. The result's body is the removed Blobs, as a list in the tagged encoding.
+type Replacement struct {
+	Size int64 `cbor:"1,keyasint,omitempty" level:"3"`
+}
+
+// Command returns the command for the references of one owner.
+func (r Replacement) Command(h fsm.HuntRef, owner fsm.TeamID) *Command {
+	return &Command{
+		Kind: KindExpireBlobs, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Body: wire.Marshal(expireBody{Replace: &r}),
+	}
+}
+
+func (s *blobs) replace(owner fsm.TeamID, r Replacement) Result {
+	temporary := slices.DeleteFunc(s.ownedBy(owner), func(b Blob) bool { return b.Expires == 0 })
+	slices.SortStableFunc(temporary, func(a, b Blob) int { return cmp.Compare(a.Expires, b.Expires) })
+	room := int64(MaxTemporaryBytes)
+	for _, b := range temporary {
+		room -= b.Size
+	}
+
+	var removed []Blob
+	for _, b := range temporary {
+		if room >= r.Size {
+			break
+		}
+		s.remove(b)
+		room += b.Size
+		removed = append(removed, b)
+	}
+	return Result{Body: wire.Marshal(removed)}
+}
+
+func (s *blobs) expire(owner fsm.TeamID, body expireBody) Result {
+	if body.Replace != nil {
+		return s.replace(owner, *body.Replace)
+	}
+
 	for range maxExpired {
 		first, ok := s.byExpiry.Min()
 		if !ok || first.Expires > body.Now {

@@ -112,6 +112,9 @@ type ItemMediaPath struct {
 	Hunt  fsm.HuntID `path:"hunt"`
 	Item  string     `path:"item"`
 	Media string     `path:"media"`
+	// Whether staff get a team's photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is
+	// no such photo, is very large, or the node is busy.
+	Thumbnail bool `query:"thumbnail"`
 }
 
 // NewRequest is a team's question to the staff.

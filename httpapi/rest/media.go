@@ -13,9 +13,9 @@ var (
 	UploadMedia = declare[UploadMediaParams, *io.SectionReader, Media](Operation{
 		ID: "uploadMedia", Method: "POST", Path: huntPath + "/media", Access: permission.Member,
 		Summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
-		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and videos MP4 or WebM. Both are stored without " +
-			"their metadata. A team needs an open clue that asks for one, and its upload is deleted unless a guess " +
-			"names it within 15 minutes.",
+		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and videos MP4, MOV or WebM. Both are stored " +
+			"without their metadata. A team needs an open clue that asks for one. Its upload is deleted unless a " +
+			"guess names it within 15 minutes. Newer uploads may replace it before that.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.BudgetExceeded, fsm.Conflict, fsm.PreconditionFailed,
@@ -47,6 +47,12 @@ type UploadMediaParams struct {
 	Team fsm.TeamID `query:"team"`
 	// Whether a file of the hunt is shown as a picture. It then loses its metadata, such as its position.
 	Picture bool `query:"picture"`
+	// Whether a file of the hunt loses its metadata if it is a picture or a recording. One that cannot is rejected.
+	// Any other file is stored as it is.
+	Clean bool `query:"clean"`
+	// Whether the file is the zip archive of an interactive page, whose pictures and recordings then lose their
+	// metadata.
+	Page bool `query:"page"`
 	// When a phone took a photo that it has queued. If its guess would be kept as late play, the photo is stored
 	// although the team has no open clue.
 	ClaimedAt time.Time `query:"claimed_at"`
@@ -63,6 +69,8 @@ type Media struct {
 	ID   string `json:"id"`   // the SHA-256 of the stored bytes, in hex
 	Type string `json:"type"` // the media type, determined from the content
 	Size int64  `json:"size"` // bytes
+	// HEVC means that a video which was cleaned is in H.265. Some browsers play that without a picture.
+	HEVC bool `json:"hevc,omitempty"`
 }
 
 // DownloadMediaParams are the parameters of DownloadMedia.
@@ -72,4 +80,7 @@ type DownloadMediaParams struct {
 	// If several of the team's clues have this file: the one whose answer replaces its placeholders.
 	// The default is the first unsolved one.
 	Clue fsm.ClueID `query:"clue"`
+	// Whether staff get a team's photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is
+	// no such photo, is very large, or the node is busy.
+	Thumbnail bool `query:"thumbnail"`
 }

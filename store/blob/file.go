@@ -73,6 +73,19 @@ func (s *Store) CreateWith(checkSpace func() error) (*Writer, error) {
 	}, nil
 }
 
+// Scratch returns an empty file that never becomes part of the store. Where an open file can be removed, it has no
+// name. Otherwise the caller removes it, and one that a crash leaves is deleted like that of a Writer.
+func (s *Store) Scratch() (*os.File, error) {
+	if err := s.ensureDir(); err != nil {
+		return nil, err
+	}
+	f, err := os.CreateTemp(s.conf.Path, "*"+tempSuffix)
+	if err == nil {
+		_ = os.Remove(f.Name())
+	}
+	return f, err
+}
+
 // Write implements io.Writer. After an error, the writer can only be closed.
 func (w *Writer) Write(p []byte) (n int, err error) {
 	w.sum.Write(p)

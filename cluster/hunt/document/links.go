@@ -179,7 +179,7 @@ func linksIn(markdown string) (links []link) {
 		}
 
 		if playerFragment(l.file) != "" {
-			l.use = UseDownload // it is no picture, even if it is written like one
+			l.use = UseRecording // it is no picture, even if it is written like one
 		}
 		links = append(links, l)
 	}

@@ -77,10 +77,11 @@ func checkFile(v *validator, path string, f *File) {
 type Use uint8
 
 const (
-	UseDownload Use = iota // an entry of files, or a Markdown link
-	UseImage               // a Markdown image, or the map's image
-	UsePMTiles             // the map's archive
-	UsePage                // an interactive clue's directory; see zipfs.LoadBundle
+	UseDownload  Use = iota // an entry of files, or a Markdown link
+	UseImage                // a Markdown image, or the map's image
+	UsePMTiles              // the map's archive
+	UsePage                 // an interactive clue's directory; see zipfs.LoadBundle
+	UseRecording            // a Markdown link or image that plays in place
 )
 
 // eachFile calls f for the fields that hold a media id or a path, unless they are empty.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"io"
+	"os"
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
@@ -51,6 +52,8 @@ func (s blobs) Open(ctx context.Context, _ fsm.HuntRef, b partition.Blob) (io.Re
 		io.Closer
 	}{bytes.NewReader(content.([]byte)), io.NopCloser(nil)}, nil
 }
+
+func (blobs) Scratch() (*os.File, error) { return os.CreateTemp("", "cairn-scratch-") }
 
 // Purge keeps the content, which other references may share.
 func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) error {

@@ -185,7 +185,8 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 			return *res, errorOf(res)
 		}
 	}
-	if cmd.Kind == partition.KindRemoveBlob { // not a command of the game, so it cannot be decoded as one
+	// These are not commands of the game, so they cannot be decoded as such.
+	if cmd.Kind == partition.KindRemoveBlob || cmd.Kind == partition.KindExpireBlobs {
 		return e.lead(ctx, cmd)
 	}
 

@@ -50,7 +50,9 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	// that Upload has made, so its caller's is not affected.
 	session.Unload()
 	body, mediaType, err := sniff(u, MaxPhoto,
-		fsm.Errorf(fsm.TooLarge, "a photo or video may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
+		fsm.Errorf(fsm.TooLarge,
+			"a photo or video may have at most %d MiB; choose a lower resolution, or record a shorter video",
+		MaxPhoto>>20))
 	switch {
 	case err != nil:
 		return b, err
@@ -59,34 +61,27 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 			"HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
 	case !picture.CanStrip(mediaType):
 		return b, fsm.Errorf(fsm.Invalid,
-			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4 or WebM video")
+			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4, MOV or WebM video")
 	case picture.IsVideo(mediaType): // an older node would take it for a photo
 		if err := s.engine.Metadata().CheckLevel(ctx, view.FormVideo); err != nil {
 			return b, err
 		}
 	}
 
-	b, err = s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
+	b, err = s.storePhoto(ctx, body, engine.Upload{
 		Hunt:    session.Ref(),
 		Owner:   session.Team(),
 		Type:    mediaType,
 		Quota:   quota,
 		Act:     uploadAct(session, u),
 		Expires: func() fsm.Time { return s.photoExpiry(session) },
-		Write: func(w io.Writer) error {
-			err := picture.Strip(w, body, mediaType)
-			if err == nil {
-				_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
-			}
-			return err
-		},
 	})
 
 	switch {
 	case closedErr != nil && fsm.KindOf(err) == fsm.TooLarge:
 		err = closedErr // the file is new, so the empty quota has rejected it
 	case errors.Is(err, picture.ErrMalformed) && picture.IsVideo(mediaType):
-		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it in the app")
+		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it again")
 	case errors.Is(err, picture.ErrMalformed):
 		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
 	case errors.Is(err, picture.ErrTooLong):
@@ -97,6 +92,50 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		used.add(b)
 	}
 	return b, err
+}
+
+// storePhoto stores body without its metadata, as an upload that lacks only Write.
+func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Upload) (partition.Blob, error) {
+	mediaType := u.Type
+	if mediaType == picture.QuickTime {
+		u.Type = picture.MP4 // browsers play it under that type, and older nodes know it as a video
+	}
+
+	content := func() io.Reader { return body }
+	if picture.IsVideo(mediaType) {
+		video, err := s.receiveRecording(body, mediaType)
+		if err != nil {
+			return partition.Blob{}, err
+		}
+		defer video.close()
+		content = video.reader
+	}
+
+	var stored byteCounter
+	u.Write = func(w io.Writer) error {
+		stored = 0
+		err := picture.Strip(io.MultiWriter(w, &stored), content(), mediaType)
+		if err == nil {
+			_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
+		}
+		return err
+	}
+	b, err := s.engine.Blobs().Put(context.WithoutCancel(ctx), u)
+
+	// A clip that no guess names would block the team's next one until it expires. A photo cannot be read again, so
+	// it is stored when its phone retries.
+	blocked := fsm.KindOf(err) == fsm.RateLimited
+	if blocked && s.replaceAbandoned(ctx, u.Hunt, u.Owner, int64(stored)) && picture.IsVideo(mediaType) {
+		return s.engine.Blobs().Put(context.WithoutCancel(ctx), u)
+	}
+	return b, err
+}
+
+type byteCounter int64
+
+func (n *byteCounter) Write(p []byte) (int, error) {
+	*n += byteCounter(len(p))
+	return len(p), nil
 }
 
 // beginUpload counts an upload against its team's MaxTeamUploads, until end is called.
@@ -238,8 +277,9 @@ func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session, 
 	return err
 }
 
-// Maintain removes the expired uploads of the partitions that this node leads.
+// Maintain removes the expired uploads of the partitions that this node leads, and old thumbnails.
 func (s *Service) Maintain(ctx context.Context) {
+	s.expireThumbnails()
 	for _, r := range s.engine.Replicas() {
 		if r.Leads() {
 			s.expireUploads(ctx, r)

@@ -32,6 +32,7 @@ type Service struct {
 	usage      *aggregate.Shared[struct{}, photoUsage]
 	files      cache.Recent[huntFile, []partition.Blob]
 	icons      iconCache
+	thumbnails thumbnailCache
 
 	mu     sync.Mutex
 	active map[engine.Key]int // uploads in progress, by team
@@ -53,6 +54,7 @@ func New(
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
 		files:      cache.NewRecent[huntFile, []partition.Blob](e.Go, rejected),
 		icons:      newIconCache(),
+		thumbnails: newThumbnailCache(),
 		active:     map[engine.Key]int{},
 	}
 	s.usage = aggregate.NewShared(aggregates, aggregate.IDPhotos, s.readPhotoUsage)

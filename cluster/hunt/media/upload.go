@@ -45,6 +45,10 @@ type Upload struct {
 	Body io.Reader
 	// Picture removes the metadata from a file of the hunt, which is otherwise kept byte for byte.
 	Picture bool
+	// Clean does the same if the file is a picture or a recording, and keeps any other.
+	Clean bool
+	// FoundHEVC, if not nil, is called if a video that was cleaned has picture.Movie.HEVC.
+	FoundHEVC func()
 	// ClaimedAt is when a phone took a photo that it has queued, or 0; see view.CheckAnyClueOpen.
 	ClaimedAt fsm.Time
 
@@ -77,6 +81,24 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	if err != nil {
 		return partition.Blob{}, err
 	}
+
+	u.Picture = u.Picture || u.Clean && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType))
+	if u.Picture && picture.IsMovie(mediaType) {
+		r, err := s.receiveRecording(body, mediaType)
+		if errors.Is(err, picture.ErrMalformed) {
+			err = fsm.Errorf(fsm.Invalid, "the file cannot be used: %v", picture.ErrCannotClean)
+		}
+		if err != nil {
+			return partition.Blob{}, err
+		}
+		defer r.close()
+
+		body = r.reader()
+		if r.movie.HEVC && u.FoundHEVC != nil {
+			u.FoundHEVC()
+		}
+	}
+
 	return s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
 		Hunt:  session.Ref(),
 		Type:  mediaType,
@@ -121,7 +143,7 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 var errFileTooLarge = fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20)
 
 // copyFile writes the stored form of a file of the hunt. It returns Invalid for a secret, and for
-// a picture that cannot be cleaned.
+// a picture or a recording that cannot be cleaned.
 func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err error) {
 	if u.Picture {
 		err = picture.Clean(w, body, mediaType)
@@ -132,7 +154,7 @@ func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err err
 	if _, found := errors.AsType[secrets.Error](err); found {
 		err = fsm.Errorf(fsm.Invalid, "the file %v", err)
 	} else if picture.IsRejection(err) {
-		err = fsm.Errorf(fsm.Invalid, "the file cannot be used as a picture: %v", err)
+		err = fsm.Errorf(fsm.Invalid, "the file cannot be used: %v", err)
 	} else if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"time"
 
@@ -30,16 +31,8 @@ const (
 // Put implements engine.Blobs. It writes the file to the cache, from which the replicas fetch it.
 func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, error) {
 	b, err := s.receive(u)
-	if store.IsDiskFull(err) {
-		s.conf.Log.Error("cannot accept an upload", "err", err)
-		err = &fsm.Error{
-			Kind:  fsm.Unavailable,
-			After: time.Minute,
-			Msg:   "the server's disk is too full for uploads; tell the organizers",
-		}
-	}
 	if err != nil {
-		return b, err
+		return b, s.explainFullDisk(err)
 	}
 
 	// An open file is not evicted from the cache, where the replicas must find it.
@@ -64,6 +57,27 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 		return b, err
 	}
 	return b, s.checkObject(ctx, b)
+}
+
+// Scratch implements engine.Blobs.
+func (s *Service) Scratch() (*os.File, error) {
+	if err := s.conf.Dir.CheckUploadSpace(); err != nil {
+		return nil, s.explainFullDisk(err)
+	}
+	return s.cache.Scratch()
+}
+
+// explainFullDisk returns the error for the client of an upload.
+func (s *Service) explainFullDisk(err error) error {
+	if !store.IsDiskFull(err) {
+		return err
+	}
+	s.conf.Log.Error("cannot accept an upload", "err", err)
+	return &fsm.Error{
+		Kind:  fsm.Unavailable,
+		After: time.Minute,
+		Msg:   "the server's disk is too full for uploads; tell the organizers",
+	}
 }
 
 // receive writes an upload to the cache, and returns its reference.

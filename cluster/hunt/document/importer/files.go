@@ -210,7 +210,7 @@ type Upload struct {
 }
 
 // Load reads the files into memory, and replaces the paths in the document with media ids. As in a
-// hunt file, a file that is shown as an image loses its metadata. The error is TooLarge if the
+// hunt file, a file that is shown as an image or played in place loses its metadata. The error is TooLarge if the
 // files exceed limit bytes.
 func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 	type reference struct {
@@ -269,10 +269,13 @@ func (f File) load(use document.Use) ([]byte, error) {
 	}
 	defer in.Close()
 	data, err := io.ReadAll(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
-	if err != nil || use != document.UseImage {
+	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
+	isRecording := use == document.UseRecording && picture.IsRecording(mediaType)
+	if err != nil || use != document.UseImage && !isRecording {
 		return data, err
 	}
+
 	var stripped bytes.Buffer
-	err = picture.Clean(&stripped, bytes.NewReader(data), picture.Type(data[:min(len(data), picture.SniffLen)]))
+	_, err = picture.CleanFile(&stripped, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
 	return stripped.Bytes(), err
 }

@@ -14,42 +14,83 @@ import (
 // maxSVG is the size limit in bytes of a drawing, which is cleaned in memory.
 const maxSVG = 16 << 20
 
-// ErrCannotClean means that Clean does not support a picture.
+// ErrCannotClean means that Clean does not support a file.
 var ErrCannotClean = errors.New("its metadata, which may tell where it was taken, cannot be removed; " +
-	"convert it to JPEG or PNG")
+	"convert it to JPEG or PNG, or a recording to MP3 or MP4")
 
 // IsPicture reports whether a media type is that of a picture, supported or not.
 func IsPicture(mediaType string) bool { return strings.HasPrefix(mediaType, "image/") }
 
-// CanClean reports whether Clean supports a type.
+// IsRecording reports whether a media type is that of recorded sound or video, supported or not.
+func IsRecording(mediaType string) bool {
+	isSound := strings.HasPrefix(mediaType, "audio/") && mediaType != "audio/midi" || mediaType == Ogg
+	return isSound || strings.HasPrefix(mediaType, "video/")
+}
+
+// CanClean reports whether a type is that of a picture that Clean supports.
 func CanClean(mediaType string) bool {
 	return CanStrip(mediaType) && IsPicture(mediaType) || mediaType == GIF || mediaType == SVG || mediaType == BMP
 }
 
-// IsRejection reports whether an error of Clean is about the picture, not about reading or writing.
+// IsRejection reports whether an error of Clean is about the file, not about reading or writing.
 func IsRejection(err error) bool {
 	return errors.Is(err, ErrCannotClean) || errors.Is(err, ErrMalformed) || errors.Is(err, ErrTooManyPixels)
 }
 
-// Clean is Strip for the pictures of a hunt. It keeps animations, and also supports GIF, SVG and
-// BMP. It returns ErrCannotClean for other types. Cleaning its result again changes nothing.
+// cleaners holds the types that Clean copies with a copier, besides those of strippers.
+var cleaners = map[string]func(*copier){
+	GIF: (*copier).gif, M4A: (*copier).mp4, MP3: (*copier).mp3, WAV: (*copier).wav, FLAC: (*copier).flac,
+	Ogg: (*copier).ogg,
+}
+
+// Clean is Strip for the pictures and recordings of a hunt. It keeps animations, allows any length, and also supports
+// GIF, SVG, BMP and sound. It returns ErrCannotClean for other types. Cleaning its result again changes nothing.
 func Clean(w io.Writer, r io.Reader, mediaType string) error {
-	if !CanClean(mediaType) {
-		return ErrCannotClean
-	}
 	format := strippers[mediaType]
-	switch mediaType {
-	case BMP: // has no metadata
+	if format == nil {
+		format = cleaners[mediaType]
+	}
+
+	switch {
+	case mediaType == BMP: // has no metadata
 		_, err := io.Copy(w, r)
 		return err
-	case SVG:
+	case mediaType == SVG:
 		return cleanSVG(w, r)
-	case GIF:
-		format = (*copier).gif
+	case format == nil:
+		return ErrCannotClean
 	}
+
 	c := newCopier(w, r)
-	c.keepAnimation = true
-	return c.run(format)
+	c.forHunt = true
+	c.maybeSound = IsRecording(mediaType)
+	return explainRecording(c.run(format), mediaType)
+}
+
+// CleanFile is Clean for a file that can be read out of order, and so may have tracks of data. It also reports
+// Movie.HEVC.
+func CleanFile(w io.Writer, file *io.SectionReader) (hevc bool, _ error) {
+	head := make([]byte, SniffLen)
+	n, _ := file.ReadAt(head, 0) // the reads below report any error
+	mediaType := Type(head[:n])
+	if !IsMovie(mediaType) {
+		return false, Clean(w, io.NewSectionReader(file, 0, file.Size()), mediaType)
+	}
+
+	movie, err := Inspect(file)
+	if err != nil {
+		return false, explainRecording(err, mediaType)
+	}
+	return movie.HEVC, Clean(w, movie.Reader(), mediaType)
+}
+
+// explainRecording replaces ErrMalformed for a recording. That is more often unusual than damaged, and converting it
+// helps in both cases.
+func explainRecording(err error, mediaType string) error {
+	if errors.Is(err, ErrMalformed) && IsRecording(mediaType) {
+		return ErrCannotClean
+	}
+	return err
 }
 
 var (

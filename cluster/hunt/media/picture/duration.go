@@ -17,15 +17,16 @@ const (
 var ErrTooLong = fmt.Errorf("the video is longer than %d seconds", maxSeconds)
 
 func (c *copier) checkDuration(seconds float64) {
-	if seconds > maxSeconds+toleranceSeconds {
+	if seconds > maxSeconds+toleranceSeconds && !c.forHunt {
 		c.fail(ErrTooLong)
 	}
 }
 
-// mp4Times sums the durations of each track's samples. It ignores edit lists and gaps between fragments.
+// mp4Times sums the durations of each track's samples. It ignores gaps between fragments.
 type mp4Times struct {
 	tracks          map[uint64]*mp4Track // by id
 	current         *mp4Track
+	timescale       uint64 // of edit lists, in ticks per second
 	fragmentDefault uint64 // the duration of a sample in the current fragment
 }
 
@@ -33,6 +34,7 @@ type mp4Track struct {
 	timescale       uint64 // ticks per second
 	defaultDuration uint64 // of a sample, in ticks
 	seconds         float64
+	edited          float64 // the sum of its edit list, in ticks of the movie; 0 if it has none
 }
 
 func newMP4Times() *mp4Times {
@@ -41,6 +43,11 @@ func newMP4Times() *mp4Times {
 
 // read copies as much of a box as concerns durations. The layouts are in ISO/IEC 14496-12, sections 8.3 to 8.8.
 func (m *mp4Times) read(name string, b *box) {
+	if name == "edts" {
+		m.readEdits(b)
+		return
+	}
+
 	version := b.field(1)
 	flags := b.field(3)
 
@@ -60,6 +67,9 @@ func (m *mp4Times) read(name string, b *box) {
 	}
 
 	switch name {
+	case "mvhd": // movie header
+		passDates()
+		m.timescale = b.field(4)
 	case "tkhd": // track header
 		passDates()
 		m.selectTrack(b)
@@ -111,5 +121,35 @@ func (m *mp4Times) selectTrack(b *box) {
 func (t *mp4Track) add(c *copier, ticks uint64) {
 	c.require(t.timescale > 0)
 	t.seconds += float64(ticks) / float64(t.timescale)
-	c.checkDuration(t.seconds)
+}
+
+// readEdits copies the edit list in a box, if it starts with one (section 8.6.6).
+func (m *mp4Times) readEdits(b *box) {
+	const editList = 'e'<<24 | 'l'<<16 | 's'<<8 | 't'
+	if b.left < 16 || uint32(b.field(8)) != editList {
+		return
+	}
+
+	width := int64(4)
+	if version := b.field(4) >> 24; version == 1 {
+		width = 8
+	}
+	for n := b.field(4); n > 0 && b.c.err == nil; n-- {
+		m.current.edited += float64(b.field(width))
+		b.field(width) // the start in the track
+		b.field(4)     // the speed
+	}
+}
+
+// seconds returns the duration of the longest track. A phone cuts a clip by keeping its frames, and adding an edit list
+// that says which of them to play.
+func (m *mp4Times) seconds() (longest float64) {
+	for _, t := range m.tracks {
+		seconds := t.seconds
+		if t.edited > 0 && m.timescale > 0 {
+			seconds = min(seconds, t.edited/float64(m.timescale))
+		}
+		longest = max(longest, seconds)
+	}
+	return longest
 }

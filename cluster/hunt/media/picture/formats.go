@@ -46,7 +46,7 @@ func (c *copier) jpeg() {
 			c.write(body...)
 		}
 		inScan = marker == markerSOS
-		c.hasPixels = c.hasPixels || inScan
+		c.hasContent = c.hasContent || inScan
 	}
 }
 
@@ -156,7 +156,7 @@ func (c *copier) png() {
 			c.write(header...)
 		}
 		c.pass(int64(binary.BigEndian.Uint32(header))+4, keep) // with the CRC
-		c.hasPixels = c.hasPixels || name == "IDAT"
+		c.hasContent = c.hasContent || name == "IDAT"
 	}
 }
 
@@ -175,7 +175,7 @@ func (c *copier) pngOrientation(tiff []byte) {
 var animationChunks = []string{"acTL", "fcTL", "fdAT", "ANIM", "ANMF"}
 
 func (c *copier) keeps(stillChunks []string, name string) bool {
-	return slices.Contains(stillChunks, name) || c.keepAnimation && slices.Contains(animationChunks, name)
+	return slices.Contains(stillChunks, name) || c.forHunt && slices.Contains(animationChunks, name)
 }
 
 // webpChunks are the chunks that affect a picture, from RFC 9649.
@@ -221,12 +221,12 @@ func (c *copier) webpHeader(name string, head *[10]byte) {
 		head[0] &^= metadataFlags
 		c.checkSize(le.Uint32(head[3:])>>8+1, le.Uint32(head[6:])>>8+1)
 	case "ANMF":
-		c.hasPixels = true
+		c.hasContent = true
 	case "VP8 ":
-		c.hasPixels = true
+		c.hasContent = true
 		c.checkSize(uint32(le.Uint16(head[6:]))&bits14, uint32(le.Uint16(head[8:]))&bits14)
 	case "VP8L":
-		c.hasPixels = true
+		c.hasContent = true
 		c.checkSize(le.Uint32(head[1:])&bits14+1, le.Uint32(head[1:])>>14&bits14+1)
 	}
 }
@@ -257,7 +257,7 @@ func (c *copier) gif() {
 			c.gifColorTable(descriptor[8])
 			c.pass(1, true) // the LZW code size
 			c.gifSubBlocks(true)
-			c.hasPixels = true
+			c.hasContent = true
 		case gifExtension:
 			label := c.read(1)[0]
 			start, _ := c.r.Peek(len(gifLoop)) // the next read reports any error

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/image/draw"
 )
 
-// Limits of the source of an icon, which bound the time and the memory to decode it.
+// Limits of the source of an icon or a thumbnail, which bound the time and the memory to decode it.
 const (
 	MaxIconSource = 4 << 20 // bytes
 	maxIconSide   = 4096
@@ -25,24 +25,17 @@ const safeZone = 0.8
 // Icon returns a white square of size pixels, as a PNG, with a logo in its safe zone. It returns nil unless the
 // logo is a PNG or a JPEG within the limits.
 func Icon(logo []byte, size int) []byte {
-	// The limits are checked before any pixel is decoded.
-	config, format, err := image.DecodeConfig(bytes.NewReader(logo))
-	if err != nil || max(config.Width, config.Height) > maxIconSide || config.Width*config.Height > maxIconPixels {
+	source := decodeLimited(logo)
+	if source == nil {
 		return nil
 	}
-	if startOfScan := []byte{0xff, 0xda}; format == "jpeg" && bytes.Count(logo, startOfScan) > maxIconScans {
-		return nil
-	}
-
-	source, _, err := image.Decode(bytes.NewReader(logo))
-	if err != nil || source.Bounds().Empty() {
-		return nil
-	}
+	width := float64(source.Bounds().Dx())
+	height := float64(source.Bounds().Dy())
 
 	// The logo's diagonal becomes the diameter of the safe zone.
-	scale := safeZone * float64(size) / math.Hypot(float64(config.Width), float64(config.Height))
-	left := (size - int(scale*float64(config.Width))) / 2
-	top := (size - int(scale*float64(config.Height))) / 2
+	scale := safeZone * float64(size) / math.Hypot(width, height)
+	left := (size - int(scale*width)) / 2
+	top := (size - int(scale*height)) / 2
 	icon := image.NewRGBA(image.Rect(0, 0, size, size))
 	draw.Draw(icon, icon.Bounds(), image.White, image.Point{}, draw.Src)
 	draw.BiLinear.Scale(icon, image.Rect(left, top, size-left, size-top), source, source.Bounds(), draw.Over, nil)
@@ -50,4 +43,22 @@ func Icon(logo []byte, size int) []byte {
 	var out bytes.Buffer
 	_ = png.Encode(&out, icon) // writing to a Buffer cannot fail
 	return out.Bytes()
+}
+
+// decodeLimited returns nil unless a file is a PNG or a JPEG within the limits.
+func decodeLimited(file []byte) image.Image {
+	// The limits are checked before any pixel is decoded.
+	config, format, err := image.DecodeConfig(bytes.NewReader(file))
+	if err != nil || max(config.Width, config.Height) > maxIconSide || config.Width*config.Height > maxIconPixels {
+		return nil
+	}
+	if startOfScan := []byte{0xff, 0xda}; format == "jpeg" && bytes.Count(file, startOfScan) > maxIconScans {
+		return nil
+	}
+
+	source, _, err := image.Decode(bytes.NewReader(file))
+	if err != nil || source.Bounds().Empty() {
+		return nil
+	}
+	return source
 }

@@ -1,4 +1,4 @@
-// Package picture recognizes media types, and copies photos and videos without their metadata.
+// Package picture recognizes media types, and copies photos and recordings without their metadata.
 //
 // Strip parses only a picture's container and never decodes pixels, so it is lossless and needs
 // constant memory. It keeps the parts that are known to affect the display, and drops all others:
@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"regexp"
 )
@@ -23,16 +24,22 @@ const MaxPixels = 110_000_000
 
 // Media types that callers tell apart.
 const (
-	JPEG    = "image/jpeg"
-	PNG     = "image/png"
-	WebP    = "image/webp"
-	GIF     = "image/gif"
-	BMP     = "image/bmp"
-	HEIC    = "image/heic"
-	SVG     = "image/svg+xml"
-	MP4     = "video/mp4"
-	WebM    = "video/webm"
-	PMTiles = "application/vnd.pmtiles"
+	JPEG      = "image/jpeg"
+	PNG       = "image/png"
+	WebP      = "image/webp"
+	GIF       = "image/gif"
+	BMP       = "image/bmp"
+	HEIC      = "image/heic"
+	SVG       = "image/svg+xml"
+	MP4       = "video/mp4"
+	WebM      = "video/webm"
+	QuickTime = "video/quicktime"
+	M4A       = "audio/mp4"
+	MP3       = "audio/mpeg"
+	WAV       = "audio/wav"
+	FLAC      = "audio/flac"
+	Ogg       = "application/ogg"
+	PMTiles   = "application/vnd.pmtiles"
 )
 
 // ErrMalformed means that the input is not a complete picture of its type.
@@ -47,7 +54,8 @@ var svgStart = regexp.MustCompile(`^\x{FEFF}?(\s|<\?[^>]*>|<!--(?s:.*?)-->|<!DOC
 // brands maps the major brand of an ISO base media file to its type.
 var brands = map[string]string{
 	"heic": HEIC, "heix": HEIC, "hevc": HEIC, "mif1": HEIC, "msf1": HEIC, "avif": "image/avif", "avis": "image/avif",
-	"M4A ": "audio/mp4", "qt  ": "video/quicktime", "isom": MP4, "iso5": MP4, "iso6": MP4, "M4V ": MP4,
+	"M4A ": M4A, "qt  ": QuickTime, "isom": MP4, "iso5": MP4, "iso6": MP4, "M4V ": MP4,
+	"3gp4": MP4, "3gp5": MP4, "3gp6": MP4,
 }
 
 // Type returns the media type of a file that starts with head. It extends the WHATWG's MIME
@@ -57,13 +65,13 @@ func Type(head []byte) string {
 	case bytes.HasPrefix(head, []byte("PMTiles")):
 		return PMTiles
 	case len(head) >= 12 && string(head[:4]) == "RIFF" && string(head[8:12]) == "WAVE":
-		return "audio/wav" // Chromium does not play the standard's audio/wave
+		return WAV // Chromium does not play the standard's audio/wave
 	case bytes.HasPrefix(head, []byte("fLaC")):
-		return "audio/flac"
+		return FLAC
 	case len(head) >= 12 && string(head[4:8]) == "ftyp" && brands[string(head[8:12])] != "":
 		return brands[string(head[8:12])]
 	case len(head) >= 2 && head[0] == 0xff && head[1]&0xe6 == 0xe2: // an MPEG layer III frame without a tag
-		return "audio/mpeg"
+		return MP3
 	case bytes.HasPrefix(head, []byte("II*\x00")), bytes.HasPrefix(head, []byte("MM\x00*")):
 		return "image/tiff"
 	case svgStart.Match(head):
@@ -74,7 +82,8 @@ func Type(head []byte) string {
 
 // strippers holds the types that Strip supports.
 var strippers = map[string]func(*copier){
-	JPEG: (*copier).jpeg, PNG: (*copier).png, WebP: (*copier).webp, MP4: (*copier).mp4, WebM: (*copier).webm,
+	JPEG: (*copier).jpeg, PNG: (*copier).png, WebP: (*copier).webp,
+	MP4: (*copier).mp4, QuickTime: (*copier).mp4, WebM: (*copier).webm,
 }
 
 // CanStrip reports whether Strip supports a type.
@@ -93,10 +102,11 @@ func newCopier(w io.Writer, r io.Reader) *copier {
 	return &copier{r: bufio.NewReader(r), w: bufio.NewWriter(w)}
 }
 
-// run copies a file of one format. A file without dimensions or without pixels is ErrMalformed.
+// run copies a file of one format. A file without content is ErrMalformed, and so is one without dimensions,
+// unless it is the sound of a hunt.
 func (c *copier) run(format func(*copier)) error {
 	format(c)
-	c.require(c.sized && c.hasPixels)
+	c.require(c.hasContent && (c.sized || c.maybeSound))
 	if c.err != nil {
 		return c.err
 	}
@@ -105,11 +115,13 @@ func (c *copier) run(format func(*copier)) error {
 
 // copier records its first error. After that, reads return zeros and writes do nothing.
 type copier struct {
-	r                *bufio.Reader
-	w                *bufio.Writer
-	err              error
-	sized, hasPixels bool
-	keepAnimation    bool
+	r                 *bufio.Reader
+	w                 *bufio.Writer
+	err               error
+	sized, hasContent bool
+
+	forHunt    bool // animations are kept, and a recording may have any length
+	maybeSound bool // the file need not have a picture
 }
 
 // fail records an error, unless it is nil or not the first. An early end of the input is ErrMalformed.
@@ -152,6 +164,17 @@ func (c *copier) pass(n int64, keep bool) {
 	}
 	if c.err == nil {
 		_, err := io.CopyN(to, c.r, n)
+		c.fail(err)
+	}
+}
+
+// maxFile exceeds the size of any file.
+const maxFile = math.MaxInt64
+
+// passAtMost copies n bytes, or the rest of the file if that is shorter.
+func (c *copier) passAtMost(n int64) {
+	if c.err == nil {
+		_, err := io.Copy(c.w, io.LimitReader(c.r, n))
 		c.fail(err)
 	}
 }

@@ -8,10 +8,13 @@ import (
 )
 
 // Videos refer to their frames by offset, so metadata is overwritten with padding of the same size. A track
-// other than picture and sound, such as a camera's GPS log, is interleaved with the frames, and is ErrMalformed.
+// other than picture and sound, such as a camera's GPS log, is interleaved with the frames. It is ErrMalformed
+// unless Inspect has removed it.
 
 // IsVideo reports whether a media type is that of a video that Strip supports.
-func IsVideo(mediaType string) bool { return mediaType == MP4 || mediaType == WebM }
+func IsVideo(mediaType string) bool {
+	return mediaType == MP4 || mediaType == QuickTime || mediaType == WebM
+}
 
 // more reports whether there is input left.
 func (c *copier) more() bool {
@@ -40,6 +43,12 @@ func (c *copier) mp4() {
 			header = append(header, c.read(8)...)
 			size = int64(binary.BigEndian.Uint64(header[8:]))
 		}
+		if size == 0 && string(header[4:8]) == "mdat" { // the frames take the rest of the file
+			c.hasContent = true
+			c.write(header...)
+			c.passAtMost(maxFile)
+			break
+		}
 		c.require(size >= int64(len(header)))
 		size -= int64(len(header))
 
@@ -49,19 +58,20 @@ func (c *copier) mp4() {
 		case "hdlr": // the kind of a track
 			start := c.read(12)
 			handler := string(start[8:])
-			c.require(size >= 12 && (handler == "vide" || handler == "soun"))
+			locatesData := string(start[4:8]) == "dhlr" // QuickTime has a second such box in each track
+			c.require(size >= 12 && (handler == "vide" || handler == "soun" || locatesData))
 			c.sized = c.sized || handler == "vide"
 			c.write(append(header, start...)...)
 			c.blank(size - 12) // the track's name
-		case "tkhd", "mdhd", "stts", "trex", "tfhd", "trun": // these determine the duration
+		case "mvhd", "tkhd", "edts", "mdhd", "stts", "trex", "tfhd", "trun": // these determine the duration
 			c.write(header...)
 			b := &box{c: c, left: size}
 			times.read(name, b)
 			c.pass(b.left, true)
-		case "ftyp", "styp", "sidx", "mdat", "mfra", "mvhd", "mehd", "edts", "vmhd", "smhd", "dref",
+		case "ftyp", "styp", "sidx", "mdat", "mfra", "mehd", "vmhd", "smhd", "dref",
 			"stsd", "ctts", "cslg", "stss", "stsc", "stsz", "stz2", "stco", "co64",
 			"mfhd", "tfdt", "sdtp", "sbgp", "sgpd":
-			c.hasPixels = c.hasPixels || name == "mdat"
+			c.hasContent = c.hasContent || name == "mdat"
 			c.write(header...)
 			c.pass(size, true)
 		default:
@@ -71,6 +81,8 @@ func (c *copier) mp4() {
 			c.blank(size)
 		}
 	}
+
+	c.checkDuration(times.seconds())
 }
 
 // webm copies the elements of RFC 9559. It ignores the sizes of those that it enters, which recorders leave unknown.
@@ -101,7 +113,7 @@ func (c *copier) webm() {
 			c.write(header...)
 			cluster = float64(c.copyUint(size))
 		case "\xa3", "\xa1": // SimpleBlock, Block
-			c.hasPixels = true
+			c.hasContent = true
 			track, _ := c.varint()
 			c.write(append(header, track...)...)
 			b := &box{c: c, left: size - int64(len(track))}

@@ -49,7 +49,7 @@ func Find(z *zip.Reader, name string) *zip.File {
 }
 
 // LoadBundle returns the bundle for a path of dir, which is a directory or a bundle. It leaves out a directory's
-// hidden files, and rejects secrets. Its errors continue a sentence about the path.
+// hidden files and all metadata, and rejects secrets. Its errors continue a sentence about the path.
 func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	info, err := fs.Stat(dir, name)
 	if err != nil {
@@ -69,8 +69,7 @@ func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	if !HasSignature(data) {
 		return nil, errors.New("is not a directory or a zip archive; name the directory that has " + BundleIndex)
 	}
-	_, err = OpenBundle(bytes.NewReader(data), int64(len(data)))
-	return data, err
+	return CleanBundle(data)
 }
 
 // packBundle stores files without times or compression, so that equal files give the same media id with every
@@ -98,11 +97,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 			return fmt.Errorf("has the file %q, which %w", name, err)
 		}
 
-		w, err := z.CreateHeader(&zip.FileHeader{Name: strings.TrimPrefix(name, root+"/")})
-		if err == nil {
-			_, err = w.Write(data)
-		}
-		return err
+		return store(z, strings.TrimPrefix(name, root+"/"), data)
 	})
 	if err == nil {
 		err = z.Close()

@@ -2,6 +2,8 @@ package zipfs
 
 import (
 	"bytes"
+	"image"
+	"image/png"
 	"io/fs"
 	"strings"
 	"testing"
@@ -41,5 +43,27 @@ func TestLoadBundle(t *testing.T) {
 		if _, err := LoadBundle(dir, name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}
+	}
+}
+
+func TestBundlesLoseMetadata(t *testing.T) {
+	var photo bytes.Buffer
+	if err := png.Encode(&photo, image.NewGray(image.Rect(0, 0, 1, 1))); err != nil {
+		t.Fatal(err)
+	}
+	const avif = "\x00\x00\x00\x18ftypavif"
+	dir := fstest.MapFS{
+		"page/index.html": {Data: []byte("<p>")},
+		"page/gate.png":   {Data: []byte(photo.String() + "GPS")},
+		"page/logo.avif":  {Data: []byte(avif)},
+	}
+	data, err := LoadBundle(dir, "page")
+	if err != nil || bytes.Contains(data, []byte("GPS")) || !bytes.Contains(data, photo.Bytes()) {
+		t.Fatalf("got %q, %v", data, err)
+	}
+
+	dir["page/logo.avif"].Data = []byte(avif + "Exif")
+	if _, err := LoadBundle(dir, "page"); err == nil || !strings.Contains(err.Error(), "logo.avif") {
+		t.Errorf("a picture whose metadata cannot be removed: got %v", err)
 	}
 }

@@ -61,7 +61,7 @@ func (s *Set) uploads(name string) bool {
 // file, and quote no code.
 func readCodes(dir fs.FS, name string) ([]string, error) {
 	// Winners see the lines, so the file passes the checks of a download.
-	content, _, closer, err := (&Set{dir: dir}).open(&file{path: name, use: document.UseDownload})
+	content, closer, err := (&Set{dir: dir}).open(&file{path: name, use: document.UseDownload})
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,17 @@ type file struct {
 	id        string
 	size      int64
 	mediaType string
+	hevc      bool // see picture.Movie
 }
+
+// isCleaned reports whether the file loses its metadata.
+func (f *file) isCleaned() bool {
+	return f.use == document.UseImage || f.use == document.UseRecording && picture.IsRecording(f.mediaType)
+}
+
+// HEVCWarning continues a sentence about a video in that format.
+const HEVCWarning = "is in HEVC (H.265), which some browsers play without a picture; convert it to H.264, " +
+	"or record it on an iPhone with Settings, Camera, Formats, Most Compatible"
 
 // Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the
 // directory of the hunt file; its files must implement io.ReaderAt. A file that is shown as an
@@ -107,12 +117,14 @@ func (s *Set) resolveUnpacked(doc *document.Document, resolve func(string, docum
 
 // inspect sets a file's id and size. Its errors continue a sentence about the file.
 func (s *Set) inspect(f *file, doc *document.Document) error {
-	content, mediaType, closer, err := s.open(f)
+	content, closer, err := s.open(f)
 	if err != nil {
 		return err
 	}
 	defer closer.Close()
-	f.mediaType = mediaType
+	if f.hevc {
+		s.Warnings = append(s.Warnings, document.Problem{Detail: fmt.Sprintf("%q %s", f.path, HEVCWarning)})
+	}
 	if f.use == document.UsePMTiles {
 		if err := s.checkTiles(content, doc); err != nil {
 			return fmt.Errorf("is not a usable PMTiles archive: %w", err)
@@ -126,46 +138,49 @@ func (s *Set) inspect(f *file, doc *document.Document) error {
 	return nil
 }
 
-// open returns the bytes to upload for a file.
-func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.Closer, _ error) {
+// open returns the bytes to upload for a file, and sets what their content reveals.
+func (s *Set) open(f *file) (content *io.SectionReader, _ io.Closer, _ error) {
 	if !fs.ValidPath(f.path) {
-		return nil, "", nil, errors.New("is outside the hunt file's directory; move it there, and give a relative path")
+		return nil, nil, errors.New("is outside the hunt file's directory; move it there, and give a relative path")
 	}
 	info, err := fs.Stat(s.dir, f.path) // before Open, which would block on a named pipe
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, "", nil, errors.New(
+		return nil, nil, errors.New(
 			"does not exist; a path is relative to the hunt file, and a web address starts with https://",
 		)
 	case err != nil:
-		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
+		return nil, nil, fmt.Errorf("cannot be read: %w", err)
 	case f.use == document.UsePage:
 		data, err := zipfs.LoadBundle(s.dir, f.path)
 		content = io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))
-		return content, Type(content), io.NopCloser(content), err
+		return content, io.NopCloser(content), err
 	case !info.Mode().IsRegular() || info.Size() == 0:
-		return nil, "", nil, errors.New("is empty or not a regular file")
+		return nil, nil, errors.New("is empty or not a regular file")
 	case info.Size() > media.MaxFile:
-		return nil, "", nil, fmt.Errorf("is larger than %d MiB", media.MaxFile>>20)
+		return nil, nil, fmt.Errorf("is larger than %d MiB", media.MaxFile>>20)
 	}
 
 	if err := secrets.CheckFile(s.dir, f.path); err != nil {
-		return nil, "", nil, err
+		return nil, nil, err
 	}
 	opened, err := s.dir.Open(f.path)
 	if err != nil {
-		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
+		return nil, nil, fmt.Errorf("cannot be read: %w", err)
 	}
 
 	content = io.NewSectionReader(opened.(io.ReaderAt), 0, info.Size())
-	mediaType = Type(content)
-	if f.use == document.UseImage {
-		if content, err = Clean(content); err != nil {
-			opened.Close()
-			return nil, "", nil, err
-		}
+	f.mediaType = Type(content)
+	if f.use == document.UseImage && !picture.IsPicture(f.mediaType) {
+		err = errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
+	} else if f.isCleaned() {
+		content, f.hevc, err = Clean(content)
 	}
-	return content, mediaType, opened, nil
+	if err != nil {
+		opened.Close()
+		return nil, nil, err
+	}
+	return content, opened, nil
 }
 
 // Type returns the media type of a file.
@@ -175,17 +190,17 @@ func Type(content io.ReaderAt) string {
 	return picture.Type(head[:n])
 }
 
-// Clean returns a picture without its metadata, in memory. Its errors continue a sentence about the file.
-func Clean(content *io.SectionReader) (*io.SectionReader, error) {
-	mediaType := Type(content)
-	if !picture.IsPicture(mediaType) {
-		return nil, errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
+// Clean returns a picture or a recording without its metadata, in memory, and reports picture.Movie.HEVC. Its errors
+// continue a sentence about the file.
+func Clean(content *io.SectionReader) (_ *io.SectionReader, hevc bool, err error) {
+	cleaned := bytes.NewBuffer(make([]byte, 0, content.Size()))
+	if hevc, err = picture.CleanFile(cleaned, content); err != nil {
+		if picture.IsPicture(Type(content)) {
+			return nil, false, fmt.Errorf("cannot be used as a picture: %w", err)
+		}
+		return nil, false, fmt.Errorf("cannot be used as a recording: %w", err)
 	}
-	var cleaned bytes.Buffer
-	if err := picture.Clean(&cleaned, content, mediaType); err != nil {
-		return nil, fmt.Errorf("cannot be used as a picture: %w", err)
-	}
-	return io.NewSectionReader(bytes.NewReader(cleaned.Bytes()), 0, int64(cleaned.Len())), nil
+	return io.NewSectionReader(bytes.NewReader(cleaned.Bytes()), 0, int64(cleaned.Len())), hevc, nil
 }
 
 // Len returns the number of distinct files.
@@ -224,7 +239,7 @@ func (s *Set) Upload(ctx context.Context, c *client.Client, progress func(sent, 
 }
 
 func (s *Set) upload(ctx context.Context, c *client.Client, f *file, progress func(offset int64)) error {
-	content, _, closer, err := s.open(f)
+	content, closer, err := s.open(f)
 	if err != nil {
 		return fmt.Errorf("the file %w", err)
 	}

@@ -16,14 +16,14 @@ type Entry struct {
 	Path      string `json:"path"`
 	Size      int64  `json:"size"` // bytes
 	VisibleTo string `json:"visible_to"`
-	Metadata  string `json:"metadata,omitempty"` // of a picture or a video: removed or kept
+	Metadata  string `json:"metadata,omitempty"` // of a picture or a recording: removed or kept
 }
 
 func (s *Set) list(f file, audience string) {
 	e := Entry{Path: f.path, Size: f.size, VisibleTo: audience}
-	if f.use == document.UseImage {
+	if f.isCleaned() {
 		e.Metadata = "removed"
-	} else if picture.IsPicture(f.mediaType) || strings.HasPrefix(f.mediaType, "video/") {
+	} else if picture.IsPicture(f.mediaType) || picture.IsRecording(f.mediaType) {
 		e.Metadata = "kept"
 	}
 	if !slices.Contains(s.Listing, e) {

@@ -41,8 +41,8 @@ func mediaUpload(a *command.App) *cobra.Command {
 With a team's token or --team, the file is a photo of that team. "hunt create" and "hunt
 update" upload the files that a hunt file names, without this command.
 
-A picture loses its metadata, which could give away the place. Hidden files, data directories,
-backups, hunt files, and files with a token or a key are rejected.`,
+A picture or a recording loses its metadata, which could give away the place. Hidden files, data
+directories, backups, hunt files, and files with a token or a key are rejected.`,
 		Example: "  cairn media upload spring gate.jpg --team red",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			f, err := os.Open(args[1])
@@ -62,9 +62,14 @@ backups, hunt files, and files with a token or a key are rejected.`,
 				return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
 			}
 			file := io.NewSectionReader(f, 0, info.Size())
-			if !keepMetadata && picture.IsPicture(huntfiles.Type(file)) {
-				if file, err = huntfiles.Clean(file); err != nil {
+			mediaType := huntfiles.Type(file)
+			if !keepMetadata && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType) && team == "") {
+				hevc := false
+				if file, hevc, err = huntfiles.Clean(file); err != nil {
 					return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
+				}
+				if hevc {
+					fmt.Fprintf(a.Stderr, "Warning: %s %s.\n", args[1], huntfiles.HEVCWarning)
 				}
 			}
 
@@ -82,7 +87,7 @@ backups, hunt files, and files with a token or a key are rejected.`,
 	}
 
 	cmd.Flags().StringVar(&team, "team", "", "upload a photo of this `TEAM`")
-	cmd.Flags().BoolVar(&keepMetadata, "keep-metadata", false, "upload a picture of the hunt byte for byte")
+	cmd.Flags().BoolVar(&keepMetadata, "keep-metadata", false, "upload a picture or a recording byte for byte")
 	return cmd
 }
 

@@ -1,0 +1,94 @@
+package media
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/media/picture"
+)
+
+// Thumbnails are drawn on demand, and are never stored. A request for one is authorized as one for its photo, so an
+// erasure ends both at once. Backups, exports and quotas need not know of them.
+
+// Limits of thumbnails.
+const (
+	maxThumbnails     = 4096 // in a node's cache
+	maxThumbnailBytes = 32 << 20
+
+	// thumbnailPeriod is the longest time for which a thumbnail stays in memory, also after its photo is erased.
+	thumbnailPeriod = 15 * time.Minute
+	// thumbnailWait is how long a request waits for those of others. It then gets the photo itself.
+	thumbnailWait = 2 * time.Second
+)
+
+type thumbnailKey struct {
+	hash   catalog.MediaHash
+	period int64
+}
+
+type thumbnailCache struct {
+	lru     cache.LRU[thumbnailKey, []byte]
+	drawing chan struct{} // semaphore: a node draws one at a time, so they take at most one core
+}
+
+func newThumbnailCache() thumbnailCache {
+	size := func(jpeg []byte) int { return cap(jpeg) }
+	return thumbnailCache{
+		lru:     cache.NewLRU[thumbnailKey](maxThumbnails, maxThumbnailBytes, size),
+		drawing: make(chan struct{}, 1),
+	}
+}
+
+func (s *Service) currentThumbnailPeriod() int64 {
+	return int64(s.meta.Now()) / thumbnailPeriod.Microseconds()
+}
+
+// Thumbnail returns picture.Thumbnail of a team's photo that the caller may download, or nil if the caller should get
+// the file itself. Only staff get thumbnails, so that strangers who register teams cannot keep a node drawing.
+func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File) ([]byte, error) {
+	isPhoto := f.Owner != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
+	if !session.IsStaff() || !isPhoto || f.Size > picture.MaxIconSource {
+		return nil, nil
+	}
+	key := thumbnailKey{f.Hash, s.currentThumbnailPeriod()}
+	if thumbnail, ok := s.thumbnails.lru.Get(key); ok {
+		return thumbnail, nil
+	}
+
+	// The file may have to come from another node, which must not hold up the drawing of others.
+	file, err := s.Open(ctx, session, f)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	select {
+	case s.thumbnails.drawing <- struct{}{}:
+		defer func() { <-s.thumbnails.drawing }()
+	case <-time.After(thumbnailWait):
+		return nil, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if thumbnail, ok := s.thumbnails.lru.Get(key); ok { // another request has drawn it during the wait
+		return thumbnail, nil
+	}
+
+	photo, err := io.ReadAll(file)
+	if err != nil {
+		return nil, err
+	}
+	thumbnail := picture.Thumbnail(photo)
+	s.thumbnails.lru.Put(key, thumbnail, func([]byte) bool { return true })
+	return thumbnail, nil
+}
+
+// expireThumbnails removes those of earlier periods from the cache.
+func (s *Service) expireThumbnails() {
+	period := s.currentThumbnailPeriod()
+	s.thumbnails.lru.RemoveFunc(func(key thumbnailKey) bool { return key.period != period })
+}

@@ -1,0 +1,126 @@
+package httpapi_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/binary"
+	"image"
+	"image/png"
+	"os"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+// recordedPlace is in each file of testdata/recordings.
+const recordedPlace = "+47.2057+008.5000/"
+
+func recordingFile(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile("../testdata/recordings/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func TestRecordingsLoseTheirPlace(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
+	red := s.team(t, "g", "red")
+	upload := func(token, query, file string) (m rest.Media, stored string) {
+		t.Helper()
+		s.must(t, &m, "POST", "/v1/hunts/g/media"+query, token, file)
+		return m, s.must(t, nil, "GET", "/v1/hunts/g/media/"+m.ID, token, "").body
+	}
+
+	var page bytes.Buffer
+	z := zip.NewWriter(&page)
+	for name, content := range map[string]string{"index.html": "<p>", "a.mp3": recordingFile(t, "place.mp3")} {
+		w, _ := z.CreateHeader(&zip.FileHeader{Name: name})
+		w.Write([]byte(content))
+	}
+	z.Close()
+
+	for _, tt := range []struct {
+		token, query, file, mediaType string
+		keepsPlace, hevc              bool
+	}{
+		{red, "", recordingFile(t, "place.mov"), "video/mp4", false, false},
+		{apitest.Organizer, "?clean=true", recordingFile(t, "place.mp4"), "video/mp4", false, false},
+		{apitest.Organizer, "?clean=true", recordingFile(t, "place-hevc.mov"), "video/quicktime", false, true},
+		{apitest.Organizer, "?clean=true", recordingFile(t, "place.mp3"), "audio/mpeg", false, false},
+		{apitest.Organizer, "?page=true", page.String(), "application/zip", false, false},
+		{apitest.Organizer, "?clean=true", recordedPlace, "text/plain; charset=utf-8", true, false},
+		{apitest.Organizer, "", recordingFile(t, "place.mp4"), "video/mp4", true, false},
+	} {
+		m, stored := upload(tt.token, tt.query, tt.file)
+		if m.Type != tt.mediaType || m.HEVC != tt.hevc || strings.Contains(stored, recordedPlace) != tt.keepsPlace {
+			t.Errorf("%s%s: got %+v", tt.mediaType, tt.query, m)
+		}
+	}
+
+	const avi = "RIFF\x00\x00\x00\x00AVI LIST"
+	s.do(t, "POST", "/v1/hunts/g/media?clean=true", apitest.Organizer, avi).is(t, 400, "a format that is not cleaned")
+}
+
+func TestNewClipReplacesAbandonedOne(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
+	red := s.team(t, "g", "red")
+	blue := s.team(t, "g", "blue")
+	upload := func(token string, size int) string {
+		t.Helper()
+		padding := string(binary.BigEndian.AppendUint32(nil, uint32(size+8))) + "mdat" + strings.Repeat("x", size)
+		var m rest.Media
+		s.must(t, &m, "POST", "/v1/hunts/g/media", token, recordingFile(t, "place.mp4")+padding)
+		return m.ID
+	}
+
+	abandoned := upload(red, 6<<20)
+	others := upload(blue, 5<<20)
+	if upload(red, 6<<20) != abandoned || s.cluster.Calls("PurgeBlobs") != 0 {
+		t.Fatal("a repeated upload has replaced itself")
+	}
+	newer := upload(red, 6<<20+1)
+
+	for id, want := range map[string]int{abandoned: 404, others: 200, newer: 200} {
+		s.do(t, "HEAD", "/v1/hunts/g/media/"+id, apitest.Organizer, "").is(t, want, id)
+	}
+	if s.cluster.Calls("PurgeBlobs") != 1 {
+		t.Error("the content of the abandoned clip was not deleted")
+	}
+}
+
+func TestThumbnails(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
+	red := s.team(t, "g", "red")
+	var wide bytes.Buffer
+	if err := png.Encode(&wide, image.NewGray(image.Rect(0, 0, 800, 200))); err != nil {
+		t.Fatal(err)
+	}
+	s.must(t, nil, "POST", "/v1/hunts/g/media", red, wide.String())
+	file := "/v1/hunts/g/media/" + mediaID(wide.String())
+
+	opened := s.cluster.Calls("OpenBlob")
+	for range 2 {
+		a := s.must(t, nil, "GET", file+"?thumbnail=true", apitest.Organizer, "")
+		config, format, err := image.DecodeConfig(strings.NewReader(a.body))
+		if err != nil || format != "jpeg" || config.Width != 384 || config.Height != 96 ||
+			!strings.Contains(a.header.Get("Cache-Control"), "no-store") {
+			t.Errorf("got %s %+v, %v, with %v", format, config, err, a.header)
+		}
+	}
+	if s.cluster.Calls("OpenBlob") != opened+1 {
+		t.Error("the thumbnail was drawn twice")
+	}
+
+	if s.must(t, nil, "GET", file+"?thumbnail=true", red, "").body != wide.String() {
+		t.Error("a team has got a thumbnail")
+	}
+	s.must(t, nil, "DELETE", file, apitest.Organizer, "")
+	s.do(t, "GET", file+"?thumbnail=true", apitest.Organizer, "").is(t, 404, "after the deletion")
+}
