@@ -45,6 +45,10 @@ func (c *call) readImport(in io.Reader, limit int64) ([]byte, error) {
 }
 
 func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
+	columns, err := importer.ParseColumns(p.Columns)
+	if err != nil {
+		return nil, err
+	}
 	data, err := c.readImport(in, maxImport)
 	if err != nil {
 		return nil, err
@@ -54,7 +58,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 	defer cancel()
 	c.Account().Spend(importWork * admission.Work(len(data)))
-	options := importer.Options{Name: p.Name, Course: p.Course}
+	options := importer.Options{Name: p.Name, Course: p.Course, Columns: columns}
 	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), options)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fsm.Errorf(fsm.TooLarge,
@@ -77,6 +81,9 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	c.Account().Spend(importWork * admission.Work(len(out.Document))) // the file may have been compressed
 	for _, u := range uploads {
 		out.Files = append(out.Files, rest.ImportFile(u))
+	}
+	for _, column := range r.Columns {
+		out.Columns = append(out.Columns, rest.ImportColumn(column))
 	}
 	for _, n := range r.Notes {
 		out.Notes = append(out.Notes, rest.ImportNote(n))

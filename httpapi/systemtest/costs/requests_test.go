@@ -38,6 +38,7 @@ var queryValues = map[string][]string{
 	"from":          {"2020-05-01T14:00:00Z"},
 	"until":         {"2020-05-01T15:00:00Z"},
 	"name":          {"clues.csv"},
+	"columns":       {"B=option"},
 	"id":            {"copy"},
 
 	"page_token": nil, "time_zone": nil, "verbose": nil, "reason": nil, "course": nil, "q": nil, "claimed_at": nil,

@@ -36,6 +36,7 @@ type builder struct {
 	rounds     map[string]string // ids by title
 
 	courses   []string // see Result
+	columns   []Column // likewise
 	regexSize int      // of all regex flags so far
 
 	attachments attachments
@@ -171,6 +172,10 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 		return nil, invalid("a course can be selected only in IOF course data, but the format is %s", format)
 	}
 
+	if len(b.options.Columns) > 0 && format != "csv" && format != "xlsx" {
+		return nil, invalid("columns can be chosen only in a table, but the format is %s", format)
+	}
+
 	// The first notes usually say why nothing could be imported.
 	if len(b.clues) == 0 {
 		detail := ""
@@ -203,6 +208,7 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 		Files:    b.attachments.usedFiles(doc),
 		Notes:    b.notes.list(),
 		Courses:  b.courses,
+		Columns:  b.columns,
 	}, nil
 }
 

@@ -1,51 +1,43 @@
 package importer
 
 import (
-	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/japanese"
 )
 
-// headerRows is the number of rows in which the header is looked for. Spreadsheets often have a title above it.
-const headerRows = 10
-
-// convertCSV converts a table with a header and one clue per row (RFC 4180, with any usual delimiter).
+// convertCSV converts a table with one clue per row (RFC 4180, with any usual delimiter).
 func (b *builder) convertCSV(text string) error {
 	// encoding/csv does not accept a lone carriage return as the end of a line.
 	if !strings.Contains(text, "\n") {
 		text = strings.ReplaceAll(text, "\r", "\n")
 	}
-	delimiter, headerRow := findHeader(text)
+	delimiter, _ := findDelimiter(text)
 	if delimiter == 0 {
 		return invalid("the file has no header with a column such as title, prompt, answer, lat or lon; %s", supported)
 	}
 
-	in := newCSVReader(text, delimiter)
-	var header []string
-	for i := 0; ; i++ {
+	var t table
+	for in := newCSVReader(text, delimiter); ; {
 		cells, err := in.Read()
 		if err == io.EOF {
-			return nil
+			return b.convertTable(&t)
 		} else if err != nil {
 			return asInvalid(err)
 		}
 
 		line, _ := in.FieldPos(0)
-		item := fmt.Sprintf("line %d", line)
-		blank := !slices.ContainsFunc(cells, func(s string) bool { return strings.TrimSpace(s) != "" })
-		switch {
-		case i == headerRow:
-			header = cells
-		case blank, i == 0 && strings.HasPrefix(cells[0], "sep="): // Excel's declaration of the delimiter
-		case i < headerRow:
-			b.notes.add(item, "not imported, because it is above the header")
-		default:
-			if err := b.addCSVRow(header, cells, item); err != nil {
-				return err
-			}
+		if line == 1 && strings.HasPrefix(cells[0], "sep=") { // Excel's declaration of the delimiter
+			continue
+		}
+		if err := t.add(row{fmt.Sprintf("line %d", line), cells}); err != nil {
+			return err
 		}
 	}
 }
@@ -75,51 +67,46 @@ func newCSVReader(text string, delimiter rune) *csv.Reader {
 	}
 }
 
-// findHeader returns the delimiter and the row that yield the most known columns, or a zero delimiter.
-func findHeader(text string) (delimiter rune, row int) {
-	best := 0
+// findDelimiter returns the delimiter that yields the most known columns, and their number. Without any, it is one
+// that gives the first rows the same number of cells, or else zero.
+func findDelimiter(text string) (delimiter rune, known int) {
 	for _, d := range ",;\t|" {
 		in := csv.NewReader(strings.NewReader(text[:min(len(text), 64<<10)]))
 		in.Comma = d
 		in.FieldsPerRecord = -1
 		in.LazyQuotes = true
 
-		for i := range headerRows {
-			cells, _ := in.Read() // the caller reports errors
-			known := len(slices.DeleteFunc(cells, func(s string) bool { return columnOf(s) == "" }))
-			if known > best && (known > 1 || i == 0) { // one known word further down is likely a coincidence
-				best = known
-				delimiter = d
-				row = i
-			}
-			if known > 1 {
-				break
-			}
+		var start table
+		for range headerRows {
+			cells, _ := in.Read()            // the caller reports errors
+			_ = start.add(row{cells: cells}) // so few rows are within the limit
+		}
+
+		ragged := slices.ContainsFunc(start.rows, func(r row) bool { return len(r.cells) != start.width })
+		regular := len(start.rows) > 1 && start.width > 1 && !ragged
+		if _, n := start.findHeader(); n > known || delimiter == 0 && regular {
+			delimiter = d
+			known = n
 		}
 	}
-	return delimiter, row
+	return delimiter, known
 }
 
-func (b *builder) addCSVRow(header, cells []string, item string) error {
-	row := &node{}
-	for i := range max(len(cells), len(header)) {
-		cell, err := b.budget.add(row, fmt.Sprintf("column %d", i+1), 1)
-		if err != nil {
-			return err
-		}
-		if i < len(header) {
-			cell.name = cmp.Or(truncate(strings.TrimSpace(header[i]), 60), cell.name)
-		}
-		if i < len(cells) {
-			cell.text = cells[i]
-		}
+// legacyTableEncoding returns the encoding in which Excel saves CSV on a Japanese or an Arabic computer, if the
+// file's header makes more sense in it than in Windows-1252. Otherwise it returns nil.
+func legacyTableEncoding(data []byte) (best encoding.Encoding) {
+	knownColumns := func(e encoding.Encoding) int {
+		start, _ := e.NewDecoder().Bytes(data[:min(len(data), 4<<10)]) // it replaces what it cannot read
+		_, known := findDelimiter(string(start))
+		return known
 	}
 
-	r := newFieldSet(row.children)
-	p := place{}
-	c := b.newClue(row, r.one("id"), r.title(), item)
-	b.applyFields(c, &p, r)
-	b.addPlace(c, p)
-	b.notes.unread(row, "")
-	return b.ctx.Err()
+	most := knownColumns(charmap.Windows1252)
+	for _, e := range []encoding.Encoding{japanese.ShiftJIS, charmap.Windows1256} {
+		if known := knownColumns(e); known > most {
+			best = e
+			most = known
+		}
+	}
+	return best
 }

@@ -50,9 +50,9 @@ func (b *builder) addFeature(n *node, fallback string) {
 	r := newFieldSet(properties.children)
 	key := n.str("id")
 	if key == "" {
-		key = r.one("id")
+		key = r.one(ID)
 	}
-	c := b.newClue(n, key, r.title(), fallback)
+	c := b.newClue(n, key, r.one(Title), fallback)
 
 	var p place
 	if n.str("type") == "Feature" {

@@ -1,7 +1,7 @@
 // Package importer converts files of other formats to hunt documents.
 //
-// The formats are GPX, KML and KMZ, GeoJSON, IOF XML 3.0 course data, CSV, trees of ctfcli
-// challenge.yml files, and CTFd exports. Each has one file here, and is detected by content.
+// The formats are GPX, KML and KMZ, GeoJSON, IOF XML 3.0 course data, tables as CSV or .xlsx, trees
+// of ctfcli challenge.yml files, and CTFd exports. Each has one file here, and is detected by content.
 //
 //	source ── decode ──> node tree ── format ──> builder ── repair ──> valid document
 //	                         └── unread nodes ──> notes <──────┘
@@ -17,6 +17,7 @@
 package importer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -44,15 +45,18 @@ type Options struct {
 	Name string
 	// Course selects one course of IOF course data by name. Empty selects all.
 	Course string
+	// Columns overrides the meanings of a table's columns, by their letters; see ParseColumns.
+	Columns map[string]Meaning
 }
 
 // Result is an imported hunt.
 type Result struct {
-	Format   string             // gpx, kml, geojson, iof, csv, ctfcli or ctfd
+	Format   string             // gpx, kml, geojson, iof, csv, xlsx, ctfcli or ctfd
 	Document *document.Document // valid; it refers to Files by their Path
 	Files    []File
 	Notes    []Note
 	Courses  []string // the choices for Options.Course, if there are several
+	Columns  []Column // of a table, except those that are empty
 }
 
 // Read imports a file or a zip archive. A file that is not an archive brings no other files with
@@ -108,7 +112,7 @@ func listFiles(tree fs.FS) (names []string, _ error) {
 }
 
 // extensions are those of the files that may be the main file of a tree, in order of preference.
-var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xml", ".json"}
+var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xlsx", ".xml", ".json"}
 
 // convertTree detects the format of a tree and converts it.
 func (b *builder) convertTree(names []string) (format string, _ error) {
@@ -120,8 +124,11 @@ func (b *builder) convertTree(names []string) (format string, _ error) {
 	if i >= 0 {
 		return "ctfd", ctfdReader{b}.read(path.Dir(path.Dir(names[i])), names)
 	}
-	if slices.Contains(names, "xl/workbook.xml") || slices.Contains(names, "content.xml") {
-		return "", invalid("the file is a spreadsheet or another office document; save it as CSV, and import that")
+	if slices.Contains(names, workbookPart) {
+		return "xlsx", b.convertWorkbook(b.attachments.source)
+	}
+	if slices.Contains(names, "content.xml") || slices.Contains(names, "xl/workbook.bin") {
+		return "", errOffice
 	}
 
 	// Otherwise one file is the source, and the others are its attachments. An unknown extension has the index -1,
@@ -155,8 +162,19 @@ func (b *builder) convertTree(names []string) (format string, _ error) {
 
 // convertFile detects the format of one file and converts it. dir is its directory in the tree.
 func (b *builder) convertFile(data []byte, dir string) (format string, _ error) {
-	text := b.decodeText(data)
 	b.attachments.dir = dir
+	if zipfs.HasSignature(data) { // a workbook that is part of a tree
+		archive, err := zipfs.Open(bytes.NewReader(data), int64(len(data)), zipfs.Limits{})
+		if err != nil {
+			return "", err
+		}
+		return "xlsx", b.convertWorkbook(archive)
+	}
+	if bytes.HasPrefix(data, []byte(compoundFileSignature)) {
+		return "", errOffice
+	}
+
+	text := b.decodeText(data)
 	switch start := strings.TrimSpace(text); {
 	case strings.HasPrefix(start, "<"):
 		return b.convertXML(text)
@@ -176,8 +194,14 @@ func (b *builder) convertFile(data []byte, dir string) (format string, _ error) 
 
 var errHunt = invalid("the file is a hunt already, and needs no import")
 
-const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, ctfcli challenges " +
-	"and CTFd exports"
+// compoundFileSignature starts an .xls file, and an .xlsx file that has a password ([MS-CFB], section 2.2).
+const compoundFileSignature = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+
+var errOffice = invalid("the file is an office document that cannot be read; " +
+	"save it as CSV or as .xlsx without a password, and import that")
+
+const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, .xlsx, " +
+	"ctfcli challenges and CTFd exports"
 
 func (b *builder) convertXML(text string) (format string, _ error) {
 	root, err := b.decodeXML(text)

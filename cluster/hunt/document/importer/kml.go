@@ -162,15 +162,15 @@ func (b kmlReader) placemark(n *node, round string) {
 	n.ignore("id", "styleUrl")
 	title := n.str("name")
 	if title == "" {
-		title = r.title()
+		title = r.one(Title)
 	}
-	c := b.newClue(n, r.one("id"), title, fmt.Sprintf("placemark %d", len(b.clueIDs)+1))
+	c := b.newClue(n, r.one(ID), title, fmt.Sprintf("placemark %d", len(b.clueIDs)+1))
 	c.Round = round
 	c.Prompt = b.markdown(c.item, withoutData(n.str("description"), data))
 
 	// If the description shows its pictures, the field that repeats them is dropped.
 	if strings.Contains(c.Prompt, "![") {
-		r["picture"] = slices.DeleteFunc(r["picture"], func(f *node) bool {
+		r.cells[Picture] = slices.DeleteFunc(r.cells[Picture], func(f *node) bool {
 			f.read = f.name == mediaLinks
 			return f.read
 		})

@@ -29,7 +29,7 @@ func paragraphs(texts ...string) string {
 
 var (
 	// markup matches what Markdown would interpret inside a line. An underscore inside a word is plain.
-	markup = regexp.MustCompile("[\\\\*`\\[\\]<~]|\\b_|_\\b|&[#\\w]+;")
+	markup = regexp.MustCompile("[\\\\*`\\[\\]<~]|\\b_+|_+\\b|&[#\\w]+;")
 	// blockStart matches what would start a heading, a quotation, a list or a rule. Lists with a
 	// hyphen or a number are kept, because they mean the same in plain text.
 	blockStart = regexp.MustCompile(`(?m)^(?:[#>+]|[-=]+ *$)`)
@@ -49,7 +49,14 @@ func layoutLines(s string) string {
 	return blockStart.ReplaceAllString(s, `\$0`)
 }
 
-func escape(s string) string { return markup.ReplaceAllString(s, `\$0`) }
+func escape(s string) string {
+	return markup.ReplaceAllStringFunc(s, func(match string) string {
+		if match[0] == '_' { // the gap of a question, in which every underscore needs its own backslash
+			return strings.Repeat(`\_`, len(match))
+		}
+		return `\` + match
+	})
+}
 
 var unsafeInLink = strings.NewReplacer(" ", "%20", "(", "%28", ")", "%29", "<", "%3C", ">", "%3E", `\`, "/", "\n", "", "\r", "", "\t", "")
 

@@ -33,6 +33,8 @@ func (b *builder) decodeText(data []byte) string {
 		bytes.HasPrefix(data, []byte("<\x00")):
 		from = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	case from != unicode.UTF8BOM || utf8.Valid(data):
+	case legacyTableEncoding(data) != nil:
+		from = legacyTableEncoding(data)
 	case bytes.ContainsFunc(data, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError }):
 		// Some characters beyond ASCII are valid, so this is damaged UTF-8 and not another encoding.
 		b.notes.add("",

@@ -24,8 +24,8 @@ import (
 
 // importFlags are the flags of "hunt import".
 type importFlags struct {
-	course, dir   string
-	dryRun, force bool
+	course, columns, dir string
+	dryRun, force        bool
 }
 
 func huntImport(a *command.App) *cobra.Command {
@@ -34,18 +34,27 @@ func huntImport(a *command.App) *cobra.Command {
 		Use:   "import PATH",
 		Short: "Convert a map, a course, a spreadsheet or a CTF to a hunt file",
 		Long: `Convert a file or a directory to a hunt file, without a server. The format is detected from
-the content: GPX, KML or KMZ, GeoJSON, IOF XML 3.0 course data, CSV, a tree of ctfcli
-challenge.yml files, or a CTFd export. A directory may be given as a zip archive, and - is
-standard input.
+the content: GPX, KML or KMZ, GeoJSON, IOF XML 3.0 course data, a table as CSV or .xlsx,
+a tree of ctfcli challenge.yml files, or a CTFd export. A directory may be given as a zip
+archive, and - is standard input.
+
+For a table, stderr shows what each column became, and --columns changes that. The templates
+of Kahoot, Blooket and Quizizz are recognized.
 
 The hunt file goes to stdout, and everything that could not be carried over is listed on
 stderr. A note names up to 10 items, and all of them with -o json. Attachments and pictures
 are copied to files/ under --dir, where the hunt file must be saved too. They are taken
 only from inside the given directory or archive.`,
 		Example: "  cairn hunt import stations.kmz > hunt.yaml\n  cairn hunt import courses.xml --course Long > hunt.yaml\n" +
-			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml",
+			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml\n" +
+			"  cairn hunt import quiz.xlsx --columns B=answer,C=wrong_option > hunt.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withImport(cmd.Context(), a, args[0], flags.course, func(r *importer.Result) error {
+			columns, err := importer.ParseColumns(flags.columns)
+			if err != nil {
+				return command.Usagef("--columns: %v", err)
+			}
+			options := importer.Options{Course: flags.course, Columns: columns}
+			return withImport(cmd.Context(), a, args[0], options, func(r *importer.Result) error {
 				return writeImport(a, r, flags)
 			})
 		},
@@ -53,6 +62,7 @@ only from inside the given directory or archive.`,
 
 	f := cmd.Flags()
 	f.StringVar(&flags.course, "course", "", "import only the course with this `NAME` from IOF course data")
+	f.StringVar(&flags.columns, "columns", "", "the meanings of a table's columns, as a `LIST` such as C=answer,D=ignore")
 	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the hunt file and the notes, but copy no attachments")
 	f.BoolVar(&flags.force, "force", false, "replace attachments that exist with other content")
@@ -60,8 +70,9 @@ only from inside the given directory or archive.`,
 }
 
 // withImport imports a source, and calls use while the source is open.
-func withImport(ctx context.Context, a *command.App, source, course string, use func(*importer.Result) error) error {
-	o := importer.Options{Course: course}
+func withImport(
+	ctx context.Context, a *command.App, source string, o importer.Options, use func(*importer.Result) error,
+) error {
 	done := func(r *importer.Result, err error) error {
 		if err != nil {
 			return err
@@ -104,11 +115,16 @@ func withImport(ctx context.Context, a *command.App, source, course string, use 
 
 func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	body := struct {
-		Format   string            `json:"format"`
-		Document json.RawMessage   `json:"document"`
-		Files    []string          `json:"files"`
-		Notes    []rest.ImportNote `json:"notes"`
-	}{r.Format, r.Document.JSON(), []string{}, []rest.ImportNote{}}
+		Format   string              `json:"format"`
+		Document json.RawMessage     `json:"document"`
+		Files    []string            `json:"files"`
+		Notes    []rest.ImportNote   `json:"notes"`
+		Columns  []rest.ImportColumn `json:"columns,omitempty"`
+	}{r.Format, r.Document.JSON(), []string{}, []rest.ImportNote{}, nil}
+	for _, c := range r.Columns {
+		body.Columns = append(body.Columns, rest.ImportColumn(c))
+		fmt.Fprintln(a.Stderr, term.Printable(describeColumn(c)))
+	}
 	for _, n := range r.Notes {
 		body.Notes = append(body.Notes, rest.ImportNote(n))
 		fmt.Fprintf(a.Stderr, "note: %s\n", term.Printable(n.String()))
@@ -138,6 +154,15 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	}
 	_, err := a.Stdout.Write(r.Document.YAML())
 	return err
+}
+
+// describeColumn returns a line such as `column B "Frage": prompt`.
+func describeColumn(c importer.Column) string {
+	line := fmt.Sprintf("column %s %q: %s", c.Letter, c.Header, c.Meaning)
+	if c.Unsure {
+		line += fmt.Sprintf(" (unsure; choose with --columns %s=MEANING)", c.Letter)
+	}
+	return line
 }
 
 // copyFiles copies attachments into dir, and never through a link that leaves it. Unless force is

@@ -1,0 +1,233 @@
+package importer
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/japanese"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+)
+
+// meanings lists what the columns became. An unsure one has a question mark.
+func meanings(r *Result) string {
+	var list []string
+	for _, c := range r.Columns {
+		if c.Unsure {
+			c.Meaning += "?"
+		}
+		list = append(list, c.Meaning)
+	}
+	return strings.Join(list, " ")
+}
+
+// accepted lists what solves each clue. The text of a right option is in brackets.
+func accepted(r *Result) string {
+	var list []string
+	for _, c := range r.Document.Clues {
+		for _, a := range c.Answers {
+			if a.Kind == answer.Text || a.Kind == answer.Code {
+				list = append(list, a.Value)
+			}
+			for _, choice := range c.Choices {
+				if a.Kind == answer.Choice && choice.ID == a.Value {
+					list = append(list, "["+choice.Text+"]")
+				}
+			}
+		}
+	}
+	return strings.Join(list, " ")
+}
+
+func TestColumns(t *testing.T) {
+	const quiz = "prompt option option right_option"
+	shiftJIS, _ := japanese.ShiftJIS.NewEncoder().String("問題,答え\n首都は,東京")
+	windows1256, _ := charmap.Windows1256.NewEncoder().String("السؤال,الإجابة\nأين,هنا")
+
+	for _, tt := range []struct{ table, meanings, accepted string }{
+		{"Question,Answer 1,Answer 2,Correct answer\nq,x,y,2", quiz, "[y]"},
+		{"Frage;Antwort A;Antwort B;Richtig\nq;x;y;b", quiz, "[y]"},
+		{"PREGUNTA;Opción 1;Opcion 2;Respuesta correcta\nq;x;y;Opción 2", quiz, "[y]"},
+		{"Énoncé;Réponse 1;Réponse 2;Bonne réponse\nq;x;y;B) y", quiz, "[y]"},
+		{"問題文,選択肢１,選択肢２,正解\nq,x,y,②", quiz, "[y]"},
+		{"السؤال,الخيار الأول,الخيار الثاني,الإجابة الصحيحة\nq,x,y,ب", quiz, "[y]"},
+		{"Question,A,B,Answer\nq,x,y,B", quiz, "[y]"},
+		{"question,optionA,optionB,Lösung\nq,x,y,0\nr,v,w,1", quiz, "[x] [w]"},
+		{"Question,Options,Answer\nq,x;y,Y", "prompt option answer", "[y]"},
+		{"Question,Option 1,Option 2,Answer\nq,x,y,2\nr,,,Paris", quiz, "[y] Paris"},
+		{"Question,Correct,Wrong 1,Answer (wrong)\nq,y,x,z", "prompt answer wrong_option wrong_option", "[y]"},
+		{shiftJIS, "prompt answer", "東京"},
+		{windows1256, "prompt answer", "هنا"},
+
+		// A key that may be a position or a text.
+		{"Question,Option 1,Option 2,Answer\nq,2,1,2", "prompt option option ignore?", ""},
+		{"Question,Option 1,Option 2,Answer\nq,2,1,2\nr,7,8,1", quiz, "[1] [7]"},
+		{"Question,Option 1,Option 2,Answer\nq,2,1,2\nr,7,8,8", "prompt option option answer", "[2] [8]"},
+		{"Question,Option 1,Option 2,Answer,Time limit\nq,2,1,2,5", quiz + " ignore", "[1]"},
+
+		// Columns that may hold wrong options are never accepted.
+		{"Question,Answer 1,Answer 2\nq,x,y", "prompt ignore? ignore?", ""},
+		{"Question,Answer,Answer\nq,x,y", "prompt ignore? ignore?", ""},
+		{"Question,Answer 1,Answer 2,Which?\nq,x,y,2", "prompt ignore? ignore? ignore", ""},
+		{"Question,Answer 1,Answer 2,Correct answer\nq,x,y,last", "prompt ignore? ignore? ignore?", ""},
+		{"Question,Correct answer,Answer 2,Answer 3\nq,x,y,z", "prompt answer ignore? ignore?", "x"},
+		{"Question,Answer,Correct\nq,x,no\nq,y,yes", "prompt ignore? ignore?", ""},
+		{"Question,Answer 1,Correct 1,Answer 2,Correct 2\nq,x,0,y,1", "prompt ignore? ignore? ignore? ignore?", ""},
+		{"Code,Question,Option 1,Option 2,Answer\nQ7,q,x,y,1", "ignore? " + quiz, "[x]"},
+		{"Question,Explanation\nq,because", "prompt solution", ""},
+		{"domanda,risposta\nDove siamo?,Roma", "prompt? ignore?", ""},
+
+		{"Class 5,,\nNr,Frage,Seite\n1,q,4-5\n2-3,r,1-2", "ignore prompt ignore", ""},
+
+		{"Question,Solution\nq,x", "prompt answer", "x"},
+		{"Question,Answer,Accepted answer 2\nq,x,y", "prompt answer answer", "x y"},
+	} {
+		r := mustRead(t, tt.table)
+		if meanings(r) != tt.meanings || accepted(r) != tt.accepted {
+			t.Errorf("%q:\ngot  %s: %s\nwant %s: %s", tt.table, meanings(r), accepted(r), tt.meanings, tt.accepted)
+		}
+		checkResult(t, r)
+	}
+}
+
+func TestUnsurePropertiesAreNotPublished(t *testing.T) {
+	r := mustRead(t, `{"type":"Feature","properties":{"name":"a","answer 1":"SECRET","answer 2":"SECRET"}}`)
+	if strings.Contains(string(r.Document.JSON()), "SECRET") || !strings.Contains(report(r), "unclear") {
+		t.Errorf("got %s\n%s", r.Document.JSON(), report(r))
+	}
+}
+
+func TestChosenColumns(t *testing.T) {
+	const table = "Question,Answer 1,Answer 2,Note\nq,y,x,z"
+	columns, err := ParseColumns("B=answer, c=wrong_option,D=ignore")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := read([]byte(table), Options{Columns: columns})
+	if err != nil || meanings(r) != "prompt answer wrong_option ignore" || accepted(r) != "[y]" || len(r.Notes) > 0 {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+
+	for _, list := range []string{"B", "B=right", "2=answer", "=answer", "ZZZ=answer"} {
+		if _, err := ParseColumns(list); fsm.KindOf(err) != fsm.Invalid {
+			t.Errorf("%s: got %v", list, err)
+		}
+	}
+	if _, err := read([]byte(table), Options{Columns: map[string]Meaning{"E": Hint}}); fsm.KindOf(err) != fsm.Invalid {
+		t.Errorf("a column that the table lacks: got %v", err)
+	}
+}
+
+func TestHeaderNamesAreDistinct(t *testing.T) {
+	for meaning, names := range headerNames {
+		for name := range strings.FieldsSeq(names) {
+			if got := parseHeader(name).meaning; got != meaning {
+				t.Errorf("%s is listed as %s, but read as %q", name, meaning, got)
+			}
+		}
+	}
+}
+
+// workbookOf returns an .xlsx file whose last sheet has the rows. The styles 1 to 4 are a date, a percentage, four
+// digits, and two decimals.
+func workbookOf(t testing.TB, sharedStrings, rows string) []byte {
+	return zipOf(t, txtar.Parse([]byte(`
+-- xl/workbook.xml --
+<workbook xmlns:r="r"><sheets>
+<sheet name="Old" state="hidden" r:id="old"/><sheet name="Cover" r:id="cover"/><sheet name="Quiz" r:id="quiz"/>
+</sheets></workbook>
+-- xl/_rels/workbook.xml.rels --
+<Relationships>
+<Relationship Id="old" Type="r/worksheet" Target="missing.xml"/>
+<Relationship Id="cover" Type="r/worksheet" Target="worksheets/cover.xml"/>
+<Relationship Id="quiz" Type="r/worksheet" Target="/xl/worksheets/quiz.xml"/>
+<Relationship Id="a" Type="r/sharedStrings" Target="sharedStrings.xml"/>
+<Relationship Id="b" Type="r/styles" Target="styles.xml"/>
+</Relationships>
+-- xl/styles.xml --
+<styleSheet><numFmts><numFmt numFmtId="164" formatCode="0000"/></numFmts>
+<cellXfs><xf/><xf numFmtId="14"/><xf numFmtId="9"/><xf numFmtId="164"/><xf numFmtId="2"/></cellXfs></styleSheet>
+-- xl/worksheets/cover.xml --
+<worksheet><sheetData><row><c t="str"><v>Welcome</v></c></row></sheetData></worksheet>
+-- xl/sharedStrings.xml --
+<sst>`+sharedStrings+`</sst>
+-- xl/worksheets/quiz.xml --
+<worksheet><sheetData>`+rows+`</sheetData></worksheet>
+`)).Files...)
+}
+
+// textCells returns cells that do not state their positions.
+func textCells(texts ...string) (cells string) {
+	for _, text := range texts {
+		cells += `<c t="inlineStr"><is><t>` + text + `</t></is></c>`
+	}
+	return cells
+}
+
+// kahootWorkbook has the layout of Kahoot's template. A German Excel has stored the key 1,3 as a number.
+func kahootWorkbook(t testing.TB) []byte {
+	return workbookOf(t, "", `<row r="2"><c r="A2"/>`+textCells("Quiz template")+`</row><row r="8"><c r="A8"/>`+
+		textCells("Question - max 120 characters", "Answer 1 - max 75 characters", "Answer 2 - max 75 characters",
+			"Answer 3 - max 75 characters", "Time limit (sec) – 5, 10, or 20 secs", "Correct answer(s) - choose one")+
+		`</row><row>`+textCells("1", "2*3*4", "24", "234", "XXIV")+`<c r="G9"><v>1.3000000000000001</v></c></row>`+
+		`<row><c><v>2</v></c></row>`)
+}
+
+func TestKahootTemplate(t *testing.T) {
+	inFolder := zipOf(t, txtar.File{Name: "quiz/quiz.xlsx", Data: kahootWorkbook(t)})
+	for _, file := range [][]byte{kahootWorkbook(t), inFolder} {
+		r := mustRead(t, string(file))
+		clues := r.Document.Clues
+		if r.Format != "xlsx" || len(clues) != 1 || clues[0].Title != "Question 1" || clues[0].Prompt != `2\*3\*4` ||
+			accepted(r) != "[24] [XXIV]" || !strings.Contains(report(r), "Old; Cover: the sheet was not imported") {
+			t.Errorf("got\n%s\n%s", r.Document.YAML(), report(r))
+		}
+	}
+}
+
+func TestCellValues(t *testing.T) {
+	const shared = `<si><r><t>東</t></r><r><t>京</t></r><rPh><t>トウキョウ</t></rPh></si><si><t>a_x005F_x0041_</t></si>`
+	for cell, want := range map[string]string{
+		`<c t="s"><v>0</v></c>`:                   "東京",
+		`<c t="s"><v>1</v></c>`:                   "a_x0041_",
+		`<c t="s"><v>2</v></c>`:                   "",
+		`<c><v>1.1000000000000001</v></c>`:        "1.1",
+		`<c s="1"><v>45413</v></c>`:               "2024-05-01",
+		`<c s="2"><v>0.07</v></c>`:                "7%",
+		`<c s="3"><v>42</v></c>`:                  "0042",
+		`<c s="4"><v>47.376912</v></c>`:           "47.376912",
+		`<c t="b"><v>1</v></c>`:                   "TRUE",
+		`<c><f>6*7</f><v>42</v></c>`:              "42",
+		`<c t="e"><f>1/0</f><v>#DIV/0!</v></c>`:   "",
+		`<c r="XFD2" t="str"><v>far away</v></c>`: "",
+	} {
+		rows := "<row>" + textCells("Title", "Answer") + "</row><row>" + textCells("a") + cell + "</row>"
+		if r := mustRead(t, string(workbookOf(t, shared, rows))); accepted(r) != want {
+			t.Errorf("%s: got %q, want %q", cell, accepted(r), want)
+		}
+	}
+}
+
+// TestHostileWorkbooks checks small files that stand for large tables.
+func TestHostileWorkbooks(t *testing.T) {
+	long := fmt.Sprintf("<si><t>%s</t></si>", strings.Repeat("x", 100_000))
+	for name, file := range map[string][]byte{
+		"one text in many cells": workbookOf(t, long, strings.Repeat(`<row><c t="s"><v>0</v></c></row>`, 400)),
+		"cells far to the right": workbookOf(t, "", strings.Repeat(`<row><c r="IV1"><v>1</v></c></row>`, 4000)),
+	} {
+		if _, err := read(file, Options{}); fsm.KindOf(err) != fsm.TooLarge {
+			t.Errorf("%s: got %v, want TooLarge", name, err)
+		}
+	}
+}
+
+// FuzzWorkbook mutates the parts of a workbook, which FuzzRead cannot do through the archive's checksums.
+func FuzzWorkbook(f *testing.F) {
+	f.Add(`<si><t>Option 1</t></si>`, `<row><c t="s"><v>0</v></c>`+textCells("Option 2", "Answer")+
+		`</row><row r="3"><c s="1"><v>1.5</v></c><c r="B3" s="3"><v>7</v></c><c><v>2</v></c></row>`)
+	f.Fuzz(func(t *testing.T, shared, rows string) { fuzzOne(t, workbookOf(t, shared, rows)) })
+}
