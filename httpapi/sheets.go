@@ -117,8 +117,7 @@ func writeSheets(c *call, set *sheets.Set) error {
 
 	h := c.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy",
-		"default-src 'none'; img-src data:; style-src 'unsafe-inline'; frame-ancestors 'none'")
+	h.Set("Content-Security-Policy", sheets.Policy+"; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
 	_, err := page.WriteTo(c.W)
 	return err

@@ -7,7 +7,9 @@ package sheets
 
 import (
 	"cmp"
+	"crypto/sha256"
 	_ "embed"
+	"encoding/base64"
 	"html/template"
 	"io"
 	"net/url"
@@ -103,7 +105,19 @@ func (s *Set) CardPages() [][]Card {
 //go:embed sheets.html
 var source string
 
+// script is the page's only one. It makes the Print button work.
+const script = `document.querySelector("button").onclick = () => print()`
+
+// Policy is the page's Content-Security-Policy. It allows script by its hash, and no request.
+var Policy = func() string {
+	hash := sha256.Sum256([]byte(script))
+	return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" +
+		base64.StdEncoding.EncodeToString(hash[:]) + "'"
+}()
+
 var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
+	"policy":   func() string { return Policy },
+	"script":   func() template.JS { return script },
 	"join":     JoinLink,
 	"station":  StationLink,
 	"warning":  linkProblem,

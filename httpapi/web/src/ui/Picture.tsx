@@ -24,8 +24,14 @@ export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }
   );
 }
 
+interface ThumbnailProps extends Source {
+  video?: boolean;
+  /** Whether to ask the server for a small copy, which it makes only for staff. */
+  small?: boolean;
+}
+
 /** A square preview that opens a Lightbox, or plays a video. */
-export function Thumbnail({ src, alt, video }: Source & { video?: boolean }) {
+export function Thumbnail({ src, alt, video, small }: ThumbnailProps) {
   const [open, setOpen] = useState(false);
   if (video) return <VideoThumbnail src={src} alt={alt} />;
   return (
@@ -36,7 +42,7 @@ export function Thumbnail({ src, alt, video }: Source & { video?: boolean }) {
         aria-label={t.picture.enlarge({ hasDescription: !!alt, description: alt })}
         onClick={() => setOpen(true)}
       >
-        <img src={src} alt="" loading="lazy" />
+        <img src={small ? `${src}${src.includes('?') ? '&' : '?'}thumbnail=true` : src} alt="" loading="lazy" />
       </button>
       {open && <Lightbox src={src} alt={alt} onClose={() => setOpen(false)} />}
     </>

@@ -13,6 +13,7 @@ import { api, body, useAction, useQuery } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { pendingFeature, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
+import { Columns, type ImportedTable } from './Columns';
 import { withDefaults, withForgiving } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
@@ -39,6 +40,7 @@ interface Source {
   offered?: string[];
   /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
   courses?: { file: File; names: string[]; chosen: string };
+  table?: ImportedTable;
 }
 
 const icons: Record<string, LucideIcon | undefined> = {
@@ -156,15 +158,22 @@ async function readSource(file: File, onProgress: (fraction: number) => void): P
   return importFile(file, '', onProgress);
 }
 
-async function importFile(file: File, course: string, onProgress: (fraction: number) => void): Promise<Source> {
-  const query = { name: file.name, course: course || undefined };
-  const { document, files, notes, courses } = await postFile<Schemas['Import']>('/v1/imports', query, file, onProgress);
+async function importFile(
+  file: File,
+  course: string,
+  onProgress: (fraction: number) => void,
+  chosen?: string,
+): Promise<Source> {
+  const query = { name: file.name, course: course || undefined, columns: chosen };
+  const imported = await postFile<Schemas['Import']>('/v1/imports', query, file, onProgress);
+  const { document, files, notes, courses, columns } = imported;
   return {
     heading: words.importing({ name: file.name }),
     document: document as JsonObject,
     files,
     notes,
     courses: courses && { file, names: courses, chosen: course },
+    table: columns && { file, columns },
   };
 }
 
@@ -211,7 +220,7 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
 
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
-  const [{ heading, document: full = {}, files = [], notes = [], archive, courses, offered = [] }, setSource] =
+  const [{ heading, document: full = {}, files = [], notes = [], archive, courses, table, offered = [] }, setSource] =
     useState(source);
   const [languages, setLanguages] = useState(offered.includes(language) ? [language] : offered.slice(0, 1));
   const document = languages.length > 0 ? inLanguages(full, languages) : full;
@@ -275,7 +284,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   return (
     <FormDialog
       title={heading}
-      wide={notes.length > 0 || !!courses}
+      wide={notes.length > 0 || !!courses || !!table}
       action={words.submit}
       disabled={reimport.busy}
       onSubmit={create}
@@ -287,6 +296,12 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
           options={['', ...courses.names].map((value) => ({ value, label: value || words.allCourses }))}
           value={courses.chosen}
           onChange={(course) => reimport.run(async () => setSource(await importFile(courses.file, course, () => {})))}
+        />
+      )}
+      {table && (
+        <Columns
+          table={table}
+          onChange={(chosen) => reimport.run(async () => setSource(await importFile(table.file, '', () => {}, chosen)))}
         />
       )}
       <Alert>{reimport.error}</Alert>

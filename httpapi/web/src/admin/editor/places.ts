@@ -18,6 +18,7 @@ import {
   type Value,
 } from './json';
 
+export { linkIn, parsePoint } from './positions';
 export type { Point };
 
 /** The server's defaults, in meters. They are only drawn, and shown as placeholders. */
@@ -36,17 +37,6 @@ export function rounded({ lat, lon }: Point): Point {
 
 export const samePoint = (a?: Point, b?: Point) => !!a && a.lat === b?.lat && a.lon === b.lon;
 export const formatPoint = (point?: Point) => (point ? `${point.lat}, ${point.lon}` : '');
-
-/** Reads decimal degrees, as map applications copy them: "47.2, 8.5", "47,2 8,5" or "geo:47.2,8.5". */
-export function parsePoint(text: string): Point | undefined {
-  const plain = text.trim().replaceAll('−', '-');
-  const match =
-    /^(?:geo:)?\(?(-?\d+(?:\.\d+)?)°?[\s,;]+(-?\d+(?:\.\d+)?)°?\)?$/.exec(plain) ??
-    /^(-?\d+(?:,\d+)?)[,;]?\s+(-?\d+(?:,\d+)?)$/.exec(plain);
-  if (!match) return undefined;
-  const [lat, lon] = [match[1]!, match[2]!].map((part) => Number(part.replace(',', '.'))) as [number, number];
-  return Math.abs(lat) <= 90 && Math.abs(lon) <= 180 ? { lat, lon } : undefined;
-}
 
 /** Returns the corners of a polygon's outer ring, without the repeated first one. */
 export function cornersOf(polygon: Value): Point[] {

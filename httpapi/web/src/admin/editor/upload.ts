@@ -1,6 +1,6 @@
 import { ApiError, asApiError } from '../../data/api';
 import { credentials } from '../../data/credentials';
-import type { Problem } from '../../data/model';
+import type { Problem, Schemas } from '../../data/model';
 import { apiUrl, languageHeader } from '../data/api';
 
 type Query = Parameters<typeof apiUrl>[1];
@@ -31,9 +31,12 @@ export function postFile<T>(path: string, query: Query, file: Blob, onProgress: 
   });
 }
 
-/** Stores a file of a hunt, and returns its media id. The server removes the metadata of a picture. */
-export async function uploadMedia(hunt: string, file: Blob, onProgress: Progress, picture?: boolean): Promise<string> {
-  return (await postFile<{ id: string }>(`/v1/hunts/${hunt}/media`, { picture }, file, onProgress)).id;
+/** Which metadata the server removes from a file: that of a picture, of whatever has any, or of a page's files. */
+export type Cleaning = 'picture' | 'clean' | 'page';
+
+/** Stores a file of a hunt. Without cleaning, it is kept byte for byte. */
+export function uploadMedia(hunt: string, file: Blob, onProgress: Progress, cleaning?: Cleaning) {
+  return postFile<Schemas['Media']>(`/v1/hunts/${hunt}/media`, cleaning && { [cleaning]: true }, file, onProgress);
 }
 
 /** The end of a zip file that is searched for its directory, which takes about 120 bytes for each file. */

@@ -146,7 +146,7 @@ function Tile({ item, caption, selected, onSelect }: TileProps) {
   return (
     <li className={item.state}>
       {item.media ? (
-        <Thumbnail src={fileUrl(hunt, item.id, item.media)} alt={describe(item)} video={item.form === 'video'} />
+        <Thumbnail small src={fileUrl(hunt, item.id, item.media)} alt={describe(item)} video={item.form === 'video'} />
       ) : (
         <blockquote dir="auto" tabIndex={0}>
           {item.text ?? text.photoErased({ form: item.form ?? 'photo' })}

@@ -190,7 +190,9 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
       player={event.player}
       quote={event.answer ?? event.text ?? event.reason}
     >
-      {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} video={event.form === 'video'} />}
+      {event.media && (
+        <Thumbnail small src={mediaUrl(hunt.id, event.media)} alt={title} video={event.form === 'video'} />
+      )}
       {undone && <Chip>{text.timeline.undone}</Chip>}
       {event.type === 'adjustment' && event.kind !== 'fast_forward' && !undone && (
         <Button aria-label={text.timeline.undoLabel({ what: title })} onClick={undo}>

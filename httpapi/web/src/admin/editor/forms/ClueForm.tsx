@@ -1,4 +1,3 @@
-import { Paperclip } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
@@ -13,7 +12,7 @@ import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
 import { ClueKeys } from './Keys';
-import { MarkdownField, UploadButton } from './media';
+import { AddFiles, MarkdownField } from './media';
 import { OfflineSection, type OfflineProps } from './Offline';
 import { PageSection } from './Page';
 import { PointField } from './place';
@@ -305,13 +304,7 @@ function Files({ at }: { at: Cursor }) {
           </>
         )}
       </f.Items>
-      <p className="small muted">{catalog.uploads.filesHelp}</p>
-      <UploadButton
-        multiple
-        icon={Paperclip}
-        label={catalog.uploads.addFile}
-        onUploaded={(media, { name }) => at.append({ name, media })}
-      />
+      <AddFiles onUploaded={(media, { name }) => at.append({ name, media })} />
     </>
   );
 }

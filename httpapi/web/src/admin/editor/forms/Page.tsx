@@ -26,7 +26,7 @@ export function PageSection({ at }: { at: Cursor }) {
     setFraction(0);
     void action.run(async () => {
       const { packPage } = await import('../bundle');
-      at.set(await uploadMedia(hunt, await packPage(files), setFraction));
+      at.set((await uploadMedia(hunt, await packPage(files), setFraction, 'page')).id);
     });
   }
 

@@ -88,15 +88,18 @@ interface InputProps extends FieldProps {
   attributes?: Pick<ComponentProps<'input'>, 'inputMode' | 'className'> & { type?: string };
 }
 
-export function TextField({ codec = plain, unreadable, verbatim, attributes, placeholder, ...frame }: InputProps) {
+type TextProps = Omit<InputProps, 'unreadable'> & { unreadable?: string | ((text: string) => string) };
+
+export function TextField({ codec = plain, unreadable, verbatim, attributes, placeholder, ...frame }: TextProps) {
   const translation = useTranslation(frame.at);
   const { unreadable: failed, ...typed } = useTyped(translation.at, codec);
   const [editing, setEditing] = useState(false);
+  const advice = typeof unreadable === 'function' ? unreadable(typed.value) : unreadable;
   return (
     <Frame
       {...frame}
       translation={translation}
-      error={failed && !editing ? unreadable : undefined}
+      error={failed && !editing ? advice : undefined}
       control={(common) => (
         <input
           className="input grow"

@@ -1,16 +1,17 @@
 /** Fields that upload files. */
 
-import { CirclePlay, ImagePlus, X, type LucideIcon } from 'lucide-preact';
+import { CirclePlay, ImagePlus, Paperclip, X, type LucideIcon } from 'lucide-preact';
 import { use, useRef, useState } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
 import { Button, IconButton } from '../../../ui/Button';
-import { Alert } from '../../../ui/Callout';
+import { Alert, Callout } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
 import { Markdown } from '../../../ui/Markdown';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { useAction, useHunt } from '../../data';
 import { UserError } from '../../data/errors';
+import { Checkbox } from '../../ui';
 import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
 import { asText } from '../json';
 import { uploadMedia } from '../upload';
@@ -26,6 +27,8 @@ interface Props {
   picture?: boolean;
   /** The types of file to offer, unless it is a picture. */
   accept?: string;
+  /** Whether a picture or a recording keeps its metadata. */
+  unchanged?: boolean;
   multiple?: boolean;
   quiet?: boolean;
   /** Returns what to upload in place of a file. */
@@ -33,17 +36,23 @@ interface Props {
   onUploaded: (media: string, file: File) => void;
 }
 
-export function UploadButton({ icon, label, picture, accept, multiple, quiet, prepare, onUploaded }: Props) {
+export function UploadButton(props: Props) {
+  const { icon, label, picture, accept, unchanged, multiple, quiet, prepare, onUploaded } = props;
   const hunt = useHunt().id;
   const input = useRef<HTMLInputElement>(null);
   const [progress, setProgress] = useState({ name: '', fraction: 0 });
+  const [hevc, setHevc] = useState(false);
   const action = useAction();
 
   async function upload(files: File[]) {
+    const cleaning = picture ? 'picture' : 'clean';
+    setHevc(false);
     for (const file of files) {
       const report = (fraction: number) => setProgress({ name: file.name, fraction });
       report(0);
-      onUploaded(await uploadMedia(hunt, (await prepare?.(file)) ?? file, report, picture), file);
+      const media = await uploadMedia(hunt, (await prepare?.(file)) ?? file, report, unchanged ? undefined : cleaning);
+      if (media.hevc) setHevc(true);
+      onUploaded(media.id, file);
     }
   }
   return (
@@ -71,6 +80,7 @@ export function UploadButton({ icon, label, picture, accept, multiple, quiet, pr
       />
       {action.busy && <UploadProgress {...progress} />}
       <Alert>{action.error}</Alert>
+      {hevc && <Callout tone="warn">{catalog.uploads.hevc}</Callout>}
     </div>
   );
 }
@@ -95,6 +105,18 @@ const recordingKind = (file: File) => /^(audio|video)\//.exec(file.type)?.[1];
 async function checkRecording(file: File): Promise<Blob> {
   if (!recordingKind(file)) throw new UserError(catalog.uploads.notRecording);
   return file;
+}
+
+/** Adds files for teams to download. */
+export function AddFiles({ onUploaded }: Pick<Props, 'onUploaded'>) {
+  const [unchanged, setUnchanged] = useState(false);
+  return (
+    <>
+      <p className="small muted">{catalog.uploads.filesHelp}</p>
+      <Checkbox label={catalog.uploads.keepMetadata} value={unchanged} onChange={setUnchanged} />
+      <UploadButton multiple icon={Paperclip} label={catalog.uploads.addFile} {...{ unchanged, onUploaded }} />
+    </>
+  );
 }
 
 /** A text with pictures and recordings. It has a marker for each upload, which is shown below it. */
@@ -147,7 +169,6 @@ export function MarkdownField(props: FieldProps) {
               <Field
                 label={catalog.uploads.description({ marker: marker(i) })}
                 placeholder={catalog.uploads.descriptionExample}
-                hint={embed.source.includes('#video') ? catalog.uploads.videoHelp : undefined}
                 value={embed.description}
                 onChange={(description) => replace(embed, described(embed, description))}
               >

@@ -5,7 +5,7 @@ import { useAction } from '../../../player/errors';
 import { IconButton } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { Cursor, type Path } from '../json';
-import { formatPoint, parsePoint, pointOf, rounded, type Point } from '../places';
+import { formatPoint, linkIn, parsePoint, pointOf, rounded, type Point } from '../places';
 import { TextField, type Codec } from './fields';
 
 /** Measures the device's position for a tap. A station needs no better fix than a check-in there. */
@@ -32,7 +32,7 @@ interface Props {
   label?: string;
 }
 
-/** Coordinates that are typed, pasted or measured. */
+/** Coordinates that are typed, measured, or pasted, also as a link from a maps app. */
 export function PointField({ path, point, onChange, label = catalog.place.coordinates }: Props) {
   const { busy, error, locate } = useLocate();
   const at = new Cursor(point && { ...point }, [...path, 'lat'], (change, source) =>
@@ -46,7 +46,7 @@ export function PointField({ path, point, onChange, label = catalog.place.coordi
         label={label}
         codec={coordinates}
         placeholder={catalog.place.example}
-        unreadable={catalog.place.unreadable}
+        unreadable={(text) => (linkIn(text) ? catalog.place.noPosition : catalog.place.unreadable)}
       >
         <IconButton icon={LocateFixed} label={catalog.place.useMine} busy={busy} onClick={() => locate(onChange)} />
       </TextField>

@@ -8,7 +8,7 @@ import { Field } from '../../../ui/Field';
 import { Form } from '../../../ui/Form';
 import { api, body, useAction, UserError, useStaff, type Schemas } from '../../data';
 import { useLocate } from '../forms/place';
-import { parsePoint, type Point } from '../places';
+import { linkIn, parsePoint, type Point } from '../places';
 
 /** Any fix will do to find the right town, in meters. */
 const ANY_ACCURACY_M = 50_000;
@@ -27,6 +27,7 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
   async function go() {
     const point = parsePoint(text);
     if (point) return onFound(point);
+    if (linkIn(text)) throw new UserError(catalog.place.noPosition);
     const result = await search(text).catch(() => Promise.reject(new UserError(catalog.map.searchFailed)));
     setFound(result);
     if (result.addresses.length === 0)
