@@ -66,6 +66,7 @@ func TestQuiz(t *testing.T) {
 		if list := h.wantClues("red", "legs", "keys"); list.Ending != "Bye" {
 			t.Errorf("the quiz has not ended: %+v", list)
 		}
+		h.wantText(h.organize("GET", "/teams/red", ""), `"complete":true`)
 		h.guess("blue", "legs", "six")
 		h.guess("blue", "keys", "the pinao")
 		h.wantText(h.organize("GET", "/progress", ""), `"exhausted":true,"spent":true`, `"done":2`)

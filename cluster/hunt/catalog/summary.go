@@ -57,6 +57,7 @@ func overviewOf(d *document.Document) show.Overview {
 		TimePrecision: show.Duration(d.TimePrecision),
 		Languages:     d.Languages,
 		Language:      d.Language(),
+		EndsWithClues: d.EndsWithClues(),
 		HasPrizes:     len(d.Prizes) > 0,
 	}
 

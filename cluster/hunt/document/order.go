@@ -18,6 +18,9 @@ func (d *Document) outsideRounds() Round {
 	return Round{}
 }
 
+// EndsWithClues reports whether the hunt has a natural end after its last clue, as a route or a quiz has.
+func (d *Document) EndsWithClues() bool { return d.Ordered || d.Attempts.Then == "continue" }
+
 // countOutsideRounds returns the number of clues that are in no round.
 func (d *Document) countOutsideRounds() (n int) {
 	for i := range d.Clues {

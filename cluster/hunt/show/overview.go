@@ -39,6 +39,10 @@ type Overview struct {
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
 	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
 
+	// EndsWithClues means that a team is done once it is complete, even without a finish clue: the hunt has a fixed
+	// order, or is a quiz. In other hunts, more clues may be on their way.
+	EndsWithClues bool `json:"ends_with_clues,omitempty"`
+
 	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
 	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact
 	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end

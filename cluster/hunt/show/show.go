@@ -103,6 +103,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 		offers = t.Offers()
 		complete = t.Complete
 	}
+	s.Team.Complete = complete
 
 	// A team that waits for the start of an open hunt must learn when to look again. In a draft, that time would
 	// reveal the schedule.

@@ -30,6 +30,10 @@ type Team struct {
 	// absent in a hunt without keys, in lists, and in the response to a change of the team.
 	Keys *int64 `json:"keys,omitempty"`
 
+	// Complete means that it has solved or spent the finish clue or, in a hunt without one, has no clue left to unlock
+	// or to answer. It is absent in lists, and in the response to a change of the team.
+	Complete bool `json:"complete,omitempty"`
+
 	// JoinedAt is when the first phone joined with the team's code, or when the team registered itself.
 	JoinedAt *fsm.Time `json:"joined_at,omitempty"`
 

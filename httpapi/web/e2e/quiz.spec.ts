@@ -50,6 +50,8 @@ test('a quiz is tried from its lobby to its end, and goes back to draft', async 
   await phone.page.getByRole('link', { name: 'Next clue' }).click();
   await phone.page.getByRole('radio', { name: 'Eight' }).check();
   await button(phone.page, 'Submit choice').click();
+  await expect(phone.page.getByRole('link', { name: /results/i }).first()).toBeVisible();
+  await phone.audit('quiz-done');
   await expect(counts).toContainText(/finished1not joined2/);
   await expect(desk.page.getByRole('button', { name: /^The spider: Wrong/ })).toBeVisible();
 

@@ -25,7 +25,8 @@ export function usePlay() {
   // Once the hunt is closed, teams that have not finished have the ending too.
   const earned =
     !!state.ending && (state.hunt?.state !== 'closed' || !state.clues.some((c) => c.state === 'open' && !c.spent));
-  const finished = clock.state === 'finished' || !!state.team?.finished_at || earned || visited;
+  const through = !!state.hunt?.ends_with_clues && !!state.team?.complete;
+  const finished = clock.state === 'finished' || !!state.team?.finished_at || earned || visited || through;
   // In a hunt without a clock, a team that has finished may go on with its open clues.
   const done = finished && clock.state === 'running' && idle;
   const phase = done ? 'ended' : phases[clock.state];
