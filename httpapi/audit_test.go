@@ -30,6 +30,7 @@ var unaudited = map[string]string{
 	"finishSignIn":     "its actor is the person; TestSingleSignOn checks its record",
 	"signOut":          "it only ends a session",
 	"acceptInvitation": "its actor is the colleague; TestInvitedOrganizer checks its record",
+	"findHunt":         "it only reads",
 	"findRun":          "it only reads",
 	"joinTeam":         "a player does it, and it stores nothing",
 	"claimInboxItem":   "a claim is a lease of two minutes, which the console renews",

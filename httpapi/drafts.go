@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/rehearsal"
 	"cairn/cluster/hunt/show"
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/problem"
@@ -103,7 +104,17 @@ func rehearseHunt(c *call, _ rest.None, in rest.NewRehearsal) (*rest.Rehearsal, 
 	if err != nil {
 		return nil, err
 	}
-	return rehearse.Run(c.Ctx, doc, in.Teams)
+
+	out, err := rehearse.Run(c.Ctx, doc, in.Teams)
+	if err != nil {
+		return nil, err
+	}
+	if c.api.site.LacksHTTPS(c.R) {
+		for _, f := range rehearsal.WithoutHTTPS(doc) {
+			out.Findings = append(out.Findings, rest.Finding(f))
+		}
+	}
+	return out, nil
 }
 
 func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {

@@ -52,6 +52,7 @@ POST H/teams {"id": "red", "name": "The Red Foxes", "division": "juniors"}
 POST H/teams:batch {"id": "blue", "name": "The Blue Jays"}
 POST T/token
 POST T/join_code
+POST /hunts:find {"code": "$CODE"}
 POST H/join {"code": "$CODE", "player": "Ada"}
 POST /session {"token": "$TOKEN"}
 PATCH T {"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestWarningsWithoutHTTPS(t *testing.T) {
-	const doc = `{"id":"h","clues":[{"id":"a","answers":[{"kind":"video"}]}]}`
+	const doc = `{"id":"h","clues":[{"id":"a","answers":[{"kind":"geo","lat":47,"lon":8}]}]}`
 	for _, tt := range []struct {
 		publicURL, origin, forwarded string
 		want                         bool
@@ -25,9 +25,13 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 		{origin: "http://10.0.0.5", publicURL: "http://127.0.0.1:8080"},
 	} {
 		s := newServer(t, func(c *httpapi.Config) { c.Site.PublicURL = tt.publicURL })
-		for _, request := range []string{"POST /v1/hunts:validate", "POST /v1/hunts", "PUT /v1/hunts/h"} {
-			method, path, _ := strings.Cut(request, " ")
-			r := httptest.NewRequest(method, tt.origin+path, strings.NewReader(doc))
+		for _, request := range []struct{ method, path, body string }{
+			{"POST", "/v1/hunts:validate", doc},
+			{"POST", "/v1/hunts:rehearse", `{"document":` + doc + `}`},
+			{"POST", "/v1/hunts", doc},
+			{"PUT", "/v1/hunts/h", doc},
+		} {
+			r := httptest.NewRequest(request.method, tt.origin+request.path, strings.NewReader(request.body))
 			r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
 			r.Header.Set("If-Match", "*")
 			r.Header.Set("X-Forwarded-Proto", tt.forwarded)
@@ -35,7 +39,7 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 			s.ServeHTTP(w, r)
 
 			if got := strings.Contains(w.Body.String(), "has no HTTPS"); got != tt.want || w.Code >= 300 {
-				t.Errorf("%+v: %s: status %d: %s", tt, request, w.Code, w.Body)
+				t.Errorf("%+v: %s: status %d: %s", tt, request.path, w.Code, w.Body)
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func (r row) reads() bool    { return r.method == "GET" || r.method == "HEAD" }
 func (r row) open() bool {
 	return !strings.HasPrefix(r.path, "/v1/") || strings.HasPrefix(r.path, "/v1/session") ||
 		r.path == "/v1/invitations:accept" || strings.HasSuffix(r.path, "/join") ||
-		strings.HasSuffix(r.path, "/runs:find")
+		strings.HasSuffix(r.path, ":find")
 }
 
 func parseMatrix(t *testing.T) (columns []string, rows []row) {

@@ -255,3 +255,23 @@ func TestGeneratedRegistrationCode(t *testing.T) {
 		t.Error("a revoked code has returned")
 	}
 }
+
+func TestRegistrationChecksTheName(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	for _, tt := range []struct {
+		key, body string
+		want      int
+	}{
+		{"1", `{"name":"Night Owls","check_name":true}`, 201},
+		{"1", `{"name":"Night Owls","check_name":true}`, 200}, // a retry finds its own team
+		{"2", `{"name":"night owls","check_name":true}`, 409},
+		{"3", `{"name":"Owls","check_name":true}`, 201},
+		{"4", `{"name":"Night Owls"}`, 201},
+	} {
+		a := s.do(t, "POST", teamsPath, "", tt.body, rest.KeyHeader, longKey(tt.key))
+		if a.status != tt.want || strings.Contains(a.body, `"name_taken"`) != (tt.want == 409) {
+			t.Errorf("%s: %d %s, want %d", tt.body, a.status, a.body, tt.want)
+		}
+	}
+}

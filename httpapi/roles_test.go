@@ -113,6 +113,7 @@ POST   /v1/hunts/maze/teams/red/adjustments             a    f     f    f    f  
 DELETE /v1/hunts/maze/teams/red/adjustments/1           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/timeline                a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/join_code               a    f     f    f    f        y    y      y     f
+POST   /v1/hunts:find                                   n    n     n    n    n        n    n      n     n
 POST   /v1/hunts/maze/join                              n    n     n    n    n        n    n      n     n
 POST   /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
@@ -297,6 +298,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/prizes/mug/awards":     `{"team":"red"}`,
 	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
 	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
+	"POST /v1/hunts:find":                       `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/imports":                          "title,answer\nGate,iron\n",
 	"POST /v1/hunts/maze/colleagues":            `{"name":"Ada","role":"judge"}`,

@@ -1,11 +1,13 @@
 package httpapi_test
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm/controller"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -183,4 +185,41 @@ func TestConcurrentEditsShareNoVoucher(t *testing.T) {
 	}
 	h.setCodes(t, "h-2", `"NEW"`).is(t, 503, "the edit that was overtaken")
 	h.setCodes(t, "h-2", `"NEW"`).is(t, 400, "its retry")
+}
+
+func TestJoinCodeFindsItsHunt(t *testing.T) {
+	s := newServer(t)
+	create := func(id string) {
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, `{"id":"`+id+`","clues":[{"id":"a","answers":["x"]}]}`)
+	}
+	setState := func(id, state string) {
+		s.must(t, nil, "POST", "/v1/hunts/"+id+"/state", apitest.Organizer, `{"state":"`+state+`"}`)
+	}
+	want := func(code string, status int) {
+		t.Helper()
+		a := s.do(t, "POST", "/v1/hunts:find", "", `{"code":"`+code+`"}`)
+		if a.status != status || strings.Contains(a.body, "secret") != (status == 200) {
+			t.Errorf("%s: %d %s, want %d", code, a.status, a.body, status)
+		}
+	}
+	want("7KQ2-M9XD-40TB", 404)
+
+	create("secret")
+	var created rest.TeamCreated
+	s.must(t, &created, "POST", "/v1/hunts/secret/teams", apitest.Organizer, `{"name":"Owls"}`)
+	code := created.Team.JoinCode
+	for i := range teams.MaxSearchedHunts - 1 {
+		create(fmt.Sprint("later-", i))
+	}
+	want(strings.ToLower(code), 200)
+	want("7KQ2-M9XD-40TB", 404)
+	want("owls", 400)
+
+	// One more hunt displaces the oldest, until a hunt is closed.
+	create("last")
+	want(code, 404)
+	setState("last", "closed")
+	want(code, 200)
+	setState("secret", "closed")
+	want(code, 404)
 }

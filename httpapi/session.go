@@ -19,6 +19,7 @@ import (
 
 var sessionRoutes = []route{
 	bind(rest.JoinTeam, joinTeam).after(checkJoinOrigin),
+	bind(rest.FindHunt, findHunt).after(checkJoinOrigin),
 	bind(rest.ReplaceJoinCode, replaceJoinCode),
 	bind(rest.SignIn, signIn).after(checkOrigin),
 	bind(rest.SignOut, signOut).after(checkOrigin),
@@ -75,6 +76,14 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		}
 	}
 	return &out, nil
+}
+
+func findHunt(c *call, _ rest.None, in rest.HuntSearch) (*rest.FoundHunt, error) {
+	id, err := c.game.Teams.FindHunt(c.Ctx, in.Code)
+	if err != nil {
+		return nil, c.ChargeJoin(err)
+	}
+	return &rest.FoundHunt{Hunt: id}, nil
 }
 
 func replaceJoinCode(c *call, _ rest.TeamPath, _ rest.None) (*rest.Team, error) {

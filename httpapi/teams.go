@@ -38,6 +38,7 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 	out, err := c.game.Teams.Register(c.Ctx, c.session, teams.Registration{
 		NewTeam:    team,
 		Code:       in.RegistrationCode,
+		CheckName:  in.CheckName,
 		Key:        c.key,
 		Replayable: c.R.Header.Get(rest.KeyHeader) != "",
 		Address:    c.Holder.Address,

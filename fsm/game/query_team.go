@@ -175,7 +175,14 @@ func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *v
 
 func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	text := strings.ToLower(q.Search)
-	matches := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
+	contains := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
+	matches := func(t *state.Team) bool {
+		if q.WholeName {
+			return strings.EqualFold(t.Name, q.Search)
+		}
+		return contains(string(t.ID)) || contains(t.Name) || contains(t.Division)
+	}
+
 	h := r.hunt
 	if h == nil || q.Limit <= 0 {
 		return nil, nil
@@ -185,7 +192,7 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	v := r.valuer()
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		r.count(teamSteps + (len(id)+len(t.Name)+len(t.Division))/16)
-		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
+		if id != q.After && matches(t) {
 			out = append(out, *h.View(t, r.now()))
 			r.countScore(t)
 			v.ApplyTo(&out[len(out)-1], t)

@@ -21,6 +21,14 @@ func init() {
 	registerEvent[registered](eventKind{number: 1, name: "registered", command: new(CreateTeam), profile: true})
 }
 
+// NameTaken rejects a registration that asks for a name of its own. A partition knows only some of a hunt's teams,
+// so the node that takes the request checks the name.
+var NameTaken = fsm.DeclareKind(215, fsm.KindInfo{
+	Code: "name_taken", Status: 409, Title: "Another team has this name",
+	Help: "The registration asked for a name that no other team has. Join that team with its code, or choose " +
+		"another name.",
+})
+
 // ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
 var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts no more teams")
 

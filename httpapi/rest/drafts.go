@@ -148,7 +148,7 @@ type RehearsalDuration struct {
 // Finding is something that would go wrong in a hunt.
 type Finding struct {
 	// Code is the kind of finding.
-	Code string `json:"code" enum:"stranded,waits_for_staff,needs_signal,late_start_loses,shortcut_wins,no_effect,crowding,too_long"`
+	Code string `json:"code" enum:"stranded,waits_for_staff,needs_signal,late_start_loses,shortcut_wins,no_effect,crowding,too_long,needs_https"`
 	// Clue is the clue that it concerns, if there is one.
 	Clue fsm.ClueID `json:"clue,omitempty"`
 	// Path names the setting to change, as in clues[3].skip. The document may not have that setting yet.

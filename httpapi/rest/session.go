@@ -20,6 +20,14 @@ var (
 		Idempotent: true,
 		Localized:  true,
 	})
+	FindHunt = declare[None, HuntSearch, FoundHunt](Operation{
+		ID: "findHunt", Method: "POST", Path: "/v1/hunts:find", Access: permission.Open,
+		Summary: "Find the hunt that a join code belongs to",
+		Doc: "It searches the 32 hunts that were last created, opened or paused, and are not closed. A wrong " +
+			"code counts toward the same rate limit as in joining.",
+		Errors:     []fsm.Kind{fsm.Forbidden, fsm.NotFound},
+		Idempotent: true,
+	})
 	ReplaceJoinCode = declare[TeamPath, None, Team](Operation{
 		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: permission.Organize,
 		Summary: "Replace a team's join code; its players stay signed in",
@@ -86,4 +94,14 @@ type Joined struct {
 // NewSession is a request to sign a browser in.
 type NewSession struct {
 	Token string `json:"token"` // a bearer token of any role but join
+}
+
+// HuntSearch is a request to find a team's hunt.
+type HuntSearch struct {
+	Code string `json:"code"` // the team's join code
+}
+
+// FoundHunt is the response to HuntSearch.
+type FoundHunt struct {
+	Hunt fsm.HuntID `json:"hunt"` // the id of the hunt
 }

@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
@@ -12,9 +13,11 @@ import (
 var (
 	CreateTeam = declare[HuntPath, NewTeam, TeamCreated](Operation{
 		ID: "createTeam", Method: "POST", Path: huntPath + "/teams", Access: permission.Register,
-		Summary:  "Register a team",
-		Doc:      "The response has the team's token and join code.",
-		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded},
+		Summary: "Register a team",
+		Doc:     "The response has the team's token and join code.",
+		Errors: []fsm.Kind{
+			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
+		},
 		Statuses: createdOnce, Keyed: true,
 	})
 	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
@@ -121,6 +124,10 @@ type NewTeam struct {
 	// may set it. The default is the line number in a batch, and otherwise a hash of the id.
 	Position         uint32 `json:"position,omitempty"`
 	RegistrationCode string `json:"registration_code,omitempty"` // required of a team that registers itself, if the hunt has one
+	// CheckName rejects a team that registers itself with name_taken if another team has its name, in any case. It
+	// guards against a mistake, and guarantees nothing: it misses a registration at the same moment, and has no
+	// effect in a hunt with more than 1,000 teams.
+	CheckName bool `json:"check_name,omitempty"`
 
 	StartsAt  *fsm.Time `json:"starts_at,omitempty"`  // replaces the hunt's start for this team; only organizers may set it
 	TimeLimit string    `json:"time_limit,omitempty"` // a duration that replaces the hunt's limit; only organizers may set it

@@ -78,7 +78,10 @@ func overviewOf(d *document.Document) show.Overview {
 		o.Categories = append(o.Categories, show.Category{ID: category.ID, Title: category.DisplayTitle()})
 	}
 	for i := range d.Clues {
-		o.Dynamic = o.Dynamic || d.Clues[i].Dynamic()
+		c := &d.Clues[i]
+		o.Dynamic = o.Dynamic || c.Dynamic()
+		o.UsesLocation = o.UsesLocation || c.UsesLocation()
+		o.UsesCamera = o.UsesCamera || c.UsesCamera()
 	}
 	return o
 }

@@ -1,60 +1,87 @@
 package document
 
-import "cairn/cluster/hunt/document/answer"
+import (
+	"slices"
 
-// The consequences of plain HTTP, on which browsers allow no location, camera, service worker or cryptography.
+	"cairn/cluster/hunt/document/answer"
+)
+
+// Over plain HTTP, browsers allow no location, live camera, service worker or cryptography. The app replaces the live
+// camera by the phone's camera app, so codes, photos and videos work. What remains are these two consequences.
 const (
 	noCheckIn = "needs the phone's location, which phones do not allow because this server's address has no HTTPS"
-	noVideo   = "needs a video, which phones cannot record because this server's address has no HTTPS"
-	noScanner = "cannot be scanned in the app because this server's address has no HTTPS, so players must use " +
-		"their camera app or type the code"
 	noOffline = "works only while the page stays open, if at all, because this server's address has no HTTPS"
 )
 
-// WarningsWithoutHTTPS returns what players cannot do if they reach the server over plain HTTP. All have the same
-// remedy, so there is one warning for each consequence, at the first setting that has it.
+// WarningsWithoutHTTPS returns what players cannot do if they reach the server over plain HTTP. There is one warning
+// for each consequence, at the first setting that has it.
 func (d *Document) WarningsWithoutHTTPS() (w Problems) {
-	paths := map[string]string{} // by consequence
-	counts := map[string]int{}
-	note := func(consequence string, clue int, field string) {
-		if counts[consequence] == 0 {
-			paths[consequence] = under(at("clues", clue), field)
-		}
-		counts[consequence]++
-	}
-
+	first := ""
+	affected := 0
 	for i := range d.Clues {
-		c := &d.Clues[i]
-		switch {
-		case c.Arrive != nil && c.Arrive.WithinM > 0:
-			note(noCheckIn, i, "arrive")
-		case c.HasKind(answer.Geo):
-			note(noCheckIn, i, "answers")
-		case c.Location != nil && c.Location.RequiredWithinM > 0:
-			note(noCheckIn, i, "location")
-		}
-
-		if c.HasKind(answer.Video) {
-			note(noVideo, i, "answers")
-		}
-
-		if c.ArrivalStation() != "" {
-			note(noScanner, i, "arrive")
-		} else if c.HasKind(answer.Code) {
-			note(noScanner, i, "answers")
+		if field := d.Clues[i].NeedsPosition(); field != "" {
+			if affected == 0 {
+				first = under(at("clues", i), field)
+			}
+			affected++
 		}
 	}
 
-	const advice = "; ask the server's operator to set up HTTPS"
-	for _, consequence := range []string{noCheckIn, noVideo, noScanner} {
-		if n := counts[consequence]; n == 1 {
-			w.add(0, paths[consequence], "%s", consequence+advice)
-		} else if n > 1 {
-			w.add(0, paths[consequence], "%s (%d clues are affected)%s", consequence, n, advice)
-		}
+	const advice = "; use a printed code instead, or play at an address with HTTPS"
+	if affected == 1 {
+		w.add(0, first, "%s", noCheckIn+advice)
+	} else if affected > 1 {
+		w.add(0, first, "%s (%d clues are affected)%s", noCheckIn, affected, advice)
 	}
+
 	if d.Offline != "" {
-		w.add(0, "offline", "%s", noOffline+advice)
+		w.add(0, "offline", "%s", noOffline+"; turn it off, or play at an address with HTTPS")
 	}
 	return w
+}
+
+// NeedsPosition returns the first field that keeps a team from solving the clue without the phone's position:
+// "arrive", "answers" or "location". It returns "" if there is none, as for a check-in beside another answer.
+func (c *Clue) NeedsPosition() string {
+	switch {
+	case c.Arrive != nil && c.Arrive.WithinM > 0:
+		return "arrive"
+	case c.needsCheckIn():
+		return "answers"
+	case c.Location != nil && c.Location.RequiredWithinM > 0:
+		return "location"
+	}
+	return ""
+}
+
+// needsCheckIn reports whether the answers that are not check-ins are too few to solve the clue.
+func (c *Clue) needsCheckIn() bool {
+	if !c.HasKind(answer.Geo) {
+		return false
+	}
+
+	parts := answer.Parts(c.Answers)
+	possible := 0
+	for _, part := range parts {
+		if slices.ContainsFunc(part.Answers, func(i int) bool { return c.Answers[i].Kind != answer.Geo }) {
+			possible++
+		}
+	}
+
+	if c.Require == RequireAll {
+		return possible < len(parts)
+	}
+	return possible < max(c.Require, 1)
+}
+
+// UsesLocation reports whether the app asks for the phone's position at the clue, if only to show the way.
+func (c *Clue) UsesLocation() bool {
+	showsPlace := c.Location != nil && c.Location.Point != nil && c.Location.Show != ShowNone
+	return showsPlace || c.HasKind(answer.Geo) || c.NeedsPosition() != ""
+}
+
+// UsesCamera reports whether the app opens the camera at the clue. A photo does not count: the phone's camera app
+// takes it, which needs no permission.
+func (c *Clue) UsesCamera() bool {
+	return c.ArrivalStation() != "" || c.HasKind(answer.Code) || c.HasKind(answer.Video)
 }

@@ -7,7 +7,8 @@ import (
 
 func TestWarningsWithoutHTTPS(t *testing.T) {
 	const (
-		checkIn = "answers: [{kind: geo, lat: 47, lon: 8}]"
+		geo     = "{kind: geo, lat: 47, lon: 8}"
+		checkIn = "answers: [" + geo + "]"
 		place   = "answers: [x], location: {lat: 47, lon: 8"
 	)
 	for _, tt := range []struct{ fields, clue, path, detail string }{
@@ -18,12 +19,13 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 		{clue: checkIn + "}, {id: b, " + checkIn, path: "clues[0].answers", detail: "2 clues"},
 		{clue: place + "}, arrive: {within_m: 30}", path: "clues[0].arrive", detail: "location"},
 		{clue: place + ", required_within_m: 30}", path: "clues[0].location", detail: "location"},
-		{clue: "answers: [{kind: video}]", path: "clues[0].answers", detail: "video"},
-		{clue: "answers: [{kind: code}]", path: "clues[0].answers", detail: "camera app"},
-		{
-			fields: "stations: [{id: s}]", clue: "answers: [x], arrive: {station: s}",
-			path: "clues[0].arrive", detail: "camera app",
-		},
+		{clue: "answers: [{kind: video}]"},
+		{clue: "answers: [{kind: code}]"},
+		{fields: "stations: [{id: s}]", clue: "answers: [x], arrive: {station: s}"},
+		{clue: "answers: [" + geo + ", x]"},
+		{clue: "answers: [" + geo + ", x, y], require: 2"},
+		{clue: "answers: [" + geo + ", x], require: 2", path: "clues[0].answers", detail: "printed code"},
+		{clue: "answers: [" + geo + ", x, y], require: all", path: "clues[0].answers", detail: "printed code"},
 		{fields: "offline: all", clue: "answers: [x]", path: "offline", detail: "stays open"},
 	} {
 		source := "id: h\nclues: [{id: a, " + tt.clue + "}]\n" + tt.fields

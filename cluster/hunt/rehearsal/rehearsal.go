@@ -44,6 +44,7 @@ const (
 	NoEffect       = "no_effect"        // the ranking ignores a cost or a penalty
 	Crowding       = "crowding"         // many teams reach one station at once
 	TooLong        = "too_long"         // no team can reach the finish within its limit
+	NeedsHTTPS     = "needs_https"      // a clue or offline play does not work over plain HTTP; see WithoutHTTPS
 )
 
 // Team is a team that is expected to play.

@@ -56,6 +56,9 @@ type Overview struct {
 
 	HasPrizes bool `json:"has_prizes,omitempty"` // see listPrizes
 
+	UsesLocation bool `json:"uses_location,omitempty"` // a clue takes the phone's position, or shows the way to a place
+	UsesCamera   bool `json:"uses_camera,omitempty"`   // a clue has a code to scan, or takes a video
+
 	StoppedAt  fsm.Time `json:"stopped_at,omitzero"`  // for organizers of a closed hunt: when it was last open
 	RestoredAt fsm.Time `json:"restored_at,omitzero"` // when it was last restored from a backup, which may have lost play
 }

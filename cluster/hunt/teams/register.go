@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base32"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
@@ -38,6 +40,10 @@ const (
 	wrongCodeWindow = 24 * time.Hour
 	// teamCountTimeout bounds the linearizable read of a hunt's team count, and the wait for its aggregator.
 	teamCountTimeout = time.Second
+
+	// maxNameCheckTeams is the number of teams beyond which names are not checked, because a check visits them all.
+	// In so large a hunt, a team with the same name is probably another one.
+	maxNameCheckTeams = 1000
 )
 
 // The creator of a team. It is hashed into the stored idempotency key, so that a
@@ -70,6 +76,8 @@ type Registration struct {
 	NewTeam
 	Code string // the hunt's registration code, if it has one
 	Key  string // idempotency key
+	// CheckName rejects a self-registration with game.NameTaken if another team has its name; see nameIsTaken.
+	CheckName bool
 	// Address identifies the client for the limit of wrong codes.
 	Address string
 	// Replayable is true if the client chose the key, so the request may be a retry.
@@ -245,8 +253,12 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 	refund, rejection := r.checkAndCharge()
 	if rejection != nil {
 		out, err = r.replay(ctx, rejection)
-	} else if out, err = r.createIfRoom(ctx); createdNothing(out, err) {
-		refund()
+	} else {
+		// A name that is taken stays charged, so that a stranger cannot try names faster than it can register.
+		out, err = r.createIfRoom(ctx)
+		if createdNothing(out, err) && fsm.KindOf(err) != game.NameTaken {
+			refund()
+		}
 	}
 
 	switch {
@@ -333,9 +345,12 @@ func (r *selfRegistration) createIfRoom(ctx context.Context) (out *TeamWithToken
 	if err != nil {
 		return nil, err
 	}
-	if limit := r.session.Hunt().Document.TeamLimit(); count.add(1) > int64(limit) {
+	teams := count.add(1)
+	if limit := r.session.Hunt().Document.TeamLimit(); teams > int64(limit) {
 		out, err = r.replay(ctx,
 			fsm.Errorf(fsm.Conflict, "the hunt is full (max_teams is %d); ask the organizers for a team", limit))
+	} else if r.in.CheckName && teams-1 <= maxNameCheckTeams && r.nameIsTaken(ctx) {
+		out, err = r.replay(ctx, errNameTaken) // the team that has the name may be this request's own
 	} else {
 		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}
@@ -343,6 +358,21 @@ func (r *selfRegistration) createIfRoom(ctx context.Context) (out *TeamWithToken
 		count.add(-1)
 	}
 	return out, err
+}
+
+var errNameTaken = fsm.Errorf(game.NameTaken, "another team has this name; join it with its code, or choose another")
+
+// nameIsTaken reports whether a team of the hunt is known to have the new team's name. Names need not be unique, so
+// a partition that cannot be read does not stop the registration.
+func (r *selfRegistration) nameIsTaken(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, teamCountTimeout)
+	defer cancel()
+	query := view.ListTeams{Search: r.cmd.Name, WholeName: true, Limit: 1}
+	lists, _, _ := call.ReadAll(ctx, r.service.engine, r.session.Scope(), engine.Default, query)
+
+	// An older node also returns a team whose name only contains the text.
+	hasName := func(t view.Team) bool { return strings.EqualFold(t.Name, r.cmd.Name) }
+	return slices.ContainsFunc(slices.Concat(lists...), hasName)
 }
 
 // replay returns the team if this very command created it earlier, and otherwise rejection.

@@ -5,10 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -93,23 +90,9 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		runs = []controller.Hunt{{ID: id}}
 	}
 
-	found := make([]bool, min(len(runs), maxJoinRuns))
-	var reads errgroup.Group
-	for i := range found {
-		reads.Go(func() error {
-			_, err := ByJoinCode(ctx, s.engine, fsm.HuntRef{ID: runs[i].ID, Incarnation: runs[i].Incarnation}, code)
-			found[i] = err == nil
-			return call.IgnoreNotFound(err)
-		})
+	refs := make([]fsm.HuntRef, min(len(runs), maxJoinRuns))
+	for i := range refs {
+		refs[i] = fsm.HuntRef{ID: runs[i].ID, Incarnation: runs[i].Incarnation}
 	}
-	err = reads.Wait()
-
-	// A run that has the code is the result, even if the partition of another could not be read.
-	if i := slices.Index(found, true); i >= 0 {
-		return runs[i].ID, nil
-	}
-	if err != nil {
-		return "", err
-	}
-	return "", fsm.Errorf(fsm.NotFound, "no run has a team with this join code")
+	return s.huntWithCode(ctx, refs, code)
 }

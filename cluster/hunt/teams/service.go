@@ -29,6 +29,7 @@ type Service struct {
 
 	teamCounts *aggregate.Shared[struct{}, teamCount]
 	wrongCodes *admission.RateLimiter // see maxWrongCodes
+	recent     recentHunts
 }
 
 // New returns the service of a node.

@@ -266,6 +266,8 @@ type ListTeams struct {
 	Search string     `cbor:"1,keyasint,omitempty"` // a part of the id, name or division, in any case
 	After  fsm.TeamID `cbor:"2,keyasint,omitempty"`
 	Limit  int        `cbor:"3,keyasint,omitempty"`
+	// WholeName lists only the teams whose name equals Search, in any case. Nodes below level 3 ignore it.
+	WholeName bool `cbor:"215,keyasint,omitempty"`
 }
 
 func (ListTeams) Number() Number[[]Team] { return 3 }

@@ -77,7 +77,7 @@ func StationLink(app, code string) string { return app + "/c#" + url.PathEscape(
 func LinkWarning(link string) string {
 	return map[string]string{
 		"unreachable": "which phones cannot reach",
-		"insecure":    "where phones allow no scanner, location or offline play, because it is not HTTPS",
+		"insecure":    "where phones allow no location or offline play, because it is not HTTPS",
 		"local":       "which is not HTTPS, and works only on this network while the server keeps that address",
 		"temporary":   "a tunnel's random name, which will stop working when the tunnel restarts",
 	}[linkProblem(link)]

@@ -78,6 +78,7 @@ var bodies = map[*rest.Operation]string{
 	rest.SetBudget.Operation:      `{"bytes":268435456}`,
 	rest.FreezeHunt.Operation:     `{}`,
 	rest.CreateRun.Operation:      `{}`,
+	rest.FindHunt.Operation:       `{"code":"$join_code"}`,
 	rest.FindRun.Operation:        `{"join_code":"$join_code"}`,
 	rest.RejudgeHunt.Operation:    `{"revoke":true}`,
 	rest.PreviewResults.Operation: `{"rejudge":{"clue":"text","accept":"no"}}`,

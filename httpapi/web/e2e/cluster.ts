@@ -24,6 +24,8 @@ export class Cluster {
   readonly proxy = new Proxy();
   /** The public URL, without a trailing slash. */
   url = '';
+  /** The host that the nodes put into links and QR codes. */
+  publicHost = '127.0.0.1';
   adminToken = '';
   env = process.env;
   private readonly nodes: Node[] = [];
@@ -135,7 +137,8 @@ export class Cluster {
 
   private spawn(name: string, args: string[]): ChildProcess {
     const log = openSync(join(this.dir, `${name}.log`), 'a');
-    const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${this.url}`];
+    const publicUrl = this.url.replace('127.0.0.1', this.publicHost);
+    const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${publicUrl}`];
     return spawn(binary, [...args, ...common], { stdio: ['ignore', log, log], env: this.env });
   }
 

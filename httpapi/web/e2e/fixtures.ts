@@ -18,8 +18,9 @@ type NewOrganizer = (
 
 const PER_WORKER = { scope: 'worker', timeout: 300_000 } as const;
 
-async function withCluster(single: boolean, use: (cluster: Cluster) => Promise<void>): Promise<void> {
+async function withCluster(single: boolean, use: (cluster: Cluster) => Promise<void>, host?: string): Promise<void> {
   const cluster = new Cluster();
+  if (host) cluster.publicHost = host;
   try {
     await cluster.start(single);
     await use(cluster);
@@ -63,5 +64,6 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
   },
 });
 
-/** Returns a `test` that has a new single node to itself. */
-export const onEmptyServer = () => test.extend({ cluster: [({}, use) => withCluster(true, use), PER_WORKER] });
+/** Returns a `test` that has a new single node to itself. Its links and QR codes may name another host. */
+export const onEmptyServer = (publicHost?: string) =>
+  test.extend({ cluster: [({}, use) => withCluster(true, use, publicHost), PER_WORKER] });

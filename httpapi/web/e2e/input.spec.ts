@@ -3,7 +3,6 @@
 import type { Page } from '@playwright/test';
 import { writeFileSync } from 'node:fs';
 import { renderSVG } from 'uqr';
-import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
 import { button, chooseFile, createHunt, join, picture, verdicts } from './player';
 
@@ -22,7 +21,7 @@ function scanPicture(page: Page, text: string): Promise<void> {
   return chooseFile(page, 'Use a picture', Buffer.from(svg), 'image/svg+xml');
 }
 
-test('denied permissions and a page without HTTPS are explained', async ({ cluster, device }) => {
+test('denied permissions are explained', async ({ cluster, device }) => {
   const code = await createHunt(cluster, { id: 'denied', clues });
   const phone = await device('denied', { permissions: [] });
   const { page } = phone;
@@ -38,12 +37,6 @@ test('denied permissions and a page without HTTPS are explained', async ({ clust
   await button(page, 'Type the code').click();
   await expect(page.getByRole('textbox', { name: 'Station code' })).toBeFocused();
   await expect(page.getByRole('textbox', { name: 'Station code' })).toHaveAttribute('spellcheck', 'false');
-
-  await page.goto(`${cluster.url.replace('127.0.0.1', LAN_HOST)}/h/denied/join#${code}`);
-  await button(page, 'Join team').click();
-  await page.getByRole('link', { name: 'The pier' }).click();
-  await button(page, 'I am here').click();
-  await expect(page.getByRole('alert')).toContainText('Location needs a secure (https) address');
   expect(await verdicts(cluster, 'denied')).toEqual([]);
 });
 

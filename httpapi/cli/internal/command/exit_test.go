@@ -22,7 +22,7 @@ func TestExitCodes(t *testing.T) {
 		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, game.HintNotAvailable: 4,
 		fsm.RateLimited: 4,
 		fsm.PoorFix:     4, fsm.NotThere: 4, fsm.NotArrived: 4, game.NotEnoughKeys: 4,
-		game.SkipNotAvailable: 4, fsm.ClueClosed: 4, game.WouldFinish: 4, fsm.BudgetExceeded: 4,
+		game.SkipNotAvailable: 4, fsm.ClueClosed: 4, game.WouldFinish: 4, fsm.BudgetExceeded: 4, game.NameTaken: 4,
 		fsm.Overloaded: 5, fsm.Unavailable: 5,
 		fsm.OutcomeUnknown: 6,
 		fsm.Stale:          1, fsm.NotLeader: 1, fsm.Moved: 1, // never leave the cluster

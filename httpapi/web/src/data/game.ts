@@ -116,12 +116,22 @@ export class Game {
     void this.current?.outbox.flush();
   };
 
-  /** Creates a team in a hunt with open registration, and joins it. A visitor has no name. */
+  /**
+   * Creates a team in a hunt with open registration, and joins it. A visitor has no name. The error is name_taken if
+   * another team has the name.
+   */
   register = async (team: { name?: string; division?: string; registration_code?: string }, player: string) => {
     const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
     this.registrations.set(JSON.stringify(team), key);
     const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
-    const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', { params, body: team })));
+    const create = (check_name?: true) =>
+      this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, check_name } })));
+
+    // During an upgrade, the request may reach an older node, which rejects a field that it does not know.
+    const created = await create(team.name ? true : undefined).catch((error: unknown) => {
+      if (!team.name || asApiError(error).code !== 'invalid') throw error;
+      return create();
+    });
     await this.join(created.team.join_code ?? '', player);
     this.registrations.clear();
   };

@@ -1,4 +1,4 @@
-import { Compass, Trophy } from 'lucide-preact';
+import { Trophy } from 'lucide-preact';
 import { useEffect, useMemo, useState } from 'preact/compat';
 import { api, body } from '../data/api';
 import { useNow } from '../data/live';
@@ -8,8 +8,8 @@ import { phaseOf, type Phase } from '../data/phase';
 import { format, t } from '../i18n';
 import { Button } from '../ui/Button';
 import { Alert, Chip, type Tone } from '../ui/Callout';
-import { Empty, Loading } from '../ui/Empty';
 import { Mark } from '../ui/Mark';
+import { CodeForm } from './CodeForm';
 import './home.css';
 import { summary } from './summary';
 
@@ -50,14 +50,9 @@ export function Home() {
         <h1>{t.common.product}</h1>
         <p className="muted">{t.home.tagline}</p>
       </header>
-      <main className="stack">
+      <main className="stack loose">
+        <CodeForm />
         {cards.length > 0 && <ul className="hunts plain">{cards}</ul>}
-        {cards.length === 0 && status === 'loading' && <Loading />}
-        {cards.length === 0 && status === 'loaded' && (
-          <Empty icon={Compass} title={t.home.empty}>
-            {t.home.emptyHelp}
-          </Empty>
-        )}
         {status === 'failed' && <Alert>{t.home.unreachable}</Alert>}
         {(status === 'failed' || list?.next) && (
           <Button busy={status === 'loading'} onClick={loadMore}>

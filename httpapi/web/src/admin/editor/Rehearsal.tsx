@@ -9,8 +9,9 @@ import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { href, Link } from '../../ui/router';
 import { errorMessage, readHunt, type Team } from '../data';
+import { NeedsLocation, needsLocation } from '../live/NeedsLocation';
 import type { Check } from './editor';
-import { pathOf, settingLink, type Rehearsal } from './findings';
+import { pathOf, settingLink, type Finding, type Rehearsal } from './findings';
 import { itemsOf } from './items';
 import type { JsonObject } from './json';
 import { settingName } from './names';
@@ -104,12 +105,18 @@ export function RehearsalFindings({ hunt }: { hunt: string }) {
     return [stored.hunt.document as JsonObject, teams];
   });
   const link = (path: string, name: string) => <Link to={settingLink(hunt, outcome.document!, path)}>{name}</Link>;
-  return <Report {...outcome} link={link} />;
+  return (
+    <>
+      <NeedsLocation findings={outcome.rehearsal?.findings ?? []} onChanged={outcome.repeat} />
+      <Report {...outcome} link={link} shownElsewhere={needsLocation} />
+    </>
+  );
 }
 
 interface ReportProps extends Outcome {
   repeat: () => void;
   link: (path: string, name: string) => ReactNode;
+  shownElsewhere?: (finding: Finding) => boolean;
 }
 
 /** Returns a duration in whole minutes, or "" for 0, which stands for an unknown one. */
@@ -118,7 +125,7 @@ function roughly(duration: string): string {
   return minutes > 0 ? format.duration(minutes * 60_000) : '';
 }
 
-function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) {
+function Report({ document = {}, rehearsal, error, repeat, link, shownElsewhere }: ReportProps) {
   if (error) {
     return (
       <Callout tone="neutral" title={words.failed}>
@@ -134,14 +141,14 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
       </p>
     );
   }
-  const { findings, duration, incomplete } = rehearsal;
+  const { duration, incomplete } = rehearsal;
+  const findings = rehearsal.findings.filter((finding) => !shownElsewhere?.(finding));
   const fast = roughly(duration.fast);
   const slow = roughly(duration.slow);
   return (
     <div className="stack tight">
-      {findings.length === 0 ? (
-        <Callout tone={incomplete ? 'neutral' : 'good'}>{words.clean}</Callout>
-      ) : (
+      {rehearsal.findings.length === 0 && <Callout tone={incomplete ? 'neutral' : 'good'}>{words.clean}</Callout>}
+      {findings.length > 0 && (
         <>
           <strong>{words.found({ n: findings.length })}</strong>
           <ul className="plain stack tight" aria-label={words.findings}>

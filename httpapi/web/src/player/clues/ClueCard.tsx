@@ -78,6 +78,7 @@ export function ClueCards({ clues, position, numbers }: Props) {
   const path = usePath();
   const solver = solvers(timeline);
   const queued = new Set(useEntries().flatMap((entry) => (entry.status === 'queued' ? [entry.clue] : [])));
+  const onlyOneOpen = phase === 'playing' && all.filter(isOpen).length === 1;
   // The clues that the team had from the start are not marked as new.
   const start = Math.min(...all.map((clue) => Date.parse(clue.unlocked_at ?? '') || 0));
   const isNew = (clue: Clue) =>
@@ -96,6 +97,7 @@ export function ClueCards({ clues, position, numbers }: Props) {
               to={to}
               className="clue-card"
               data-open={isOpen(clue)}
+              data-only={isOpen(clue) && onlyOneOpen}
               aria-current={to === path ? 'page' : undefined}
             >
               <span className={`stone tone-${tone}`}>

@@ -17,6 +17,7 @@ import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
+import { Excerpt } from './Excerpt';
 import { Story } from './Story';
 import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
 
@@ -37,12 +38,6 @@ export function ClueList() {
             <bdi>{team.visitor ? t.visit.title : team.name}</bdi>
           </p>
           <Title>{hunt.title}</Title>
-          {hunt.description && !begun && (
-            <details className="disclosure">
-              <summary>{t.lobby.about}</summary>
-              <Markdown text={hunt.description} />
-            </details>
-          )}
         </div>
         <CodeBox />
       </div>
@@ -61,6 +56,12 @@ export function ClueList() {
         </Boundary>
       )}
       <Rounds />
+      {hunt.description && !begun && (
+        <details className="disclosure">
+          <summary>{t.lobby.about}</summary>
+          <Markdown text={hunt.description} />
+        </details>
+      )}
     </div>
   );
 }
@@ -124,7 +125,7 @@ function RoundSection({
           </span>
         </div>
         <Progress value={solved} max={needed ?? total} />
-        {round?.description && !brief && clues.some(isOpen) && <Markdown text={round.description} />}
+        {round?.description && !brief && clues.some(isOpen) && <Excerpt text={round.description} />}
       </div>
       <ClueCards clues={clues} position={position} />
       {locked > 0 && !brief && (

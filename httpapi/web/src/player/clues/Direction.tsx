@@ -1,13 +1,13 @@
-import { Compass, ExternalLink, LocateFixed, Map, MapPin, Navigation2 } from 'lucide-preact';
+import { Compass, ExternalLink, LocateFixed, Map, MapPin, MapPinOff, Navigation2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
-import { Alert } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { compassAccess, useHeading } from '../device/compass';
 import { COARSE_ACCURACY_M } from '../device/locator';
-import { locator, usePosition } from '../device/position';
+import { hasLocation, locator, usePosition } from '../device/position';
 import { bearing, compassPoint, distance } from '../geometry';
 import type { Place } from './summary';
 
@@ -67,7 +67,7 @@ export function PlacePanel({ clue, place }: { clue: Clue; place?: Place }) {
           </strong>
           {place && !error && <PositionStatus />}
         </div>
-        {place && !allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={ask} />}
+        {place && hasLocation && !allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={ask} />}
         <Link
           to={`map/${clue.id}`}
           className="button secondary square"
@@ -93,12 +93,23 @@ export function PlacePanel({ clue, place }: { clue: Clue; place?: Place }) {
 /** The accuracy of the position, or why there is none. */
 export function PositionStatus() {
   const { fix, allowed, error } = usePosition(true);
-  if (!allowed && !error) return null;
+  if (!hasLocation || (!allowed && !error)) return null;
   return (
     <p className="muted small">
       {error && t.position.errors[error]}
       {!error && (fix ? t.position.accuracy({ accuracy: format.distance(fix.accuracy_m) }) : t.position.locating)}
       {fix && fix.accuracy_m >= COARSE_ACCURACY_M && `. ${t.position.errors.coarse}`}
     </p>
+  );
+}
+
+/** Says that a clue needs a position at an address that allows none. It is no error, because no player can fix it. */
+export function NoLocation() {
+  return (
+    <div role="status">
+      <Callout tone="info" icon={MapPinOff}>
+        {t.position.errors.insecure}
+      </Callout>
+    </div>
   );
 }

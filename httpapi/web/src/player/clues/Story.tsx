@@ -7,9 +7,11 @@ import { useEntries } from '../guess/entries';
 import { usePlay } from '../usePlay';
 import { useSeenClues } from './ClueCard';
 import './clues.css';
+import { Excerpt } from './Excerpt';
+import { isOpen } from './summary';
 
-/** A part of the story, unless its text is empty. */
-export function Chapter({ title, text }: { title?: string; text?: string }) {
+/** A part of the story, unless its text is empty. A brief one shows its first lines, and the rest on request. */
+export function Chapter({ title, text, brief }: { title?: string; text?: string; brief?: boolean }) {
   if (!text) return null;
   return (
     <section className="card chapter stack tight">
@@ -18,24 +20,24 @@ export function Chapter({ title, text }: { title?: string; text?: string }) {
           <bdi>{title}</bdi>
         </h2>
       )}
-      <Markdown text={text} />
+      {brief ? <Excerpt text={text} /> : <Markdown text={text} />}
     </section>
   );
 }
 
-export function Intro() {
-  return <Chapter title={t.story.intro} text={usePlay().intro} />;
+export function Intro({ brief = false }) {
+  return <Chapter title={t.story.intro} text={usePlay().intro} brief={brief} />;
 }
 
 /** A visitor goes straight to a clue, so the intro is above the first one that the phone opens. */
 export function VisitorIntro({ clue }: { clue: string }) {
   const [[first = clue]] = useSeenClues();
-  return usePlay().team.visitor && first === clue ? <Intro /> : null;
+  return usePlay().team.visitor && first === clue ? <Intro brief /> : null;
 }
 
 /** The parts of the story that are new to this phone. The earlier ones can be read again. */
 export function Story() {
-  const { intro, ending, clues, awaitsJudge } = usePlay();
+  const { intro, ending, clues, awaitsJudge, phase } = usePlay();
   const [seen] = useSeenClues();
   const entries = useEntries();
   const [open, setOpen] = useState(false);
@@ -56,8 +58,9 @@ export function Story() {
     { id: ' ending', title: t.story.ending, text: ending, isNew: true },
   ].filter(({ text }) => text);
   const earlier = chapters.filter(({ isNew }) => !isNew);
+  const hasTask = phase !== 'ended' && clues.some(isOpen);
   const render = (list: typeof chapters) =>
-    list.map(({ id, title, text }) => <Chapter key={id} title={title} text={text} />);
+    list.map(({ id, title, text, isNew }) => <Chapter key={id} title={title} text={text} brief={isNew && hasTask} />);
   if (chapters.length === 0 && !awaitsJudge) return null;
   return (
     <div className="stack">

@@ -3,9 +3,11 @@ import { flushSync, lazy, useRef, useState, type ComponentProps } from 'preact/c
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
+import { FileButton } from '../../ui/FileButton';
 import { Boundary } from '../frame/Boundary';
 import { parseLink } from '../links';
 import { useLinkBases } from '../openedLinks';
+import { hasLiveCamera } from './camera';
 
 const Viewfinder = lazy(() => import('./Viewfinder'));
 
@@ -15,9 +17,13 @@ interface Props extends ComponentProps<typeof Button> {
   onCode: (code: string) => void;
 }
 
-/** Opens the scanner. If the player chooses to type instead, the text field of the button's form gets the focus. */
+/**
+ * Opens the scanner or, over plain HTTP, the phone's camera app. If the player chooses to type instead, the text field
+ * of the button's form gets the focus.
+ */
 export function ScanButton({ expect, onCode, ...rest }: Props) {
   const [open, setOpen] = useState(false);
+  const [picture, setPicture] = useState<File>();
   const button = useRef<HTMLButtonElement>(null);
   const bases = useLinkBases();
 
@@ -33,13 +39,22 @@ export function ScanButton({ expect, onCode, ...rest }: Props) {
     button.current?.form?.querySelector<HTMLInputElement>('input.input')?.focus();
   }
 
+  function onPicture(file: File) {
+    setPicture(file);
+    setOpen(true);
+  }
+
   return (
     <>
-      <Button ref={button} icon={ScanLine} onClick={() => setOpen(true)} {...rest} />
+      {hasLiveCamera ? (
+        <Button ref={button} icon={ScanLine} onClick={() => setOpen(true)} {...rest} />
+      ) : (
+        <FileButton capture ref={button} icon={ScanLine} onFile={onPicture} {...rest} />
+      )}
       {open && (
         <Dialog full title={t.scanner.title} onClose={() => setOpen(false)}>
           <Boundary>
-            <Viewfinder onText={onText} onType={onType} />
+            <Viewfinder picture={picture} onText={onText} onType={onType} />
           </Boundary>
         </Dialog>
       )}

@@ -1,12 +1,12 @@
-import { Flashlight, ImageUp, Keyboard } from 'lucide-preact';
+import { Camera, Flashlight, ImageUp, Keyboard } from 'lucide-preact';
 import QrScanner from 'qr-scanner';
 import { useEffect, useEffectEvent, useRef, useState } from 'preact/compat';
 import { t } from '../../i18n';
-import { Button, IconButton } from '../../ui/Button';
-import { Alert } from '../../ui/Callout';
+import { Button, IconButton, Spinner } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
-import { closeCamera, openCamera } from './camera';
-import { shrinkPhoto } from './photo';
+import { closeCamera, hasLiveCamera, openCamera } from './camera';
+import { findCode } from './qr';
 import './viewfinder.css';
 
 interface Props {
@@ -15,14 +15,17 @@ interface Props {
   onType: () => void;
   /** The label of the button that calls onType. */
   typeLabel?: string;
+  /** A picture to read at once. */
+  picture?: File;
 }
 
 /** Reads QR codes from the camera or from a picture. It is loaded on demand. */
-export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type }: Props) {
+export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type, picture }: Props) {
   const video = useRef<HTMLVideoElement>(null);
   const [cameraError, setCameraError] = useState<string>();
   const [rejection, setRejection] = useState<string>();
   const [torch, setTorch] = useState<{ scanner: QrScanner; on: boolean }>();
+  const [file, setFile] = useState(picture);
   const accepted = useRef(false);
 
   function read(text: string) {
@@ -31,9 +34,10 @@ export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type 
     accepted.current = !message;
     setRejection(message);
   }
-  const onFrame = useEffectEvent(read);
+  const onRead = useEffectEvent(read);
 
   useEffect(() => {
+    if (!hasLiveCamera) return undefined;
     const element = video.current!;
     let scanner: QrScanner | undefined;
     let closed = false;
@@ -42,7 +46,7 @@ export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type 
       const stream = await openCamera();
       if (closed) return closeCamera(stream);
       element.srcObject = stream;
-      scanner = new QrScanner(element, ({ data }) => onFrame(data), { maxScansPerSecond: 8, onDecodeError() {} });
+      scanner = new QrScanner(element, ({ data }) => onRead(data), { maxScansPerSecond: 8, onDecodeError() {} });
       await scanner.start().catch(() => Promise.reject(new Error(t.camera.unavailable)));
       if (await scanner.hasFlash()) setTorch({ scanner, on: false });
     }
@@ -53,16 +57,17 @@ export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type 
     };
   }, []);
 
-  async function readFile(file: File) {
-    try {
-      const picture = await shrinkPhoto(file);
-      const result = await QrScanner.scanImage(picture, { returnDetailedScanResult: true }).catch(() => undefined);
-      if (result) read(result.data);
-      else setRejection(t.scanner.notFound);
-    } catch (error) {
-      setRejection((error as Error).message);
-    }
-  }
+  // Another picture, or closing the scanner, ends the search in this one.
+  useEffect(() => {
+    if (!file) return undefined;
+    const stop = new AbortController();
+    setRejection(undefined);
+    void findCode(file, stop.signal)
+      .then((text) => stop.signal.aborted || (text ? onRead(text) : setRejection(t.scanner.notFound)))
+      .catch((error: Error) => stop.signal.aborted || setRejection(error.message))
+      .finally(() => stop.signal.aborted || setFile(undefined));
+    return () => stop.abort();
+  }, [file]);
 
   function toggleTorch({ scanner }: { scanner: QrScanner }) {
     scanner.toggleFlash().then(
@@ -71,13 +76,21 @@ export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type 
     );
   }
 
+  const problem = file ? undefined : (rejection ?? cameraError);
   return (
     <>
-      <div className="viewfinder" data-failed={cameraError ? '' : undefined}>
-        <video ref={video} muted playsInline aria-hidden="true" />
+      <div className="viewfinder" data-still={cameraError || !hasLiveCamera ? '' : undefined}>
+        {hasLiveCamera && <video ref={video} muted playsInline aria-hidden="true" />}
         <div className="viewfinder-message">
-          <Alert>{rejection ?? cameraError}</Alert>
-          {!rejection && !cameraError && <p className="center">{t.scanner.aim}</p>}
+          {problem && (
+            <div role="alert">
+              <Callout tone="warn">{problem}</Callout>
+            </div>
+          )}
+          <p className="row" role="status">
+            {file && <Spinner />}
+            {file ? t.scanner.reading : !problem && (hasLiveCamera ? t.scanner.aim : t.scanner.takeHelp)}
+          </p>
         </div>
         {torch && (
           <IconButton
@@ -88,8 +101,13 @@ export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type 
           />
         )}
       </div>
+      {!hasLiveCamera && (
+        <FileButton capture variant="primary" icon={Camera} onFile={setFile}>
+          {t.scanner.take}
+        </FileButton>
+      )}
       <div className="pair">
-        <FileButton icon={ImageUp} onFile={readFile}>
+        <FileButton icon={ImageUp} onFile={setFile}>
           {t.scanner.file}
         </FileButton>
         <Button icon={Keyboard} onClick={onType}>

@@ -1,6 +1,13 @@
-/** The sound and the vibration of an arrival. */
+/** The sound and the vibration of an arrival, a solve and the finish. */
 
-const NOTES_HZ = [659, 784, 1047];
+const [C5, E5, G5, C6, E6] = [523, 659, 784, 1047, 1319];
+
+/** Notes in hertz, and the alternating milliseconds of vibration and rest. */
+const SIGNALS = {
+  arrival: { notes: [E5, G5, C6], vibration: [150, 80, 150] },
+  solve: { notes: [G5, C6, E6], vibration: [30, 60, 60] },
+  finish: { notes: [C5, E5, G5, C6, G5, C6, E6], vibration: [80, 60, 80, 60, 250] },
+};
 const NOTE_S = 0.14;
 const FADE_S = 0.5;
 
@@ -17,12 +24,15 @@ export function prepareChime(): void {
     .catch(() => {});
 }
 
-export function chime(): void {
-  navigator.vibrate?.([150, 80, 150]); // Safari has none
+export function chime(signal: keyof typeof SIGNALS): void {
+  const { notes, vibration } = SIGNALS[signal];
+  // Safari has no vibration, and Chrome logs an error for one before the first tap.
+  if (navigator.userActivation?.hasBeenActive !== false) navigator.vibrate?.(vibration);
+
   const context = audio;
   if (!context) return;
   context.resume().catch(() => {});
-  NOTES_HZ.forEach((frequency, i) => {
+  notes.forEach((frequency, i) => {
     const start = context.currentTime + i * NOTE_S;
     const note = new OscillatorNode(context, { frequency, type: 'triangle' });
     const volume = new GainNode(context);
@@ -30,6 +40,6 @@ export function chime(): void {
     note.connect(volume).connect(context.destination);
     note.start(start);
     note.stop(start + FADE_S);
-    if (i === NOTES_HZ.length - 1) note.onended = () => context.suspend().catch(() => {});
+    if (i === notes.length - 1) note.onended = () => context.suspend().catch(() => {});
   });
 }

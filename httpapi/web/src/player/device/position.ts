@@ -7,6 +7,12 @@ import { pretendedReceiver } from './pretend';
 const frame = window.frameElement as HTMLElement | null;
 const receiver = isSecureContext ? navigator.geolocation : undefined;
 
+/**
+ * Browsers give the position only to a page with HTTPS, but the editor can pretend one. Without a position, the
+ * screens offer nothing that needs it.
+ */
+export const hasLocation = isSecureContext || !!frame;
+
 export const locator = new Locator(frame ? pretendedReceiver(frame) : receiver);
 if (frame) locator.allow();
 

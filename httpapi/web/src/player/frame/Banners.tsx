@@ -4,6 +4,7 @@ import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
+import { NewTeamCode } from '../join/NewTeamCode';
 import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
@@ -23,6 +24,7 @@ export function Banners() {
   return (
     <div className="banners stack tight" aria-live="polite">
       {clock.deadline && !finished && <Unsent deadline={Date.parse(clock.deadline)} />}
+      {path === '' && <NewTeamCode />}
       <Restored />
       <Blocked />
       {team.status === 'disqualified' && (

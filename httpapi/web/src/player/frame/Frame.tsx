@@ -1,10 +1,13 @@
-import { lazy, Suspense, useRef, type ReactNode } from 'preact/compat';
+import { lazy, Suspense, useEffect, useRef, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Mark } from '../../ui/Mark';
 import { usePath } from '../../ui/router';
 import { placeOf } from '../clues/summary';
+import { prepareChime } from '../device/chime';
 import { FinishQuestion } from '../guess/Finish';
+import { playsSound } from '../settings';
+import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { Banners } from './Banners';
 import { Boundary } from './Boundary';
@@ -23,6 +26,13 @@ export function Frame({ children }: { children: ReactNode }) {
   const [section] = usePath().split('/');
   const { clues, phase } = usePlay();
   const main = useRef<HTMLElement>(null);
+
+  const [sound] = useCell(playsSound);
+  useEffect(() => {
+    if (sound) addEventListener('click', prepareChime);
+    return () => removeEventListener('click', prepareChime);
+  }, [sound]);
+
   return (
     <>
       <header className="bar brand">

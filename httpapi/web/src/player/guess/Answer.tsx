@@ -6,7 +6,9 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
+import { NoLocation } from '../clues/Direction';
 import { describePrice, isOpen, isSpent, openedByPhoto } from '../clues/summary';
+import { hasLocation } from '../device/position';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';
 import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entries';
@@ -104,8 +106,12 @@ function Declined({ clue }: { clue: Clue }) {
 function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
   const paused = usePlay().phase === 'paused';
   const wait = Date.parse(clue.next_attempt_at ?? '') - useNow(1000);
-  const shown = controls.filter(({ kinds }) => clue.kinds.some((kind) => kinds.includes(kind)));
+  const usable = clue.kinds.filter((kind) => hasLocation || kind !== 'geo');
+  const shown = controls.filter(({ kinds }) => usable.some((kind) => kinds.includes(kind)));
   const within = clue.location?.required_within_m;
+  if (!hasLocation && (within || (usable.length === 0 && clue.kinds.includes('geo'))) && !clue.kinds.includes('staff'))
+    return <NoLocation />;
+
   return (
     <div className="stack form">
       {clue.arrive && <p>{t.arrival.help[clue.arrive.by]}</p>}
@@ -117,6 +123,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
           <Control clue={clue} sender={sender} disabled={paused || wait > 0} />
         </Fragment>
       ))}
+      {clue.parts && usable.length < clue.kinds.length && <NoLocation />}
       {clue.kinds.includes('staff') && (
         <p className="row">
           <UserCheck /> {t.clue.staff}

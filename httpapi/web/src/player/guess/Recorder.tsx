@@ -3,12 +3,13 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { useNow } from '../../data';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
-import { Alert } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
+import { FileButton } from '../../ui/FileButton';
 import { focusOnMount } from '../../ui/focus';
 import { Progress } from '../../ui/Progress';
 import { closeCamera } from '../device/camera';
-import { MAX_SECONDS, openRecordingCamera, record } from '../device/video';
+import { canRecord, fitClip, MAX_SECONDS, openRecordingCamera, record } from '../device/video';
 import { useAction } from '../errors';
 import type { Props } from './controls';
 
@@ -40,15 +41,51 @@ export default function Recorder({ clue, sender, disabled }: Props) {
           </Button>
         </>
       )}
-      <Button variant={draft ? 'secondary' : 'primary'} icon={Video} onClick={() => setFilming(true)}>
-        {draft ? t.video.again : t.video.record}
-      </Button>
+      {canRecord ? (
+        <Button variant={draft ? 'secondary' : 'primary'} icon={Video} onClick={() => setFilming(true)}>
+          {draft ? t.video.again : t.video.record}
+        </Button>
+      ) : (
+        <CameraApp again={!!draft} onClip={keep} />
+      )}
       {filming && (
         <Dialog full title={t.video.record} onClose={() => setFilming(false)}>
           <Camera onClip={keep} />
         </Dialog>
       )}
     </div>
+  );
+}
+
+/** Records with the phone's camera app, which knows nothing of the limits. */
+function CameraApp({ again, onClip }: { again: boolean; onClip: (clip: Blob) => void }) {
+  const action = useAction();
+  const [done, setDone] = useState<number>();
+  const choose = (file: File) =>
+    action.run(async () => onClip(await fitClip(file, setDone).finally(() => setDone(undefined))));
+  return (
+    <>
+      <FileButton
+        capture
+        accept="video/*"
+        variant={again ? 'secondary' : 'primary'}
+        icon={Video}
+        busy={action.busy}
+        onFile={choose}
+      >
+        {again ? t.video.again : t.video.record}
+      </FileButton>
+      {done !== undefined && <Progress value={done * 100} max={100} />}
+      {action.error ? (
+        <div role="alert">
+          <Callout tone="warn">{action.error}</Callout>
+        </div>
+      ) : (
+        <p className="muted small center" aria-live="polite">
+          {done === undefined ? t.video.limit({ limit: MAX_SECONDS }) : t.video.shrinking}
+        </p>
+      )}
+    </>
   );
 }
 

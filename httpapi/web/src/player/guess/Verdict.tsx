@@ -9,8 +9,9 @@ import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
-import { describePrice, solvers } from '../clues/summary';
+import { describePrice, isOpen, solvers } from '../clues/summary';
 import { problemMessage, rejectionMessage } from '../errors';
+import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
 import { usePlay } from '../usePlay';
 import { describeGuess, rejection, useBlocker, verdictStyle, type ClueEntry } from './entries';
@@ -122,12 +123,8 @@ function Queued({ entry: { key, problem, judging, notBefore = 0 } }: { entry: Cl
 
 /** A solved clue. With a result, this phone solved it. */
 export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submission; elsewhere?: boolean }) {
-  const { hunt, clues, timeline, phase } = usePlay();
+  const { hunt, clues, timeline } = usePlay();
   const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
-  useEffect(
-    () => void (recent && result && navigator.userActivation?.hasBeenActive && navigator.vibrate?.([30, 60, 60])),
-    [],
-  );
   const solver = solvers(timeline).get(clue.id);
   // A result has the initial value, or 0 if the solve does not count.
   const points = result?.ranked === false ? 0 : clue.value + (clue.bonus ?? 0);
@@ -136,6 +133,7 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
   const answers = clue.accepted?.filter((guess) => guess.answer && !step).map((guess) => describeGuess(guess, clue));
   return (
     <div className="stack form">
+      {recent && !step && <Celebration of="solve" silent={!result} />}
       <div className="solved brand" data-recent={recent}>
         <span className="solved-mark">
           <Mark size={64} className={recent ? 'stacking' : ''} />
@@ -163,12 +161,22 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         <p className="muted">{t.verdict.unranked}</p>
       )}
       {unlocked.length > 0 && <Unlocked clues={unlocked} />}
-      {!elsewhere && (recent || result) && (
-        <Link to="" className="button primary">
-          {phase === 'ended' ? t.results.open : t.verdict.next} <ArrowRight className="directional" />
-        </Link>
-      )}
+      {!elsewhere && (recent || result) && <Onward />}
     </div>
+  );
+}
+
+/** Leads to the next clue if the team has only one to choose from, and otherwise to the first screen. */
+function Onward() {
+  const { clues, phase, canBuy, ending } = usePlay();
+  const open = clues.filter(isOpen);
+  // The first screen also has the clues for sale, and the story's ending.
+  const next = phase === 'playing' && open.length === 1 && !canBuy && !ending ? open[0] : undefined;
+  const label = next ? t.verdict.nextClue : phase === 'ended' ? t.results.open : t.verdict.next;
+  return (
+    <Link to={next ? `clues/${next.id}` : ''} className="button primary">
+      {label} <ArrowRight className="directional" />
+    </Link>
   );
 }
 

@@ -4,7 +4,8 @@ import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { navigate, usePath } from '../../ui/router';
-import { locator, usePosition } from '../device/position';
+import { NoLocation } from '../clues/Direction';
+import { hasLocation, locator, usePosition } from '../device/position';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../openedLinks';
@@ -27,6 +28,7 @@ export function useSender(origin?: string) {
   const [origins, setOrigins] = useScanOrigins();
   const [lastKey, setLastKey] = useState<string>();
   const [locating, setLocating] = useState(false);
+  const [unlocatable, setUnlocatable] = useState(false);
   const [confirm, setConfirm] = useState<{ proceed: () => void }>();
 
   // A scan outside a clue's screen leads to the task that it reveals.
@@ -40,6 +42,10 @@ export function useSender(origin?: string) {
   function send(guess: Guess, onStored?: () => void) {
     if (action.busy) return;
     const needs = needsOf(guess, clues, origin);
+    const impossible = needs.position === 'required' && !hasLocation;
+    setUnlocatable(impossible);
+    if (impossible) return;
+
     async function locate() {
       if (needs.position === 'none') return undefined;
       setLocating(true);
@@ -67,12 +73,13 @@ export function useSender(origin?: string) {
   const feedback = (
     <>
       {locating && <Locating />}
+      {unlocatable && <NoLocation />}
       <Alert>{action.error}</Alert>
       {confirm && <FinishDialog onConfirm={confirm.proceed} onClose={() => setConfirm(undefined)} />}
     </>
   );
   /** While `preparing`, the verdict on the previous guess would be mistaken for this one's. */
-  const preparing = action.busy || action.error !== undefined;
+  const preparing = action.busy || action.error !== undefined || unlocatable;
   return { send, sendCode, busy: action.busy, preparing, lastKey, feedback };
 }
 

@@ -12,7 +12,7 @@ interface Props {
   privacy?: Privacy;
 }
 
-/** Says what is stored, who sees it and for how long, above the button that joins a team. */
+/** Says what is stored, who sees it and for how long. It follows the button that joins a team, which it would hide. */
 export function PrivacyNotice({ privacy }: Props) {
   return (
     <section className="privacy-notice stack tight small" aria-label={t.privacy.title}>

@@ -12,6 +12,7 @@ import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../openedLinks';
+import { registeredTeam } from './NewTeamCode';
 import { PrivacyNotice } from './PrivacyNotice';
 import { followJoinCode } from './runs';
 
@@ -116,7 +117,6 @@ export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitat
         <Callout tone="warn">{t.join.switching({ team: state.team.name })}</Callout>
       )}
       <NicknameField value={player} onChange={setPlayer} />
-      <PrivacyNotice privacy={privacy} />
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
         {t.join.confirm}
@@ -124,6 +124,7 @@ export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitat
       <Button variant="quiet" onClick={onCancel}>
         {t.join.otherTeam}
       </Button>
+      <PrivacyNotice privacy={privacy} />
     </Form>
   );
 }
@@ -138,13 +139,37 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const { wrongCode, badName, full } = t.register;
   const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName, conflict: full });
   const declared = state.hunt?.divisions?.map(({ id, title }) => ({ value: id, label: title }));
-  const register = () =>
-    game.register(
-      { name: name.trim(), division: division || undefined, registration_code: code.trim() || undefined },
-      player.trim(),
+  const [taken, setTaken] = useState<string>();
+
+  async function register() {
+    const team = { name: name.trim(), division: division || undefined, registration_code: code.trim() || undefined };
+    try {
+      await game.register(team, player.trim());
+    } catch (error) {
+      if (asApiError(error).code === 'name_taken') return setTaken(team.name);
+      throw error;
+    }
+    registeredTeam.set(game.state.get().team?.id ?? '');
+    onJoined();
+  }
+
+  // A second player of a team often creates it again, instead of asking the first for its code.
+  if (taken !== undefined) {
+    return (
+      <div className="stack form">
+        <h2 ref={focusOnMount} tabIndex={-1}>
+          {t.register.taken({ team: taken })}
+        </h2>
+        <p>{t.register.takenHelp}</p>
+        <Button variant="primary" onClick={onCancel}>
+          {t.register.joinTaken}
+        </Button>
+        <Button onClick={() => setTaken(undefined)}>{t.register.rename}</Button>
+      </div>
     );
+  }
   return (
-    <Form onSubmit={() => action.run(() => register().then(onJoined))}>
+    <Form onSubmit={() => action.run(register)}>
       <h2>{t.register.open}</h2>
       <Field
         required
@@ -168,7 +193,6 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
         <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
       )}
       <NicknameField value={player} onChange={setPlayer} />
-      <PrivacyNotice privacy={state.hunt?.privacy} />
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
         {t.register.submit}
@@ -176,6 +200,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
       <Button variant="quiet" onClick={onCancel}>
         {t.register.cancel}
       </Button>
+      <PrivacyNotice privacy={state.hunt?.privacy} />
     </Form>
   );
 }

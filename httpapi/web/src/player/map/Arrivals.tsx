@@ -5,13 +5,13 @@ import { t } from '../../i18n';
 import { Link, usePath } from '../../ui/router';
 import { showToast } from '../../ui/Toasts';
 import { isOpen, placeOf } from '../clues/summary';
-import { chime, prepareChime } from '../device/chime';
+import { chime } from '../device/chime';
 import { locator, usePosition } from '../device/position';
 import { useEntries } from '../guess/entries';
+import { keepAwake, playsSound } from '../settings';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
 import { isAt } from './pins';
-import { keepAwake, signalArrival } from './settings';
 
 const TOAST_MS = 6000;
 
@@ -39,19 +39,15 @@ function useWakeLock(wanted: boolean) {
 
 /** Signals each place once, because a position jitters across the edge of a radius. */
 function useSignal(here: Clue[]) {
-  const [enabled] = useCell(signalArrival);
+  const [enabled] = useCell(playsSound);
   const [reached, setReached] = useTeamValue<string[]>('reached', []);
   const path = usePath();
-  useEffect(() => {
-    if (enabled) addEventListener('click', prepareChime);
-    return () => removeEventListener('click', prepareChime);
-  }, [enabled]);
   useEffect(() => {
     const added = here.filter(({ id }) => !reached.includes(id));
     const [clue] = added;
     if (!clue) return;
     setReached([...reached, ...added.map(({ id }) => id)]);
-    if (enabled) chime();
+    if (enabled) chime('arrival');
     const to = `clues/${clue.id}`;
     if (to === path) return;
     showToast(

@@ -5,15 +5,15 @@ import { Empty } from '../../ui/Empty';
 import { ClueCards } from '../clues/ClueCard';
 import { PositionStatus } from '../clues/Direction';
 import { isOpen, placeOf } from '../clues/summary';
-import { usePosition } from '../device/position';
+import { hasLocation, usePosition } from '../device/position';
 import { Title } from '../frame/Title';
 import { distance } from '../geometry';
+import { keepAwake, playsSound } from '../settings';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { MapView } from './MapView';
 import './map.css';
 import { pinsOf } from './pins';
-import { keepAwake, signalArrival } from './settings';
 
 /** The map, and the same places as a list, nearest first. It is loaded on demand. */
 export default function MapScreen({ focus }: { focus?: string }) {
@@ -41,7 +41,7 @@ export default function MapScreen({ focus }: { focus?: string }) {
             {t.map.noneHelp}
           </Empty>
         )}
-        {clues.some(placeOf) && <Settings />}
+        {hasLocation && clues.some(placeOf) && <Settings />}
       </section>
     </div>
   );
@@ -49,16 +49,16 @@ export default function MapScreen({ focus }: { focus?: string }) {
 
 function Settings() {
   const automatic = usePlay().clues.some((clue) => clue.auto_check_in);
-  const [signal, setSignal] = useCell(signalArrival);
+  const [signal, setSignal] = useCell(playsSound);
   const [awake, setAwake] = useCell(keepAwake);
   return (
-    <div className="map-settings">
+    <div>
       {automatic && <p className="muted small">{t.map.autoCheckIn}</p>}
-      <label className="row">
-        <input type="checkbox" checked={signal} onChange={() => setSignal(!signal)} /> {t.map.signal}
+      <label className="row setting">
+        <input type="checkbox" checked={signal} onChange={() => setSignal(!signal)} /> {t.team.sound}
       </label>
       {'wakeLock' in navigator && (
-        <label className="row">
+        <label className="row setting">
           <input type="checkbox" checked={awake} onChange={() => setAwake(!awake)} /> {t.map.keepAwake}
         </label>
       )}

@@ -11,7 +11,7 @@ import { Button, IconButton } from '../../ui/Button';
 import { ClueCards, clueStyle } from '../clues/ClueCard';
 import { isOpen } from '../clues/summary';
 import { useHeading } from '../device/compass';
-import { locator } from '../device/position';
+import { hasLocation, locator } from '../device/position';
 import type { Pin } from './pins';
 
 interface Props {
@@ -90,7 +90,7 @@ export function MapView({ pins, background, position, focus }: Props) {
             </span>
           )}
           <MapControls map={map} onFit={() => fit(map, pins, background, position)}>
-            {!plan && <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />}
+            {!plan && hasLocation && <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />}
           </MapControls>
           <div className="map-selection" aria-live="polite">
             {selected && <ClueCards clues={[selected.clue]} position={position} />}

@@ -9,8 +9,8 @@ import { Alert } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
 import { Intro } from '../clues/Story';
-import { closeCamera, openCamera } from '../device/camera';
-import { locator } from '../device/position';
+import { closeCamera, hasLiveCamera, openCamera } from '../device/camera';
+import { hasLocation, locator } from '../device/position';
 import { useAction } from '../errors';
 import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
@@ -30,23 +30,16 @@ export function Lobby() {
         <p className="eyebrow muted">{team.visitor ? t.visit.title : t.lobby.welcome({ team: team.name })}</p>
         <Title>{hunt.title}</Title>
       </div>
-      <Intro />
       <div className="hero brand">
         {clock.state === 'ready' ? <strong className="hero-title">{t.lobby.ready}</strong> : <Countdown />}
         {limit > 0 && <Limit limit={limit} />}
         {rules && <p className="muted">{rules}</p>}
         {clock.state === 'ready' && <StartButton />}
       </div>
+      <Intro />
       <Prizes show="outcomes" />
       {hunt.description && <Markdown text={hunt.description} />}
-      <section className="card stack tight">
-        <h2>{t.lobby.check}</h2>
-        <p className="muted small">{t.lobby.checkHelp}</p>
-        <div className="divided">
-          <DeviceCheck icon={MapPin} name={t.lobby.location} label={t.lobby.testLocation} test={testLocation} />
-          <DeviceCheck icon={Camera} name={t.lobby.camera} label={t.lobby.testCamera} test={testCamera} />
-        </div>
-      </section>
+      <DeviceChecks />
       <AddPhone />
     </div>
   );
@@ -104,6 +97,26 @@ function StartButton() {
         </Confirm>
       )}
     </>
+  );
+}
+
+/** Asks for the permissions that the hunt needs and its address allows, so that no prompt costs time later. */
+function DeviceChecks() {
+  const { hunt } = usePlay();
+  const location = hunt.uses_location && hasLocation;
+  const camera = hunt.uses_camera && hasLiveCamera;
+  if (!location && !camera) return null;
+  return (
+    <section className="card stack tight">
+      <h2>{t.lobby.check}</h2>
+      <p className="muted small">{t.lobby.checkHelp}</p>
+      <div className="divided">
+        {location && (
+          <DeviceCheck icon={MapPin} name={t.lobby.location} label={t.lobby.testLocation} test={testLocation} />
+        )}
+        {camera && <DeviceCheck icon={Camera} name={t.lobby.camera} label={t.lobby.testCamera} test={testCamera} />}
+      </div>
+    </section>
   );
 }
 

@@ -1,5 +1,5 @@
-import { Medal } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { Medal, Trophy } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
 import { mediaUrl, useStandings, type Row } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
@@ -9,10 +9,12 @@ import { Thumbnail } from '../../ui/Picture';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
+import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { divisionOf, finalStatus, timesOf } from '../standing';
+import { useTeamValue } from '../storage';
 import { hasScored, useClueTitle, usePlay } from '../usePlay';
 import './screens.css';
 import { Timeline } from './Timeline';
@@ -72,7 +74,14 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
   ];
   return (
     <div className="hero brand">
-      <Mark size={72} className="stacking" />
+      {finished && <FirstCelebration />}
+      {finished ? (
+        <span className="trophy">
+          <Trophy />
+        </span>
+      ) : (
+        <Mark size={72} className="stacking" />
+      )}
       <Title>{finished ? t.results.finished : t.results.over}</Title>
       <p className="eyebrow">
         <bdi>{team.visitor ? t.visit.title : team.name}</bdi>
@@ -99,6 +108,14 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
       )}
     </div>
   );
+}
+
+/** Celebrates the finish the first time that this phone shows it. */
+function FirstCelebration() {
+  const [celebrated, setCelebrated] = useTeamValue('celebrated', false);
+  const [first] = useState(!celebrated);
+  useEffect(() => setCelebrated(true), []);
+  return first ? <Celebration of="finish" /> : null;
 }
 
 function Photos() {

@@ -15,6 +15,7 @@ import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { PrivacyButton } from '../join/PrivacyNotice';
+import { playsSound } from '../settings';
 import { divisionTitle } from '../standing';
 import { forgetTeamValues, useCell } from '../storage';
 import { theme, themes } from '../theme';
@@ -29,6 +30,7 @@ export function TeamScreen() {
   const { hunt, team, player } = usePlay();
   const [nickname, setNickname] = useState(player);
   const [currentTheme, setTheme] = useCell(theme);
+  const [sound, setSound] = useCell(playsSound);
   const offline = useConnection() === 'offline';
   function rename(value: string) {
     setNickname(value);
@@ -57,6 +59,9 @@ export function TeamScreen() {
           value={currentTheme}
           onChange={setTheme}
         />
+        <label className="row setting">
+          <input type="checkbox" checked={sound} onChange={() => setSound(!sound)} /> {t.team.sound}
+        </label>
         <LanguageMenu hunt={hunt} disabled={offline} />
         <PrivacyButton privacy={hunt.privacy} />
         <SignOut />

@@ -1,0 +1,41 @@
+package rehearsal
+
+import (
+	"fmt"
+
+	"cairn/cluster/hunt/document"
+)
+
+// WithoutHTTPS returns the further findings for a server that players reach over plain HTTP, which only the caller
+// knows. Every clue that cannot be solved there has a finding, so that the console can list and repair them all.
+func WithoutHTTPS(doc *document.Document) (found []Finding) {
+	for i := range doc.Clues {
+		c := &doc.Clues[i]
+		field := c.NeedsPosition()
+		if field == "" {
+			continue
+		}
+
+		advice := "Use a printed code instead"
+		if field == "location" {
+			advice = "Accept answers from anywhere"
+		}
+		found = append(found, Finding{
+			Code: NeedsHTTPS,
+			Clue: c.ID,
+			Path: fmt.Sprintf("clues[%d].%s", i, field),
+			Text: fmt.Sprintf("“%s” needs the phone's location, which phones do not allow because this address has "+
+				"no HTTPS. %s, or play at an address with HTTPS.", c.DisplayTitle(), advice),
+		})
+	}
+
+	if doc.Offline != "" {
+		found = append(found, Finding{
+			Code: NeedsHTTPS,
+			Path: "offline",
+			Text: "Without a signal, teams can play only while the page stays open, because this address has no " +
+				"HTTPS. Keep the hunt within reach of the network, or play at an address with HTTPS.",
+		})
+	}
+	return found
+}

@@ -1,0 +1,143 @@
+/** A player's first minutes: finding the hunt, joining a team, and seeing what to do next without scrolling. */
+
+import type { Locator } from '@playwright/test';
+import { expect, test } from './fixtures';
+import { button, createHunt } from './player';
+
+/** Checks that all of an element is on the unscrolled screen, and that the tabs do not cover it. */
+async function expectOnScreen(element: Locator): Promise<void> {
+  const page = element.page();
+  await expect(element).toBeInViewport({ ratio: 1 });
+  expect(await page.evaluate('scrollY')).toBe(0);
+  const { y, height } = (await element.boundingBox())!;
+  for (const tabs of await page.locator('.tabs').all()) expect(y + height).toBeLessThan((await tabs.boundingBox())!.y);
+}
+
+const paragraphs = (n: number, text: string) => Array(n).fill(text).join('\n\n');
+
+test('each first screen shows the next step, and a solve and the finish are celebrated', async ({
+  cluster,
+  device,
+}) => {
+  const story = 'Long ago, Captain Redbeard sailed into this garden, and buried all that he owned under a full moon.';
+  const code = await createHunt(cluster, {
+    id: 'pirates',
+    title: 'Emma’s Great Pirate Birthday Adventure',
+    description: paragraphs(2, 'Stay in the garden, and stay together.'),
+    privacy: {
+      notice: paragraphs(5, 'We keep your nickname and your answers until the party is over, and no longer.'),
+    },
+    intro: `${paragraphs(6, story)}\n\nHis parrot knows the way.`,
+    ending: 'The treasure is yours.',
+    clues: [
+      {
+        id: 'keys',
+        title: 'The parrot’s riddle',
+        points: 10,
+        prompt: 'I have keys, but open no door.\n\nI have pedals, but go nowhere.\n\nWhat am I?',
+        location: { lat: 47.2, lon: 8.5 },
+        answers: ['piano'],
+      },
+      { id: 'chest', title: 'The chest', points: 20, unlock: 'keys', prompt: 'How many candles?', answers: ['8'] },
+      { id: 'flag', title: 'The flag', unlock: 'chest', answers: [{ kind: 'code', value: 'FLAG-CODE-1234' }] },
+    ],
+  });
+  const phone = await device('emma');
+  const { page } = phone;
+  const answer = page.getByRole('textbox', { name: 'Your answer' });
+  const confetti = page.locator('.confetti');
+  await phone.moveTo(47.199, 8.5);
+  await page.addInitScript('window.signals = 0; navigator.vibrate = () => signals++');
+
+  await phone.open(`/h/pirates/join#${code}`);
+  await expectOnScreen(button(page, 'Join team'));
+  await expect(page.getByRole('region', { name: 'Privacy' })).toBeInViewport();
+  await phone.audit('first-join');
+  await button(page, 'Join team').click();
+
+  const clue = page.getByRole('link', { name: 'The parrot’s riddle' });
+  await expectOnScreen(clue);
+  await expectOnScreen(button(page, 'Read on'));
+  await phone.audit('first-clues');
+  await button(page, 'Read on').click();
+  await page.getByText('His parrot knows the way.').click({ trial: true });
+
+  await clue.click();
+  await expect(page.getByText('110 m north')).toBeVisible();
+  await expectOnScreen(answer);
+  await expectOnScreen(button(page, 'Submit'));
+  await phone.audit('first-clue');
+
+  // With reduced motion, nothing flies.
+  await answer.fill('piano');
+  await button(page, 'Submit').click();
+  await expect.poll(() => page.evaluate('signals')).toBe(1);
+  expect(await confetti.isVisible()).toBe(false);
+  expect(await page.evaluate(() => document.getAnimations().length)).toBe(0);
+  await phone.audit('first-solved');
+
+  await page.getByRole('link', { name: 'Next clue' }).click();
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  await answer.fill('8');
+  await button(page, 'Submit').click();
+  await expect(confetti).toBeVisible();
+  await page.getByRole('link', { name: 'Next clue' }).click();
+  await page.getByRole('textbox', { name: 'Station code' }).fill('FLAG-CODE-1234');
+  await button(page, 'Submit').click();
+  await page.getByRole('link', { name: 'Show results' }).click();
+  await expect(confetti).toHaveAttribute('data-of', 'finish');
+
+  // The finish is celebrated once.
+  await page.reload();
+  await expect(page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
+  expect(await confetti.count()).toBe(0);
+});
+
+test('a new team sees its code, and a teammate joins it instead of creating it again', async ({ cluster, device }) => {
+  const clues = [{ id: 'gate', title: 'The gate', answers: ['friend'] }];
+  await createHunt(cluster, { id: 'club', public: false, registration: 'open', clues });
+  const phone = await device('club');
+  const { page } = phone;
+  async function create(name: string) {
+    await page.getByRole('textbox', { name: 'Team name' }).fill(name);
+    await button(page, 'Create team').click();
+  }
+
+  await phone.open('/h/club');
+  await button(page, 'Create a team').click();
+  await expectOnScreen(button(page, 'Create team'));
+  await create('otters');
+  await expect(page.getByRole('heading', { name: 'Is “otters” your team?' })).toBeFocused();
+  await phone.audit('name-taken');
+  await button(page, 'Yes, join with its code').click();
+  await expect(page.getByRole('textbox', { name: 'Team code' })).toBeVisible();
+  await button(page, 'Create a team').click();
+  await create('Otters');
+  await button(page, 'No, choose another name').click();
+  await create('Foxes');
+
+  const shown = page.getByText(/^\w{4}-\w{4}-\w{4}$/);
+  await expectOnScreen(shown);
+  await expectOnScreen(page.getByRole('link', { name: 'The gate' }));
+  await phone.audit('new-team');
+  const code = await shown.innerText();
+  await button(page, 'Got it').click();
+  await expect(shown).toBeHidden();
+
+  // The teammate has only the code and the server's address.
+  await page.getByRole('link', { name: 'Team', exact: true }).click();
+  await button(page, 'Sign out').click();
+  await button(page.getByRole('dialog'), 'Sign out').click();
+  await expect(button(page, 'Create a team')).toBeVisible();
+  await phone.open('/');
+  const field = page.getByRole('textbox', { name: 'Team code' });
+  await field.fill('7KQ2-M9XD-40TB');
+  await button(page, 'Continue').click();
+  await expect(page.getByRole('alert')).toContainText('No current hunt has a team with that code');
+  await phone.audit('home-code');
+  await field.fill(code.toLowerCase().replaceAll('-', ' '));
+  await button(page, 'Continue').click();
+  await expect(page.getByRole('heading', { name: 'You are joining Foxes' })).toBeVisible();
+  const { teams } = await cluster.api<{ teams: { name: string }[] }>('GET', '/hunts/club/teams');
+  expect(teams.map(({ name }) => name).sort()).toEqual(['Foxes', 'Otters']);
+});

@@ -1,0 +1,74 @@
+import { MapPinOff, Printer, QrCode } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { live, teams } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { editHunt, textOf, useAction, useHunt, type Schemas } from '../data';
+import { openSheets } from '../teams/shared';
+import { getsCode, removeLocation } from './withoutLocation';
+
+const t = live.needsLocation;
+
+/** Reports whether a finding is about a clue that cannot be played at the server's address. */
+export function needsLocation({ code, clue }: Schemas['Finding']): boolean {
+  return code === 'needs_https' && !!clue;
+}
+
+interface Props {
+  /** Those of a rehearsal of the stored hunt. */
+  findings: Schemas['Finding'][];
+  onChanged: () => void;
+}
+
+/** Names the clues that need a location, which plain HTTP does not allow, and changes them all with one press. */
+export function NeedsLocation({ findings, onChanged }: Props) {
+  const hunt = useHunt();
+  const action = useAction();
+  const [toPrint, setToPrint] = useState(false);
+  const ids = findings.filter(needsLocation).map(({ clue }) => clue);
+  const clues = hunt.document?.clues?.filter(({ id }) => ids.includes(id)) ?? [];
+  const withCodes = clues.some(getsCode);
+
+  async function change() {
+    await editHunt(hunt.id, (document) => {
+      for (const clue of document.clues ?? []) if (ids.includes(clue.id)) removeLocation(document, clue);
+    });
+    setToPrint(withCodes);
+    onChanged();
+  }
+
+  if (toPrint) {
+    return (
+      <div role="status">
+        <Callout tone="info" icon={QrCode} title={t.changed}>
+          <div className="stack tight">
+            <p>{t.changedHelp}</p>
+            <Button icon={Printer} onClick={() => openSheets(hunt, 'stations')}>
+              {teams.print.stations}
+            </Button>
+          </div>
+        </Callout>
+      </div>
+    );
+  }
+  if (clues.length === 0) return null;
+  return (
+    <Callout tone="warn" icon={MapPinOff} title={t.title({ n: clues.length })}>
+      <div className="stack tight">
+        <p>{t.help}</p>
+        <ul className="plain">
+          {clues.map((clue) => (
+            <li key={clue.id}>
+              <strong dir="auto">{textOf(clue.title) || clue.id}</strong>{' '}
+              <span className="muted small">{getsCode(clue) ? t.getsCode : t.anywhere}</span>
+            </li>
+          ))}
+        </ul>
+        <Button icon={withCodes ? QrCode : undefined} busy={action.busy} onClick={() => action.run(change)}>
+          {withCodes ? t.useCodes : t.allowAnywhere}
+        </Button>
+        <Alert>{action.error}</Alert>
+      </div>
+    </Callout>
+  );
+}
