@@ -5,9 +5,11 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -17,6 +19,12 @@ import (
 // MaxSearchedHunts is the number of hunts in which FindHunt looks for a join code. The teams of other hunts need
 // their hunt's link, which is on their cards.
 const MaxSearchedHunts = 32
+
+// What a search is charged for a hunt of the catalog that it visits, and for one in which it looks up the code.
+const (
+	visitedHuntWork  admission.Work = 20 * time.Nanosecond
+	searchedHuntWork admission.Work = 50 * time.Microsecond
+)
 
 // FindHunt returns the hunt in which a team has a join code, for a player who has only the code. It needs no session.
 // As for Join, the adapter must limit the rate of calls that fail with NotFound.
@@ -32,11 +40,12 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 
 	// The node's own copy of the catalog is used, so that a stranger causes no work for the controller.
 	s.meta.AwaitStartup(ctx)
-	return s.huntWithCode(ctx, s.recent.of(s.meta.State()), code)
+	return s.huntWithCode(ctx, s.recent.of(ctx, s.meta.State()), code)
 }
 
 // huntWithCode returns the first of the hunts in which a team has the code, or NotFound. It reads them concurrently.
 func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code joincode.Code) (fsm.HuntID, error) {
+	admission.Spend(ctx, searchedHuntWork*admission.Work(len(hunts)))
 	found := make([]bool, len(hunts))
 	var reads errgroup.Group
 	for i, hunt := range hunts {
@@ -68,32 +77,44 @@ type recentHunts struct {
 
 // of returns the MaxSearchedHunts hunts that were last created, opened or paused, and are not closed, newest first.
 // The result is that of st or of a later state, and must not be modified.
-func (r *recentHunts) of(st *controller.State) []fsm.HuntRef {
+func (r *recentHunts) of(ctx context.Context, st *controller.State) []fsm.HuntRef {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.refs != nil && r.version >= st.CatalogVersion() {
 		return r.refs
 	}
 
-	type candidate struct {
-		ref     fsm.HuntRef
-		changed fsm.Time
-	}
-	var candidates []candidate
+	// The list stays sorted and short, so a large catalog causes neither a sort nor garbage.
+	admission.Spend(ctx, visitedHuntWork*admission.Work(st.HuntCount()))
+	newest := make([]controller.Hunt, 0, MaxSearchedHunts+1)
 	for h := range st.HuntsAfter("") {
-		if !isClosed(h) {
-			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-			candidates = append(candidates, candidate{ref: ref, changed: h.Transitioned})
+		if isClosed(h) {
+			continue
+		}
+		i := len(newest)
+		for i > 0 && isNewer(&h, &newest[i-1]) {
+			i--
+		}
+		if i < MaxSearchedHunts {
+			newest = slices.Insert(newest, i, h)
+			newest = newest[:min(len(newest), MaxSearchedHunts)]
 		}
 	}
-	slices.SortFunc(candidates, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(b.changed, a.changed), cmp.Compare(b.ref.Incarnation, a.ref.Incarnation))
-	})
 
 	r.version = st.CatalogVersion()
-	r.refs = make([]fsm.HuntRef, min(len(candidates), MaxSearchedHunts))
-	for i := range r.refs {
-		r.refs[i] = candidates[i].ref
-	}
+	r.refs = refsOf(newest)
 	return r.refs
+}
+
+func isNewer(a, b *controller.Hunt) bool {
+	return cmp.Or(cmp.Compare(a.Transitioned, b.Transitioned), cmp.Compare(a.Incarnation, b.Incarnation)) > 0
+}
+
+// refsOf never returns nil.
+func refsOf(hunts []controller.Hunt) []fsm.HuntRef {
+	refs := make([]fsm.HuntRef, len(hunts))
+	for i := range hunts {
+		refs[i] = fsm.HuntRef{ID: hunts[i].ID, Incarnation: hunts[i].Incarnation}
+	}
+	return refs
 }

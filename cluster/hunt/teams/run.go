@@ -3,7 +3,6 @@ package teams
 import (
 	"context"
 	"slices"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/catalog"
@@ -42,8 +41,7 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 
 // runsOf returns the runs of a hunt, and charges for the search, which visits every hunt.
 func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []controller.Hunt {
-	const perHunt = 20 * time.Nanosecond
-	admission.Spend(ctx, perHunt*admission.Work(st.HuntCount()))
+	admission.Spend(ctx, visitedHuntWork*admission.Work(st.HuntCount()))
 	return st.Runs(id)
 }
 
@@ -90,9 +88,5 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		runs = []controller.Hunt{{ID: id}}
 	}
 
-	refs := make([]fsm.HuntRef, min(len(runs), maxJoinRuns))
-	for i := range refs {
-		refs[i] = fsm.HuntRef{ID: runs[i].ID, Incarnation: runs[i].Incarnation}
-	}
-	return s.huntWithCode(ctx, refs, code)
+	return s.huntWithCode(ctx, refsOf(runs[:min(len(runs), maxJoinRuns)]), code)
 }

@@ -3,9 +3,10 @@
 import type { HuntDocument } from '../data';
 
 type Clue = NonNullable<HuntDocument['clues']>[number];
-type Answer = Extract<NonNullable<Clue['answers']>[number], { part_id?: number }>;
+type Answer = NonNullable<Clue['answers']>[number];
+type CheckIn = Answer & { kind: 'geo'; lat?: number; lon?: number; reply?: string; part?: string; part_id?: number };
 
-const isCheckIn = (answer: unknown): answer is Answer => (answer as Answer).kind === 'geo';
+const isCheckIn = (answer: Answer): answer is CheckIn => typeof answer === 'object' && answer.kind === 'geo';
 
 /** Reports whether removeLocation gives the clue a code, whose sheet must be printed. */
 export function getsCode({ arrive, answers = [] }: Clue): boolean {
