@@ -18,6 +18,7 @@ function overflowing(): string[] {
     1;
   return [...document.querySelectorAll('#root *')]
     .filter((element) => !element.closest('.visually-hidden, .skip-link, .map-canvas, svg *'))
+    .filter((element) => !element.closest('.excerpt[data-cut="true"] .markdown')) // it is clipped
     .filter((element) => {
       const box = element.getBoundingClientRect();
       const card = element.parentElement!.closest('.card, .clue-card, .bar > :not(.tabs), .tabs');
