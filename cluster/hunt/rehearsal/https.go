@@ -16,16 +16,16 @@ func WithoutHTTPS(doc *document.Document) (found []Finding) {
 			continue
 		}
 
-		advice := "Use a printed code instead"
+		advice := "Use a printed code instead, or play at an address with HTTPS."
 		if field == "location" {
-			advice = "Accept answers from anywhere"
+			advice = "Accept answers from anywhere, or play at an address with HTTPS."
 		}
 		found = append(found, Finding{
 			Code: NeedsHTTPS,
 			Clue: c.ID,
 			Path: fmt.Sprintf("clues[%d].%s", i, field),
 			Text: fmt.Sprintf("“%s” needs the phone's location, which phones do not allow because this address has "+
-				"no HTTPS. %s, or play at an address with HTTPS.", c.DisplayTitle(), advice),
+				"no HTTPS. %s", c.DisplayTitle(), advice),
 		})
 	}
 
