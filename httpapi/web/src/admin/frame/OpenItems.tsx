@@ -38,7 +38,7 @@ export function OpenItems({ hunt }: { hunt: string }) {
 
   const before = useRef(open);
   useEffect(() => {
-    if (open !== undefined && before.current !== undefined && open > before.current) chime();
+    if (open !== undefined && before.current !== undefined && open > before.current) chime('arrival');
     before.current = open;
     titleCount.set(open ?? 0);
     return () => titleCount.set(0);
