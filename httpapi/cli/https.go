@@ -51,7 +51,7 @@ func (c *ServeConfig) applyACMEDefaults(f *pflag.FlagSet) {
 	}
 }
 
-const plainHTTPNotice = `This is plain HTTP: phones will have no camera, location or offline mode, and join codes
+const plainHTTPNotice = `This is plain HTTP: phones will have no location or offline mode, and join codes
 travel unencrypted. For HTTPS, restart with one of these:
 
   --acme-domain ADDRESS           a free certificate for a public IP address or DNS name; needs ports 80 and 443

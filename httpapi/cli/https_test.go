@@ -38,7 +38,7 @@ func TestPlayerNotice(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(out.String(), "Players open "+tt.want) ||
-			strings.Contains(out.String(), "no camera") != tt.warns {
+			strings.Contains(out.String(), "no location") != tt.warns {
 			t.Errorf("with %q at %s:%s", tt.flags, tt.bound, &out)
 		}
 	}

@@ -106,7 +106,7 @@ func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken, dis
 	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.Bold("Station sheets"), s.local+sheetsPath)
 	if s.public != s.local && strings.HasPrefix(s.public, "http://") {
 		fmt.Fprint(a.Stderr,
-			"The phone must be on the same network. Without HTTPS, scan stations with its camera app.\n\n")
+			"The phone must be on the same network.\n\n")
 	}
 	return nil
 }
