@@ -69,7 +69,7 @@ func (c *call) Localize(p *rest.Problem) {
 	}
 }
 
-// localizeBody translates the warnings, findings and notes in the body of a response.
+// localizeBody translates the warnings, findings, failures and notes in the body of a response.
 func (c *call) localizeBody(body any) {
 	t := c.translator()
 	if t == nil {
@@ -97,6 +97,10 @@ func (c *call) localizeBody(body any) {
 	case *rest.Rehearsal:
 		for i := range body.Findings {
 			localize(&body.Findings[i].Text)
+		}
+	case *rest.Webhooks:
+		for i := range body.Webhooks {
+			localize(&body.Webhooks[i].Failure)
 		}
 	case *rest.Import:
 		for i := range body.Notes {

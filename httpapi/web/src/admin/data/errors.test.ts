@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { errorMessage } from './errors';
 
 test('a feature that awaits finalizing is told apart from other conflicts', () => {
@@ -10,4 +10,12 @@ test('a feature that awaits finalizing is told apart from other conflicts', () =
 test('the server’s translation is preferred to its detail', () => {
   const problem = { code: 'conflict', detail: 'clue c7 has closed', localized_detail: 'clue “Tower” has closed' };
   expect(errorMessage(problem)).toBe('Clue “Tower” has closed.');
+});
+
+test('in another language, an untranslated detail is below a sentence for its code', async () => {
+  vi.resetModules();
+  vi.doMock('../../i18n', async (original) => ({ ...(await original<object>()), language: 'de' }));
+  const inGerman = await import('./errors');
+  const lines = inGerman.errorMessage({ code: 'too_large', detail: 'the command is 9 bytes' }).split('\n');
+  expect(lines).toEqual([expect.stringContaining('limit of the server'), 'The command is 9 bytes.']);
 });
