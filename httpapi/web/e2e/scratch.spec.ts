@@ -4,7 +4,7 @@ import { expect, onEmptyServer } from './fixtures';
 import { print } from './paper';
 import { button, join } from './player';
 
-const test = onEmptyServer();
+const test = onEmptyServer(LAN_HOST);
 
 const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true });
 const outline = (page: Page) => page.getByRole('navigation', { name: 'Rounds and clues' });
@@ -72,7 +72,7 @@ test('a parent pastes six clues, and the first team at the treasure wins', async
 
   const [foxes, owls] = [(await device('foxes')).page, (await device('owls')).page];
   for (const [page, name] of [[foxes, 'Foxes'] as const, [owls, 'Owls'] as const]) {
-    await page.goto(lan(card(name)));
+    await page.goto(card(name));
     await button(page, 'Join team').click();
     await expect(button(page, 'Live')).toBeVisible();
   }
@@ -91,7 +91,7 @@ test('a parent pastes six clues, and the first team at the treasure wins', async
     await expect.poll(() => main.innerText()).toContain(text);
     if (n < 6) await expect(main).not.toContainText('trampoline');
     if (answer) await field(page, 'Your answer').fill(answer);
-    else await page.goto(lan(sheet(`Clue ${n}`)));
+    else await page.goto(sheet(`Clue ${n}`));
     await button(page, answer ? 'Submit' : 'Send code').click();
     await expect(page.getByRole('status').filter({ hasText: 'Correct!' })).toBeVisible();
   }

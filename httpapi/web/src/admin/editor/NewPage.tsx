@@ -169,7 +169,7 @@ async function importFile(
   const { document, files, notes, courses, columns } = imported;
   return {
     heading: words.importing({ name: file.name }),
-    document: document as JsonObject,
+    document: columns ? withForgiving(document as JsonObject) : (document as JsonObject),
     files,
     notes,
     courses: courses && { file, names: courses, chosen: course },
