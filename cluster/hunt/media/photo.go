@@ -52,7 +52,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	body, mediaType, err := sniff(u, MaxPhoto,
 		fsm.Errorf(fsm.TooLarge,
 			"a photo or video may have at most %d MiB; choose a lower resolution, or record a shorter video",
-		MaxPhoto>>20))
+			MaxPhoto>>20))
 	switch {
 	case err != nil:
 		return b, err
