@@ -348,8 +348,7 @@ func testStaleness(t *testing.T) {
 	check("leaderboard", "stale", "120ms")
 }
 
-// TestCluesBeforeTheStart checks that only test teams see clues before the start, and that no team
-// sees those of a draft.
+// TestCluesBeforeTheStart checks that only test teams see clues before the start, and in a draft.
 func TestCluesBeforeTheStart(t *testing.T) {
 	s := newServer(t)
 	org := apitest.Organizer
@@ -368,7 +367,7 @@ func TestCluesBeforeTheStart(t *testing.T) {
 		t.Error("before the start")
 	}
 	s.must(t, nil, "POST", "/v1/hunts/maze/state", org, `{"state":"draft"}`)
-	if shown("red", red) || shown("testers", org) {
+	if shown("red", red) || !shown("testers", org) {
 		t.Error("in a draft")
 	}
 }
