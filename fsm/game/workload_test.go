@@ -49,6 +49,10 @@ func (h *history) nextOfAnyKind() (fsm.Time, operation) {
 		if g.one(4) {
 			return now, &ReportPhone{Envelope: e, Phone: fmt.Sprint(g.pick(3)), Player: "Ada"}
 		}
+		if g.one(4) {
+			e.Key = ""
+			return now, &RecordJoin{Envelope: e}
+		}
 		return now, &SkipClue{Envelope: e, Clue: g.clue()}
 	}
 	if s, ok := op.(*Submit); ok && s.Match == Pending {
