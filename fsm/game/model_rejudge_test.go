@@ -128,6 +128,11 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 	if grant := t.grant(c.Clue); grant != nil && (solve == nil || grant.At < solve.At) {
 		solve = grant
 	}
+	if revoked := t.solved[c.Clue]; revoked != nil && solve == nil { // the parts that count without that solve
+		delete(t.solved, c.Clue)
+		guesses, _ = t.playAgain(rule, h.counting(t, c, i))
+		t.solved[c.Clue] = revoked
+	}
 	var parts []uint32
 	for _, g := range guesses {
 		parts = append(parts, g.part)

@@ -312,6 +312,14 @@ func (r *review) events(now fsm.Time) []event {
 			return nil // the guess was made outside the hunt, and the team would lose its points
 		}
 	default: // the clue is not solved afterwards
+		// A move to another division may have suspended this solve. Its guesses then count only as long as it stands,
+		// so they must go with it. Otherwise a repeated rejudge would remove them.
+		unsolved := *r
+		unsolved.was.Solved = false
+		unsolved.was.SolvedAt = 0
+		accepted, _ = unsolved.accepted()
+		e.accepted = r.withPhotos(accepted)
+
 		after := state.Progress{Accepted: state.AcceptancesOf(accepted)}
 		partChanged := func(id uint32) bool { return r.was.HasPart(id) != after.HasPart(id) }
 		if !r.was.Solved && !slices.ContainsFunc(r.rule.Parts.IDs, partChanged) {
