@@ -130,6 +130,7 @@ func (r *repairRun) randomStep() {
 		})
 	case t == nil:
 		m.teams[id] = &repairTeam{as: r.register("h", id)}
+		r.join(id)
 	case n < 2:
 		m.teams[id] = &repairTeam{as: t.as}
 		r.keyed("reset", asOrganizer("h", id), func(ctx context.Context, s *gameSession, key string) error {
@@ -159,6 +160,20 @@ func (r *repairRun) randomStep() {
 	if r.step%10 == 0 {
 		r.compare("h")
 	}
+}
+
+// join enters the team's code as a phone does, until that is recorded.
+func (r *repairRun) join(id fsm.TeamID) {
+	r.must("join", asOrganizer("h", id), func(ctx context.Context, s *gameSession) error {
+		t, _, err := s.game.Teams.Get(ctx, s.Session, Default)
+		if err != nil {
+			return err
+		}
+		if s.game.Teams.RecordJoin(ctx, s.Session, t); t.JoinedAt == 0 {
+			return errNotYet
+		}
+		return nil
+	})
 }
 
 func (r *repairRun) submit(t *repairTeam, g input.Guess) {
