@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
@@ -36,6 +37,12 @@ const (
 	// otherStartTimeout bounds how long a second process waits for the first one to finish its start.
 	otherStartTimeout = 30 * time.Second
 )
+
+// tunnelPeers are the addresses from which a tunnel's program connects. Unless they are trusted as proxies, all phones
+// behind it have one address: one stranger's wrong codes then keep everyone from registering, and a prize's wins per
+// address apply to all teams together. A program on this computer can therefore choose its address, which gives it no
+// rights.
+var tunnelPeers = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
 // Run runs a node until ctx ends. conf has the defaults of "cairn serve", and out is the program's window. If the
 // node is already running, Run only opens the browser again.
@@ -95,6 +102,7 @@ func (s *session) run(ctx context.Context, conf server.Config) (err error) {
 	conf.Data = filepath.Join(s.folder, dataDir)
 	conf.HTTP = fmt.Sprintf(":%d", s.port)
 	conf.Cluster = "127.0.0.1:0" // no other node joins, so this port can neither be taken nor be reached from outside
+	conf.Proxies = tunnelPeers
 	conf.Stderr = log
 	conf.Site.NetworkURL = cachedNetworkURL(s.port)
 	conf.RedeemSignIn = s.signIn.redeem

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -227,6 +228,43 @@ func TestDoubleClick(t *testing.T) {
 	log := c.read(".local/share/cairn/cairn.log")
 	if c.read(page) != "" || !strings.Contains(log, "serving") || strings.Contains(log, "cairn_") {
 		t.Errorf("the page remains, or the log is wrong:\n%s", log)
+	}
+}
+
+func TestPhonesBehindTunnelHaveOwnLimits(t *testing.T) {
+	c := newComputer(t)
+	c.doubleClick().await(started)
+	site, secret := c.link()
+
+	jar, err := cookiejar.New(nil)
+	c.must(err)
+	post := func(client *http.Client, phone, path, body string) int {
+		req, err := http.NewRequestWithContext(c.Context(), "POST", site+path, strings.NewReader(body))
+		c.must(err)
+		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("X-Forwarded-For", phone)
+		req.Close = true
+		resp, err := client.Do(req)
+		c.must(err)
+		resp.Body.Close()
+		return resp.StatusCode
+	}
+	admin := &http.Client{Jar: jar}
+	post(admin, "", "/v1/session", `{"token": "`+secret+`"}`)
+	const hunt = `{"id":"p","registration":"open","registration_code":"party","clues":[{"id":"a","answers":["x"]}]}`
+	if status := post(admin, "", "/v1/hunts", hunt); status != 201 {
+		t.Fatalf("creating the hunt got %d", status)
+	}
+
+	register := func(phone, code string) int {
+		return post(http.DefaultClient, phone, "/v1/hunts/p/teams", `{"name":"x","registration_code":"`+code+`"}`)
+	}
+	for range 60 {
+		register("198.51.100.1", "wrong")
+	}
+	if stranger, guest := register("198.51.100.1", "party"), register("198.51.100.2", "party"); stranger != 429 ||
+		guest != 201 {
+		t.Errorf("the stranger got %d, and the guest %d", stranger, guest)
 	}
 }
 
