@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"cairn/cluster/hunt/archive"
@@ -76,6 +77,10 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 		}
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
+		files := slices.Collect(a.Document.Media())
+		for _, w := range c.game.Media.WarnOfPositions(ctx, c.Principal, c.session.Ref().ID, files) {
+			out.Warnings = append(out.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
+		}
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)
 	})
 }

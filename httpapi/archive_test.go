@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -100,8 +101,9 @@ func TestLongHistoryIsImported(t *testing.T) {
 	to.must(t, &got, "POST", "/v1/archives?results=true&id=copy", apitest.Organizer, archive)
 	from.must(t, &old, "GET", teamsPath+"/red", apitest.Organizer, "")
 	to.must(t, &copied, "GET", "/v1/hunts/copy/teams/red", apitest.Organizer, "")
-	if want := (rest.ArchiveImport{Hunt: "copy", Created: true, HasResults: true, Teams: 2, Events: 302}); got != want {
-		t.Errorf("imported %+v, want %+v", got, want)
+	wantImport := rest.ArchiveImport{Hunt: "copy", Created: true, HasResults: true, Teams: 2, Events: 302}
+	if !reflect.DeepEqual(got, wantImport) {
+		t.Errorf("imported %+v, want %+v", got, wantImport)
 	}
 	if copied.JoinCode == "" || copied.JoinCode == old.JoinCode ||
 		strings.Contains(fmt.Sprint(unzip(t, archive)), old.JoinCode) {

@@ -93,7 +93,14 @@ func (c *call) presentStored(v *hunts.View) *rest.Hunt {
 	if c.api.site.LacksHTTPS(c.R) {
 		v.WarnWithoutHTTPS()
 	}
+	c.warnOfPositions(v)
 	return c.presentHunt(v)
+}
+
+func (c *call) warnOfPositions(v *hunts.View) {
+	v.WarnOfFiles(func(files []document.MediaRef) document.Problems {
+		return c.game.Media.WarnOfPositions(c.Ctx, c.Principal, v.ID, files)
+	})
 }
 
 func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error) {
@@ -146,7 +153,12 @@ func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
 }
 
 func setHuntState(c *call, _ rest.HuntPath, in rest.HuntState) (*rest.Hunt, error) {
-	return c.changedHunt(c.game.Hunts.SetState(c.Ctx, c.session, in.State, in.Reason))
+	v, err := c.game.Hunts.SetState(c.Ctx, c.session, in.State, in.Reason)
+	if err != nil {
+		return nil, err
+	}
+	c.warnOfPositions(v)
+	return c.presentHunt(v), nil
 }
 
 func addPause(c *call, _ rest.HuntPath, in rest.Pause) (*rest.Hunt, error) {

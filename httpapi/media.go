@@ -83,7 +83,7 @@ func (c *call) cleanPage(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 
-	c.Account().Spend(cleanPageWork * admission.Work(len(data)))
+	c.Account().Spend(cleanPageWork * admission.Work(max(len(data), zipfs.UnpackedSize(data))))
 	if data, err = zipfs.CleanBundle(data); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "the page %v", err)
 	}
@@ -139,7 +139,9 @@ func (c *call) serveThumbnail(id string, f *media.File) error {
 	}
 	defer cancel()
 
-	thumbnail, err := c.game.Media.Thumbnail(ctx, c.session, f)
+	// Thumbnails may use only half of the caller's credit, so that a large gallery cannot keep a judge from reading.
+	mayDraw := c.Account().Quota().Debt() < c.Account().Credit()/2
+	thumbnail, err := c.game.Media.Thumbnail(ctx, c.session, f, mayDraw)
 	if err != nil {
 		return err
 	}

@@ -4,12 +4,14 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"image"
 	"image/png"
 	"os"
 	"strings"
 	"testing"
 
+	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -64,6 +66,80 @@ func TestRecordingsLoseTheirPlace(t *testing.T) {
 
 	const avi = "RIFF\x00\x00\x00\x00AVI LIST"
 	s.do(t, "POST", "/v1/hunts/g/media?clean=true", apitest.Organizer, avi).is(t, 400, "a format that is not cleaned")
+}
+
+func TestKeptPositionGetsWarnings(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","state":"draft"}`)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("other"))
+
+	clip := recordingFile(t, "place.mov")
+	var page bytes.Buffer
+	z := zip.NewWriter(&page)
+	for name, content := range map[string]string{"index.html": "<p>", "a.mov": clip} {
+		w, _ := z.Create(name)
+		w.Write([]byte(content))
+	}
+	z.Close()
+
+	upload := func(query, file string) string {
+		var m rest.Media
+		s.must(t, &m, "POST", "/v1/hunts/g/media"+query, apitest.Organizer, file)
+		return m.ID
+	}
+	doc := fmt.Sprintf(`{"id":"g","state":"draft","clues":[{"id":"a","answers":["x"],"prompt":"[](media:%s#video)",`+
+		`"files":[{"name":"a.mov","media":%q}]},{"id":"b","answers":["y"],"page":%q}]}`,
+		upload("?clean=true", clip), upload("", clip), upload("", page.String()))
+
+	archive := func() string {
+		return s.must(t, nil, "GET", "/v1/hunts/g/export", apitest.Organizer, "").body
+	}
+	rehearse := func(doc string) string {
+		return s.must(t, nil, "POST", "/v1/hunts:rehearse", apitest.Organizer, `{"document":`+doc+`}`).body
+	}
+	for _, tt := range []struct{ step, response string }{
+		{"rehearsal", rehearse(doc)},
+		{"save", s.must(t, nil, "PUT", "/v1/hunts/g", apitest.Organizer, doc, "If-Match", "*").body},
+		{"import", s.must(t, nil, "POST", "/v1/archives?id=copy", apitest.Organizer, archive()).body},
+		{"start", s.must(t, nil, "POST", "/v1/hunts/g/state", apitest.Organizer, `{"state":"open"}`).body},
+	} {
+		if strings.Count(tt.response, "where it was made") != 2 || strings.Contains(tt.response, "clues[0].prompt") {
+			t.Errorf("the %s does not warn of exactly the download and the page: %s", tt.step, tt.response)
+		}
+	}
+
+	if got := rehearse(strings.Replace(doc, `"g"`, `"other"`, 1)); strings.Contains(got, "where it was made") {
+		t.Errorf("a rehearsal has reported on the files of another hunt: %s", got)
+	}
+}
+
+// A small file can take much work, which must count against its caller's share.
+func TestUnpackingIsCharged(t *testing.T) {
+	var photo, zipped bytes.Buffer
+	if err := png.Encode(&photo, image.NewGray(image.Rect(0, 0, 2000, 2000))); err != nil {
+		t.Fatal(err)
+	}
+	z := zip.NewWriter(&zipped)
+	for _, name := range []string{"index.html", "doc.kml"} {
+		w, _ := z.Create(name)
+		w.Write([]byte("<kml>" + strings.Repeat(" ", 5<<20) + "</kml>"))
+	}
+	z.Close()
+
+	for _, tt := range []struct{ method, path, body string }{
+		{"GET", "/v1/hunts/g/media/" + mediaID(photo.String()) + "?thumbnail=true", ""},
+		{"POST", "/v1/hunts/g/media?page=true", zipped.String()},
+		{"POST", "/v1/imports", zipped.String()},
+	} {
+		s := newServer(t, func(c *httpapi.Config) { c.Limits.Staff = 5 })
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
+		s.must(t, nil, "POST", "/v1/hunts/g/media", s.team(t, "g", "red"), photo.String())
+
+		if a := s.do(t, tt.method, tt.path, apitest.Organizer, tt.body); a.status == 429 {
+			t.Fatalf("%s: the limit was reached too early", tt.path)
+		}
+		s.do(t, "GET", "/v1/hunts/g", apitest.Organizer, "").is(t, 429, "after "+tt.path)
+	}
 }
 
 func TestNewClipReplacesAbandonedOne(t *testing.T) {

@@ -146,6 +146,8 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
+	// Warnings name the settings whose files say where they were made.
+	Warnings []FieldError `json:"warnings,omitempty"`
 }
 
 // RestoredHunt is a hunt that was restored from a backup.

@@ -19,8 +19,9 @@ var (
 	RehearseHunt = declare[None, NewRehearsal, Rehearsal](Operation{
 		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: permission.Create, Draft: true,
 		Summary: "Play a document with simulated teams, and report what would go wrong",
-		Doc: "The hunt is played in memory with the real rules, and nothing is stored. The same request always " +
-			"has the same response. An invalid document is an error.",
+		Doc: "The hunt is played in memory with the real rules, and nothing is stored. The same request has the " +
+			"same response, except for findings about the server's address and the hunt's uploads. An invalid " +
+			"document is an error.",
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
 	TryGuess = declare[None, NewTrial, Trial](Operation{
@@ -148,7 +149,7 @@ type RehearsalDuration struct {
 // Finding is something that would go wrong in a hunt.
 type Finding struct {
 	// Code is the kind of finding.
-	Code string `json:"code" enum:"stranded,waits_for_staff,needs_signal,late_start_loses,shortcut_wins,no_effect,crowding,too_long,needs_https"`
+	Code string `json:"code" enum:"stranded,waits_for_staff,needs_signal,late_start_loses,shortcut_wins,no_effect,crowding,too_long,needs_https,reveals_position"`
 	// Clue is the clue that it concerns, if there is one.
 	Clue fsm.ClueID `json:"clue,omitempty"`
 	// Path names the setting to change, as in clues[3].skip. The document may not have that setting yet.

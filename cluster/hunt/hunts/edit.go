@@ -41,6 +41,7 @@ func (s *Service) Create(
 
 	view = s.fullView(session, h)
 	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
+	view.files = slices.Collect(doc.Media())
 	view.warn(doc.WarningsContext(ctx))
 	view.warn(warnBudget(h))
 	return view, created, nil
@@ -80,6 +81,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	doc.Outdated = h.Document.Outdated // the catalog has compared the texts with those of the previous version
 	view := s.fullView(session, h)
 	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
+	view.files = slices.Collect(doc.Media())
 	view.warn(doc.WarningsContext(ctx))
 	view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 	view.warn(s.warnMovedStart(ctx, session, current, h))
@@ -108,6 +110,7 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 
 	view := s.fullView(session, h)
 	if state == "open" && h.Opened == h.Transitioned { // it has left draft, and has been open since
+		view.files = slices.Collect(h.Document.Media())
 		if warnings := s.warnPastStarts(ctx, session, h); warnings != nil {
 			view.warn(warnings)
 		}

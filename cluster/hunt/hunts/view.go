@@ -28,12 +28,21 @@ type View struct {
 	// that, Frozen can change without one if FreezeAt is set.
 	Stable bool
 
-	withoutHTTPS document.Problems // see WarnWithoutHTTPS
+	withoutHTTPS document.Problems   // see WarnWithoutHTTPS
+	files        []document.MediaRef // see WarnOfFiles
 }
 
 // WarnWithoutHTTPS adds to the result of Create or Put the warnings for a server that players reach over plain HTTP.
 // Only the caller knows the server's address.
 func (v *View) WarnWithoutHTTPS() { v.warn(v.withoutHTTPS) }
+
+// WarnOfFiles adds the warnings that check finds in the hunt's uploads, to the result of Create or Put, or of a
+// SetState that has opened a draft. This service cannot read files.
+func (v *View) WarnOfFiles(check func([]document.MediaRef) document.Problems) {
+	if warnings := check(v.files); warnings != nil {
+		v.warn(warnings)
+	}
+}
 
 // Ref identifies the hunt's incarnation.
 func (v *View) Ref() fsm.HuntRef { return fsm.HuntRef{ID: v.ID, Incarnation: v.Incarnation} }

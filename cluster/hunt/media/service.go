@@ -33,6 +33,7 @@ type Service struct {
 	files      cache.Recent[huntFile, []partition.Blob]
 	icons      iconCache
 	thumbnails thumbnailCache
+	positions  positionCache
 
 	mu     sync.Mutex
 	active map[engine.Key]int // uploads in progress, by team
@@ -55,6 +56,7 @@ func New(
 		files:      cache.NewRecent[huntFile, []partition.Blob](e.Go, rejected),
 		icons:      newIconCache(),
 		thumbnails: newThumbnailCache(),
+		positions:  newPositionCache(),
 		active:     map[engine.Key]int{},
 	}
 	s.usage = aggregate.NewShared(aggregates, aggregate.IDPhotos, s.readPhotoUsage)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/cache"
@@ -49,13 +50,14 @@ func (s *Service) currentThumbnailPeriod() int64 {
 
 // Thumbnail returns picture.Thumbnail of a team's photo that the caller may download, or nil if the caller should get
 // the file itself. Only staff get thumbnails, so that strangers who register teams cannot keep a node drawing.
-func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File) ([]byte, error) {
+// Drawing is charged to the caller, and is left out unless mayDraw is set.
+func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
 	isPhoto := f.Owner != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
 	if !session.IsStaff() || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
 	}
 	key := thumbnailKey{f.Hash, s.currentThumbnailPeriod()}
-	if thumbnail, ok := s.thumbnails.lru.Get(key); ok {
+	if thumbnail, ok := s.thumbnails.lru.Get(key); ok || !mayDraw {
 		return thumbnail, nil
 	}
 
@@ -82,6 +84,7 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	if err != nil {
 		return nil, err
 	}
+	admission.Spend(ctx, picture.ThumbnailWork(photo))
 	thumbnail := picture.Thumbnail(photo)
 	s.thumbnails.lru.Put(key, thumbnail, func([]byte) bool { return true })
 	return thumbnail, nil

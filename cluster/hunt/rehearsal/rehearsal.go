@@ -45,6 +45,8 @@ const (
 	Crowding       = "crowding"         // many teams reach one station at once
 	TooLong        = "too_long"         // no team can reach the finish within its limit
 	NeedsHTTPS     = "needs_https"      // a clue or offline play does not work over plain HTTP; see WithoutHTTPS
+
+	RevealsPosition = "reveals_position" // a file says where it was made; see PositionFinding
 )
 
 // Team is a team that is expected to play.

@@ -169,7 +169,7 @@ func (w *workbook) readSheet(sheet *node) (*table, error) {
 				t.notes = append(t.notes, Note{Item: r.item, Detail: problem})
 			}
 
-			if text != "" {
+			if isFilled(text) {
 				at := min(column, maxColumns) // enough for add to notice a cell beyond the limit
 				r.cells = append(r.cells, make([]string, max(at+1-len(r.cells), 0))...)
 				r.cells[at] = text

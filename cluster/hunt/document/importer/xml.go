@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"io"
@@ -102,7 +103,7 @@ func (b *builder) decodeXML(text string) (*node, error) {
 		return nil, invalid("the XML is malformed: %v",
 			strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))
 	} else if err != io.EOF {
-		return nil, asInvalid(err)
+		return nil, cmp.Or(b.ctx.Err(), asInvalid(err))
 	}
 	return top.children[0], nil
 }
@@ -115,6 +116,9 @@ func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int
 
 	for {
 		end := dec.InputOffset()
+		if err := cmp.Or(b.ctx.Err(), checkTag(source[min(int(end), len(source)):])); err != nil {
+			return err
+		}
 		token, err := dec.Token()
 		if err != nil {
 			return err
@@ -140,6 +144,29 @@ func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int
 			return nil
 		}
 	}
+}
+
+// maxTag limits the bytes of a start tag, apart from the quoted values of its attributes.
+const maxTag = 64 << 10
+
+// checkTag returns an error if a text starts with a tag that exceeds maxTag. The decoder holds all attributes of a tag
+// in memory before the budget can count them, and each may be as short as two bytes.
+func checkTag(text string) error {
+	if len(text) <= maxTag || text[0] != '<' || strings.ContainsRune("!?/", rune(text[1])) {
+		return nil
+	}
+
+	for range maxTag {
+		if text == "" || text[0] == '>' {
+			return nil
+		}
+		first := text[:1]
+		text = text[1:]
+		if first == `"` || first == "'" {
+			_, text, _ = strings.Cut(text, first)
+		}
+	}
+	return invalid("the XML has an element with too many attributes")
 }
 
 func (b *builder) xmlElement(start xml.StartElement, parent *node, depth int) (*node, error) {

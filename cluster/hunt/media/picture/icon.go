@@ -45,14 +45,25 @@ func Icon(logo []byte, size int) []byte {
 	return out.Bytes()
 }
 
+// measure returns the pixels of a file and the passes over them, without decoding any. It reports whether the file is
+// a PNG or a JPEG within the limits.
+func measure(file []byte) (pixels, scans int, ok bool) {
+	config, format, err := image.DecodeConfig(bytes.NewReader(file))
+	if err != nil || max(config.Width, config.Height) > maxIconSide {
+		return 0, 0, false
+	}
+
+	pixels = config.Width * config.Height
+	scans = 1
+	if format == "jpeg" {
+		scans = bytes.Count(file, []byte{0xff, markerSOS})
+	}
+	return pixels, scans, pixels <= maxIconPixels && scans <= maxIconScans
+}
+
 // decodeLimited returns nil unless a file is a PNG or a JPEG within the limits.
 func decodeLimited(file []byte) image.Image {
-	// The limits are checked before any pixel is decoded.
-	config, format, err := image.DecodeConfig(bytes.NewReader(file))
-	if err != nil || max(config.Width, config.Height) > maxIconSide || config.Width*config.Height > maxIconPixels {
-		return nil
-	}
-	if startOfScan := []byte{0xff, 0xda}; format == "jpeg" && bytes.Count(file, startOfScan) > maxIconScans {
+	if _, _, ok := measure(file); !ok {
 		return nil
 	}
 

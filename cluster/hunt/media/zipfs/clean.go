@@ -46,6 +46,18 @@ func CleanBundle(data []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// UnpackedSize returns the bytes that CleanBundle unpacks, or 0 if data is no bundle.
+func UnpackedSize(data []byte) (size int) {
+	z, err := OpenBundle(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		return 0
+	}
+	for _, f := range z.File {
+		size += int(f.UncompressedSize64)
+	}
+	return size
+}
+
 // cleanEntry returns the content of a file without its metadata, or nil if it stays as it is.
 func cleanEntry(f *zip.File) ([]byte, error) {
 	r, err := f.Open()

@@ -42,6 +42,7 @@ type file struct {
 	size      int64
 	mediaType string
 	hevc      bool // see picture.Movie
+	position  bool // see picture.HasPosition
 }
 
 // isCleaned reports whether the file loses its metadata.
@@ -55,8 +56,9 @@ const HEVCWarning = "is in HEVC (H.265), which some browsers play without a pict
 
 // Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the
 // directory of the hunt file; its files must implement io.ReaderAt. A file that is shown as an
-// image loses its metadata, which could give away the place; downloads are kept byte for byte.
-// The error is a *hunt.Error that lists every unusable path, including those of secrets.
+// image loses its metadata, which could give away the place; downloads are kept byte for byte,
+// with a warning if they have a position. The error is a *hunt.Error that lists every unusable path,
+// including those of secrets.
 func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 	s := &Set{dir: dir, hunt: doc.ID}
 	resolved := map[file]string{} // the id for each path and use
@@ -87,6 +89,9 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 		}
 		if !slices.Contains(s.files, f) {
 			s.files = append(s.files, f)
+		}
+		if f.position {
+			s.Warnings = append(s.Warnings, document.Problem{Path: ref.Path, Detail: media.PositionWarning})
 		}
 		s.list(f, audience(doc, ref.Path))
 	}
@@ -130,6 +135,8 @@ func (s *Set) inspect(f *file, doc *document.Document) error {
 			return fmt.Errorf("is not a usable PMTiles archive: %w", err)
 		}
 	}
+	f.position, _ = picture.HasPosition(content) // the read below reports any error
+
 	sum := sha256.New()
 	if f.size, err = io.Copy(sum, content); err != nil {
 		return fmt.Errorf("cannot be read: %w", err)

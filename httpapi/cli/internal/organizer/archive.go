@@ -174,6 +174,7 @@ func createFromArchive(ctx context.Context, a *command.App, c *client.Client, pa
 		} else {
 			p.Printf("Hunt %s already exists with this document and its %s.\n", r.Hunt, term.Count(r.Files, "file"))
 		}
+		printWarnings(a, r.Warnings)
 		if r.HasResults {
 			fmt.Fprintf(a.Stderr, "The archive also has results; import them with \"cairn replay %s %s\".\n",
 				r.Hunt, path)

@@ -143,7 +143,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 			fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
 		}
 	}
-	warnEdit(a, h, doc)
+	warnEdit(a, h, doc, files)
 	warnRemovedClues(ctx, a, c, doc)
 	return a.Print(h, func(p *term.Page) {
 		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
@@ -152,7 +152,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 
 // warnEdit reports a state in the file that an update has ignored, and the server's warnings that
 // readHunt has not printed.
-func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
+func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document, files *huntfiles.Set) {
 	switch {
 	case h.State == "draft" && doc.State == "open":
 		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n",
@@ -161,7 +161,7 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
 		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n",
 			doc.State, h.ID, h.State)
 	}
-	printed := doc.Warnings()
+	printed := append(doc.Warnings(), files.Warnings...)
 	printWarnings(a, slices.DeleteFunc(slices.Clone(h.Warnings), func(w rest.FieldError) bool {
 		return slices.ContainsFunc(printed, func(p document.Problem) bool {
 			return p.Path == w.Path && p.Detail == w.Detail

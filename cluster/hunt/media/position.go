@@ -1,0 +1,149 @@
+package media
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/zipfs"
+	"cairn/fsm"
+)
+
+// PositionWarning is the detail of a warning about a setting whose file has picture.HasPosition.
+const PositionWarning = "has a file that tells teams where it was made; unless that is the puzzle, upload it again " +
+	"in the console or with cairn media upload, which remove its metadata"
+
+// Limits of the search for positions.
+const (
+	maxSearchedFiles = 1000 // that one call looks up; the next call goes on with the rest
+	searchTimeout    = 2 * time.Second
+	maxSearchResults = 16_384 // in a node's cache
+
+	// searchWork is for reading and searching a byte.
+	searchWork admission.Work = 30 * time.Nanosecond
+)
+
+// positionCache has the result of the search in each file, which never changes.
+type positionCache = cache.LRU[huntFile, bool]
+
+func newPositionCache() positionCache {
+	return cache.NewLRU[huntFile](maxSearchResults, maxSearchResults, func(bool) int { return 1 })
+}
+
+// WarnOfPositions returns a warning for each reference to an upload that says where it was made. Such a file was stored
+// byte for byte, by choice or by mistake. It is not changed, because it may be a puzzle, and its id is its hash.
+//
+// It is best effort: it leaves out the files that it cannot read in time. It returns nothing unless the hunt exists
+// and the caller organizes it.
+func (s *Service) WarnOfPositions(
+	ctx context.Context, who *access.Principal, id fsm.HuntID, refs []document.MediaRef,
+) (warnings document.Problems) {
+	if len(refs) == 0 || !who.Can(permission.Organize, id, "") {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+
+	// The token of a deleted hunt must learn nothing of a new one with the same id.
+	h, err := s.catalog.Get(ctx, id)
+	if err != nil || who.Hunt.Incarnation != 0 && who.Hunt != h.Ref() {
+		return nil
+	}
+
+	searched := 0
+	for _, ref := range refs {
+		hash, _ := catalog.ParseMediaID(ref.ID)
+		key := huntFile{h.Incarnation, hash}
+		found, known := s.positions.Get(key)
+		if !known && searched < maxSearchedFiles && ctx.Err() == nil {
+			searched++
+			if found, err = s.hasPosition(ctx, h.Ref(), hash); err == nil {
+				s.positions.Put(key, found, func(bool) bool { return true })
+			}
+		}
+
+		if found {
+			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: PositionWarning})
+		}
+	}
+	return warnings
+}
+
+// hasPosition searches a file of a hunt.
+func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash catalog.MediaHash) (bool, error) {
+	admission.Spend(ctx, admission.RequestWork) // HuntFile charges nobody, and does not remember a missing file
+	found, err := s.HuntFile(ctx, hunt, hash)
+	if err != nil {
+		return false, err
+	}
+	b := found[0]
+	isArchive := b.Type == "application/zip"
+	if !picture.IsPicture(b.Type) && !picture.IsRecording(b.Type) && !(isArchive && b.Size <= zipfs.MaxBundleBytes) {
+		return false, nil
+	}
+
+	content, err := s.engine.Blobs().Open(ctx, hunt, b)
+	if err != nil {
+		return false, err
+	}
+	defer content.Close()
+
+	file := io.NewSectionReader(seekingReader{content}, 0, b.Size)
+	if isArchive {
+		return pageHasPosition(ctx, file)
+	}
+	return searchFile(ctx, file)
+}
+
+// searchFile is picture.HasPosition, and charges for it.
+func searchFile(ctx context.Context, file *io.SectionReader) (bool, error) {
+	admission.Spend(ctx, searchWork*admission.Work(min(file.Size(), 2*picture.SearchedBytes)))
+	return picture.HasPosition(file)
+}
+
+// pageHasPosition searches the files of an interactive page. Any other archive is a download that hides its content on
+// purpose.
+func pageHasPosition(ctx context.Context, archive *io.SectionReader) (bool, error) {
+	page, err := zipfs.OpenBundle(archive, archive.Size())
+	if err != nil {
+		return false, nil //nolint:nilerr // it is no page
+	}
+
+	for _, f := range page.File {
+		const unpackWork = 10 * time.Nanosecond
+		admission.Spend(ctx, unpackWork*admission.Work(f.UncompressedSize64))
+		r, err := f.Open()
+		if err != nil {
+			return false, err
+		}
+		data, err := io.ReadAll(r) // OpenBundle has limited the sizes
+		r.Close()
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return false, err
+		}
+
+		if found, _ := searchFile(ctx, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))); found {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// seekingReader reads a stored file out of order. It is not safe for concurrent use.
+type seekingReader struct{ io.ReadSeeker }
+
+func (r seekingReader) ReadAt(p []byte, offset int64) (int, error) {
+	if _, err := r.Seek(offset, io.SeekStart); err != nil {
+		return 0, err
+	}
+	return io.ReadFull(r, p)
+}
