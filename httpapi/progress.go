@@ -26,6 +26,7 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 	return &rest.Progress{
 		At:       report.At,
 		Totals:   restProgressTotals(&report.Totals),
+		Test:     restProgressTotals(&report.Test),
 		Absent:   restProgressTotals(&report.Absent),
 		Done:     report.Done,
 		Progress: show.List(report.Teams, c.restTeamProgress),

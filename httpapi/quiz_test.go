@@ -36,6 +36,7 @@ func TestOrderWithoutARound(t *testing.T) {
 		if list := h.wantClues("red", "one", "bonus"); list.Clues[0].Round != "" || len(list.Rounds) != 1 {
 			t.Errorf("the team sees a round that the hunt lacks: %+v", list)
 		}
+		h.wantText(h.must(t, nil, "GET", "/v1/hunts/h", h.tokens["red"], ""), `"ordered_clues":3`)
 		h.solve("one", "red")
 		h.wantClues("red", "one", "two", "bonus")
 		h.solve("two", "red")
@@ -130,6 +131,25 @@ func TestJoined(t *testing.T) {
 		h.get(&report, "/progress", apitest.Organizer)
 		if report.Totals.Playing != 4 || report.Absent != (rest.ProgressTotals{Teams: 1, Playing: 1}) {
 			t.Errorf("of %+v, %+v are absent", report.Totals, report.Absent)
+		}
+	})
+}
+
+func TestTestTeamsAreCountedApart(t *testing.T) {
+	withTimedHunt(t, `"clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
+		h.organize("POST", "/state", `{"state":"draft"}`)
+		h.add("red", `trial,"kind":"test"`, `unused,"kind":"test"`)
+		h.solve("a", "trial")
+
+		var report rest.Progress
+		h.get(&report, "/progress", apitest.Organizer)
+		if report.Test != (rest.ProgressTotals{Teams: 2, Playing: 2}) || report.Absent.Teams != 1 || report.Done != 0 {
+			t.Errorf("%+v are test teams, %+v are absent, and %d are done", report.Test, report.Absent, report.Done)
+		}
+		for _, row := range report.Progress {
+			if hasClues := len(row.Clues) > 0; hasClues != (row.Kind == "test") {
+				t.Errorf("in a draft, %s has the clues %+v", row.Team, row.Clues)
+			}
 		}
 	})
 }

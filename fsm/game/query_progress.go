@@ -3,7 +3,6 @@ package game
 import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -99,7 +98,7 @@ func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {
 	row.Done = u.Done(clock)
 
 	for i := range h.Numbers {
-		if at := u.At(i); at <= now && h.Rules.State != rules.Draft {
+		if at := u.At(i); at <= now && !h.IsDraftFor(t) {
 			row.Clues = append(row.Clues, u.ReportClue(i, at, clock.Playing() && !clock.Finished, now))
 		}
 	}

@@ -35,6 +35,8 @@ type Progress struct {
 	Progress []TeamProgress `json:"progress"` // the longest stuck first, or with not_back the earliest deadline first
 	More     bool           `json:"more"`     // whether more teams match than are listed
 
+	// Test counts the test teams of totals. Neither absent nor done counts them.
+	Test ProgressTotals `json:"test"`
 	// Absent counts those teams of totals that no phone has joined, and that have not played. Their clocks may run.
 	Absent ProgressTotals `json:"absent"`
 	// Done counts those teams of totals.playing that have nothing left to answer. It is 0 in a hunt with a finish clue.
@@ -71,7 +73,7 @@ type TeamProgress struct {
 
 	JoinedAt *fsm.Time `json:"joined_at,omitempty"` // as in Team
 	Absent   bool      `json:"absent,omitempty"`    // no phone has joined the team, and it has not played
-	Done     bool      `json:"done,omitempty"`      // it is one of the teams that done counts
+	Done     bool      `json:"done,omitempty"`      // it has nothing left to answer, in a hunt without a finish clue
 }
 
 // ClueProgress is a team's state of an unlocked clue.

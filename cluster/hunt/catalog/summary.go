@@ -58,6 +58,7 @@ func overviewOf(d *document.Document) show.Overview {
 		Languages:     d.Languages,
 		Language:      d.Language(),
 		EndsWithClues: d.EndsWithClues(),
+		OrderedClues:  d.OrderedClues(),
 		HasPrizes:     len(d.Prizes) > 0,
 	}
 

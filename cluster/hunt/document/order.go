@@ -21,6 +21,14 @@ func (d *Document) outsideRounds() Round {
 // EndsWithClues reports whether the hunt has a natural end after its last clue, as a route or a quiz has.
 func (d *Document) EndsWithClues() bool { return d.Ordered || d.Attempts.Then == "continue" }
 
+// OrderedClues returns the number of clues to which the hunt's order applies, which is 0 if it has none.
+func (d *Document) OrderedClues() int {
+	if !d.Ordered {
+		return 0
+	}
+	return d.countOutsideRounds()
+}
+
 // countOutsideRounds returns the number of clues that are in no round.
 func (d *Document) countOutsideRounds() (n int) {
 	for i := range d.Clues {

@@ -42,6 +42,8 @@ type Overview struct {
 	// EndsWithClues means that a team is done once it is complete, even without a finish clue: the hunt has a fixed
 	// order, or is a quiz. In other hunts, more clues may be on their way.
 	EndsWithClues bool `json:"ends_with_clues,omitempty"`
+	// OrderedClues is the number of clues that are in no round, locked ones too. It is present if they have an order.
+	OrderedClues int `json:"ordered_clues,omitempty"`
 
 	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
 	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact

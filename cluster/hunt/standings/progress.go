@@ -32,10 +32,12 @@ const scanStep = 2048
 type Progress struct {
 	At     fsm.Time // at which clocks and unlocks were evaluated
 	Totals view.ProgressTotals
-	Absent view.ProgressTotals // the teams of Totals that have neither joined nor played
-	Done   int                 // see view.ProgressScan
 	Teams  []TeamProgress
 	More   bool // teams that match the filter were left out
+
+	// These are as in view.ProgressScan.
+	Test, Absent view.ProgressTotals
+	Done         int
 }
 
 // TeamProgress is a team's row in a Progress report.
@@ -110,6 +112,7 @@ func scanProgress(
 			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
 			part.Next = step.Next
 			part.Totals.Add(step.Totals)
+			part.Test.Add(step.Test)
 			part.Absent.Add(step.Absent)
 			part.Done += step.Done
 			if err != nil || part.Next == "" {
@@ -122,6 +125,7 @@ func scanProgress(
 	for _, part := range parts {
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
+		p.Test.Add(part.Test)
 		p.Absent.Add(part.Absent)
 		p.Done += part.Done
 	}

@@ -60,7 +60,9 @@ type ProgressScan struct {
 	Totals ProgressTotals `cbor:"2,keyasint,omitzero"`
 	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
 
-	Absent ProgressTotals `cbor:"190,keyasint,omitzero"`  // the teams of Totals that have neither joined nor played
+	// These count some teams of Totals again. A team is in at most one of them, the first that applies.
+	Test   ProgressTotals `cbor:"192,keyasint,omitzero"`  // the test teams
+	Absent ProgressTotals `cbor:"190,keyasint,omitzero"`  // those that have neither joined nor played
 	Done   int            `cbor:"191,keyasint,omitempty"` // those whose clock runs although they have nothing left to answer
 }
 
@@ -77,7 +79,7 @@ type TeamProgress struct {
 	PositionClue fsm.ClueID `cbor:"7,keyasint,omitempty"`
 
 	Absent bool `cbor:"190,keyasint,omitempty"` // it has neither joined nor played
-	Done   bool `cbor:"191,keyasint,omitempty"` // see ProgressScan
+	Done   bool `cbor:"191,keyasint,omitempty"` // its clock runs although it has nothing left to answer
 }
 
 // ClueProgress is one cell of a progress report.

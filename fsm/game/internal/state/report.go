@@ -15,10 +15,12 @@ func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) 
 	notBack := u.NotBack(clock)
 
 	s.Totals.AddTeam(clock, notBack)
-	if u.T.Absent() {
+	switch {
+	case u.T.Kind == view.Test:
+		s.Test.AddTeam(clock, notBack)
+	case u.T.Absent():
 		s.Absent.AddTeam(clock, notBack)
-	}
-	if u.Done(clock) {
+	case u.Done(clock):
 		s.Done++
 	}
 

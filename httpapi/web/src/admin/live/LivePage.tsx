@@ -18,7 +18,7 @@ import { Controls } from './Controls';
 import { Feed } from './Feed';
 import './live.css';
 import { AnnounceDialog, Notices } from './Notices';
-import { ProgressView } from './ProgressView';
+import { MAX_ROWS, ProgressView } from './ProgressView';
 import { useProgress } from './progress';
 import { ScreensDialog } from './ScreensDialog';
 import { SharedAnswers } from './SharedAnswers';
@@ -50,6 +50,10 @@ export default function LivePage() {
   const limit = { grid: lobby ? 500 : rows, map: 500, guesses: 1, notices: 1 }[view];
   const progress = useProgress({ division: limit > 1 ? division : '', limit }, lobby ? LOBBY_POLL_MS : undefined);
   const late = useLatePlay(LATE_POLL_MS);
+
+  // A report begins with the teams that have not come, which must not take the rows of those that play.
+  const needed = Math.min(MAX_ROWS, FIRST_ROWS + (progress.data?.absent.teams ?? 0));
+  if (!lobby && rows < needed) setRows(needed);
 
   return (
     <Page

@@ -4,7 +4,7 @@ import { Progress as Bar } from '../../ui/Progress';
 import { Link } from '../../ui/router';
 import { useHunt } from '../data';
 import { Panel } from '../ui';
-import type { TeamProgress } from './cells';
+import { presentTotals, type TeamProgress } from './cells';
 import type { Progress } from './progress';
 
 const t = live.lobby;
@@ -19,14 +19,17 @@ function byArrival(a: TeamProgress, b: TeamProgress): number {
 }
 
 /** Shows before the start which teams have joined. */
-export function Lobby({ report: { progress: teams, totals, absent } }: { report: Progress }) {
+export function Lobby({ report }: { report: Progress }) {
   const hunt = useHunt();
+  const { absent } = report;
+  const totals = presentTotals(report);
+  const teams = report.progress.filter(({ kind }) => kind !== 'test');
   const joined = totals.teams - absent.teams;
   return (
     <Panel title={t.title({ n: joined, total: totals.teams })} hint={t.help}>
       <Bar value={joined} max={totals.teams} />
       <ul className="live-lobby plain">
-        {[...teams].sort(byArrival).map(({ team, name, absent }) => (
+        {teams.toSorted(byArrival).map(({ team, name, absent }) => (
           <li key={team} data-joined={!absent}>
             {absent ? <Smartphone /> : <Check />}
             <div>

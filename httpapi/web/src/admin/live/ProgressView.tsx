@@ -8,7 +8,7 @@ import { Link } from '../../ui/router';
 import { useHunt, type Live } from '../data';
 import { Loaded, Select } from '../ui';
 import { CellDialog } from './CellDialog';
-import { cellsOf, type TeamProgress } from './cells';
+import { cellsOf, presentFirst, type TeamProgress } from './cells';
 import { useClues } from './clues';
 import { Grid } from './Grid';
 import { Lobby } from './Lobby';
@@ -17,7 +17,7 @@ import { DivisionSelect, type DivisionProps, type Progress } from './progress';
 const t = live.grid;
 
 /** The API's limit. */
-const MAX_ROWS = 500;
+export const MAX_ROWS = 500;
 
 /** The times after which a clue may count as slow, in milliseconds. A walk needs a short one, a puzzle weekend a long one. */
 const thresholds = [5, 15, 30, 60, 240].map((minutes) => minutes * 60_000);
@@ -64,31 +64,30 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
 
   function grid(report: Progress) {
     const { totals, more } = report;
-    if (totals.teams === 0) {
-      return (
-        <div className="empty-state panel">
-          <Empty icon={Users} title={t.noTeams}>
-            {t.noTeamsHelp}
-          </Empty>
-          <Link to={`h/${hunt.id}/teams`} className="button secondary">
-            {t.addTeams}
-          </Link>
-        </div>
-      );
-    }
+    const noTeams = (
+      <div className="empty-state panel">
+        <Empty icon={Users} title={t.noTeams}>
+          {t.noTeamsHelp}
+        </Empty>
+        <Link to={`h/${hunt.id}/teams`} className="button secondary">
+          {t.addTeams}
+        </Link>
+      </div>
+    );
+    if (totals.teams === 0) return noTeams;
+
     // Test teams, and those with a start of their own, can play before the hunt starts.
     if (lobby) {
       const teams = report.progress.filter(({ clock, absent }) => clock.state !== 'waiting' && !absent);
       return (
         <>
-          <Lobby report={report} />
+          {totals.teams > report.test.teams ? <Lobby report={report} /> : noTeams}
           {teams.length > 0 && <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />}
         </>
       );
     }
 
-    // By its clock, a team that has never come is stuck longest. It needs no help.
-    const teams = [...report.progress].sort((a, b) => Number(!!a.absent) - Number(!!b.absent));
+    const teams = presentFirst(report.progress);
     return (
       <>
         <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />

@@ -9,7 +9,7 @@ import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Live } from '../data';
 import { Loaded, Panel } from '../ui';
-import type { TeamProgress } from './cells';
+import { presentFirst, type TeamProgress } from './cells';
 import { ago, CheckInMap, usePlaced } from './CheckInMap';
 import { useClues } from './clues';
 import { DivisionSelect, useProgress, type DivisionProps, type Progress } from './progress';
@@ -45,7 +45,7 @@ export default function Whereabouts({ progress, division, setDivision }: Divisio
               <NotBack division={division} onShow={onShow} />
             ) : (
               <Panel title={t.lastSeen} hint={t.noFinish} flush>
-                <TeamList teams={teams.slice(0, MAX_LISTED)} onShow={onShow} />
+                <TeamList teams={presentFirst(teams).slice(0, MAX_LISTED)} onShow={onShow} />
               </Panel>
             )}
           </div>
@@ -89,6 +89,7 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
               <Link to={`h/${hunt.id}/teams/${team.team}`}>
                 <bdi>{team.name}</bdi>
               </Link>
+              {team.absent && <Chip>{live.grid.absent}</Chip>}
               {team.not_back && <Due clock={team.clock} now={now} />}
             </div>
             <div className="facts">{seen(team)}</div>

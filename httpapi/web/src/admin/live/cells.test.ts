@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { cellsOf, type ClueProgress } from './cells';
+import { cellsOf, presentTotals, type ClueProgress } from './cells';
 
 const MINUTE = 60_000;
 
@@ -22,4 +22,14 @@ test('of many open clues, only those that the team has tried have a heat', () =>
   const old = { open_for: '2h0m0s' };
   const found = states(old, { ...old, attempts: 1 }, { ...old, hints: 1 }, old);
   expect(found).toEqual(['untouched', 'stuck', 'stuck', 'untouched', 'locked']);
+});
+
+test('neither test teams nor absent teams take part', () => {
+  const playing = (n: number) => ({ teams: n, waiting: 0, playing: n, late: 0, finished: 0, over: 0, not_back: 0 });
+  const counts = { totals: playing(13), test: playing(1), absent: playing(9), done: 1 };
+  expect(presentTotals({ at: '', progress: [], more: false, ...counts })).toMatchObject({
+    teams: 12,
+    playing: 2,
+    finished: 1,
+  });
 });

@@ -50,13 +50,21 @@ export function endedAs({ state, finish_clue }: Hunt): 'notFinished' | 'stopped'
 }
 
 /** Returns the counts of the teams that take part. One that has nothing left to answer counts as finished. */
-export function presentTotals({ totals, absent, done }: Schemas['Progress']): Schemas['ProgressTotals'] {
+export function presentTotals({ totals, test, absent, done }: Schemas['Progress']): Schemas['ProgressTotals'] {
+  const present = (state: keyof typeof totals) => totals[state] - test[state] - absent[state];
   return {
     ...totals,
-    waiting: totals.waiting - absent.waiting,
-    playing: totals.playing - absent.playing - done,
-    late: totals.late - absent.late,
-    finished: totals.finished + done,
-    over: totals.over - absent.over,
+    teams: totals.teams - test.teams,
+    waiting: present('waiting'),
+    playing: present('playing') - done,
+    late: present('late'),
+    finished: present('finished') + done,
+    over: present('over'),
   };
+}
+
+/** By its clock, a team that has never come is stuck longest, and so is a test team. Neither needs help. */
+export function presentFirst(teams: TeamProgress[]): TeamProgress[] {
+  const isAway = ({ absent, kind }: TeamProgress) => Number(absent || kind === 'test');
+  return teams.toSorted((a, b) => isAway(a) - isAway(b));
 }

@@ -111,8 +111,10 @@ function RoundSection({
   brief,
   position,
 }: Group & { title: string; brief: boolean; position?: Position }) {
-  const solved = round?.solved ?? clues.filter((clue) => clue.state === 'solved').length;
-  const total = round?.total ?? clues.length;
+  const { hunt, clues: all } = usePlay();
+  const outsideRounds = all.filter((clue) => !clue.round); // whether or not they match a search
+  const solved = round?.solved ?? outsideRounds.filter((clue) => clue.state === 'solved').length;
+  const total = round?.total ?? hunt.ordered_clues ?? outsideRounds.length;
   const needed = round?.needed && round.needed > solved ? round.needed : undefined;
   const locked = total - clues.length;
   return (
