@@ -6,8 +6,8 @@ import { format, t } from '../i18n';
 import { timesOf } from '../player/standing';
 import { IconButton } from '../ui/Button';
 import { Empty } from '../ui/Empty';
+import { hasScored, PAGE_SIZE, pagesInCycle } from './pages';
 
-const PAGE_SIZE = 10;
 /** Milliseconds for which a page is shown. The leaders get twice as long. */
 const PAGE_TIME = 8000;
 
@@ -27,12 +27,13 @@ export function Ranks({ hunt, board, division, category, children }: Props) {
   const [wanted, setPage] = useState(0);
   const [cycling, setCycling] = useState(() => matchMedia('(min-width: 60rem)').matches);
   const page = Math.min(wanted, pages - 1);
+  const cycle = pagesInCycle(rows);
   useEffect(() => setPage(0), [division, category]);
   useEffect(() => {
     if (!cycling || pages === 1) return;
-    const timer = setTimeout(setPage, page === 0 ? 2 * PAGE_TIME : PAGE_TIME, (page + 1) % pages);
+    const timer = setTimeout(setPage, page === 0 ? 2 * PAGE_TIME : PAGE_TIME, page + 1 < cycle ? page + 1 : 0);
     return () => clearTimeout(timer);
-  }, [cycling, page, pages]);
+  }, [cycling, page, pages, cycle]);
 
   const first = page * PAGE_SIZE;
   const shown = rows.slice(first, first + PAGE_SIZE);
@@ -119,7 +120,7 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
     }
   }, [position, row.score]);
 
-  const started = row.solves > 0 || row.score !== 0;
+  const started = hasScored(row);
   const rank = started ? row.rank : undefined;
   const [time] = rank ? timesOf(hunt, row) : [];
   return (

@@ -1,0 +1,15 @@
+import type { Row } from '../data/model';
+
+export const PAGE_SIZE = 10;
+
+type Result = Pick<Row, 'score' | 'solves'>;
+
+export const hasScored = ({ score, solves }: Result) => solves > 0 || score !== 0;
+
+/**
+ * Returns how many pages turn by themselves. Once a team has scored, the cycle ends with the last one that has, so that
+ * the leaders do not make way for a page of teams that never came.
+ */
+export function pagesInCycle(rows: Result[]): number {
+  return Math.ceil((rows.findLastIndex(hasScored) + 1 || rows.length) / PAGE_SIZE);
+}
