@@ -1,10 +1,11 @@
 /** The list in which the clues of a new hunt are typed or pasted. It always ends with an empty row. */
 
-import { X } from 'lucide-preact';
+import { MapPin, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
-import { isEmpty, isTable, parseList, type Row } from './list';
+import { isEmpty, isTable, parseList, placeIn, type Row } from './list';
+import { formatPoint, linkIn } from './places';
 
 const words = catalog.create.list;
 
@@ -13,6 +14,8 @@ export const EMPTY_ROW: Row = { task: '', answer: '' };
 interface Props {
   rows: Row[];
   numbered: boolean;
+  /** An answer may name a place. */
+  withPlaces: boolean;
   /** Says what becomes of a row without an answer. */
   unanswered: string;
   onChange: (rows: Row[]) => void;
@@ -20,7 +23,7 @@ interface Props {
   onTable: (text: string) => void;
 }
 
-export function ClueRows({ rows, numbered, unanswered, onChange, onTable }: Props) {
+export function ClueRows({ rows, numbered, withPlaces, unanswered, onChange, onTable }: Props) {
   const list = useRef<HTMLOListElement>(null);
   /** The last paste that was split, which the user may have meant as one clue. */
   const [split, setSplit] = useState<{ at: number; count: number; text: string }>();
@@ -91,6 +94,7 @@ export function ClueRows({ rows, numbered, unanswered, onChange, onTable }: Prop
                   onClick={() => replace(i, 1, [])}
                 />
               )}
+              {withPlaces && <PlaceNote answer={row.answer} />}
             </li>
           );
         })}
@@ -106,5 +110,16 @@ export function ClueRows({ rows, numbered, unanswered, onChange, onTable }: Prop
         )}
       </div>
     </div>
+  );
+}
+
+/** Says that an answer was read as a place, or why a link was not. */
+function PlaceNote({ answer }: { answer: string }) {
+  const place = placeIn(answer);
+  if (!place && !linkIn(answer)) return null;
+  return (
+    <p className="editor-place-note row small" data-found={!!place}>
+      <MapPin /> {place ? `${catalog.map.kinds.visit} · ${formatPoint(place)}` : catalog.place.noPosition}
+    </p>
   );
 }

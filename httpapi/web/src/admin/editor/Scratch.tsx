@@ -38,13 +38,14 @@ interface Plan {
 }
 
 function documentOf({ order, place, players, title, rows }: Plan): JsonObject {
-  const clues = cluesOf(rows, { kind: place === 'online' ? 'continue' : 'code' });
+  const clues = cluesOf(rows, { kind: place === 'online' ? 'continue' : 'code' }, place !== 'online');
+  const hasPlaces = clues.some((clue) => clue.location); // whatever was answered, such a hunt needs a map
   return withDefaults(
     withForgiving({
       id: newId(slug(title) || 'hunt', 4), // many hunts keep the default title
       title,
       ...SETTINGS.order[order],
-      ...SETTINGS.place[place],
+      ...SETTINGS.place[hasPlaces ? 'outdoors' : place],
       ...SETTINGS.players[players],
       clues: clues.length > 0 ? clues : undefined,
     }),
@@ -101,6 +102,7 @@ export function Scratch({ onTable }: { onTable: (text: string) => Promise<void> 
         <ClueRows
           rows={plan.rows}
           numbered={plan.order === 'fixed'}
+          withPlaces={plan.place !== 'online'}
           unanswered={plan.place === 'online' ? words.list.onlyRead : words.list.scan}
           onChange={(rows) => change({ rows })}
           onTable={(text) => void run(() => onTable(text))}

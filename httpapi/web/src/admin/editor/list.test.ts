@@ -10,6 +10,9 @@ test.each([
   ['Roses are red,\nwhat is blue? | sky\n\nThe end', ['Roses are red,\nwhat is blue?', 'sky', 'The end', '']],
   ['A | 1\nB | 2\n\nC | 3', ['A', '1', 'B', '2', 'C', '3']],
   ['1984. That was when? → then\nNext', ['1984. That was when?', 'then', 'Next', '']],
+  ['Town hall geo:47.2,8.5\nWell: 47.2051, 8.5012', ['Town hall', 'geo:47.2,8.5', 'Well', '47.2051, 8.5012']],
+  ["Pier 7 - N 47° 12.3' E 8° 30'\n47.2051, 8.5012", ['Pier 7', "N 47° 12.3' E 8° 30'", '', '47.2051, 8.5012']],
+  ['Count to 3, 4\nRead https://example.org', ['Count to 3, 4', '', 'Read https://example.org', '']],
 ])('%j is split into tasks and answers', (text, cells) => {
   expect(parseList(text).flatMap(({ task, answer }) => [task, answer])).toEqual(cells);
 });
@@ -29,4 +32,16 @@ test('a row becomes a clue, unless it is empty', () => {
     { title: 'Clue 1', prompt: '2\\*3', answers: ['six', '6'] },
     { title: 'Clue 2', answers: [{ kind: 'code' }] },
   ]);
+});
+
+test('an answer that names a place makes a station, unless the hunt is online', () => {
+  const rows = ['geo:47.2,8.5;u=35', '3, 4', '1,000', '90°; 90'].map((answer) => ({ task: 'Where?', answer }));
+  const place = { lat: 47.2, lon: 8.5 };
+  expect(cluesOf(rows, { kind: 'code' }, true)).toMatchObject([
+    { location: place, answers: [{ kind: 'geo', ...place }, { kind: 'code' }] },
+    { answers: ['3, 4'] },
+    { answers: ['1,000'] },
+    { answers: ['90°', '90'] },
+  ]);
+  expect(cluesOf(rows, { kind: 'continue' })[0]).not.toHaveProperty('location');
 });

@@ -4,6 +4,7 @@ import { editor as catalog } from '../../i18n/console';
 import { toMarkdown } from '../data/typed';
 import { newId } from './items';
 import type { Json, JsonObject } from './json';
+import { linkIn, parsePoint, stationKinds, type Point } from './places';
 
 export interface Row {
   task: string;
@@ -43,36 +44,56 @@ export function parseList(text: string): Row[] {
   return items.map(rowOf);
 }
 
+/** Two coordinates with at least four decimals, or degrees with a hemisphere or with minutes. */
+const POSITION = /\d[.,]\d{4}.*\d[.,]\d{4}|[°º˚].*[NSEW'′’]/i;
+
+/** Returns the place that an answer names. "3, 4", "1,000" and "90°; 90" could be positions too, but rarely are. */
+export function placeIn(answer: string): Point | undefined {
+  return linkIn(answer) || POSITION.test(answer) ? parsePoint(answer) : undefined;
+}
+
 /** The answer is at the end of an item's last line. */
 function rowOf(lines: string[]): Row {
   const last = lines.at(-1)!;
+  const row = (end: number, answer: string) => ({
+    task: [...lines.slice(0, -1), last.slice(0, end)].join('\n').trim(),
+    answer,
+  });
+
   // In "2 + 2 = ? | 4", the equals sign belongs to the task.
   const found = [...last.matchAll(new RegExp(SEPARATOR, 'g'))];
   const separator = found.find(([text]) => text.trim() !== '=') ?? found[0];
   const answer = separator ? last.slice(separator.index + separator[0].length).trim() : '';
-  if (!separator || !/[\p{L}\p{N}]/u.test(answer) || answer.endsWith('?')) {
-    return { task: lines.join('\n').trim(), answer: '' };
+  if (separator && /[\p{L}\p{N}]/u.test(answer) && !answer.endsWith('?')) return row(separator.index, answer);
+
+  // A place cannot be mistaken for a part of the task, so a space is enough before it.
+  for (const word of last.matchAll(/(?:^|[:,]?\s+(?:[–—-]\s+)?)(?=\S)/g)) {
+    const rest = last.slice(word.index + word[0].length).trim();
+    const beginsWithPlace = !linkIn(rest) || /^(https?|geo):/i.test(rest);
+    if (beginsWithPlace && placeIn(rest)) return row(word.index, rest);
   }
-  return { task: [...lines.slice(0, -1), last.slice(0, separator.index)].join('\n').trim(), answer };
+  return row(last.length, '');
 }
 
 export const isEmpty = ({ task, answer }: Row) => !task.trim() && !answer.trim();
 
 /**
  * Returns the clues of a list. A row without an answer gets `fallback`. The titles are only numbers, because other
- * teams can read them on the big screen.
+ * teams can read them on the big screen. With `withPlaces`, an answer that names a place makes a station there.
  */
-export function cluesOf(rows: Row[], fallback: Json): JsonObject[] {
+export function cluesOf(rows: Row[], fallback: Json, withPlaces = false): JsonObject[] {
   return rows
     .filter((row) => !isEmpty(row))
     .map(({ task, answer }, i) => {
       const answers = [...new Set(answer.split(';').flatMap((each) => each.trim() || []))];
+      const place = withPlaces ? placeIn(answer) : undefined;
       return {
         id: newId('clue'),
         title: catalog.outline.newClue({ n: i + 1 }),
         prompt: toMarkdown(task) || undefined,
         points: DEFAULT_POINTS,
         answers: answers.length > 0 ? answers : [fallback],
+        ...(place && { location: { ...place }, answers: stationKinds.visit(place) }),
       };
     });
 }
