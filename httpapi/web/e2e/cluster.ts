@@ -26,6 +26,10 @@ export class Cluster {
   url = '';
   /** The host that the nodes put into links and QR codes. */
   publicHost = '127.0.0.1';
+  /** Whether those links are HTTPS, with a self-signed certificate. */
+  https = false;
+  /** The start of those links. */
+  publicUrl = '';
   adminToken = '';
   env = process.env;
   private readonly nodes: Node[] = [];
@@ -33,6 +37,9 @@ export class Cluster {
   /** With `single`, there is only one node. `configure` returns variables for the nodes, once the URL is known. */
   async start(single = false, configure?: () => Promise<NodeJS.ProcessEnv>): Promise<void> {
     this.url = `http://127.0.0.1:${await this.proxy.listen()}/games`;
+    this.publicUrl = this.https
+      ? `https://${this.publicHost}:${await this.proxy.listenWithTls(this.publicHost)}/games`
+      : this.url.replace('127.0.0.1', this.publicHost);
     this.env = { ...process.env, ...(await configure?.()) };
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([
@@ -137,8 +144,7 @@ export class Cluster {
 
   private spawn(name: string, args: string[]): ChildProcess {
     const log = openSync(join(this.dir, `${name}.log`), 'a');
-    const publicUrl = this.url.replace('127.0.0.1', this.publicHost);
-    const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${publicUrl}`];
+    const common = [`--data=${join(this.dir, name)}`, `--name=${name}`, `--public-url=${this.publicUrl}`];
     return spawn(binary, [...args, ...common], { stdio: ['ignore', log, log], env: this.env });
   }
 

@@ -58,6 +58,7 @@ export class Device {
         `--user-agent=${this.name}`,
         `--accept-lang=${options.locale ?? 'en-US'}`, // the emulated locale does not apply to the service worker
         `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`,
+        ...(this.cluster.https ? ['--ignore-certificate-errors'] : []),
         '--disable-gpu',
         `--disable-features=${DISABLED_FEATURES}`,
       ],
@@ -73,7 +74,8 @@ export class Device {
     this.context.on('request', (request) => {
       const { protocol, port, origin } = new URL(request.url());
       if (origin === this.tileOrigin || origin === this.cluster.env.CAIRN_OIDC_ISSUER) return;
-      if (protocol.startsWith('http') && port !== new URL(this.cluster.url).port) this.problems.push(request.url());
+      const isOwn = [this.cluster.url, this.cluster.publicUrl].some((url) => url && new URL(url).port === port);
+      if (protocol.startsWith('http') && !isOwn) this.problems.push(request.url());
     });
     await this.context.exposeFunction('reportViolation', (what: string) => this.problems.push(what));
     await this.context.addInitScript(

@@ -18,9 +18,15 @@ type NewOrganizer = (
 
 const PER_WORKER = { scope: 'worker', timeout: 300_000 } as const;
 
-async function withCluster(single: boolean, use: (cluster: Cluster) => Promise<void>, host?: string): Promise<void> {
+async function withCluster(
+  single: boolean,
+  use: (cluster: Cluster) => Promise<void>,
+  host?: string,
+  https = false,
+): Promise<void> {
   const cluster = new Cluster();
   if (host) cluster.publicHost = host;
+  cluster.https = https;
   try {
     await cluster.start(single);
     await use(cluster);
@@ -65,5 +71,5 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
 });
 
 /** Returns a `test` that has a new single node to itself. Its links and QR codes may name another host. */
-export const onEmptyServer = (publicHost?: string) =>
-  test.extend({ cluster: [({}, use) => withCluster(true, use, publicHost), PER_WORKER] });
+export const onEmptyServer = (publicHost?: string, { https = false } = {}) =>
+  test.extend({ cluster: [({}, use) => withCluster(true, use, publicHost, https), PER_WORKER] });

@@ -59,3 +59,12 @@ export const recording = Buffer.concat([
 
 /** Turns on the editor's switch Advanced. */
 export const showAdvanced = (page: Page) => page.getByRole('switch', { name: 'Advanced' }).check();
+
+/** Pastes into the field that has the focus. Plain HTTP has no clipboard API. */
+export async function paste(page: Page, text: string) {
+  await page.evaluate((text) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', text);
+    document.activeElement!.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
+  }, text);
+}

@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 
 /** A reverse proxy that sends every request to the first node that accepts a connection. */
 export class Proxy {
@@ -11,6 +13,7 @@ export class Proxy {
   /** The method and path of every request that reached a node, by User-Agent. A guess on a socket counts as its POST. */
   readonly log: { agent: string; request: string }[] = [];
   private readonly server = createServer((req, res) => void this.serve(req, res).catch(() => res.destroy()));
+  private tls?: TlsServer;
   private readonly open = new Map<ServerResponse, string>();
   private readonly sockets = new Map<Duplex, string>();
   private readonly cut = new Set<string>();
@@ -27,7 +30,17 @@ export class Proxy {
     return (this.server.address() as AddressInfo).port;
   }
 
+  /** Also accepts HTTPS, with a self-signed certificate for a host. Returns the port. */
+  async listenWithTls(host: string): Promise<number> {
+    const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=${host}`;
+    const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });
+    this.tls = createTlsServer({ key: pem, cert: pem }, (socket) => this.server.emit('connection', socket));
+    await once(this.tls.listen(0, '127.0.0.1'), 'listening');
+    return (this.tls.address() as AddressInfo).port;
+  }
+
   close(): void {
+    this.tls?.close();
     this.server.close();
     this.server.closeAllConnections();
     for (const socket of this.sockets.keys()) socket.destroy();

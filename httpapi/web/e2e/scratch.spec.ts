@@ -2,21 +2,12 @@ import type { Page } from '@playwright/test';
 import { LAN_HOST } from './device';
 import { expect, onEmptyServer } from './fixtures';
 import { print } from './paper';
-import { button, join } from './player';
+import { button, join, paste } from './player';
 
 const test = onEmptyServer(LAN_HOST);
 
 const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true });
 const outline = (page: Page) => page.getByRole('navigation', { name: 'Rounds and clues' });
-
-/** Pastes into the field that has the focus. Plain HTTP has no clipboard API. */
-async function paste(page: Page, text: string) {
-  await page.evaluate((text) => {
-    const clipboardData = new DataTransfer();
-    clipboardData.setData('text/plain', text);
-    document.activeElement!.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
-  }, text);
-}
 
 /** Counts the inputs of the form, also those in sections that are closed. */
 const inputs = (page: Page) => page.locator('.editor-form :is(input:not([type=file]), select, textarea)').count();
@@ -32,14 +23,13 @@ the next clue is waiting inside a shoe.
 // The test calls neither the API nor the command line.
 test('a parent pastes six clues, and the first team at the treasure wins', async ({ cluster, device }) => {
   test.slow();
-  const lan = (url: string) => url.replace('127.0.0.1', LAN_HOST);
   const parent = await device('parent', { viewport: { width: 1280, height: 800 }, hasTouch: false });
   const desk = parent.page;
   let clicks = 0;
   await desk.exposeFunction('countClick', () => clicks++);
   await desk.addInitScript(`addEventListener('click', () => countClick(), true)`);
 
-  await desk.goto(lan(`${cluster.url}/admin#token=${cluster.adminToken}`));
+  await desk.goto(`${cluster.publicUrl}/admin#token=${cluster.adminToken}`);
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
   await field(desk, 'Clue 1').click();
   await parent.audit('new-hunt-empty');
