@@ -91,7 +91,10 @@ for (const [id, engine] of Object.entries(engines)) {
     const desktop = await user(engine, DESKTOP);
     await desktop.open(`/admin/new#token=${token}`);
     await desktop.type('Name of the hunt', name);
+    await desktop.driver.type('//textarea', 'Walk on, and on. '.repeat(6));
+    await desktop.expect(`document.querySelector('textarea').clientHeight > 50`, true); // it has grown by a line
     await desktop.fits('new-hunt');
+    await desktop.driver.click('//ol//button');
     await desktop.click('Make my hunt');
     await desktop.see('No clues yet');
     await desktop.click('Clue');

@@ -64,7 +64,8 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
       await desktop.serveTiles('https://tile.openstreetmap.org');
       await desktop.open(`/admin${path}#token=${token}`);
       const { frame } = messagesIn((await desktop.page.locator('html').getAttribute('lang'))!, 'console');
-      await expect(desktop.page.getByRole('navigation', { name: frame.navigation })).toBeVisible();
+      // On a phone, the list of hunts has no navigation bar.
+      await expect(desktop.page.getByLabel(frame.navigation, { exact: true })).toBeAttached();
       return desktop;
     });
   },

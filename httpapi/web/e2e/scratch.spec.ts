@@ -110,6 +110,7 @@ test('a quiz is typed on a phone, and a choice gets one attempt', async ({ clust
   await page.getByRole('radio', { name: 'Any order' }).check();
   await page.getByRole('radio', { name: 'Online' }).check();
   await page.getByRole('radio', { name: 'Anyone' }).check();
+  await expect(page.getByRole('navigation', { name: 'Console' })).toBeHidden();
   await phone.audit('new-hunt-phone');
   await field(page, 'Clue 1').focus();
   await paste(page, 'Twinkle, twinkle,\nlittle what?');
@@ -125,6 +126,7 @@ test('a quiz is typed on a phone, and a choice gets one attempt', async ({ clust
   await expect(page.locator('.editor-number')).toHaveText(['', '']);
   await phone.audit('editor-phone-outline');
   await outline(page).getByRole('button', { name: 'Clue 2' }).click();
+  await expect(page.getByRole('link', { name: 'Invite players' })).toBeHidden();
   await page.getByLabel('Kind of answer').selectOption('Multiple choice');
   await field(page, 'Choice 1').fill('The moon');
   await field(page, 'Choice 2').fill('The sun');
@@ -141,6 +143,16 @@ test('a quiz is typed on a phone, and a choice gets one attempt', async ({ clust
     matching: 'forgiving',
     registration: 'open',
     clues: [{ answers: ['star'] }, { attempts: { limit: 1, then: 'continue' } }],
+  });
+
+  await test.step('in German, the header fits and the list shows the tasks', async () => {
+    await page.goto(`${page.url().split('?')[0]}?lang=de`);
+    await expect(button(page, 'Gespeichert')).toBeVisible();
+    await expect(page.locator('.editor-excerpt')).toHaveText(['Twinkle, twinkle,', 'Which is larger?']);
+    const help = (await page.locator('.page-help').boundingBox())!;
+    const buttons = (await page.locator('.page-header > .row').boundingBox())!;
+    expect(help.x + help.width).toBeLessThanOrEqual(buttons.x);
+    await expect(page.getByRole('heading', { level: 1 })).toHaveCSS('clip-path', 'inset(50%)');
   });
 });
 

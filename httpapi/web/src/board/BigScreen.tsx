@@ -134,6 +134,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
 
 function Invitation({ hunt }: { hunt: Hunt }) {
   const url = shareUrl(hunt);
+  const { host, pathname } = new URL(url);
   if (phaseOf(hunt, useNow(1000)) === 'over') return null;
   return (
     <section className="card screen-join">
@@ -142,7 +143,11 @@ function Invitation({ hunt }: { hunt: Hunt }) {
         <h2>{t.bigScreen.scan}</h2>
         <p className="muted">{t.bigScreen.howToJoin[hunt.registration]}</p>
         <a href={url}>
-          <bdi>{url.replace(/^https?:\/\//, '')}</bdi>
+          <bdi>
+            {host}
+            <wbr />
+            {pathname}
+          </bdi>
         </a>
       </div>
     </section>

@@ -58,21 +58,25 @@ export function ClueRows({ rows, numbered, withPlaces, unanswered, onChange, onT
         {rows.map((row, i) => {
           const name = catalog.outline.newClue({ n: i + 1 });
           const isLast = i === rows.length - 1;
+          const placeholder = i === 0 ? words.taskExample : words.next;
           return (
             <li key={i}>
               <span className="editor-number" data-plain={!numbered}>
                 {numbered && i + 1}
               </span>
-              <textarea
-                className="input"
-                dir="auto"
-                rows={Math.min(6, row.task.split('\n').length)}
-                aria-label={name}
-                placeholder={i === 0 ? words.taskExample : words.next}
-                value={row.task}
-                onChange={(event) => replace(i, 1, [{ ...row, task: event.currentTarget.value }])}
-                onPaste={(event) => paste(event, i)}
-              />
+              <div className="editor-clue-task">
+                <textarea
+                  className="input"
+                  dir="auto"
+                  rows={1}
+                  aria-label={name}
+                  placeholder={placeholder}
+                  value={row.task}
+                  onChange={(event) => replace(i, 1, [{ ...row, task: event.currentTarget.value }])}
+                  onPaste={(event) => paste(event, i)}
+                />
+                <div className="input">{`${row.task || placeholder} `}</div>
+              </div>
               <input
                 className="input"
                 dir="auto"

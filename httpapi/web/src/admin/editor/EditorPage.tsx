@@ -143,6 +143,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
 
   const hasSheets = usesSheets(document);
   const errors = check?.errors.length ?? 0;
+  const count = errors ? catalog.problems.errors({ n: errors }) : catalog.problems.warnings({ n: problems.length });
   const broken = unparsed !== undefined && (state.offline || (check?.yaml === unparsed && !check.document));
   const actions = (
     <>
@@ -150,9 +151,11 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         <Button
           className={`editor-count tone-${errors ? 'bad' : 'warn'}`}
           icon={errors ? CircleAlert : TriangleAlert}
+          aria-label={count}
+          data-count={errors || problems.length}
           onClick={() => setListing(true)}
         >
-          {errors ? catalog.problems.errors({ n: errors }) : catalog.problems.warnings({ n: problems.length })}
+          <span>{count}</span>
         </Button>
       )}
       <Button className="editor-wide" icon={Gamepad2} onClick={play}>

@@ -118,8 +118,8 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
   );
 }
 
-/** A title such as "Clue 3" does not say which clue it is. */
-const isNumberOnly = (title: string) => title === catalog.outline.newClue({ n: Number(/\d+/.exec(title)) });
+/** A title such as "Clue 3" does not say which clue it is. It need not be in the console's language. */
+const isNumberOnly = (title: string) => /^\p{L}+ \d+$/u.test(title);
 
 function excerpt(prompt: string): string {
   const line = withMarkers(prompt, embedsOf(prompt)).split('\n', 1)[0]!;

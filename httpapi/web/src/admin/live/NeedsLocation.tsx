@@ -56,15 +56,15 @@ export function NeedsLocation({ findings, onChanged }: Props) {
     <Callout tone="warn" icon={MapPinOff} title={t.title({ n: clues.length })}>
       <div className="stack tight">
         <p>{t.help}</p>
-        <ul className="plain">
+        <ul className="plain stack tight">
           {clues.map((clue) => (
             <li key={clue.id}>
               <strong dir="auto">{textOf(clue.title) || clue.id}</strong>{' '}
-              <span className="muted small">{getsCode(clue) ? t.getsCode : t.anywhere}</span>
+              <div className="muted small">{getsCode(clue) ? t.getsCode : t.anywhere}</div>
             </li>
           ))}
         </ul>
-        <Button icon={withCodes ? QrCode : undefined} busy={action.busy} onClick={() => action.run(change)}>
+        <Button busy={action.busy} onClick={() => action.run(change)}>
           {withCodes ? t.useCodes : t.allowAnywhere}
         </Button>
         <Alert>{action.error}</Alert>
