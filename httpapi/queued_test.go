@@ -176,6 +176,8 @@ func TestQueuedPlayAfterChanges(t *testing.T) {
 			h.organize("POST", "/teams/red/reset", "")
 			h.at("30m")
 			phone.guess("gate", "x", "@5m", "before the team was reset")
+			withoutContact := `{"clue":"gate","answer":"x","claimed_at":"@5m"}`
+			h.wantText(h.play("red", "/submissions", withoutContact), "before the team was reset")
 			phone.send("/hints", `"clue":"oak","hint":"h"`, "@6m", "before the team was reset")
 			phone.send("/skips", `"clue":"well"`, "@7m", "before the team was reset")
 			phone.guess("oak", "x", "@21m", "clue_locked")

@@ -90,8 +90,11 @@ func (c timeClaim) timingOnceAvailable(
 }
 
 // checkReset returns Conflict for an action that belongs to the play that a reset has discarded.
-func (c timeClaim) checkReset(t *state.Team) *fsm.Error {
-	if c.hasContact() && c.earliest() < t.ResetAt {
+func (c timeClaim) checkReset(h *hunt, t *state.Team) *fsm.Error {
+	// A phone queues guesses in a hunt without offline play too, and has no contact for them. One that is left over
+	// from a trial must not count in the real hunt. Older replicas accept it.
+	claimsTime := c.hasContact() || c.at > 0 && h.level() >= 3
+	if claimsTime && c.earliest() < t.ResetAt {
 		return fsm.Errorf(fsm.Conflict, "this was played before the team was reset at %v", t.ResetAt)
 	}
 	return nil

@@ -85,7 +85,7 @@ func (cmd *TakeHint) terms(h *hunt, t *state.Team, i int, timing state.Timing) v
 
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted}
-	if err := claim.checkReset(t); err != nil {
+	if err := claim.checkReset(h, t); err != nil {
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, timing state.Timing) fsm.Time {

@@ -64,7 +64,7 @@ func (cmd *SkipClue) validate() *fsm.Error {
 
 func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted}
-	if err := claim.checkReset(t); err != nil {
+	if err := claim.checkReset(h, t); err != nil {
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {

@@ -359,8 +359,10 @@ func (cmd *Submit) checkTeam(h *hunt, t *state.Team, clue fsm.ClueID, timing sta
 	if cmd.Version == 0 {
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
-	if err := cmd.timeClaim().checkReset(t); err != nil {
-		return err
+	if cmd.At == 0 { // an organizer may import the old play again
+		if err := cmd.timeClaim().checkReset(h, t); err != nil {
+			return err
+		}
 	}
 
 	// The hunt must be open and the team's clock running. After the hunt's end, the team's time limit or, in a hunt
