@@ -53,6 +53,12 @@ test('a teacher hides a task behind a sheet, and a team follows the story to its
   await expect(main).toContainText('A feather falls.');
   await button(page, 'Back').click();
   await expect(main).toContainText('A feather falls.');
+
+  // A phone that joins now has only the latest part above its clues.
+  const late = await device('owl-late');
+  await join(late, 'owl', code);
+  await expect(late.page.locator('.chapter')).toHaveText([/A feather falls/]);
+
   await page.getByRole('link', { name: /^The pond/ }).click();
   await phone.moveTo(47.2, 8.5);
   await button(page, 'I am here').click();

@@ -47,8 +47,10 @@ export function Story() {
   // The phone that solves a clue shows its text with the verdict, unless the guess had to wait.
   const shown = (id: string) =>
     entries.some(({ clue, result, delayed }) => clue === id && result?.verdict === 'correct' && !delayed);
+  // A phone that joins late gets the intro, unless a later part is shown. Both would push the clues off the screen.
+  const introIsNew = !ending && (solved.length === 0 || (seen.length === 0 && !solved.at(-1)!.after));
   const chapters = [
-    { id: ' intro', title: t.story.intro, text: intro, isNew: !ending && (solved.length === 0 || seen.length === 0) },
+    { id: ' intro', title: t.story.intro, text: intro, isNew: introIsNew },
     ...solved.map(({ id, title, after }, i) => ({
       id,
       title,
