@@ -7,7 +7,7 @@ export const HUNT = 'gull-island';
 const NOW = 34;
 
 /** Each team's guesses, as CLUE@MINUTE. A trailing "?" makes a guess wrong. */
-export const PLAY: Record<string, string> = {
+const PLAY: Record<string, string> = {
   'Compass Roses': 'regatta@4 pier@14 flags@17 fountain@21 clock@25 list@29 bandstand@33',
   'The Puffins': 'flags@4? flags@7 regatta@20 pier@23 fountain@27 list@28? list@31',
   'Sea Dogs': 'pier@9 regatta@20 flags@22 bandstand@26 fountain@30 clock@32',

@@ -5,7 +5,7 @@ import { chromium, expect, test, type Browser, type BrowserContextOptions, type 
 import { repository } from '../e2e/cluster';
 import { findChromium } from '../e2e/device';
 import { button } from '../e2e/player';
-import { HUNT, PLAY, playHalfway, teamId } from './game';
+import { HUNT, playHalfway, teamId } from './game';
 import { HOST, Server } from './server';
 
 const DESKTOP = { viewport: { width: 1280, height: 800 } };
@@ -110,7 +110,6 @@ test('a first hunt', async () => {
     await desk.getByRole('textbox', { name: `Answer ${i + 1}` }).fill(answer);
   }
   await save('new-hunt', await capture(desk));
-  await desk.getByRole('textbox', { name: 'Teams' }).clear();
   await button(desk, 'Make my hunt').click();
   await desk.getByRole('button', { name: /Clue 1/ }).click();
   await button(desk, 'Play it yourself').click();
@@ -118,23 +117,14 @@ test('a first hunt', async () => {
   await save('build', await capture(desk));
   const hunt = /h\/([^/]+)\//.exec(desk.url())![1]!;
 
-  await goTo(desk, 'Teams');
-  await button(desk, 'Paste a list').click();
-  await desk.getByRole('textbox', { name: 'One team on each line' }).fill(Object.keys(PLAY).join('\n'));
-  await desk.getByRole('button', { name: /^Add 10 teams/ }).click();
-  await desk.getByRole('link', { name: 'Sea Dogs' }).waitFor();
-  await button(desk, 'Print').click();
-  const [cards] = await Promise.all([
-    desk.waitForEvent('popup'),
-    desk.getByRole('menuitem', { name: 'Team cards' }).click(),
-  ]);
+  const [cards] = await Promise.all([desk.waitForEvent('popup'), button(desk, 'Print team cards').click()]);
   await cards.locator('.card').first().waitFor();
   await cards.emulateMedia({ media: 'print' });
   await cards.setViewportSize({ width: 700, height: 315 });
   await save('cards', await capture(cards));
 
   await goTo(desk, 'Live');
-  const phone = await open(joinLink(hunt, 'Puffins'), PHONE);
+  const phone = await open(joinLink(hunt, 'Foxes'), PHONE);
   await button(phone, 'Join team').waitFor();
   const screens = [await capture(phone)];
   await button(phone, 'Join team').click();
