@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -78,6 +79,7 @@ func stations(doc *document.Document) []Station {
 		codes := doc.PrintedCodes(c)
 		for j, code := range codes {
 			sheet := Station{ID: string(c.ID), Title: c.DisplayTitle(), Code: code, Part: j + 1, Parts: len(codes)}
+			sheet.Task = beginning(c.Prompt)
 			if c.Location != nil {
 				sheet.Position = position(c.Location.Point)
 			}
@@ -96,6 +98,21 @@ func stations(doc *document.Document) []Station {
 		})
 	}
 	return append(stationSheets, clueSheets...)
+}
+
+// maxTask is the most characters of a task that the checklist shows.
+const maxTask = 120
+
+// markup matches what the console adds to a typed text. Only the group, an escaped character, is part of the text.
+var markup = regexp.MustCompile(`\\([[:punct:]]?)|!\[[^\]]*\]\([^)]*\)|\*+|</?[bi]>`)
+
+// beginning returns the first words of a text in Markdown on one line, without pictures and emphasis.
+func beginning(markdown string) string {
+	text := []rune(strings.Join(strings.Fields(markup.ReplaceAllString(markdown, "$1")), " "))
+	if len(text) > maxTask {
+		return string(text[:maxTask]) + "…"
+	}
+	return string(text)
 }
 
 func position(p *geo.Point) string {

@@ -49,6 +49,7 @@ type Station struct {
 	Code        string
 	Part, Parts int    // this is code Part, from 1, of the clue's Parts; 0 for a station
 	Position    string // for the checklist; may be empty
+	Task        string // for the checklist: how the task begins, which often says where the sheet belongs
 }
 
 // Matches reports whether the sheet is that of a station or a clue.
