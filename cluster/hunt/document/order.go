@@ -19,7 +19,11 @@ func (d *Document) outsideRounds() Round {
 }
 
 // EndsWithClues reports whether the hunt has a natural end after its last clue, as a route or a quiz has.
-func (d *Document) EndsWithClues() bool { return d.Ordered || d.Attempts.Then == "continue" }
+// The console makes a quiz by setting the attempts of single clues, so those count as the hunt's do.
+func (d *Document) EndsWithClues() bool {
+	isQuestion := func(c Clue) bool { return c.Attempts.Then == "continue" }
+	return d.Ordered || d.Attempts.Then == "continue" || slices.ContainsFunc(d.Clues, isQuestion)
+}
 
 // OrderedClues returns the number of clues to which the hunt's order applies, which is 0 if it has none.
 func (d *Document) OrderedClues() int {

@@ -26,6 +26,11 @@ export function isOpen(clue: Clue): boolean {
   return clue.state === 'open' && clue.attempts_left !== 0;
 }
 
+/** Returns the first open clue after the given one, or else the first open one. */
+export function nextOpen(clues: Clue[], clue: Clue): Clue | undefined {
+  return clues.slice(clues.findIndex(({ id }) => id === clue.id) + 1).find(isOpen) ?? clues.find(isOpen);
+}
+
 /** Whether the clue is a quiz question that the team got wrong. It has opened what follows. */
 export function isSpent(clue: Clue): boolean {
   return clue.state === 'open' && !!clue.spent && clue.attempts_left === 0;

@@ -3,14 +3,13 @@ import type { Clue } from '../../data';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { isOpen } from '../clues/summary';
+import { nextOpen } from '../clues/summary';
 import { usePlay } from '../usePlay';
 
 /** Leads on from a quiz question that the team got wrong. `judged` means that the verdict is on the screen already. */
 export function Spent({ clue, judged }: { clue: Clue; judged: boolean }) {
   const { clues, phase } = usePlay();
-  const open = clues.filter(isOpen);
-  const next = phase === 'ended' ? undefined : (open.find((c) => clues.indexOf(c) > clues.indexOf(clue)) ?? open[0]);
+  const next = phase === 'ended' ? undefined : nextOpen(clues, clue);
   return (
     <div className="stack form spent">
       {!judged && <Callout tone="bad" title={t.verdict.incorrect} />}

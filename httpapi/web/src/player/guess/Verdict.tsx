@@ -9,7 +9,7 @@ import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
-import { describePrice, isOpen, solvers } from '../clues/summary';
+import { describePrice, isOpen, nextOpen, solvers } from '../clues/summary';
 import { problemMessage, rejectionMessage } from '../errors';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
@@ -161,17 +161,17 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         <p className="muted">{t.verdict.unranked}</p>
       )}
       {unlocked.length > 0 && <Unlocked clues={unlocked} />}
-      {!elsewhere && (recent || result) && <Onward />}
+      {!elsewhere && (recent || result) && <Onward clue={clue} />}
     </div>
   );
 }
 
-/** Leads to the next clue if the team has only one to choose from, and otherwise to the first screen. */
-function Onward() {
+/** Leads to the next clue in a quiz, or if the team has only one to choose from, and otherwise to the first screen. */
+function Onward({ clue }: { clue: Clue }) {
   const { clues, phase, canBuy, ending } = usePlay();
-  const open = clues.filter(isOpen);
+  const goesOn = !!clue.choices || clues.filter(isOpen).length === 1;
   // The first screen also has the clues for sale, and the story's ending.
-  const next = phase === 'playing' && open.length === 1 && !canBuy && !ending ? open[0] : undefined;
+  const next = phase === 'playing' && goesOn && !canBuy && !ending ? nextOpen(clues, clue) : undefined;
   const label = next ? t.verdict.nextClue : phase === 'ended' ? t.results.open : t.verdict.next;
   return (
     <Link to={next ? `clues/${next.id}` : ''} className="button primary">
