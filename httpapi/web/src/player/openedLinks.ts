@@ -8,6 +8,11 @@ export const openedCodes = {
   station: stored(`${huntId}/station`, '', 'sessionStorage'),
 };
 
+/** Returns the registration code of the invitation that opened this page, or the empty string. */
+export function invitedCode(): string {
+  return new URLSearchParams(location.hash.slice(1)).get('register') ?? '';
+}
+
 /**
  * Reads the code of a link. It stays in the address bar until it is used, because "Open in browser" in another app's
  * built-in browser passes on only the address.

@@ -14,7 +14,7 @@ import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { pendingFeature, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import { Columns, type ImportedTable } from './Columns';
-import { withDefaults, withForgiving } from './defaults';
+import { withDefaults, withForgiving, withPoints } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
@@ -169,7 +169,7 @@ async function importFile(
   const { document, files, notes, courses, columns } = imported;
   return {
     heading: words.importing({ name: file.name }),
-    document: columns ? withForgiving(document as JsonObject) : (document as JsonObject),
+    document: columns ? withPoints(withForgiving(document as JsonObject)) : (document as JsonObject),
     files,
     notes,
     courses: courses && { file, names: courses, chosen: course },

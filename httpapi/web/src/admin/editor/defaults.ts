@@ -1,7 +1,9 @@
 /** The settings that the console gives a new hunt. A hunt file has other defaults, which must never change. */
 
 import { language } from '../../i18n';
+import { itemsOf } from './items';
 import { asObject, type JsonObject } from './json';
+import { DEFAULT_POINTS } from './list';
 import { clockDefaults } from './places';
 
 /** Returns a document as a draft, with a time zone, a period of retention and a grace period unless it has them. */
@@ -19,6 +21,13 @@ export function withDefaults(document: JsonObject): JsonObject {
 /** Makes a hunt's answers forgiving. That needs its language, for which the default is that of the console. */
 export function withForgiving(document: JsonObject, written: string = language): JsonObject {
   return { ...document, matching: 'forgiving', languages: document.languages ?? [written] };
+}
+
+/** Gives the clues of an imported table the points of a new clue, unless the table has points of its own. */
+export function withPoints(document: JsonObject): JsonObject {
+  const clues = itemsOf(document, 'clues');
+  if (clues.some((clue) => clue.points !== undefined)) return document;
+  return { ...document, clues: clues.map((clue) => ({ ...clue, points: DEFAULT_POINTS })) };
 }
 
 /** Returns the browser's time zone, unless it has no name that the server would know. */

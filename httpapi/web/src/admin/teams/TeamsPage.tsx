@@ -31,6 +31,7 @@ import { categoryTitles } from './categories';
 import { divisionTitle } from './divisions';
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
+import { OpenInvitation } from './OpenInvitation';
 import { PACK_POLL_MS, PackChip, PackSummary } from './Packs';
 import { PasteDialog } from './PasteDialog';
 import { PlanDialog } from './PlanDialog';
@@ -68,6 +69,7 @@ export default function TeamsPage() {
     { on: ['leaderboard'], spacing: 1000, keep: true, interval: hunt.offline && PACK_POLL_MS },
   );
   const none = page.data?.teams.length === 0 && !page.data.search && page.data.tokens.length === 0;
+  const selfRegistered = hunt.registration === 'open' || hunt.registration === 'code';
   const close = () => setDialog(undefined);
 
   const adding = (
@@ -108,7 +110,10 @@ export default function TeamsPage() {
   return (
     <Page
       title={text.title}
-      subtitle={fill(text.registration[hunt.registration], { url: shareUrl(hunt) })}
+      subtitle={
+        (hunt.registration === 'closed' || hunt.registration === 'visitors') &&
+        fill(text.registration[hunt.registration], { url: shareUrl(hunt) })
+      }
       actions={
         <>
           {printing}
@@ -118,13 +123,14 @@ export default function TeamsPage() {
       }
     >
       <AddressWarning hunt={hunt} />
+      {selfRegistered && hunt.state !== 'closed' && <OpenInvitation />}
       <PackSummary />
       <Loaded query={page}>
         {({ teams, next_page_token: next, ...shown }) =>
           none ? (
             <div className="panel empty-state">
               <Empty icon={Users} title={text.empty}>
-                {text.emptyHelp}
+                {!selfRegistered && text.emptyHelp}
               </Empty>
               <div className="row wrap">{adding}</div>
             </div>

@@ -11,7 +11,7 @@ import { Markdown } from '../../ui/Markdown';
 import { navigate, usePath } from '../../ui/router';
 import { useAction } from '../errors';
 import { Title } from '../frame/Title';
-import { openedCodes } from '../openedLinks';
+import { invitedCode, openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { CodeForm, ConfirmForm, RegisterForm, type Invitation } from './forms';
 import './join.css';
@@ -24,7 +24,8 @@ export function Join() {
   const { session, hunt, team, player } = useGameState();
   const [linkCode, setLinkCode] = useCell(openedCodes.join);
   const [stationCode] = useCell(openedCodes.station);
-  const [step, setStep] = useState<'code' | 'register' | Invitation>('code');
+  const invited = !team && hunt?.registration === 'code' && invitedCode();
+  const [step, setStep] = useState<'code' | 'register' | Invitation>(invited ? 'register' : 'code');
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
   const path = usePath();
   const stays = useOpenRun();

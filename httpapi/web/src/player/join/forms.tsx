@@ -11,7 +11,7 @@ import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
-import { useLinkBases } from '../openedLinks';
+import { invitedCode, useLinkBases } from '../openedLinks';
 import { registeredTeam } from './NewTeamCode';
 import { PrivacyNotice } from './PrivacyNotice';
 import { followJoinCode } from './runs';
@@ -133,7 +133,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const game = useGame();
   const state = useGameState();
   const [name, setName] = useState('');
-  const [code, setCode] = useState('');
+  const [code, setCode] = useState(invitedCode);
   const [division, setDivision] = useState('');
   const [player, setPlayer] = useState(state.player);
   const { wrongCode, badName, full } = t.register;

@@ -19,6 +19,7 @@ import {
   type Value,
 } from '../json';
 import { idOf, newId, titleOf } from '../items';
+import { plainNumber } from '../numbers';
 import * as places from '../places';
 import { stationsOf } from '../stations';
 import {
@@ -34,6 +35,7 @@ import {
   Toggle,
   type Codec,
 } from './fields';
+import { Forgiven } from './Forgiven';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 import { PlayerText } from './text';
@@ -52,13 +54,29 @@ function expanded(at: Cursor): Cursor {
 const kindOf = (answer: Value) => asText(asObject(answer).kind) || 'text';
 const hasChoice = (clue: JsonObject) => asList(clue.answers).some((answer) => kindOf(answer) === 'choice');
 
-/** Changes the kind of an answer. The first answer of kind choice brings choices, and the last takes them away. */
+/**
+ * Changes the kind of an answer. The first answer of kind choice brings choices, and the last takes them away. What was
+ * typed is kept where it still has a meaning: as a text, a number, or the right choice.
+ */
 function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, kind: string): JsonObject {
-  const { reply, part } = asObject(asList(clue[list])[index]);
+  const old = asList(clue[list])[index];
+  const { reply, part } = asObject(old);
   const point = kind === 'geo' || kind === 'coordinates' ? places.pointsOf(clue)[0] : undefined;
   const template = kind === 'per_team' ? 'flag{%s}' : undefined;
-  const answer = { kind: kind === 'text' ? undefined : kind, ...point, template, reply, part };
-  return withChoices({ ...clue, [list]: asList(clue[list]).map((old, i) => (i === index ? answer : old)) });
+  const answer: JsonObject = { kind: kind === 'text' ? undefined : kind, ...point, template, reply, part };
+
+  const typed = ['text', 'number'].includes(kindOf(old)) ? asText(isObject(old) ? old.value : old) : '';
+  if (typed && kind === 'text') answer.value = typed;
+  if (typed && kind === 'number') answer.value = plainNumber(typed);
+
+  // Teams see the choices in their order, so the right one must not always be the first.
+  const becomesChoice = typed && kind === 'choice' && list === 'answers' && !clue.choices;
+  const ids = ['a', 'b', 'c'];
+  if (becomesChoice) answer.value = ids[Math.floor(Math.random() * ids.length)];
+  const choices = ids.map((id) => ({ id, text: id === answer.value ? typed : undefined }));
+
+  const changed = withChoices({ ...clue, [list]: asList(clue[list]).map((each, i) => (i === index ? answer : each)) });
+  return becomesChoice ? { ...changed, choices } : changed;
 }
 
 /** With more attempts, a team would simply try each choice. */
@@ -76,6 +94,7 @@ export function Answers({ clue, document }: { clue: Cursor; document: JsonObject
     (value) => withChoices(asObject(value)),
   );
   const [answers, require] = [tidied.at('answers'), clue.at('require')];
+  const firstText = answers.items.find(({ value }) => kindOf(value) === 'text');
   const counts = answers.items
     .slice(2)
     .map((_, i): [string, string] => [String(i + 2), catalog.answers.require.some({ n: i + 2 })]);
@@ -84,8 +103,8 @@ export function Answers({ clue, document }: { clue: Cursor; document: JsonObject
       <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
         {(answer) => <Answer clue={clue} document={document} list="answers" answer={expanded(answer)} />}
       </Items>
-      {document.matching === 'forgiving' && answers.items.some(({ value }) => kindOf(value) === 'text') && (
-        <p className="muted small">{catalog.matching.examples}</p>
+      {document.matching === 'forgiving' && firstText && (
+        <Forgiven document={document} answer={asObject(expanded(firstText).value)} />
       )}
       {(answers.items.length > 1 || require.value !== undefined) && (
         <SelectField

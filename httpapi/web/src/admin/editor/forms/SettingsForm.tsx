@@ -202,8 +202,15 @@ function Clock({ hunt }: { hunt: Cursor }) {
   const offline = !!hunt.at('offline').value;
   const own = offline ? [clock.at('start'), limit, late] : [clock];
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
+
+  // A limit needs a clock. Unless the organizer has set one up, all teams start together and share a countdown.
+  function setLimit(to: Value) {
+    if (clock.value !== undefined) limit.set(to);
+    else if (to !== undefined) clock.set({ ...clockDefaults(asObject(hunt.value)), limit: to });
+  }
   return (
     <f.Section title={words.clock} of={[...own, finish, placeRequires]} summary={summary}>
+      <f.DurationField at={limit.with(limit.value, setLimit)} label={words.limit} placeholder={words.noLimit} />
       <f.SelectField
         at={finish}
         label={words.finish}
@@ -220,7 +227,9 @@ function Clock({ hunt }: { hunt: Cursor }) {
         />
       )}
       <GroupProblems at={placeRequires} />
-      <f.Toggle at={clock} label={words.timed} on={{ start: 'team', ...clockDefaults(asObject(hunt.value)) }} />
+      <Advanced of={[clock]} used={clock.value !== undefined || !!finish.text || usesMap(asObject(hunt.value))}>
+        <f.Toggle at={clock} label={words.timed} on={{ start: 'team', ...clockDefaults(asObject(hunt.value)) }} />
+      </Advanced>
       <GroupProblems at={clock} />
       {clock.value !== undefined && (
         <>
@@ -229,7 +238,6 @@ function Clock({ hunt }: { hunt: Cursor }) {
             label={words.start}
             options={words.starters}
           />
-          <f.DurationField at={limit} label={words.limit} placeholder={words.noLimit} />
           <f.Toggle at={late} label={words.late} on={{ points: 1, per: '1m' }} />
           <GroupProblems at={late} />
           {late.value !== undefined && (
