@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 // Limits of the backup catalog.
@@ -61,7 +62,7 @@ func (s *State) Backups() Backups { return s.backups }
 func ForBackup(s *State) *State {
 	stripped := *s
 	stripped.meta.Keys = Keys{}
-	stripped.sessions = nil // a restore must not undo a sign-out
+	stripped.sessions = sorted.Map[string, sessionList]{} // a restore must not undo a sign-out
 	return &stripped
 }
 

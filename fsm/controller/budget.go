@@ -51,8 +51,8 @@ func checkCreator(s *State, creator string) *fsm.Error {
 		return nil
 	}
 	created := 0
-	for _, h := range sorted.All(s.hunts) {
-		if h.Creator == creator && !h.BudgetSet {
+	for h := range sorted.Group(s.huntIndexes[huntsByCreator], creator, "") {
+		if !h.BudgetSet {
 			created++
 		}
 	}

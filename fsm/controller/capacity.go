@@ -44,12 +44,12 @@ type Use struct {
 func (s *State) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
 	return []Use{
-		{"hunts", len(s.hunts), MaxHunts, deleteHunts},
+		{"hunts", sorted.Len(s.hunts), MaxHunts, deleteHunts},
 		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
 		{"MiB of notices", s.noticeBytes() >> 20, MaxNoticeBytes >> 20, deleteHunts},
-		{"tokens", len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
+		{"tokens", sorted.Len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},
-		{"webhooks", len(s.webhooks), MaxWebhooks, "Delete those of finished hunts."},
-		{"unfinished deletions", len(s.deleted), MaxDeleted, "They finish once all partitions are available."},
+		{"webhooks", sorted.Len(s.webhooks), MaxWebhooks, "Delete those of finished hunts."},
+		{"unfinished deletions", sorted.Len(s.deleted), MaxDeleted, "They finish once all partitions are available."},
 	}
 }

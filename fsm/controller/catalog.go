@@ -67,7 +67,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	}
 
 	byAdmin := c.Creator == ""
-	if len(t.hunts) >= t.capacity(MaxHunts, byAdmin) {
+	if sorted.Len(t.hunts) >= t.capacity(MaxHunts, byAdmin) {
 		return rejected(errTooManyHunts)
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
@@ -296,7 +296,7 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
 		return rejected(errNoHunt(c.Hunt))
 	}
-	if len(t.deleted) >= MaxDeleted {
+	if sorted.Len(t.deleted) >= MaxDeleted {
 		return rejected(&fsm.Error{
 			Kind:  fsm.Overloaded,
 			After: time.Minute,
@@ -305,8 +305,7 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	}
 
 	t.releaseDocument(old.Hash)
-	t.hunts = sorted.Without(t.hunts, old.ID)
-	t.byIncarnation = sorted.Without(t.byIncarnation, old.Incarnation)
+	t.setHunt(old.ID, nil)
 	t.notices = sorted.Without(t.notices, old.Incarnation)
 	for id, w := range sorted.All(t.webhooks) {
 		if w.Hunt == old.Incarnation {
@@ -320,7 +319,6 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	t.deleted = sorted.With(t.deleted, deleted.Incarnation, &deleted)
 
 	t.dropHuntTokens(old.ID) // they must not grant access to a later hunt with this ID
-	t.meta.CatalogVersion = t.meta.Version
 	return huntResult(old, true)
 }
 
@@ -338,11 +336,7 @@ func (c *ForgetDeleted) apply(t *tx) Result {
 	return Result{Changed: true}
 }
 
-func (t *tx) storeHunt(h *Hunt) {
-	t.hunts = sorted.With(t.hunts, h.ID, h)
-	t.byIncarnation = sorted.With(t.byIncarnation, h.Incarnation, h)
-	t.meta.CatalogVersion = t.meta.Version
-}
+func (t *tx) storeHunt(h *Hunt) { t.setHunt(h.ID, h) }
 
 // huntResult returns a result with a copy of h that the caller owns.
 func huntResult(h *Hunt, changed bool) Result {

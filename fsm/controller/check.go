@@ -10,13 +10,12 @@ import (
 	"cairn/fsm/controller/internal/sorted"
 )
 
-// derive computes the derived fields, as specified by invariants 3 and 7 to 10.
+// derive computes the derived fields, as specified by invariants 3, 7 to 9 and 20.
 func (s *State) derive() {
 	if len(s.partitions) > 0 {
 		s.slots = slotTable(s.partitions)
 	}
-	s.byIncarnation = sorted.By(s.hunts, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
-	s.byHash = sorted.By(s.tokens, func(k *Token) string { return string(k.Hash[:]) })
+	s.buildIndexes()
 
 	for _, l := range sorted.All(s.notices) {
 		for i := range l.Notices {
@@ -54,6 +53,7 @@ func (s *State) check() error {
 		s.checkNotices,
 		s.checkWebhooks,
 		s.checkSessions,
+		s.checkIndexes,
 		s.backups.check,
 	}
 	for _, check := range checks {
@@ -69,9 +69,9 @@ func violation(invariant int, format string, args ...any) error {
 }
 
 func (s *State) checkEmpty() error {
-	rows := len(s.members) + len(s.partitions) + len(s.hunts) + len(s.deleted) + len(s.documents) + len(s.tokens) +
-		len(s.snapshots) + len(s.notices) + len(s.webhooks) + s.audit.Len()
-	rows += len(s.sessions)
+	rows := sorted.Len(s.members) + len(s.partitions) + sorted.Len(s.snapshots) + s.audit.Len()
+	rows += sorted.Len(s.hunts) + sorted.Len(s.deleted) + sorted.Len(s.documents) + sorted.Len(s.notices)
+	rows += sorted.Len(s.tokens) + sorted.Len(s.sessions) + sorted.Len(s.webhooks)
 	if rows > 0 || !s.backups.empty() || !reflect.DeepEqual(s.meta, initialMetadata) {
 		return violation(1, "the state is not empty before bootstrap")
 	}
@@ -195,8 +195,8 @@ func (s *State) checkMembers() error {
 		names[m.Name] = true
 	}
 
-	if len(s.members) > MaxMembers {
-		return violation(6, "%d members", len(s.members))
+	if sorted.Len(s.members) > MaxMembers {
+		return violation(6, "%d members", sorted.Len(s.members))
 	}
 	return nil
 }
@@ -225,10 +225,10 @@ func (s *State) checkHunts() error {
 			return violation(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if len(s.byIncarnation) != len(s.hunts) || len(s.hunts) > s.capacity(MaxHunts, true) ||
-		len(s.deleted) > MaxDeleted {
+	if sorted.Len(s.byIncarnation) != sorted.Len(s.hunts) || sorted.Len(s.hunts) > s.capacity(MaxHunts, true) ||
+		sorted.Len(s.deleted) > MaxDeleted {
 		return violation(7, "%d hunts, %d deleted, %d by incarnation",
-			len(s.hunts), len(s.deleted), len(s.byIncarnation))
+			sorted.Len(s.hunts), sorted.Len(s.deleted), sorted.Len(s.byIncarnation))
 	}
 	return nil
 }
@@ -271,15 +271,15 @@ func (s *State) checkTokens() error {
 	for id, k := range sorted.All(s.tokens) {
 		stored := *k
 		stored.Limited = stored.Limited && stored.Uses > 0 // a stored token may have no uses left
-		if stored.validate() != nil || sorted.Get(s.byHash, string(k.Hash[:])) != k {
+		if stored.validate() != nil || sorted.Get(s.tokenIndexes[tokensByHash], string(k.Hash[:])) != k {
 			return violation(10, "token %s is not valid, or not found by its hash", id)
 		}
 		if !s.validCreator(k.Creator) {
 			return violation(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
-	if len(s.byHash) != len(s.tokens) || len(s.tokens) > s.capacity(MaxTokens, true) {
-		return violation(10, "%d tokens, %d by hash", len(s.tokens), len(s.byHash))
+	if sorted.Len(s.tokens) > s.capacity(MaxTokens, true) {
+		return violation(10, "%d tokens", sorted.Len(s.tokens))
 	}
 	return nil
 }

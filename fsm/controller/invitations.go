@@ -26,8 +26,8 @@ func (t *tx) checkInvitedOrganizer(k *Token) *fsm.Error {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer can invite only judges")
 	}
 	n := 0
-	for _, other := range sorted.All(t.tokens) {
-		if other.Invited() && other.Role == k.Role && other.Hunt == k.Hunt {
+	for other := range t.tokensOf(k.Hunt) {
+		if other.Invited() && other.Role == k.Role {
 			n++
 		}
 	}
@@ -90,7 +90,6 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 		return rejected(err)
 	}
 
-	t.byHash = sorted.Without(t.byHash, string(c.Invitation[:]))
 	t.putToken(&k)
 	return Result{Changed: true}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -61,11 +62,11 @@ func TestAdminsHaveAReserve(t *testing.T) {
 	apply(t, m, &PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
 
 	create := func(role string, hunt fsm.HuntID) Result {
-		k := Token{ID: fmt.Sprint("k", len(m.State().tokens)), Role: role, Hunt: hunt}
+		k := Token{ID: fmt.Sprint("k", sorted.Len(m.State().tokens)), Role: role, Hunt: hunt}
 		k.Hash = sha256.Sum256([]byte(k.ID))
 		return apply(t, m, &CreateToken{Now: 2, Token: k})
 	}
-	for i := 0; len(m.State().tokens) < MaxTokens; i++ {
+	for i := 0; sorted.Len(m.State().tokens) < MaxTokens; i++ {
 		hunt := fsm.HuntID(fmt.Sprint("h", i/100))
 		if i%100 == 0 {
 			apply(t, m, &CreateHunt{Now: 2, Hunt: hunt, Hash: sha256.Sum256(data), State: "open"})

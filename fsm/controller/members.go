@@ -132,7 +132,7 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 // revive its certificate or incarnations: to rejoin under the same ID it needs a join token, and
 // it gets new incarnations.
 func (t *tx) makeRoomForMember() *fsm.Error {
-	if len(t.members) < MaxMembers {
+	if sorted.Len(t.members) < MaxMembers {
 		return nil
 	}
 

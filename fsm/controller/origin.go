@@ -62,14 +62,14 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	t.meta.Keys = c.Keys
 	t.meta.UpgradeWaited = 0
 	t.backups = Backups{Origin: c.Origin}
-	t.snapshots = nil
+	t.snapshots = sorted.Map[fsm.PartitionID, Snapshot]{}
 
 	m := c.Member
 	m.State = Alive
 	m.Since = now
 	m.Joined = now
 	m.AdminState = Serving
-	t.members = sorted.With(nil, m.ID, &m)
+	t.members = sorted.With(sorted.Map[fsm.NodeID, Member]{}, m.ID, &m)
 
 	t.partitions = make([]Partition, len(c.Ranges))
 	for i, slots := range c.Ranges {
@@ -91,14 +91,14 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 			t.dropToken(k)
 		}
 	}
-	t.deleted = nil
+	t.deleted = sorted.Map[fsm.Incarnation, Hunt]{}
 	for hash, d := range sorted.All(t.documents) {
 		if d.refs == 0 {
 			t.documents = sorted.Without(t.documents, hash)
 		}
 	}
 	if !c.KeepWebhooks {
-		t.webhooks = nil
+		t.webhooks = sorted.Map[string, Webhook]{}
 	}
 
 	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.

@@ -1,6 +1,10 @@
 package controller
 
-import "fmt"
+import (
+	"fmt"
+
+	"cairn/fsm/controller/internal/sorted"
+)
 
 // The Format methods below keep secrets, their hashes and documents (which contain answers) out of
 // logs for every formatting verb. String methods would not do, because %d and %#v bypass them.
@@ -33,5 +37,6 @@ func (c PutChunk) Format(s fmt.State, _ rune) {
 // Format prints only the sizes of the tables.
 func (s State) Format(f fmt.State, _ rune) {
 	fmt.Fprintf(f, "controller state %d of cluster %q: %d members, %d partitions, %d hunts, %d tokens",
-		s.meta.Version, s.meta.Cluster, len(s.members), len(s.partitions), len(s.hunts), len(s.tokens))
+		s.meta.Version, s.meta.Cluster, sorted.Len(s.members), len(s.partitions),
+		sorted.Len(s.hunts), sorted.Len(s.tokens))
 }

@@ -40,7 +40,7 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case len(t.hunts) >= t.capacity(MaxHunts, true): // only admins restore
+	case sorted.Len(t.hunts) >= t.capacity(MaxHunts, true): // only admins restore
 		return rejected(errTooManyHunts)
 	}
 

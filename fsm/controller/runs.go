@@ -30,15 +30,16 @@ func (h *Hunt) seriesSalt() [32]byte { return cmp.Or(h.Run.SeriesSalt, h.Salt) }
 func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
 
 // Runs returns the runs of the series that has or had a run with this id, newest first. Of deleted runs
-// it knows only the first. It visits every hunt.
+// it knows only the first.
 func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
 	if h := sorted.Get(s.hunts, id); h != nil {
 		id = h.Series()
 	}
-	for _, h := range sorted.All(s.hunts) {
-		if h.Series() == id {
-			runs = append(runs, *h)
-		}
+	if first := sorted.Get(s.hunts, id); first != nil && first.Run.Series == "" {
+		runs = append(runs, *first)
+	}
+	for h := range sorted.Group(s.huntIndexes[laterRunsBySeries], id, "") {
+		runs = append(runs, *h)
 	}
 	slices.SortFunc(runs, func(a, b Hunt) int { // a restored run has a new incarnation
 		return cmp.Or(cmp.Compare(b.RunNumber(), a.RunNumber()), cmp.Compare(b.Created, a.Created))
@@ -47,7 +48,7 @@ func (s *State) Runs(id fsm.HuntID) (runs []Hunt) {
 }
 
 // OtherRunsWithPrizes returns the other runs of a hunt's series that have prizes, and a digest of their documents,
-// which is never zero. It visits every hunt.
+// which is never zero.
 func (s *State) OtherRunsWithPrizes(id fsm.HuntID) (runs []Hunt, digest [32]byte) {
 	runs = slices.DeleteFunc(s.Runs(id), func(h Hunt) bool { return h.ID == id || !h.HasPrizes })
 

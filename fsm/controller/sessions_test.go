@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
 )
 
 func createToken(t *testing.T, m *Machine, k Token) Result {
@@ -41,7 +42,7 @@ func TestSessionsAreBoundedByToken(t *testing.T) {
 	apply(t, m, &RevokeToken{11, "busy"})
 	apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{0}}})
 	want("busy", 0, false)
-	if len(ForBackup(m.State()).sessions) != 0 {
+	if sorted.Len(ForBackup(m.State()).sessions) != 0 {
 		t.Error("a backup has sessions")
 	}
 	m, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))

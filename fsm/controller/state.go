@@ -35,7 +35,7 @@ import (
 //     reference it and is idle exactly when there are none. At most MaxUploads
 //     documents are idle.
 //  9. documentBytes is the total size of the referenced documents.
-//  10. byHash indexes every token.
+//  10. Tokens are valid, and their hashes are distinct.
 //  11. The snapshot registry refers only to existing partitions.
 //  12. No target contains a fenced replica. Base is below NextReplica and, if
 //     set, above the incarnation of Adopt.
@@ -48,6 +48,7 @@ import (
 //  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
 //  19. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
+//  20. The indexes of hunts and tokens match their tables; see index.go.
 type State struct {
 	meta metadata
 
@@ -57,16 +58,17 @@ type State struct {
 
 	hunts         sorted.Map[fsm.HuntID, Hunt]
 	byIncarnation sorted.Map[fsm.Incarnation, Hunt] // derived from hunts
+	huntIndexes   [huntIndexCount]sorted.Map[string, Hunt]
 	deleted       sorted.Map[fsm.Incarnation, Hunt]
 	documents     sorted.Map[string, document] // by hash
 	documentBytes int                          // derived: the total size of the referenced documents
 	notices       sorted.Map[fsm.Incarnation, noticeList]
 	webhooks      sorted.Map[string, Webhook]
 
-	tokens    sorted.Map[string, Token]
-	byHash    sorted.Map[string, Token]       // derived from tokens
-	sessions  sorted.Map[string, sessionList] // by token ID
-	snapshots sorted.Map[fsm.PartitionID, Snapshot]
+	tokens       sorted.Map[string, Token]
+	tokenIndexes [tokenIndexCount]sorted.Map[string, Token]
+	sessions     sorted.Map[string, sessionList] // by token ID
+	snapshots    sorted.Map[fsm.PartitionID, Snapshot]
 
 	audit   audit.Log
 	backups Backups
@@ -192,9 +194,8 @@ func (s *State) Hunts() []Hunt { return sorted.Values(s.hunts) }
 // HuntsAfter yields the hunts with ids greater than after, in order.
 func (s *State) HuntsAfter(after fsm.HuntID) iter.Seq[Hunt] {
 	return func(yield func(Hunt) bool) {
-		first, _ := sorted.Find(s.hunts, after)
-		for _, r := range s.hunts[first:] {
-			if r.Key != after && !yield(*r.Value) {
+		for id, h := range sorted.From(s.hunts, after) {
+			if id != after && !yield(*h) {
 				return
 			}
 		}
@@ -202,7 +203,7 @@ func (s *State) HuntsAfter(after fsm.HuntID) iter.Seq[Hunt] {
 }
 
 // HuntCount returns the length of Hunts without copying them.
-func (s *State) HuntCount() int { return len(s.hunts) }
+func (s *State) HuntCount() int { return sorted.Len(s.hunts) }
 
 // Deleted returns the deleted hunts that are not yet forgotten, sorted by incarnation. Their
 // Transitioned field is the time of deletion.
@@ -222,7 +223,7 @@ func (s *State) Token(id string) (Token, bool) { return value(sorted.Get(s.token
 
 // TokenByHash returns the token whose secret has this SHA-256.
 func (s *State) TokenByHash(hash [32]byte) (Token, bool) {
-	return value(sorted.Get(s.byHash, string(hash[:])))
+	return value(sorted.Get(s.tokenIndexes[tokensByHash], string(hash[:])))
 }
 
 // Tokens returns all tokens sorted by ID.

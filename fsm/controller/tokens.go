@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"iter"
+
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
 )
@@ -52,7 +54,7 @@ func (c *CreateToken) apply(t *tx) Result {
 		}
 		return reject(fsm.Conflict, "token id %s is in use: choose another", k.ID)
 	}
-	if sorted.Get(t.byHash, string(k.Hash[:])) != nil {
+	if sorted.Get(t.tokenIndexes[tokensByHash], string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
 
@@ -64,7 +66,7 @@ func (c *CreateToken) apply(t *tx) Result {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
 
-	if len(t.tokens) >= t.capacity(MaxTokens, k.createdByAdmin()) {
+	if sorted.Len(t.tokens) >= t.capacity(MaxTokens, k.createdByAdmin()) {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
@@ -91,9 +93,14 @@ func (c *CreateToken) apply(t *tx) Result {
 	return Result{Changed: true}
 }
 
+// tokensOf yields the tokens whose scope is one hunt.
+func (s *State) tokensOf(h fsm.HuntID) iter.Seq[*Token] {
+	return sorted.Group(s.tokenIndexes[tokensByHunt], h, "")
+}
+
 func (t *tx) countTokens(role string, h fsm.HuntID) (n int) {
-	for _, k := range sorted.All(t.tokens) {
-		if k.Role == role && k.Hunt == h {
+	for k := range t.tokensOf(h) {
+		if k.Role == role {
 			n++
 		}
 	}
@@ -122,14 +129,11 @@ func (c *RevokeToken) apply(t *tx) Result {
 
 // dropToken removes a token and everything that ends with it.
 func (t *tx) dropToken(k *Token) {
-	t.tokens = sorted.Without(t.tokens, k.ID)
-	t.byHash = sorted.Without(t.byHash, string(k.Hash[:]))
+	t.setToken(k.ID, nil)
 	t.sessions = sorted.Without(t.sessions, k.ID)
 
-	for _, other := range sorted.All(t.tokens) {
-		if other.Creator == k.ID {
-			t.dropToken(other)
-		}
+	for other := range sorted.Group(t.tokenIndexes[tokensByCreator], k.ID, "") {
+		t.dropToken(other)
 	}
 	for id, w := range sorted.All(t.webhooks) {
 		if w.Creator == k.ID {
@@ -140,10 +144,8 @@ func (t *tx) dropToken(k *Token) {
 
 // dropHuntTokens removes the tokens of one hunt.
 func (t *tx) dropHuntTokens(h fsm.HuntID) {
-	for _, k := range sorted.All(t.tokens) {
-		if k.Hunt == h {
-			t.dropToken(k)
-		}
+	for k := range t.tokensOf(h) {
+		t.dropToken(k)
 	}
 }
 
@@ -159,7 +161,4 @@ func (t *tx) hasOtherAdmin(id string) bool {
 	return false
 }
 
-func (t *tx) putToken(k *Token) {
-	t.tokens = sorted.With(t.tokens, k.ID, k)
-	t.byHash = sorted.With(t.byHash, string(k.Hash[:]), k)
-}
+func (t *tx) putToken(k *Token) { t.setToken(k.ID, k) }

@@ -60,7 +60,7 @@ func (c *AddWebhook) apply(t *tx) Result {
 		return Result{} // a retry
 	case siblings >= MaxHuntWebhooks:
 		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
-	case len(t.webhooks) >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
+	case sorted.Len(t.webhooks) >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
 
@@ -105,8 +105,8 @@ func (c *SetWebhookProgress) apply(t *tx) Result {
 
 func (s *State) checkWebhooks() error {
 	for id, w := range sorted.All(s.webhooks) {
-		if sorted.Get(s.byIncarnation, w.Hunt) == nil || len(s.webhooks) > s.capacity(MaxWebhooks, true) {
-			return violation(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, len(s.webhooks))
+		if sorted.Get(s.byIncarnation, w.Hunt) == nil || sorted.Len(s.webhooks) > s.capacity(MaxWebhooks, true) {
+			return violation(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, sorted.Len(s.webhooks))
 		}
 		if !s.validCreator(w.Creator) {
 			return violation(19, "webhook %.64q has the creator %.64q", id, w.Creator)

@@ -3,6 +3,7 @@ package teams
 import (
 	"context"
 	"slices"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/catalog"
@@ -39,10 +40,14 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	return id, nil
 }
 
-// runsOf returns the runs of a hunt, and charges for the search, which visits every hunt.
+// listedRunWork is the cost of copying a run and sorting it into its series.
+const listedRunWork admission.Work = 500 * time.Nanosecond
+
+// runsOf returns the runs of a hunt, and charges for each.
 func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []controller.Hunt {
-	admission.Spend(ctx, visitedHuntWork*admission.Work(st.HuntCount()))
-	return st.Runs(id)
+	runs := st.Runs(id)
+	admission.Spend(ctx, listedRunWork*admission.Work(len(runs)))
+	return runs
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened

@@ -2,99 +2,294 @@
 //
 // Like package slices it has functions and no methods. The compiler instantiates every method of a generic type
 // again in each package that can reach a field of that type, and most packages can reach the controller's state.
+//
+// The B-trees of package ordered cannot serve here: cloning one writes to it, while other goroutines read the state.
 package sorted
 
 import (
 	"cmp"
 	"iter"
 	"slices"
+	"strings"
 )
 
-// Map is an immutable map, as a list in the order of its keys. With and Without return a modified copy, so a state
-// that holds a Map never changes. Values are shared between copies and must not be modified.
+// Map is an immutable map in the order of its keys. The zero value is empty. With and Without return a modified copy,
+// so a state that holds a Map never changes. Values are shared between copies and must not be modified.
 //
-// A change copies all rows, at 16 or 24 bytes each. Even at the limit of 10,000 hunts that is
-// small next to the fsync of the entry, so a persistent tree is not worth its complexity.
-type Map[K cmp.Ordered, V any] []Row[K, V]
-
-// Row is an entry of a Map.
-type Row[K cmp.Ordered, V any] struct {
-	Key   K
-	Value *V
+// It is a B+ tree with path copying (Driscoll et al., "Making Data Structures Persistent", 1989): a change copies one
+// node of each level, and shares the others.
+type Map[K cmp.Ordered, V any] struct {
+	root *node[K, V] // nil if the map is empty
+	len  int
 }
 
-// Find returns the position of key, or where it would be inserted.
-func Find[K cmp.Ordered, V any](m Map[K, V], key K) (i int, found bool) {
-	return slices.BinarySearchFunc(m, key, func(r Row[K, V], key K) int { return cmp.Compare(r.Key, key) })
+// maxKeys is the number of keys that a node can hold. A million rows then take four or five levels.
+const maxKeys = 64
+
+// node is a leaf, which has a value for each key, or an inner node, which has a child for each key: the least key in
+// that child. A node is never empty. It has no other minimum, because removing rows cannot make the tree deeper.
+type node[K cmp.Ordered, V any] struct {
+	keys     []K
+	values   []*V
+	children []*node[K, V]
 }
+
+// childFor returns the position of the child of an inner node in which key is, or belongs.
+func childFor[K cmp.Ordered, V any](n *node[K, V], key K) int {
+	i, found := slices.BinarySearch(n.keys, key)
+	if found {
+		return i
+	}
+	return max(i-1, 0)
+}
+
+// parentOf returns an inner node with these children.
+func parentOf[K cmp.Ordered, V any](children ...*node[K, V]) *node[K, V] {
+	keys := make([]K, len(children))
+	for i, child := range children {
+		keys[i] = child.keys[0]
+	}
+	return &node[K, V]{keys: keys, children: children}
+}
+
+// Len returns the number of rows.
+func Len[K cmp.Ordered, V any](m Map[K, V]) int { return m.len }
 
 // Get returns the value of key, or nil.
 func Get[K cmp.Ordered, V any](m Map[K, V], key K) *V {
-	if i, found := Find(m, key); found {
-		return m[i].Value
+	n := m.root
+	if n == nil {
+		return nil
+	}
+	for n.children != nil {
+		n = n.children[childFor(n, key)]
+	}
+	if i, found := slices.BinarySearch(n.keys, key); found {
+		return n.values[i]
 	}
 	return nil
 }
 
-// With returns a copy of m in which key has the value.
+// With returns a copy of m in which key has the value, which must not be nil.
 func With[K cmp.Ordered, V any](m Map[K, V], key K, value *V) Map[K, V] {
-	i, found := Find(m, key)
-	out := make(Map[K, V], 0, len(m)+1)
-	out = append(out, m[:i]...)
-	out = append(out, Row[K, V]{key, value})
-	if found {
-		i++
+	if Get(m, key) == nil {
+		m.len++
 	}
-	return append(out, m[i:]...)
+	nodes := change(cmp.Or(m.root, new(node[K, V])), key, value)
+	m.root = nodes[0]
+	if len(nodes) > 1 {
+		m.root = parentOf(nodes...)
+	}
+	return m
 }
 
 // Without returns a copy of m that lacks key.
 func Without[K cmp.Ordered, V any](m Map[K, V], key K) Map[K, V] {
-	i, found := Find(m, key)
-	if !found {
+	switch {
+	case Get(m, key) == nil:
 		return m
+	case m.len == 1:
+		return Map[K, V]{}
 	}
-	out := make(Map[K, V], 0, len(m)-1)
-	out = append(out, m[:i]...)
-	return append(out, m[i+1:]...)
+
+	root := change(m.root, key, nil)[0]
+	for len(root.children) == 1 {
+		root = root.children[0]
+	}
+	return Map[K, V]{root, m.len - 1}
+}
+
+// change sets the value of key below n, or removes the key if value is nil. It returns the nodes that replace n: none
+// if it became empty, two if it became too large, and otherwise one.
+func change[K cmp.Ordered, V any](n *node[K, V], key K, value *V) []*node[K, V] {
+	if n.children != nil {
+		i := childFor(n, key)
+		children := slices.Concat(n.children[:i], change(n.children[i], key, value), n.children[i+1:])
+		var nodes []*node[K, V]
+		for _, part := range divide(children) {
+			nodes = append(nodes, parentOf(part...))
+		}
+		return nodes
+	}
+
+	// The rows from i to end are replaced: the old row of key, if any, by the new one, if any.
+	i, found := slices.BinarySearch(n.keys, key)
+	end := i
+	if found {
+		end++
+	}
+	newKey, newValue := []K{key}, []*V{value}
+	if value == nil {
+		newKey, newValue = nil, nil
+	}
+	keys := divide(slices.Concat(n.keys[:i], newKey, n.keys[end:]))
+	values := divide(slices.Concat(n.values[:i], newValue, n.values[end:]))
+
+	nodes := make([]*node[K, V], len(keys))
+	for i := range nodes {
+		nodes[i] = &node[K, V]{keys: keys[i], values: values[i]}
+	}
+	return nodes
+}
+
+// divide returns the contents of a node as parts of 1 to maxKeys elements. Two parts share no array, so that replacing
+// one of them frees its elements.
+func divide[E any](s []E) [][]E {
+	switch half := len(s) / 2; {
+	case len(s) == 0:
+		return nil
+	case len(s) > maxKeys:
+		return [][]E{slices.Clone(s[:half]), slices.Clone(s[half:])}
+	}
+	return [][]E{s}
 }
 
 // Push appends a row in place, for building a map that is not yet shared. It returns false if key
 // is not greater than all existing keys.
 func Push[K cmp.Ordered, V any](m *Map[K, V], key K, value *V) bool {
-	if n := len(*m); n > 0 && (*m)[n-1].Key >= key {
+	if m.root == nil {
+		m.root = new(node[K, V])
+	}
+	last := m.root
+	for last.children != nil {
+		last = last.children[len(last.children)-1]
+	}
+	if n := len(last.keys); n > 0 && last.keys[n-1] >= key {
 		return false
 	}
-	*m = append(*m, Row[K, V]{key, value})
+
+	if next := push(m.root, key, value); next != nil {
+		m.root = parentOf(m.root, next)
+	}
+	m.len++
 	return true
+}
+
+// push appends a row below n. If n is full, it instead returns a new node of the same level with that row.
+func push[K cmp.Ordered, V any](n *node[K, V], key K, value *V) (next *node[K, V]) {
+	var child *node[K, V]
+	if n.children != nil {
+		if child = push(n.children[len(n.children)-1], key, value); child == nil {
+			return nil
+		}
+	}
+
+	if len(n.keys) == maxKeys {
+		next = &node[K, V]{keys: make([]K, 0, maxKeys)}
+		n = next
+	}
+	n.keys = append(n.keys, key)
+	if child != nil {
+		n.children = append(n.children, child)
+	} else {
+		n.values = append(n.values, value)
+	}
+	return next
 }
 
 // All iterates over the rows in key order.
 func All[K cmp.Ordered, V any](m Map[K, V]) iter.Seq2[K, *V] {
+	if m.root == nil {
+		return func(func(K, *V) bool) {}
+	}
+	return From(m, m.root.keys[0])
+}
+
+// From iterates in key order over the rows whose key is at least first.
+func From[K cmp.Ordered, V any](m Map[K, V], first K) iter.Seq2[K, *V] {
 	return func(yield func(K, *V) bool) {
-		for _, r := range m {
-			if !yield(r.Key, r.Value) {
-				return
-			}
+		if m.root != nil {
+			ascend(m.root, first, yield)
 		}
 	}
 }
 
+// ascend implements From below n. It returns false once yield has.
+func ascend[K cmp.Ordered, V any](n *node[K, V], first K, yield func(K, *V) bool) bool {
+	if n.children != nil {
+		for _, child := range n.children[childFor(n, first):] {
+			if !ascend(child, first, yield) {
+				return false
+			}
+		}
+		return true
+	}
+
+	for i, _ := slices.BinarySearch(n.keys, first); i < len(n.keys); i++ {
+		if !yield(n.keys[i], n.values[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // Values returns a new slice of the values in key order.
 func Values[K cmp.Ordered, V any](m Map[K, V]) []V {
-	out := make([]V, len(m))
-	for i, r := range m {
-		out[i] = *r.Value
+	out := make([]V, 0, m.len)
+	for _, v := range All(m) {
+		out = append(out, *v)
 	}
 	return out
 }
 
-// By indexes the values of m by another key. It keeps duplicate keys, which the controller's check reports.
-func By[K, J cmp.Ordered, V any](m Map[J, V], key func(*V) K) Map[K, V] {
-	out := make(Map[K, V], 0, len(m))
-	for _, r := range m {
-		out = append(out, Row[K, V]{key(r.Value), r.Value})
+// By indexes the values of m by another key, without those whose key is zero. Of several values with one key it keeps
+// any, which the controller's check reports.
+func By[K, J cmp.Ordered, V any](m Map[J, V], key func(*V) K) (index Map[K, V]) {
+	type row struct {
+		key   K
+		value *V
 	}
-	slices.SortStableFunc(out, func(a, b Row[K, V]) int { return cmp.Compare(a.Key, b.Key) })
-	return out
+	var rows []row
+	var zero K
+	for _, v := range All(m) {
+		if k := key(v); k != zero {
+			rows = append(rows, row{k, v})
+		}
+	}
+
+	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.key, b.key) })
+	for _, r := range rows {
+		Push(&index, r.key, r.value)
+	}
+	return index
+}
+
+// Reindex returns a result of By after its table has replaced the value before with after. Either can be nil.
+func Reindex[K cmp.Ordered, V any](index Map[K, V], key func(*V) K, before, after *V) Map[K, V] {
+	var zero, oldKey, newKey K
+	if before != nil {
+		oldKey = key(before)
+	}
+	if after != nil {
+		newKey = key(after)
+	}
+
+	if oldKey != newKey {
+		index = Without(index, oldKey)
+	}
+	if newKey != zero {
+		index = With(index, newKey, after)
+	}
+	return index
+}
+
+// GroupKey returns the key of a row in an index that orders rows by a group, such as their owner, and then by their id.
+// It is zero for the empty group, whose rows are thus not indexed. A group must not contain a zero byte.
+func GroupKey[G, I ~string](group G, id I) string {
+	if group == "" {
+		return ""
+	}
+	return string(group) + "\x00" + string(id)
+}
+
+// Group iterates over the values of one group whose id is greater than after, in an index by GroupKey.
+func Group[G, I ~string, V any](index Map[string, V], group G, after I) iter.Seq[*V] {
+	prefix := string(group) + "\x00"
+	return func(yield func(*V) bool) {
+		for key, v := range From(index, prefix+string(after)+"\x00") {
+			if !strings.HasPrefix(key, prefix) || !yield(v) {
+				return
+			}
+		}
+	}
 }

@@ -1,0 +1,103 @@
+package controller
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
+
+// A cluster keeps its hunts and tokens for years, so neither a command nor a request may visit them all. They find
+// their rows through the indexes below. An index is derived: it is not part of a snapshot.
+
+// huntIndex identifies an element of State.huntIndexes.
+type huntIndex int
+
+const (
+	huntsByCreator huntIndex = iota
+	laterRunsBySeries
+	huntIndexCount
+)
+
+// huntKeys gives the key of a hunt in each index, or "" if the index omits it.
+var huntKeys = [huntIndexCount]func(*Hunt) string{
+	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
+	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
+}
+
+// tokenIndex identifies an element of State.tokenIndexes.
+type tokenIndex int
+
+const (
+	tokensByHash tokenIndex = iota
+	tokensByHunt
+	tokensByCreator
+	tokenIndexCount
+)
+
+// tokenKeys gives the key of a token in each index, or "" if the index omits it.
+var tokenKeys = [tokenIndexCount]func(*Token) string{
+	tokensByHash:    func(k *Token) string { return string(k.Hash[:]) },
+	tokensByHunt:    func(k *Token) string { return sorted.GroupKey(k.Hunt, k.ID) },
+	tokensByCreator: func(k *Token) string { return sorted.GroupKey(k.Creator, k.ID) },
+}
+
+func incarnationOf(h *Hunt) fsm.Incarnation { return h.Incarnation }
+
+// buildIndexes computes all indexes from their tables.
+func (s *State) buildIndexes() {
+	s.byIncarnation = sorted.By(s.hunts, incarnationOf)
+	for i, key := range huntKeys {
+		s.huntIndexes[i] = sorted.By(s.hunts, key)
+	}
+	for i, key := range tokenKeys {
+		s.tokenIndexes[i] = sorted.By(s.tokens, key)
+	}
+}
+
+// setHunt replaces the catalog's entry for an id, or removes it if h is nil. Nothing else changes the catalog.
+func (t *tx) setHunt(id fsm.HuntID, h *Hunt) {
+	old := sorted.Get(t.hunts, id)
+	t.hunts = sorted.Reindex(t.hunts, func(h *Hunt) fsm.HuntID { return h.ID }, old, h)
+	t.byIncarnation = sorted.Reindex(t.byIncarnation, incarnationOf, old, h)
+	for i, key := range huntKeys {
+		t.huntIndexes[i] = sorted.Reindex(t.huntIndexes[i], key, old, h)
+	}
+	t.meta.CatalogVersion = t.meta.Version
+}
+
+// setToken replaces the token with an id, or removes it if k is nil. Nothing else changes the table of tokens.
+func (t *tx) setToken(id string, k *Token) {
+	old := sorted.Get(t.tokens, id)
+	t.tokens = sorted.Reindex(t.tokens, func(k *Token) string { return k.ID }, old, k)
+	for i, key := range tokenKeys {
+		t.tokenIndexes[i] = sorted.Reindex(t.tokenIndexes[i], key, old, k)
+	}
+}
+
+// checkIndexes verifies invariant 20.
+func (s *State) checkIndexes() error {
+	for i, key := range huntKeys {
+		if !isIndex(s.huntIndexes[i], s.hunts, key) {
+			return violation(20, "index %d differs from the catalog", i)
+		}
+	}
+	for i, key := range tokenKeys {
+		if !isIndex(s.tokenIndexes[i], s.tokens, key) {
+			return violation(20, "index %d differs from the tokens", i)
+		}
+	}
+	return nil
+}
+
+// isIndex reports whether index has exactly the rows of table that have a key, each under that key.
+func isIndex[K ~string, V any](index sorted.Map[string, V], table sorted.Map[K, V], key func(*V) string) bool {
+	indexed := 0
+	for _, v := range sorted.All(table) {
+		if k := key(v); k != "" {
+			if sorted.Get(index, k) != v {
+				return false
+			}
+			indexed++
+		}
+	}
+	return indexed == sorted.Len(index)
+}
