@@ -21,6 +21,12 @@ test.each([
   [93_600_000, '1 day 2 hr'],
 ])('a clock at %d ms shows %s', (ms, text) => expect(plain(en.clock(ms))).toBe(text));
 
+test('a period has its days written out', () => {
+  const de = formats('de');
+  expect(plain(de.period(90 * 86_400_000))).toBe('90 Tage');
+  expect(de.period(5_400_000)).toBe(de.duration(5_400_000));
+});
+
 test.each([
   [46_999, '0:46'],
   [93_600_000, '26:00:00'],

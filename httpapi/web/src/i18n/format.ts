@@ -86,6 +86,13 @@ export function formats(locale: string) {
     signed: (n: number) => signed.format(n).replace('-', '−'),
     list: (items: string[], type?: Intl.ListFormatType) => new Intl.ListFormat(locale, { type }).format(items),
     duration,
+    /** Like duration, but whole days are written out. German "90 Tage" does not fit after a preposition. */
+    period(ms: number): string {
+      const days = ms / 86_400_000;
+      if (days < 1 || !Number.isInteger(days)) return duration(ms);
+      const written = new Intl.NumberFormat(locale, { style: 'unit', unit: 'day', unitDisplay: 'long' });
+      return written.format(days).replaceAll(' ', '\u00a0');
+    },
     signedDuration: (ms: number) => (ms < 0 ? '−' : '+') + duration(ms),
 
     /** A running clock, such as "1:02:03" or "2:03". It rounds up, so "0:00" means that time is over. */

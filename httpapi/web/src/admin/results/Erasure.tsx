@@ -45,7 +45,7 @@ function Schedule() {
         t.dates({ first: format.time(first), last: format.time(last), same: format.time(first) === format.time(last) })
       }
     >
-      {expired > 0 && t.expired({ teams: expired })} {t.retained({ period: format.duration(retain) })}
+      {expired > 0 && t.expired({ teams: expired })} {t.retained({ period: format.period(retain) })}
     </Callout>
   );
 }

@@ -67,7 +67,7 @@ function Storage({ privacy = {} }: Props) {
         {privacy.tile_host && words.tiles({ host: privacy.tile_host })}
       </p>
       <p>
-        {retain ? (visitor ? words.visitorRetained : words.retained)({ period: format.duration(retain) }) : words.kept}
+        {retain ? (visitor ? words.visitorRetained : words.retained)({ period: format.period(retain) }) : words.kept}
       </p>
     </>
   );

@@ -41,7 +41,7 @@ export function Frame({ at, label, hint, bare, control, exact, error, translatio
   const problems = [...useProblems([at], exact), ...(error ? [{ path, detail: error, tone: 'bad' as const }] : [])];
   const invalid = problems.some(({ tone }) => tone === 'bad');
   return (
-    <div className="field editor-field">
+    <div className="field editor-field" data-blank={!error && (at.value ?? '') === ''}>
       <label htmlFor={id} className={bare ? 'visually-hidden' : undefined}>
         {label}
       </label>
