@@ -219,7 +219,7 @@ func (o *Offline) describe(ctx context.Context, dial transport.Dialer) Controlle
 		Node:       o.id.Node,
 		Index:      o.disk.Index,
 		Term:       o.disk.Term,
-		Hunts:      len(st.Hunts()),
+		Hunts:      st.HuntCount(),
 		Partitions: len(st.Partitions()),
 		Incomplete: o.id.Resuming > 0,
 		Saved:      o.saved,

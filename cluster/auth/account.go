@@ -44,7 +44,7 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	// A session belongs to a token: the account's own if it has a role, and otherwise that of an invitation.
 	t := controller.Token{ID: controller.AccountToken(in.Account), Role: in.Role}
 	if in.Role == "" {
-		t, hunts = chooseInvitation(s.meta.State().Tokens(), in, s.clock.Time())
+		t, hunts = chooseInvitation(s.meta.State().Invitations(in.Account), in, s.clock.Time())
 		if len(hunts) == 0 {
 			return "", nil, fsm.Errorf(fsm.Forbidden, "%s has no role here; ask for an invitation", in.Name)
 		}

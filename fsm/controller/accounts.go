@@ -65,11 +65,12 @@ func (c *SignIn) apply(t *tx) Result {
 	return Result{Changed: true}
 }
 
-func countAccounts(s *State) (n int) {
-	for _, k := range sorted.All(s.tokens) {
-		if k.Account != "" && !k.Invited() {
-			n++
-		}
+func countAccounts(s *State) int { return sorted.Len(s.tokenIndexes[accountTokens]) }
+
+// Invitations returns the tokens of the invitations that an account has accepted, sorted by ID.
+func (s *State) Invitations(account string) (tokens []Token) {
+	for k := range sorted.Group(s.tokenIndexes[invitationsByAccount], account, "") {
+		tokens = append(tokens, *k)
 	}
-	return n
+	return tokens
 }

@@ -46,7 +46,7 @@ func (s *State) Uses() []Use {
 	return []Use{
 		{"hunts", sorted.Len(s.hunts), MaxHunts, deleteHunts},
 		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
-		{"MiB of notices", s.noticeBytes() >> 20, MaxNoticeBytes >> 20, deleteHunts},
+		{"MiB of notices", s.noticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
 		{"tokens", sorted.Len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},
 		{"webhooks", sorted.Len(s.webhooks), MaxWebhooks, "Delete those of finished hunts."},

@@ -306,7 +306,7 @@ func (c *DeleteHunt) apply(t *tx) Result {
 
 	t.releaseDocument(old.Hash)
 	t.setHunt(old.ID, nil)
-	t.notices = sorted.Without(t.notices, old.Incarnation)
+	t.dropNotices(old.Incarnation)
 	for id, w := range sorted.All(t.webhooks) {
 		if w.Hunt == old.Incarnation {
 			t.webhooks = sorted.Without(t.webhooks, id)

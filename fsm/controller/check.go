@@ -21,6 +21,7 @@ func (s *State) derive() {
 		for i := range l.Notices {
 			l.size += l.Notices[i].size()
 		}
+		s.noticeBytes += l.size
 	}
 
 	for _, h := range sorted.All(s.hunts) {

@@ -52,8 +52,7 @@ func (c *PutChunk) apply(t *tx) Result {
 		return reject(fsm.Invalid, "the chunk extends past the document's %d bytes", c.Total)
 	}
 
-	key := string(c.Hash[:])
-	old := sorted.Get(t.documents, key)
+	old := sorted.Get(t.documents, string(c.Hash[:]))
 	var d document
 	switch {
 	case old == nil && c.Off > 0:
@@ -74,36 +73,24 @@ func (c *PutChunk) apply(t *tx) Result {
 	if d.complete() && sha256.Sum256(d.Data) != c.Hash {
 		// A wrong upload that stayed under this hash would block the correct one, whose chunks would count as
 		// retries. This rejection therefore changes the state.
-		t.documents = sorted.Without(t.documents, key)
+		t.setDocument(c.Hash, nil)
 		res := reject(fsm.Invalid, "the document does not match its hash: upload it again")
 		res.Changed = old != nil
 		return res
 	}
 
-	t.documents = sorted.With(t.documents, key, &d)
+	t.setDocument(c.Hash, &d)
 	t.evictUpload()
 	return Result{Changed: true}
 }
 
-// evictUpload evicts the oldest unreferenced document if there are more than MaxUploads. There are
-// no ties, because a command makes at most one document idle.
+// evictUpload evicts the oldest unreferenced document if there are more than MaxUploads.
 func (t *tx) evictUpload() {
-	idle := 0
-	oldest := ""
-	var since uint64
-	for key, d := range sorted.All(t.documents) {
-		if d.refs > 0 {
-			continue
+	for _, oldest := range sorted.All(t.idleDocuments) {
+		if sorted.Len(t.idleDocuments) <= MaxUploads {
+			return
 		}
-		idle++
-		if since == 0 || d.Idle < since {
-			oldest = key
-			since = d.Idle
-		}
-	}
-
-	if idle > MaxUploads {
-		t.documents = sorted.Without(t.documents, oldest)
+		t.setDocument(oldest.Hash, nil)
 	}
 }
 
@@ -126,7 +113,7 @@ func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
 
 	d.refs++
 	d.Idle = 0
-	t.documents = sorted.With(t.documents, string(hash[:]), &d)
+	t.setDocument(hash, &d)
 	return nil
 }
 
@@ -138,6 +125,6 @@ func (t *tx) releaseDocument(hash [32]byte) {
 		t.documentBytes -= d.Total
 		d.Idle = t.meta.Version
 	}
-	t.documents = sorted.With(t.documents, string(hash[:]), &d)
+	t.setDocument(hash, &d)
 	t.evictUpload()
 }

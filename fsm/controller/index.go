@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"encoding/binary"
+
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
 )
@@ -30,6 +32,9 @@ const (
 	tokensByHash tokenIndex = iota
 	tokensByHunt
 	tokensByCreator
+	invitationsByAccount
+	accountTokens
+	permanentAdmins
 	tokenIndexCount
 )
 
@@ -38,6 +43,26 @@ var tokenKeys = [tokenIndexCount]func(*Token) string{
 	tokensByHash:    func(k *Token) string { return string(k.Hash[:]) },
 	tokensByHunt:    func(k *Token) string { return sorted.GroupKey(k.Hunt, k.ID) },
 	tokensByCreator: func(k *Token) string { return sorted.GroupKey(k.Creator, k.ID) },
+
+	invitationsByAccount: func(k *Token) string { return keyIf(k.Invited(), sorted.GroupKey(k.Account, k.ID)) },
+	accountTokens:        func(k *Token) string { return keyIf(k.Account != "" && !k.Invited(), k.ID) },
+	permanentAdmins:      func(k *Token) string { return keyIf(k.PermanentAdmin(), k.ID) },
+}
+
+// keyIf returns the key of a row in an index that has only some rows.
+func keyIf(indexed bool, key string) string {
+	if !indexed {
+		return ""
+	}
+	return key
+}
+
+// idleKey orders the unreferenced documents by when they became so, and omits the others.
+func idleKey(d *document) string {
+	if d.Idle == 0 {
+		return ""
+	}
+	return string(binary.BigEndian.AppendUint64(nil, d.Idle)) + string(d.Hash[:])
 }
 
 func incarnationOf(h *Hunt) fsm.Incarnation { return h.Incarnation }
@@ -51,6 +76,7 @@ func (s *State) buildIndexes() {
 	for i, key := range tokenKeys {
 		s.tokenIndexes[i] = sorted.By(s.tokens, key)
 	}
+	s.idleDocuments = sorted.By(s.documents, idleKey)
 }
 
 // setHunt replaces the catalog's entry for an id, or removes it if h is nil. Nothing else changes the catalog.
@@ -73,8 +99,18 @@ func (t *tx) setToken(id string, k *Token) {
 	}
 }
 
+// setDocument replaces the document with a hash, or removes it if d is nil. Nothing else changes that table.
+func (t *tx) setDocument(hash [32]byte, d *document) {
+	old := sorted.Get(t.documents, string(hash[:]))
+	t.documents = sorted.Reindex(t.documents, func(d *document) string { return string(d.Hash[:]) }, old, d)
+	t.idleDocuments = sorted.Reindex(t.idleDocuments, idleKey, old, d)
+}
+
 // checkIndexes verifies invariant 20.
 func (s *State) checkIndexes() error {
+	if !isIndex(s.idleDocuments, s.documents, idleKey) {
+		return violation(20, "the index of idle documents differs from the documents")
+	}
 	for i, key := range huntKeys {
 		if !isIndex(s.huntIndexes[i], s.hunts, key) {
 			return violation(20, "index %d differs from the catalog", i)

@@ -39,11 +39,12 @@ func (s *State) Notices(hunt fsm.Incarnation) []Notice {
 	return nil
 }
 
-func (s *State) noticeBytes() (size int) {
-	for _, l := range sorted.All(s.notices) {
-		size += l.size
+// dropNotices removes the notices of a hunt.
+func (t *tx) dropNotices(hunt fsm.Incarnation) {
+	if l := sorted.Get(t.notices, hunt); l != nil {
+		t.noticeBytes -= l.size
+		t.notices = sorted.Without(t.notices, hunt)
 	}
-	return size
 }
 
 // AddNotice appends a notice to a hunt, without changing the hunt's version. The notices are
@@ -82,7 +83,7 @@ func (c *AddNotice) apply(t *tx) Result {
 	case int64(list.size+n.size()) > h.NoticeBudget() && !h.Restoring:
 		return reject(fsm.BudgetExceeded,
 			"the notices have used their part of the hunt's storage budget; an admin can raise it")
-	case t.noticeBytes()+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
+	case t.noticeBytes+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
 			MaxNoticeBytes>>20)
 	}
@@ -95,15 +96,21 @@ func (c *AddNotice) apply(t *tx) Result {
 	// Clip makes append copy, because older States share the array.
 	list.Notices = append(slices.Clip(list.Notices), n)
 	list.size += n.size()
+	t.noticeBytes += n.size()
 	t.notices = sorted.With(t.notices, list.Hunt, &list)
 	return Result{Created: true, Changed: true}
 }
 
 func (s *State) checkNotices() error {
+	size := 0
 	for hunt, l := range sorted.All(s.notices) {
 		if sorted.Get(s.byIncarnation, hunt) == nil || len(l.Notices) == 0 || len(l.Notices) > MaxNotices {
 			return violation(14, "incarnation %d has %d notices", hunt, len(l.Notices))
 		}
+		size += l.size
+	}
+	if size != s.noticeBytes {
+		return violation(14, "%d bytes of notices are held, %d counted", size, s.noticeBytes)
 	}
 	return nil
 }

@@ -92,9 +92,9 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 		}
 	}
 	t.deleted = sorted.Map[fsm.Incarnation, Hunt]{}
-	for hash, d := range sorted.All(t.documents) {
+	for _, d := range sorted.All(t.documents) {
 		if d.refs == 0 {
-			t.documents = sorted.Without(t.documents, hash)
+			t.setDocument(d.Hash, nil)
 		}
 	}
 	if !c.KeepWebhooks {

@@ -42,13 +42,13 @@ import (
 //  13. The target of a partition that is being recreated is only its
 //     Bootstrapper.
 //  14. A list of notices belongs to a hunt in the catalog, and has 1 to
-//     MaxNotices of them.
+//     MaxNotices of them. noticeBytes is their total size.
 //  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks and the reserve.
 //  16. The backup catalog has at most MaxBackups entries, all valid.
 //  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
 //  19. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
-//  20. The indexes of hunts and tokens match their tables; see index.go.
+//  20. The indexes of hunts, tokens and documents match their tables; see index.go.
 type State struct {
 	meta metadata
 
@@ -61,8 +61,10 @@ type State struct {
 	huntIndexes   [huntIndexCount]sorted.Map[string, Hunt]
 	deleted       sorted.Map[fsm.Incarnation, Hunt]
 	documents     sorted.Map[string, document] // by hash
+	idleDocuments sorted.Map[string, document] // derived: the unreferenced ones, oldest first
 	documentBytes int                          // derived: the total size of the referenced documents
 	notices       sorted.Map[fsm.Incarnation, noticeList]
+	noticeBytes   int // derived: the total size of the notices
 	webhooks      sorted.Map[string, Webhook]
 
 	tokens       sorted.Map[string, Token]
@@ -188,7 +190,8 @@ func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 	return value(sorted.Get(s.byIncarnation, inc))
 }
 
-// Hunts returns the catalog sorted by ID.
+// Hunts returns a copy of the catalog, sorted by ID. It is for backups and tests: the catalog grows for years, so no
+// request or periodic task may call it.
 func (s *State) Hunts() []Hunt { return sorted.Values(s.hunts) }
 
 // HuntsAfter yields the hunts with ids greater than after, in order.

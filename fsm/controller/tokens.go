@@ -153,8 +153,8 @@ func (t *tx) dropHuntTokens(h fsm.HuntID) {
 func (k *Token) PermanentAdmin() bool { return k.Role == "admin" && k.Expires == 0 && k.Account == "" }
 
 func (t *tx) hasOtherAdmin(id string) bool {
-	for other, k := range sorted.All(t.tokens) {
-		if other != id && k.PermanentAdmin() {
+	for other := range sorted.All(t.tokenIndexes[permanentAdmins]) {
+		if other != id {
 			return true
 		}
 	}

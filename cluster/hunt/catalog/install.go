@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 
 	"cairn/cluster/engine"
@@ -123,14 +124,34 @@ func (c *Catalog) Maintain(ctx context.Context) {
 	}
 }
 
+// LoadedHunts yields the entries in st of the hunts that a replica has in memory. Periodic work goes through these
+// and never through the catalog, which also holds years of history. The replica is not locked during the loop.
+func LoadedHunts(r engine.Replica, st *controller.State) iter.Seq2[fsm.HuntRef, controller.Hunt] {
+	return func(yield func(fsm.HuntRef, controller.Hunt) bool) {
+		var refs []fsm.HuntRef
+		r.View(func(m *partition.Machine) {
+			for ref := range m.Layouts() {
+				refs = append(refs, ref)
+			}
+		})
+
+		for _, ref := range refs {
+			entry, exists := st.HuntByIncarnation(ref.Incarnation)
+			if exists && entry.ID == ref.ID && !yield(ref, entry) {
+				return
+			}
+		}
+	}
+}
+
 // reconcile applies to a partition that this node leads the edits and deletions that it has missed.
 func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
 
-	for _, entry := range st.Hunts() {
+	// A hunt that the partition has not loaded is installed by the first command that needs it.
+	for _, entry := range LoadedHunts(r, st) {
 		c.logLowBudget(r, &entry)
-		// A hunt that the partition has never had is installed by the first command that needs it.
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}

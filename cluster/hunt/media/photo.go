@@ -294,8 +294,7 @@ func (s *Service) expireUploads(ctx context.Context, r engine.Replica) {
 	defer cancel()
 
 	now := s.meta.Now()
-	for _, h := range s.meta.State().Hunts() {
-		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+	for ref, h := range catalog.LoadedHunts(r, s.meta.State()) {
 		var cmd *partition.Command
 		r.View(func(m *partition.Machine) { cmd = m.ExpireBlobs(ref, now) })
 		if cmd == nil {

@@ -54,14 +54,13 @@ func (s *Privacy) Maintain(ctx context.Context) {
 	// An erasure cannot be undone, so it must not follow from a clock that is briefly ahead; see confirmedClock.
 	s.clock.observe(s.meta.Now())
 
-	hunts := s.meta.State().Hunts()
 	scanned := map[expiryScope]time.Time{} // a new map, which drops the scopes that this node no longer leads
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
 		}
-		for _, entry := range hunts {
-			scope := expiryScope{r.ID(), fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}}
+		for ref := range catalog.LoadedHunts(r, s.meta.State()) {
+			scope := expiryScope{r.ID(), ref}
 			var period time.Duration
 			r.View(func(m *partition.Machine) { period = min(game.NewReader(m, scope.hunt).Retain(), maxConfirmation) })
 			if period == 0 {
@@ -75,7 +74,7 @@ func (s *Privacy) Maintain(ctx context.Context) {
 
 			more, err := s.expire(ctx, r, scope.hunt, s.clock.now(period))
 			if err != nil {
-				s.log.Warn("failed to erase expired personal data; will retry", "hunt", entry.ID, "err", err)
+				s.log.Warn("failed to erase expired personal data; will retry", "hunt", ref.ID, "err", err)
 			}
 			if !more {
 				scanned[scope] = time.Now()

@@ -45,15 +45,14 @@ func (s *Service) Maintain(ctx context.Context) {
 	s.stalls = map[stallKey]stall{}
 	s.mu.Unlock()
 
-	for _, entry := range s.engine.Metadata().State().Hunts() {
-		if !entry.HasPrizes {
+	for _, r := range s.engine.Replicas() {
+		if !r.Leads() {
 			continue
 		}
 
-		ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
-		for _, r := range s.engine.Replicas() {
+		for ref, entry := range catalog.LoadedHunts(r, s.engine.Metadata().State()) {
 			var list []game.PrizeWork
-			if r.Leads() {
+			if entry.HasPrizes {
 				r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now) })
 			}
 
