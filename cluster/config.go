@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -16,6 +17,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/blobs"
 	"cairn/cluster/internal/bootstrap"
+	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
@@ -86,6 +88,9 @@ type Config struct {
 	// Now is the wall clock, for times that are stored, shown or compared between nodes. Nil means
 	// time.Now, which is always used for durations.
 	Now func() time.Time
+	// CPU returns the cores that the node has used since the last call, and the number that it may use. The default
+	// measures the process, which is wrong if a test runs several nodes in it.
+	CPU func() (used float64, cores int)
 	// Phase shifts periodic work, see clock.Next. It is for tests with several nodes in one process.
 	Phase time.Duration
 	// Logger must not block, see LogSink. Nil disables logging.
@@ -121,6 +126,10 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.CPU == nil {
+		var meter clock.CPUMeter
+		c.CPU = func() (float64, int) { return meter.Read(), runtime.GOMAXPROCS(0) }
 	}
 
 	// A custom dialer may have addresses that DNS does not know. This check must precede the default of Dial.

@@ -169,6 +169,7 @@ type metadata struct {
 	clock     *clock.Clock
 	opened    time.Time           // when Open returned
 	fullNodes func() []fsm.NodeID // those whose disks are full
+	rates     func() []uint32     // see heartbeat.Response.Rates
 }
 
 func (m *metadata) Leads() bool     { return m.Raft().Leads() }

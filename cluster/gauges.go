@@ -38,6 +38,9 @@ type Gauges struct {
 	Free              uint64          // bytes available on the data directory's disk; 0 if unknown
 	StoreFailing      map[string]bool // by ExternalStore.Use
 	ForeignPeers      bool            // nodes of another cluster were seen recently
+	// HuntRates and OwnerRates are the operations per second of the busiest hunts and owners in the partitions
+	// that this node leads, by Node.MetricLabel.
+	HuntRates, OwnerRates map[string]float64
 }
 
 // ReplicaGauges describes one local replica.
@@ -77,6 +80,10 @@ func (n *Node) Gauges() Gauges {
 	}
 	g.ForeignPeers = len(n.foreign.Warnings()) > 0
 
+	busiest := n.busiest()
+	g.HuntRates = n.ratesByLabel(busiest.Hunts)
+	g.OwnerRates = n.ratesByLabel(busiest.Owners)
+
 	for _, s := range NodeStates {
 		g.Nodes[s] = 0
 	}
@@ -103,4 +110,12 @@ func (n *Node) Gauges() Gauges {
 		})
 	}
 	return g
+}
+
+func (n *Node) ratesByLabel(list []admin.Usage) map[string]float64 {
+	rates := map[string]float64{}
+	for _, u := range list {
+		rates[n.MetricLabel(u.ID)] += u.Rate
+	}
+	return rates
 }

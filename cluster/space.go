@@ -37,13 +37,18 @@ func (e *nodeEngine) checkSpace(p fsm.PartitionID, cmd *partition.Command) *fsm.
 }
 
 // Propose rejects documents and notices while the controller is out of space. Its other commands are
-// small, and needed to sign in, to pause or delete a hunt, and to add nodes.
+// small, and needed to sign in, to pause or delete a hunt, and to add nodes. It also completes a
+// CreateHunt; see chooseHomes.
 func (m *metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
 	switch controller.Unwrap(cmd).(type) {
 	case *controller.PutChunk, *controller.CreateHunt, *controller.PutHunt, *controller.AddNotice:
 		if m.outOfSpace() {
 			return controller.Result{}, errOutOfSpace
 		}
+	}
+
+	if create, ok := controller.Unwrap(cmd).(*controller.CreateHunt); ok {
+		m.chooseHomes(create)
 	}
 	return m.Group.Propose(ctx, cmd)
 }

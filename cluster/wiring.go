@@ -55,10 +55,16 @@ func (n *Node) build() error {
 		scheduler: n.scheduler,
 		client:    n.client,
 		replicas:  n.replicas,
-		metadata:  &metadata{Group: n.meta, version: n.conf.Version, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
-		keyring:   n.auth,
-		blobs:     n.blobs,
-		tasks:     n.tasks,
+		metadata: &metadata{
+			Group:     n.meta,
+			version:   n.conf.Version,
+			clock:     n.clock,
+			fullNodes: n.heartbeats.FullNodes,
+			rates:     func() []uint32 { return n.heartbeats.LastResponse().Rates },
+		},
+		keyring: n.auth,
+		blobs:   n.blobs,
+		tasks:   n.tasks,
 	}
 
 	// The application needs the engine to create its hooks, and the engine needs the hooks to serve requests.
@@ -193,6 +199,7 @@ func (n *Node) buildControlPlane() {
 		Clock:         n.clock,
 		Dir:           n.conf.Dir,
 		Source:        n.replicas,
+		CPU:           n.conf.CPU,
 		Bar:           n.leadership.Bar,
 		Stores:        n.storeResults,
 		Warnings:      n.warnings,

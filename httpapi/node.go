@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,6 +111,8 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		LastBackup:       lastBackup(v.State),
 		Time:             v.Now,
 		LogTime:          show.Time(v.LogTime),
+		BusiestHunts:     n.restBusiest(v.Busiest.Hunts),
+		BusiestOwners:    n.restBusiest(v.Busiest.Owners),
 	}
 
 	for _, s := range v.Stores {
@@ -125,6 +128,15 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		out.Nodes = append(out.Nodes, restNode(m))
 	}
 	return out, nil
+}
+
+func (n Node) restBusiest(list []clusteradmin.Usage) (out []rest.BusyEntry) {
+	for _, u := range list {
+		out = append(out, rest.BusyEntry{
+			ID: u.ID, Rate: int(math.Round(u.Rate)), Nodes: u.Nodes, MetricLabel: n.MetricLabel(u.ID),
+		})
+	}
+	return out
 }
 
 func restStore(s clusteradmin.StoreView) rest.ExternalStore {

@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -46,6 +47,7 @@ type View struct {
 	LogTime    fsm.Time   // the latest of the partitions that have a leader; 0 if none has
 	Stores     []StoreView
 	Warnings   []heartbeat.Warning
+	Busiest    Busiest
 
 	unconfirmed error // why the table may lack a split, or nil; see heartbeat.Table.Confirm
 }
@@ -135,7 +137,9 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 	}
 
 	rows := v.State.Partitions()
-	splitting := heartbeat.Splitting(rows, table.Leaders())
+	leaders := table.Leaders()
+	v.Busiest = BusiestOf(slices.Collect(maps.Values(leaders)))
+	splitting := heartbeat.Splitting(rows, leaders)
 	for _, row := range rows {
 		p := viewPartition(row, table, up)
 

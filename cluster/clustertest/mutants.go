@@ -42,7 +42,7 @@ func On(mutant string) bool { return mutant == name }
 )
 
 // Mutants lists all mutants.
-var Mutants = slices.Concat(splitMutants, layoutMutants, stateMutants, raceMutants, prizeMutants, []Mutant{
+var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutants, raceMutants, prizeMutants, []Mutant{
 	{
 		"one-copy", "an upload is acknowledged when one replica has stored it",
 		[]Change{

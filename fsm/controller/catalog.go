@@ -28,6 +28,11 @@ type CreateHunt struct {
 	RunKey string          `cbor:"51,keyasint,omitempty" level:"2"`
 
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+
+	// Homes lists the partitions that the proposer has chosen by their load, the best first. HomesAt is the
+	// State.NextHunt of the state from which it chose. See homePartition.
+	Homes   []fsm.PartitionID `cbor:"230,keyasint,omitempty" level:"3"`
+	HomesAt fsm.Incarnation   `cbor:"231,keyasint,omitempty" level:"3"`
 }
 
 func (c *CreateHunt) apply(t *tx) Result {
@@ -93,7 +98,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 		Run:          run,
 		HasPrizes:    c.HasPrizes,
 	}
-	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
+	h.Layout = fsm.Layout{Home: t.chooseHome(h, c), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)
 	t.meta.NextHunt++
 	t.storeHunt(h)

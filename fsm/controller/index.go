@@ -15,12 +15,17 @@ type huntIndex int
 
 const (
 	huntsByCreator huntIndex = iota
+	huntsByExpectedPlay
+	huntsByTenant
 	laterRunsBySeries
 	huntIndexCount
 )
 
 // huntKeys gives the key of a hunt in each index, or "" if the index omits it.
 var huntKeys = [huntIndexCount]func(*Hunt) string{
+	huntsByExpectedPlay: expectedPlayKey,
+	huntsByTenant:       tenantKey,
+
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
 }

@@ -2,7 +2,9 @@ package controller
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
@@ -51,10 +53,123 @@ func (s *State) SlotOf(ref fsm.HuntRef, team fsm.TeamID) fsm.Slot {
 // there are (Knuth, TAOCP volume 3, section 6.4), so later splits divide the hunts evenly too.
 const goldenRatio = 0x9e3779b9
 
-// chooseHome returns the home slot of a new hunt, in the partition that has the fewest hunts of its creator,
-// and then the fewest of all. An organizer must therefore keep a hunt in every partition to get a second one
-// into any, whichever hunts it deletes.
-func (s *State) chooseHome(h *Hunt) fsm.Slot {
+const (
+	// MaxHomes is the number of elements of CreateHunt.Homes that are considered.
+	MaxHomes = 32
+	// maxHomeVisits bounds the hunts that one query of an index visits to place a new hunt.
+	maxHomeVisits = 1024
+	// upcomingSpan is how long a hunt counts as upcoming.
+	upcomingSpan = fsm.Time(24 * time.Hour / time.Microsecond)
+)
+
+// NextHunt returns the incarnation of the next hunt.
+func (s *State) NextHunt() fsm.Incarnation { return s.meta.NextHunt }
+
+// Upcoming returns, by partition, the number of tenants with a hunt there that is likely to be played soon: it is
+// not closed, and was created, opened or paused within a day of now. Many hunts are never closed, so the state alone
+// would say little. It counts tenants so that one organizer cannot make a partition look busy, and considers only
+// the latest maxHomeVisits hunts.
+func (s *State) Upcoming(now fsm.Time) []int {
+	type presence struct {
+		tenant    string
+		partition fsm.PartitionID
+	}
+	counted := map[presence]bool{}
+	counts := make([]int, len(s.partitions))
+
+	visits := 0
+	for _, h := range sorted.From(s.huntIndexes[huntsByExpectedPlay], latestFirst(now+upcomingSpan)) {
+		if visits++; visits > maxHomeVisits || h.expectedPlay() < now-upcomingSpan {
+			break
+		}
+		if p := (presence{h.Tenant(), s.PartitionOf(h.Layout.Home)}); !counted[p] {
+			counted[p] = true
+			counts[p.partition]++
+		}
+	}
+	return counts
+}
+
+// expectedPlay returns the time around which a hunt that is not closed is most likely to be played.
+func (h *Hunt) expectedPlay() fsm.Time { return h.Transitioned }
+
+// expectedPlayKey returns the key of a hunt in huntsByExpectedPlay.
+func expectedPlayKey(h *Hunt) string {
+	if h.State == "closed" {
+		return ""
+	}
+	return latestFirst(h.expectedPlay()) + string(h.ID)
+}
+
+// latestFirst encodes a time so that later ones sort first.
+func latestFirst(t fsm.Time) string {
+	return string(binary.BigEndian.AppendUint64(nil, ^uint64(max(t, 0))))
+}
+
+// chooseHome returns the home slot of the new hunt h.
+func (s *State) chooseHome(h *Hunt, c *CreateHunt) fsm.Slot {
+	id, ok := s.homePartition(h, c)
+	if !ok {
+		id = s.partitionWithFewestHunts(h)
+	}
+	slots := s.partitions[id].Range
+
+	// The product wraps to a 32-bit fraction of 1, which is then scaled to the range.
+	fraction := uint64(uint32(h.Incarnation) * goldenRatio)
+	return slots.First + fsm.Slot(fraction*uint64(slots.Width())>>32)
+}
+
+// homePartition picks one of the command's Homes, and returns false if it has none that exists. Only the proposer
+// knows the load, but only Apply knows the hunts that were created at the same time.
+func (s *State) homePartition(h *Hunt, c *CreateHunt) (_ fsm.PartitionID, ok bool) {
+	// An unsafe recovery of the controller can have lost a partition that the proposer knew.
+	unknown := func(id fsm.PartitionID) bool { return int(id) >= len(s.partitions) }
+	homes := slices.DeleteFunc(slices.Clone(c.Homes[:min(len(c.Homes), MaxHomes)]), unknown)
+	if len(homes) == 0 {
+		return 0, false
+	}
+
+	// Concurrent proposers all make the same choice. Each hunt that was created since therefore moves this one
+	// to the next partition of the list.
+	turn := uint64(h.Incarnation-c.HomesAt) % uint64(len(homes))
+	homes = slices.Concat(homes[turn:], homes[:turn])
+
+	// An organizer must keep a hunt in each of these partitions to get a second one into any, whichever hunts it
+	// deletes. Closed hunts count, because they can be opened again.
+	own := s.ownHunts(h)
+	return slices.MinFunc(homes, func(a, b fsm.PartitionID) int { return cmp.Compare(own[a], own[b]) }), true
+}
+
+// ownHunts counts, by partition, the hunts of the organizer of h. It is empty for an admin, and for an organizer
+// that has more than maxHomeVisits hunts, which only an admin can allow.
+func (s *State) ownHunts(h *Hunt) map[fsm.PartitionID]int {
+	own := map[fsm.PartitionID]int{}
+	visits := 0
+	for other := range sorted.Group(s.huntIndexes[huntsByTenant], h.Tenant(), "") {
+		if visits++; visits > maxHomeVisits {
+			return nil
+		}
+		own[s.PartitionOf(other.Layout.Home)]++
+	}
+	return own
+}
+
+// tenantKey returns the key of a hunt in huntsByTenant, which omits a hunt that is a tenant by itself.
+func tenantKey(h *Hunt) string {
+	if h.Tenant() == string(h.ID) {
+		return ""
+	}
+	return sorted.GroupKey(h.Tenant(), h.ID)
+}
+
+// partitionWithFewestHunts returns the partition that has the fewest hunts of the creator of h, and then the fewest
+// of all. This is the rule for commands without Homes, which were written below feature level 3. It visits every
+// hunt, and must not change.
+func (s *State) partitionWithFewestHunts(h *Hunt) fsm.PartitionID {
+	if len(s.partitions) == 1 {
+		return 0
+	}
+
 	own := make([]int, len(s.partitions))
 	all := make([]int, len(s.partitions))
 	for _, other := range sorted.All(s.hunts) {
@@ -65,11 +180,7 @@ func (s *State) chooseHome(h *Hunt) fsm.Slot {
 		}
 	}
 
-	slots := slices.MinFunc(s.partitions, func(a, b Partition) int {
+	return slices.MinFunc(s.partitions, func(a, b Partition) int {
 		return cmp.Or(cmp.Compare(own[a.ID], own[b.ID]), cmp.Compare(all[a.ID], all[b.ID]))
-	}).Range
-
-	// The product wraps to a 32-bit fraction of 1, which is then scaled to the range.
-	fraction := uint64(uint32(h.Incarnation) * goldenRatio)
-	return slots.First + fsm.Slot(fraction*uint64(slots.Width())>>32)
+	}).ID
 }

@@ -34,13 +34,83 @@ func (h *homes) must(c Command) Result {
 }
 
 func (h *homes) create(creator string) *Hunt {
+	return h.createWith(CreateHunt{Now: 1, Creator: creator})
+}
+
+// createWith adds an id and a document to the command, and applies it.
+func (h *homes) createWith(c CreateHunt) *Hunt {
 	h.n++
 	doc := []byte("document")
 	hash := sha256.Sum256(doc)
 	h.must(&PutChunk{Hash: hash, Total: len(doc), Data: doc})
-	return h.must(&CreateHunt{
-		Now: 1, Hunt: fsm.HuntID(fmt.Sprint("h", h.n)), Hash: hash, State: "open", Creator: creator,
-	}).Hunt
+	c.Hunt = fsm.HuntID(fmt.Sprint("h", h.n))
+	c.Hash = hash
+	c.State = "open"
+	return h.must(&c).Hunt
+}
+
+// place creates a hunt with a choice that was made from the current state, and returns its partition.
+func (h *homes) place(creator string, now fsm.Time, choice ...fsm.PartitionID) (*Hunt, fsm.PartitionID) {
+	created := h.createWith(CreateHunt{Now: now, Creator: creator, Homes: choice, HomesAt: h.m.State().NextHunt()})
+	return created, h.m.State().PartitionOf(created.Layout.Home)
+}
+
+func TestHomeIsTheProposersChoice(t *testing.T) {
+	h := newHomes(t, 6)
+	for range 3 {
+		if _, p := h.place("", 1, 99, 4, 2); p != 4 {
+			t.Errorf("the hunt is in partition %d, want the first one that exists", p)
+		}
+	}
+	if _, p := h.place("", 1, 99); p != 0 {
+		t.Errorf("without a partition that exists, the hunt is in %d", p)
+	}
+}
+
+// TestBurstDoesNotHerd applies commands whose proposers have all seen the same state.
+func TestBurstDoesNotHerd(t *testing.T) {
+	h := newHomes(t, 6)
+	c := CreateHunt{Now: 1, Homes: []fsm.PartitionID{5, 1, 2, 3}, HomesAt: h.m.State().NextHunt()}
+	counts := make([]int, 6)
+	for i := range 28 {
+		c.Creator = fmt.Sprint("token/", i)
+		counts[h.m.State().PartitionOf(h.createWith(c).Layout.Home)]++
+	}
+	if !slices.Equal(counts, []int{0, 7, 7, 7, 0, 7}) {
+		t.Errorf("hunts by partition: %v", counts)
+	}
+}
+
+// TestOrganizerCannotPileUp is TestOrganizerCannotAim for a target that is always the proposer's first choice.
+func TestOrganizerCannotPileUp(t *testing.T) {
+	h := newHomes(t, 9)
+	hits := 0
+	for range 200 {
+		if created, p := h.place("token/a", 1, 0, 1, 2, 3, 4); p == 0 {
+			hits++
+		} else {
+			h.must(&DeleteHunt{Now: 1, Hunt: created.ID})
+		}
+	}
+	if hits != 1 {
+		t.Errorf("%d of the organizer's hunts are in one partition", hits)
+	}
+}
+
+func TestUpcoming(t *testing.T) {
+	const now = 10 * upcomingSpan
+	h := newHomes(t, 4)
+	h.place("", now-upcomingSpan-1, 0) // still open, but old
+	closed, _ := h.place("", now, 1)
+	h.must(&SetHuntState{Now: now, Hunt: closed.ID, State: "closed"})
+	for range 3 {
+		h.place("token/a", now, 2)
+		h.place("", now-upcomingSpan, 3)
+	}
+
+	if got := h.m.State().Upcoming(now); !slices.Equal(got, []int{0, 0, 1, 3}) {
+		t.Errorf("upcoming by partition: %v", got)
+	}
 }
 
 // TestHomesAreBalanced checks the partitions that exist, and those that later splits will make.

@@ -172,6 +172,19 @@ type Cluster struct {
 	LogTime  *fsm.Time        `json:"log_time,omitempty"`
 	Stores   []ExternalStore  `json:"stores,omitempty"`   // where the nodes keep data outside their directories
 	Warnings []ClusterWarning `json:"warnings,omitempty"` // problems other than missing nodes and replicas
+	// BusiestHunts lists up to ten hunts with at least 5 operations per second, the busiest first.
+	BusiestHunts []BusyEntry `json:"busiest_hunts,omitempty"`
+	// BusiestOwners is the same for the owners of hunts. Hunts that an admin created count for none.
+	BusiestOwners []BusyEntry `json:"busiest_owners,omitempty"`
+}
+
+// BusyEntry is the load of a hunt or an owner in the last few seconds. It is estimated from samples.
+type BusyEntry struct {
+	ID string `json:"id"` // of the hunt or the owner
+	// Rate counts writes, reads other than stale ones, and changes that are pushed to other nodes.
+	Rate        int          `json:"operations_per_second"`
+	Nodes       []fsm.NodeID `json:"nodes"`        // the leaders of the partitions that do this work
+	MetricLabel string       `json:"metric_label"` // stands for the id in /metrics, which reveals no ids
 }
 
 // ExternalStore is a bucket or a backup directory. Each node checks it once a minute.

@@ -72,6 +72,9 @@ var (
 		"split-moves-early":  {"", "TestLateVoterKeepsItsName", ""},
 		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
 
+		"load-ignores-room": {"placement", "TestSplitsByLoadOnlyIfTheyHelp", ""},
+		"load-parts-stay":   {"", "TestHotHuntsAreSeparated", ""},
+
 		"spread-home-read":   {"", "TestListBehindTheSpread", ""},
 		"spread-home-write":  {"", "TestCreateBehindTheSpread", ""},
 		"split-by-hash":      {"", "TestSplitKeepsPinnedTeams", ""},
@@ -213,7 +216,7 @@ func buildMutants(t *testing.T) builtMutants {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pkg := range []string{"", "raftgroup"} {
+	for _, pkg := range []string{"", "raftgroup", "placement"} {
 		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=full", "-vet=off", "-ldflags=-w",
 			"-overlay", overlay, "-o", b.program(pkg), ".")
 		cmd.Dir = directory(pkg)

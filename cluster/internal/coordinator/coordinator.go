@@ -76,6 +76,7 @@ type Coordinator struct {
 	mu       sync.Mutex // acquired before monitor.mu
 	received map[fsm.NodeID]arrival
 	lost     []fsm.PartitionID // partitions without a quorum
+	rates    []uint32          // see heartbeat.Response.Rates
 }
 
 type arrival struct {
@@ -173,11 +174,12 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	c.received[m.Node] = arrival{m, now}
 
 	// Every node learns from the response what only the leader sees: which partitions have lost their quorum,
-	// and which disks are full.
+	// how busy they are, and which disks are full.
 	resp := c.monitor.record(m, now)
 	resp.Node = c.conf.Router.Self()
 	resp.Clock = fsm.TimeOf(c.conf.Clock.Wall())
 	resp.Lost = c.lost
+	resp.Rates = c.rates
 	for id, a := range c.received {
 		if a.message.Full() && now.Sub(a.at) < heartbeat.MaxAge {
 			resp.Full = append(resp.Full, id)

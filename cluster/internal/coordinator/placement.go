@@ -32,7 +32,7 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 	}
 
 	v := c.PlacementView(st, table, now)
-	c.publishLost(v)
+	c.publish(v)
 
 	// A suspect node may return or turn out to be down. A plan that assumes either could cost a quorum.
 	if c.monitor.undecided() {
@@ -55,10 +55,16 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 	c.commitTargets(st, table, changes)
 }
 
-// publishLost sets the list of partitions without a quorum that heartbeat responses carry.
-func (c *Coordinator) publishLost(v placement.View) {
+// publish sets what heartbeat responses say about the partitions: their rates, and which have no quorum.
+func (c *Coordinator) publish(v placement.View) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
+	c.rates = make([]uint32, len(v.Rate)) // earlier responses share the old slice
+	for i, rate := range v.Rate {
+		c.rates[i] = uint32(rate)
+	}
+
 	c.lost = nil
 	for i, lost := range v.Lost {
 		if lost {

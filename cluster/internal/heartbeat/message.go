@@ -84,6 +84,9 @@ type Message struct {
 	MeanStall time.Duration `cbor:"20,keyasint,omitempty"`
 	// RoundTrip is the shortest round trip to a few other nodes, or 0 if there is no new measurement.
 	RoundTrip time.Duration `cbor:"21,keyasint,omitempty"`
+	// RecentCPU is the mean of CPU over a few seconds, and Cores is the number of cores that the sender may use.
+	RecentCPU float64 `cbor:"230,keyasint,omitempty"`
+	Cores     int     `cbor:"231,keyasint,omitempty"`
 }
 
 // Full reports whether the sender's disk has no room for more data.
@@ -118,7 +121,7 @@ type Replica struct {
 	Applied   uint64               `cbor:"10,keyasint,omitempty"`
 	Rate      float64              `cbor:"11,keyasint,omitempty"` // commands applied, see Rate.Recent
 	Steady    float64              `cbor:"12,keyasint,omitempty"` // commands applied, see Rate.Steady
-	Reads     float64              `cbor:"13,keyasint,omitempty"` // reads served as the leader
+	Reads     float64              `cbor:"13,keyasint,omitempty"` // reads and changes served as the leader
 	Members   []Member             `cbor:"14,keyasint,omitempty"` // set only by the leader
 	Voters    []fsm.Replica        `cbor:"15,keyasint,omitempty"` // set only while no leader is known
 	Snapshot  *controller.Snapshot `cbor:"16,keyasint,omitempty"`
@@ -133,6 +136,9 @@ type Replica struct {
 	Outgoing bool `cbor:"22,keyasint,omitempty"`
 	// LogTime is the latest log time of the partition's hunts.
 	LogTime fsm.Time `cbor:"23,keyasint,omitempty"`
+	// SustainedRate and Busiest are those of Work.
+	SustainedRate float64 `cbor:"230,keyasint,omitempty"`
+	Busiest       Busiest `cbor:"231,keyasint,omitempty"`
 }
 
 // Member is a leader's view of one member of its Raft configuration.
@@ -179,6 +185,8 @@ type Response struct {
 	Lost []fsm.PartitionID `cbor:"8,keyasint,omitempty"`
 	// Full lists the nodes whose disks are full.
 	Full []fsm.NodeID `cbor:"9,keyasint,omitempty"`
+	// Rates is each partition's operations per second, by id, for the placement of new hunts.
+	Rates []uint32 `cbor:"230,keyasint,omitempty"`
 }
 
 // ClockOff reports whether the sender's clock exceeds the allowed skew.

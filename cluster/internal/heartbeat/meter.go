@@ -40,6 +40,19 @@ func (m *loadMeter) add(cpu float64, now time.Time) float64 {
 	return m.load
 }
 
+// recentMeter averages CPU use over about workWindow, so that it covers the same time as a WorkMeter.
+type recentMeter struct {
+	at   time.Time
+	mean float64
+}
+
+// add records the CPU use since the last call and returns the average.
+func (m *recentMeter) add(cpu float64, now time.Time) float64 {
+	m.mean += min(1, float64(now.Sub(m.at))/float64(workWindow)) * (cpu - m.mean)
+	m.at = now
+	return m.mean
+}
+
 // stallMeter measures scheduling delay as the lateness of a periodic timer.
 type stallMeter struct {
 	mu           sync.Mutex

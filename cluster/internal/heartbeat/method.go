@@ -37,7 +37,7 @@ func (m *Message) Validate() error {
 	for _, name := range m.Damaged {
 		longestID = max(longestID, len(name.Node))
 	}
-	if err := checkLimits(longestList, longestID, m.CPU, m.Load); err != nil {
+	if err := checkLimits(longestList, longestID, m.CPU, m.Load, m.RecentCPU); err != nil {
 		return err
 	}
 
@@ -71,7 +71,16 @@ func (r *Replica) validate() error {
 	if r.Snapshot != nil {
 		longestID = max(longestID, len(r.Snapshot.Replica.Node))
 	}
-	return checkLimits(max(len(r.Members), len(r.Voters)), longestID, r.Rate, r.Steady, r.Reads)
+
+	for _, list := range [][]Usage{r.Busiest.Hunts, r.Busiest.Owners} {
+		for i := range list {
+			truncate(&list[i].ID)
+			if err := checkLimits(len(list), 0, list[i].Rate); err != nil {
+				return err
+			}
+		}
+	}
+	return checkLimits(max(len(r.Members), len(r.Voters)), longestID, r.Rate, r.Steady, r.Reads, r.SustainedRate)
 }
 
 func checkLimits(longestList, longestID int, numbers ...float64) error {

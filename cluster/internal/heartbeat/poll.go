@@ -92,9 +92,7 @@ func (s *Sender) status() PeerStatus {
 		out.Controller.Voter = self.Voter
 	}
 
-	if last := s.last.Load(); last != nil {
-		out.Message = *last
-	}
+	out.Message = s.Last()
 	out.Message.Node = s.conf.Router.Self()
 	out.Message.Replicas = s.conf.Source.Statuses()
 	return out

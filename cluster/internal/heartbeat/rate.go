@@ -60,6 +60,13 @@ func (m *RateMeter) Divide(child *RateMeter, share float64) {
 	child.rate = moved
 }
 
+// Sustain raises the steady average to the recent one, as if the current load had lasted for long.
+func (m *RateMeter) Sustain() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.rate.Steady = max(m.rate.Steady, m.rate.Recent)
+}
+
 // Read updates and returns the averages.
 func (m *RateMeter) Read(now time.Time) Rate {
 	m.mu.Lock()

@@ -34,6 +34,8 @@ type Config struct {
 	// Stores and Warnings return those fields of a Message. They must not block.
 	Stores   func() []Store
 	Warnings func() []Warning
+	// CPU returns the cores that this node has used since the last call, and the number that it may use.
+	CPU func() (used float64, cores int)
 	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
 	Bar func(reason string)
 	// MinPartitions, MaxPartitions and WantReplicas are sent with every heartbeat.
@@ -55,7 +57,7 @@ type Sender struct {
 	roundTrip     atomic.Int64 // see Message.RoundTrip
 
 	sendMu     sync.Mutex // serializes Send and guards the following
-	cpu        clock.CPUMeter
+	recentCPU  recentMeter
 	load       loadMeter
 	commits    int64 // the store's counters at the last heartbeat
 	commitTime time.Duration
@@ -131,7 +133,8 @@ func (s *Sender) Send(ctx context.Context) {
 // regularly to tell steps from drift. The caller holds sendMu.
 func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
-	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read()}
+	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time()}
+	m.CPU, m.Cores = s.conf.CPU()
 	m.Stall, m.MeanStall = s.stall.take()
 	m.RoundTrip = time.Duration(s.roundTrip.Swap(0))
 	m.Free, _ = dir.Free() // 0 if unknown
@@ -143,6 +146,7 @@ func (s *Sender) measure() *Message {
 	m.WantReplicas = s.conf.WantReplicas
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
+	m.RecentCPU = s.recentCPU.add(m.CPU, time.Now())
 
 	// The store's counters cover only finished commits, so a disk that hangs would look idle. The age of
 	// the commit in progress therefore counts too.
@@ -215,6 +219,14 @@ func (s *Sender) updateFull(own store.Space) {
 		full = append(full, self)
 	}
 	s.full.Store(&full)
+}
+
+// Last returns the latest heartbeat, or the zero value if there was none.
+func (s *Sender) Last() Message {
+	if last := s.last.Load(); last != nil {
+		return *last
+	}
+	return Message{}
 }
 
 // LastResponse returns the latest response, or the zero value if there was none.

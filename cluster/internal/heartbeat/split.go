@@ -1,8 +1,9 @@
 package heartbeat
 
 import (
+	"cmp"
 	"fmt"
-	"math/rand/v2"
+	"math"
 	"slices"
 
 	"cairn/cluster/internal/placement"
@@ -16,6 +17,8 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 	// minimum apply.
 	healthy := map[fsm.NodeID]bool{}
 	staying := 0
+	utilization := t.utilizations()
+	v.Idlest = math.Inf(1)
 	for _, m := range st.Members() {
 		h := t[m.ID]
 		if m.State == controller.Left || m.AdminState == controller.Leaving {
@@ -31,6 +34,9 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			v.Min = max(v.Min, h.Message.MinPartitions)
 			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}
+		if healthy[m.ID] && m.AdminState == controller.Serving {
+			v.Idlest = min(v.Idlest, utilization[m.ID])
+		}
 	}
 
 	rows := st.Partitions()
@@ -45,18 +51,45 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		fullyReplicated := len(row.Target) == placement.RowSize(st.Replicas(), staying) &&
 			leader.Converged(row.Target) && !slices.ContainsFunc(leader.Members, impaired)
 
+		// Version 1.0.0 reports neither Cores nor SustainedRate, and a Median only above 1,000 commands per second.
+		sustained := leader.SustainedRate
+		if t[leader.Replica.Node].Message.Cores == 0 {
+			sustained = leader.Rate
+		}
+
 		v.Partitions = append(v.Partitions, placement.PartitionStats{
-			ID:           row.ID,
-			Range:        row.Range,
-			Ready:        confirmed && row.Bootstrapped && !splitting[row.ID] && fullyReplicated,
-			Bytes:        leader.Bytes,
-			Teams:        leader.Teams,
-			Rate:         leader.Rate,
-			LongTermRate: leader.Steady,
-			Median:       leader.Median,
+			ID:            row.ID,
+			Range:         row.Range,
+			Ready:         confirmed && row.Bootstrapped && !splitting[row.ID] && fullyReplicated,
+			Bytes:         leader.Bytes,
+			Teams:         leader.Teams,
+			Rate:          leader.Rate + leader.Reads,
+			SustainedRate: sustained,
+			Utilization:   utilization[leader.Replica.Node],
+			Median:        leader.Median,
 		})
 	}
 	return v
+}
+
+// maxCores is the most cores that count as room for one partition. Its log is applied by a single goroutine, so it
+// can be at its limit while most cores of a large machine are idle.
+const maxCores = 8
+
+// utilizations returns the share of its CPU that each node has used in the last seconds.
+func (t Table) utilizations() map[fsm.NodeID]float64 {
+	mostCores := 1
+	for _, h := range t {
+		mostCores = max(mostCores, h.Message.Cores)
+	}
+
+	out := make(map[fsm.NodeID]float64, len(t))
+	for id, h := range t {
+		// Version 1.0.0 reports only the mean of a minute, and is assumed to be as large as the largest other node.
+		m := h.Message
+		out[id] = cmp.Or(m.RecentCPU, m.Load) / float64(min(cmp.Or(m.Cores, mostCores), maxCores))
+	}
+	return out
 }
 
 // Splitting returns the partitions that take part in an unfinished split, as parent or child.
@@ -142,41 +175,4 @@ func (t Table) Confirm(rows []controller.Partition) error {
 		}
 	}
 	return nil
-}
-
-const (
-	// A SlotSampler samples one command in sampleEvery on average, and keeps the last sampleSize samples.
-	// At placement.HotRate, they cover eight seconds.
-	sampleSize  = 256
-	sampleEvery = 32
-)
-
-// SlotSampler keeps a random sample of the slots of recent commands. It is not safe for concurrent
-// use, and the zero value is ready.
-type SlotSampler struct {
-	slots [sampleSize]fsm.Slot
-	added uint
-	skip  int // commands until the next sample
-}
-
-// Due counts a command, and reports whether the caller must Add its slot.
-func (s *SlotSampler) Due() bool {
-	s.skip--
-	return s.skip <= 0
-}
-
-// Add adds a slot to the sample.
-func (s *SlotSampler) Add(slot fsm.Slot) {
-	s.skip = 1 + rand.N(2*sampleEvery-1) // a fixed stride could match a pattern in the load
-	s.slots[s.added%sampleSize] = slot
-	s.added++
-}
-
-// Median returns [placement.Median] of the sample, or 0 until the sample is complete and within r.
-func (s *SlotSampler) Median(r fsm.Range) fsm.Slot {
-	sample := s.slots
-	if s.added < sampleSize || slices.ContainsFunc(sample[:], func(slot fsm.Slot) bool { return !r.Contains(slot) }) {
-		return 0
-	}
-	return placement.Median(sample[:])
 }

@@ -9,33 +9,6 @@ import (
 	"cairn/store"
 )
 
-func TestSlotSampler(t *testing.T) {
-	all := fsm.Range{Last: fsm.Slots - 1}
-	a, b := fsm.SlotOf("h", "a"), fsm.SlotOf("h", "b")
-	var s SlotSampler
-	play := func(teams ...fsm.TeamID) {
-		for i := range 2 * sampleEvery * sampleSize {
-			if s.Due() {
-				s.Add(fsm.SlotOf("h", teams[i%len(teams)]))
-			}
-		}
-	}
-	if got := s.Median(all); got != 0 {
-		t.Errorf("without commands: %d", got)
-	}
-	play("a", "b")
-	if got := s.Median(all); got <= min(a, b) || got > max(a, b) {
-		t.Errorf("slot %d does not separate %d and %d", got, a, b)
-	}
-	if got := s.Median(fsm.Range{Last: min(a, b)}); got != 0 {
-		t.Errorf("with samples from before a split: %d", got)
-	}
-	play("a")
-	if s.Median(all) != 0 {
-		t.Errorf("one team is divided at %d", s.Median(all))
-	}
-}
-
 func TestRateMeterDivide(t *testing.T) {
 	parent, child := &RateMeter{rate: Rate{Recent: 400, Steady: 40}}, &RateMeter{}
 	parent.Divide(child, 0.25)
@@ -87,5 +60,17 @@ func TestSplitView(t *testing.T) {
 		if got := fmt.Sprint(v.Partitions[0].Ready, v.Partitions[1].Ready); got != tt.ready {
 			t.Errorf("%s: ready is %s, want %s", name, got, tt.ready)
 		}
+	}
+}
+
+// TestUtilizations includes a node of version 1.0.0, which reports neither Cores nor RecentCPU.
+func TestUtilizations(t *testing.T) {
+	got := Table{
+		"small": {Message: Message{RecentCPU: 1, Load: 0.1, Cores: 2}},
+		"large": {Message: Message{RecentCPU: 4, Cores: 64}},
+		"old":   {Message: Message{Load: 2}},
+	}.utilizations()
+	if fmt.Sprint(got) != "map[large:0.5 old:0.25 small:0.5]" {
+		t.Error(got)
 	}
 }

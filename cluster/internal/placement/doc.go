@@ -4,8 +4,8 @@
 // [Plan] compares the partition table with the members and returns the rows to change, which the
 // controller's leader commits. [Next] compares a group's committed configuration with its row and
 // returns one step, which the group's leader executes before calling Next again.
-// [DesiredControllerMembers] chooses the voters of the controller group, and [Splits] the
-// partitions to split. No plan is stored, so a crash at any point loses nothing.
+// [DesiredControllerMembers] chooses the voters of the controller group, [Splits] the partitions
+// to split, and [Homes] those for a new hunt. No plan is stored, so a crash loses nothing.
 //
 // # Terms
 //

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/fsm"
@@ -12,6 +13,8 @@ type SplitView struct {
 	Nodes int
 	// Min and Max are the operator's bounds on the number of partitions, or 0. Max takes precedence.
 	Min, Max int
+	// Idlest is the lowest utilization of a node that could lead a new partition; see PartitionStats.Utilization.
+	Idlest float64
 	// Partitions describes all partitions, in any order.
 	Partitions []PartitionStats
 }
@@ -26,10 +29,13 @@ type PartitionStats struct {
 	// Bytes and Teams measure the state that a split divides.
 	Bytes int64
 	Teams int
-	// Rate is commands per second over about a minute, and LongTermRate over many minutes.
-	Rate, LongTermRate float64
+	// Rate is operations per second over about a minute: commands, reads and pushed changes. SustainedRate is
+	// the rate that it has kept up for the last several seconds, all of them since its last split.
+	Rate, SustainedRate float64
+	// Utilization is the share of its CPU that the node of the partition's leader has used in the last seconds.
+	Utilization float64
 	// Median is the slot at which a split for size or load cuts. In an [Oversized] partition it halves
-	// the state (see [WeightedMedian]), and in any other the recent commands (see [Median]). It is 0 if
+	// the state (see [WeightedMedian]), and in any other the recent operations (see [Median]). It is 0 if
 	// no slot divides them evenly enough.
 	Median fsm.Slot
 }
@@ -58,13 +64,13 @@ const (
 	MaxTeams = 25_000
 	// MaxPartitions is the number of partitions at which automatic splits stop.
 	MaxPartitions = 1024
-	// HotRate is the rate, in commands per second, below which no partition is hot. One Raft group
-	// handles many times as much.
-	HotRate = 1000
+	// HotRate is the rate, in operations per second, below which no partition is hot. If the leader of such a
+	// partition is busy, the cause is something else.
+	HotRate = 100
 
-	// hotShare is the multiple of a node's fair share of all commands above which a partition is
-	// hot. It is also the bound on partitions per node up to which hot ones are split.
-	hotShare = 2
+	// minImbalance is the ratio of two nodes' utilizations up to which they count as equally busy. It is below
+	// margin, because the work of receiving requests is the same on all nodes and hides part of the difference.
+	minImbalance = 1.25
 	// A partition with fewer teams or slots is not split for its size or load: a split would be
 	// unlikely to divide it, and could repeat indefinitely.
 	minTeams = 2
@@ -72,6 +78,17 @@ const (
 	// minSide is the share of the load or state that each half of a hot or oversized partition must get.
 	minSide = 0.25
 )
+
+// loadSplitLimits bounds the splits for load. A split is permanent, so the more partitions there are, the busier a
+// node must be to justify another. Moderate load can therefore not use up the splits that an overload will need,
+// and no load, however long it lasts, causes a split beyond the last row.
+var loadSplitLimits = []struct {
+	partitionsPerNode int     // the table grows to this size
+	utilization       float64 // if the leader's node has at least this one
+}{
+	{2, 0.25},
+	{4, 0.5},
+}
 
 // Want returns the number of partitions that the nodes and the operator call for. With fewer than
 // minVoters nodes a partition has a single voter, and a second partition would only add overhead.
@@ -101,8 +118,8 @@ func (v SplitView) limit() int {
 //     the middle of its range would leave one part empty if the ids were chosen to hash to few slots.
 //  2. Count. The table grows to Want partitions. Once there are enough, no range is wider than
 //     twice the fair share of Want partitions.
-//  3. Load. If nothing else is due, the hottest partition is cut at the median of its load; see
-//     hottest.
+//  3. Load. If nothing else is due, hot partitions are cut at the median of their load; see
+//     loadSplits.
 //
 // For example, three nodes start with one partition. The first call cuts it after one third of its
 // slots, and the next call halves the other two thirds. Halving it first would have led to a half and
@@ -140,7 +157,7 @@ func Splits(v SplitView) []Split {
 
 	// Rule 3: load. The other rules change how the load is spread, so this one waits for them.
 	if total == len(pieces) {
-		return v.hottest()
+		return v.loadSplits()
 	}
 
 	// A split makes only two partitions of one, so return the first cut of each. Later calls plan the
@@ -172,44 +189,49 @@ func (v SplitView) widest(pieces []int) (best int) {
 	return best
 }
 
-// hottest returns the split of the hottest partition that a split can relieve, if there is one.
-func (v SplitView) hottest() []Split {
-	// A split helps because another node can then lead one half. With a single voter per partition, or
-	// with several partitions per node already, there is little to gain.
-	if v.Nodes < minVoters || len(v.Partitions) >= min(hotShare*v.Nodes, v.limit()) {
+// loadSplits returns the splits of the hot partitions that a split can relieve, the hottest first.
+func (v SplitView) loadSplits() (out []Split) {
+	// A split helps because another node can then lead one part, which takes several voters.
+	if v.Nodes < minVoters {
 		return nil
 	}
 
-	var totalRecent, totalLongTerm float64
+	total := 0.0
 	for _, p := range v.Partitions {
-		totalRecent += p.Rate
-		totalLongTerm += p.LongTermRate
+		total += max(p.Rate, p.SustainedRate)
 	}
 
-	var best PartitionStats
-	for _, p := range v.Partitions {
-		// Teams are hashed to slots, so a busy hunt loads all slots evenly, and more partitions would not
-		// help. A hot partition has more than hotShare times a node's share of the load, and also
-		// clearly more than its slots account for.
-		shareByNodes := hotShare / float64(v.Nodes)
-		shareBySlots := margin * float64(p.Range.Width()) / fsm.Slots
-		share := max(shareByNodes, shareBySlots)
+	hottestFirst := func(a, b PartitionStats) int { return cmp.Compare(b.SustainedRate, a.SustainedRate) }
+	for _, p := range slices.SortedStableFunc(slices.Values(v.Partitions), hottestFirst) {
+		// A partition that has no more than a node's share of the load can be balanced as a whole. And the
+		// teams of a large hunt are hashed to all slots, so a partition is hot only if it also has clearly
+		// more than its slots account for.
+		fairShare := max(1/float64(v.Nodes), float64(p.Range.Width())/fsm.Slots)
+		hot := p.SustainedRate > max(HotRate, margin*fairShare*total)
 
-		// The long-term rate rules out a burst, and the recent rate a load that has ended.
-		hot := p.Rate > max(HotRate, share*totalRecent) && p.LongTermRate > max(HotRate, share*totalLongTerm)
-		if hot && p.Ready && p.divisible() && p.Rate > best.Rate {
-			best = p
+		// If all nodes are about equally busy, none can take over a part.
+		otherNodeHasRoom := p.Utilization > minImbalance*v.Idlest
+		withinLimit := len(v.Partitions)+len(out) < v.loadLimit(p.Utilization)
+
+		if hot && otherNodeHasRoom && withinLimit && p.Ready && p.divisible() {
+			out = append(out, Split{Partition: p.ID, At: p.Median, Reason: SplitLoad})
 		}
 	}
+	return out
+}
 
-	if best.Rate == 0 {
-		return nil
+// loadLimit returns the number of partitions up to which a node with this utilization justifies a split.
+func (v SplitView) loadLimit(utilization float64) (partitions int) {
+	for _, l := range loadSplitLimits {
+		if utilization >= l.utilization {
+			partitions = l.partitionsPerNode * v.Nodes
+		}
 	}
-	return []Split{{Partition: best.ID, At: best.Median, Reason: SplitLoad}}
+	return min(partitions, v.limit())
 }
 
 // divisible reports whether a cut at the Median would divide the partition's state or load. There is no
-// Median if most of it is in one slot, typically that of one team.
+// Median if most of it is in one slot, typically that of one team or one small hunt.
 func (p PartitionStats) divisible() bool {
 	medianInside := p.Median > p.Range.First && p.Median <= p.Range.Last
 	return p.Teams >= minTeams && p.Range.Width() > minSlots && medianInside

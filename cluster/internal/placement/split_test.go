@@ -14,19 +14,20 @@ import (
 
 // keyspace is a table of ranges with a fixed distribution of state and load over the slots.
 type keyspace struct {
-	nodes, min, max int
-	ranges          []fsm.Range
-	teams           int                  // spread evenly
-	rate            float64              // likewise
-	hot             map[fsm.Slot]float64 // further teams and their rates
+	nodes, min, max     int
+	ranges              []fsm.Range
+	teams               int                  // spread evenly
+	rate                float64              // likewise
+	hot                 map[fsm.Slot]float64 // further teams and their rates
+	utilization, idlest float64              // of every leader's node, and of the idlest node
 }
 
 func newKeyspace(partitions, nodes int) *keyspace {
-	return &keyspace{ranges: fsm.SplitSlots(partitions), nodes: nodes}
+	return &keyspace{ranges: fsm.SplitSlots(partitions), nodes: nodes, utilization: 1}
 }
 
 func (k *keyspace) view() SplitView {
-	v := SplitView{Nodes: k.nodes, Min: k.min, Max: k.max}
+	v := SplitView{Nodes: k.nodes, Min: k.min, Max: k.max, Idlest: k.idlest}
 	for i, r := range k.ranges {
 		p := PartitionStats{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * r.Width() / fsm.Slots}
 		even := k.rate * float64(r.Width()) / fsm.Slots
@@ -36,7 +37,8 @@ func (k *keyspace) view() SplitView {
 				p.Rate, p.Teams = p.Rate+rate, p.Teams+1
 			}
 		}
-		p.LongTermRate = p.Rate
+		p.SustainedRate = p.Rate
+		p.Utilization = k.utilization
 		if p.Rate > 0 {
 			const samples = 256
 			var sample []fsm.Slot
@@ -173,7 +175,7 @@ func TestSplitsByLoad(t *testing.T) {
 	}{
 		"one team":                  {map[fsm.Slot]float64{100: 50_000}, 0},
 		"two teams":                 {map[fsm.Slot]float64{100: 5000, 101: 5000}, 1},
-		"two quiet teams":           {map[fsm.Slot]float64{100: 400, 101: 400}, 0},
+		"two quiet teams":           {map[fsm.Slot]float64{100: 30, 101: 30}, 0},
 		"two that are very unequal": {map[fsm.Slot]float64{100: 9000, 101: 1000}, 0},
 		"in all partitions": {
 			map[fsm.Slot]float64{1: 5000, 2: 5000, 30_001: 5000, 30_002: 5000, 60_001: 5000, 60_002: 5000}, 0,
@@ -185,32 +187,55 @@ func TestSplitsByLoad(t *testing.T) {
 			t.Errorf("%s: %d splits, want %d", name, got, tt.splits)
 		}
 	}
-	k := newKeyspace(3, 3)
-	k.hot = map[fsm.Slot]float64{100: 5000, 101: 5000}
-	burst := k.view()
-	burst.Partitions[0].LongTermRate = HotRate
-	past := k.view()
-	past.Partitions[0].Rate = HotRate
-	if got := append(Splits(burst), Splits(past)...); got != nil {
-		t.Errorf("load that is not sustained: %v", got)
+}
+
+// TestSplitsByLoadOnlyIfTheyHelp changes one condition at a time in a cluster whose first partition is hot.
+func TestSplitsByLoadOnlyIfTheyHelp(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(v *SplitView, hot *PartitionStats)
+		splits int
+	}{
+		"hot":            {func(*SplitView, *PartitionStats) {}, 1},
+		"a burst":        {func(_ *SplitView, p *PartitionStats) { p.SustainedRate = HotRate }, 0},
+		"plenty of room": {func(_ *SplitView, p *PartitionStats) { p.Utilization = 0.24 }, 0},
+		"all nodes busy": {func(v *SplitView, _ *PartitionStats) { v.Idlest = 0.85 }, 0},
+		"not ready":      {func(_ *SplitView, p *PartitionStats) { p.Ready = false }, 0},
+		"at the maximum": {func(v *SplitView, _ *PartitionStats) { v.Max = 3 }, 0},
+		"two nodes":      {func(v *SplitView, _ *PartitionStats) { v.Nodes = 2 }, 0},
+		"another partition is as busy, and has just split": {
+			func(v *SplitView, p *PartitionStats) { v.Partitions[1].Rate = 1.1 * p.Rate }, 0,
+		},
+	} {
+		k := newKeyspace(3, 3)
+		k.hot = map[fsm.Slot]float64{100: 5000, 101: 5000}
+		v := k.view()
+		tt.change(&v, &v.Partitions[0])
+		if got := Splits(v); len(got) != tt.splits {
+			t.Errorf("%s: got %v, want %d splits", name, got, tt.splits)
+		}
 	}
 }
 
-// TestSplitsByLoadAreBounded moves hot teams around, which cannot cause more than two partitions
-// per node.
+// TestSplitsByLoadAreBounded moves hot teams around, which cannot cause more than four partitions
+// per node, or two while no node uses half of its CPU.
 func TestSplitsByLoadAreBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.IntRange(3, 5).Draw(t, "nodes")
 		k := newKeyspace(nodes, nodes)
 		k.teams = 10_000
-		for range 20 {
+		k.utilization = rapid.Float64Range(0, 1).Draw(t, "utilization")
+		limit := 2 * nodes
+		if k.utilization >= 0.5 {
+			limit = 4 * nodes
+		}
+		for range 40 {
 			first := fsm.Slot(rapid.IntRange(0, fsm.Slots-100).Draw(t, "first"))
 			k.hot = map[fsm.Slot]float64{}
 			for i := range fsm.Slot(rapid.IntRange(1, 16).Draw(t, "teams")) {
 				k.hot[first+i] = 10_000
 			}
 			k.settle(t, 1)
-			if len(k.ranges) > 2*nodes {
+			if len(k.ranges) > limit {
 				t.Fatalf("%d partitions on %d nodes", len(k.ranges), nodes)
 			}
 		}

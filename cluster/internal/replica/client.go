@@ -44,7 +44,7 @@ func (c *Client) Read(
 		group := rpc.GroupOf(id)
 
 		// An earlier read of the same request may have passed a read barrier on this partition, which saves another.
-		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
+		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query, Hunt: hunt.Incarnation}
 		if barrier.Partition == id {
 			req.After = barrier.Index
 		}
@@ -70,7 +70,8 @@ func (c *Client) Scatter(
 	// A small hunt needs only its home partition. Moved means that it has spread.
 	err := c.atHome(ctx, hunt, func(id fsm.PartitionID, home fsm.Slot) error {
 		slots := fsm.Range{First: home, Last: home}
-		return each(slots, c.reader(ctx, id, consistency, queryRequest{Slots: slots, Small: hunt}))
+		req := queryRequest{Slots: slots, Small: hunt, Hunt: hunt.Incarnation}
+		return each(slots, c.reader(ctx, id, consistency, req))
 	})
 	if fsm.KindOf(err) != fsm.Moved {
 		return err
@@ -78,7 +79,8 @@ func (c *Client) Scatter(
 
 	// Each partition must have exactly the expected slots, or a team could be missed or counted twice.
 	return c.Cover(ctx, func(row controller.Partition) error {
-		return each(row.Range, c.reader(ctx, row.ID, consistency, queryRequest{Slots: row.Range, Exact: true}))
+		req := queryRequest{Slots: row.Range, Exact: true, Hunt: hunt.Incarnation}
+		return each(row.Range, c.reader(ctx, row.ID, consistency, req))
 	})
 }
 

@@ -306,5 +306,6 @@ func (s *Set) servePoll(ctx context.Context, _ fsm.NodeID, group uint32, req pol
 		resp.Changes, err = r.machine.feed.poll(ctx, req.Session)
 		return err
 	})
+	r.countPushes(resp.Changes)
 	return resp, err
 }

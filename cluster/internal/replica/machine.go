@@ -20,11 +20,11 @@ type Machine struct {
 
 	mu     sync.RWMutex
 	m      *partition.Machine
-	opened fsm.Time              // when the replica was opened; earlier entries are replays and do not count as load
-	rate   heartbeat.RateMeter   // applied commands
-	sample heartbeat.SlotSampler // the slots of recent changes, to split by load
-	median stateMedian           // to split by size
-	hashes *hasher               // nil for a machine that is not part of a running replica
+	opened fsm.Time            // when the replica was opened; earlier entries are replays and do not count as load
+	rate   heartbeat.RateMeter // applied commands
+	work   heartbeat.WorkMeter // operations by hunt and slot; the Replica adds its reads and pushes
+	median stateMedian         // to split by size
+	hashes *hasher             // nil for a machine that is not part of a running replica
 	feed   feed
 
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
@@ -54,6 +54,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	// A subscriber's session is valid for one range of slots, so a split ends all sessions.
 	if p.m.Info().Range != slots {
 		p.feed.reset()
+		p.work.Restart()
 	} else if err == nil {
 		p.feed.add(p.m.Changes())
 	}
@@ -61,12 +62,12 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	// A restarted replica replays its log at full speed, which would look like a burst of load.
 	if p.m.Timestamp() >= p.opened {
 		p.rate.Add(len(results))
-		for _, c := range p.m.Changes() {
-			if p.sample.Due() {
-				layout, _ := p.m.Layout(c.Hunt)
-				p.sample.Add(layout.Slot(fsm.SlotOf(c.Hunt.ID, c.Team)))
-			}
-		}
+		changes := p.m.Changes()
+		p.work.Add(len(changes), func(i int) heartbeat.Operation {
+			c := changes[i]
+			layout, _ := p.m.Layout(c.Hunt)
+			return heartbeat.Operation{Hunt: c.Hunt.Incarnation, Slot: layout.Slot(fsm.SlotOf(c.Hunt.ID, c.Team))}
+		})
 	}
 
 	// Hashing the state takes long, so only the freeze happens between the entries.
@@ -97,8 +98,8 @@ func (p *Machine) child(split uint64, id fsm.PartitionID) (*partition.Frozen, *p
 	return p.m.Child(split, id)
 }
 
-// describe fills in the part of a leader's heartbeat from which splits are planned. out.Rate must be set.
-func (p *Machine) describe(out *heartbeat.Replica) {
+// describe fills in the part of a leader's heartbeat from which splits are planned.
+func (p *Machine) describe(out *heartbeat.Replica, work heartbeat.Work) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	size := p.m.Size()
@@ -107,12 +108,14 @@ func (p *Machine) describe(out *heartbeat.Replica) {
 	out.Teams = size.Teams
 	_, out.Outgoing = p.m.Outgoing()
 	out.LogTime = p.m.LogTime()
+	out.SustainedRate = work.SustainedRate
+	out.Busiest = work.Busiest
 
 	// The median is the slot at which to split. It halves the state of a large partition, or the load of a hot one.
 	if placement.Oversized(size.Bytes, size.Teams) {
 		out.Median = p.median.of(p.m)
-	} else if out.Rate > placement.HotRate {
-		out.Median = p.sample.Median(out.Range)
+	} else if work.SustainedRate > placement.HotRate {
+		out.Median = work.Median
 	}
 }
 

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -25,7 +26,7 @@ type Replica struct {
 	queue   *raftgroup.Queue
 	machine *Machine
 	tenure  *tenure             // ends the calls of whileLeading
-	reads   heartbeat.RateMeter // linearizable reads served
+	reads   heartbeat.RateMeter // linearizable reads served, and changes pushed
 
 	opened time.Time
 	// reconfiguring is a lock that keeps splits and changes of the configuration apart. It is a channel so that
@@ -102,6 +103,26 @@ func (r *Replica) StateHash(ctx context.Context, index uint64) (Hash, HashState)
 	return r.machine.hashes.wait(ctx, index)
 }
 
+// countRead counts a linearizable read as load.
+func (r *Replica) countRead(req *queryRequest) {
+	r.reads.Add(1)
+	r.machine.work.Add(1, func(int) heartbeat.Operation {
+		// A read of many slots is work for each of them, so any one can stand for it.
+		slot := req.Slots.First + fsm.Slot(rand.N(max(req.Slots.Width(), 1)))
+		return heartbeat.Operation{Hunt: req.Hunt, Slot: slot}
+	})
+}
+
+// countPushes counts the changes that are sent to a subscriber as load. Each stands for the read that follows it.
+func (r *Replica) countPushes(changes []partition.Change) {
+	st := r.meta.State()
+	r.reads.Add(len(changes))
+	r.machine.work.Add(len(changes), func(i int) heartbeat.Operation {
+		c := changes[i]
+		return heartbeat.Operation{Hunt: c.Hunt.Incarnation, Slot: st.SlotOf(c.Hunt, c.Team)}
+	})
+}
+
 // Status describes the replica for a heartbeat.
 func (r *Replica) Status() heartbeat.Replica {
 	out := heartbeat.Replica{
@@ -118,6 +139,7 @@ func (r *Replica) Status() heartbeat.Replica {
 	out.Rate = rate.Recent
 	out.Steady = rate.Steady
 	out.Reads = r.reads.Read(time.Now()).Recent
+	work := r.machine.work.Read(time.Now(), r.meta.State()) // followers measure too, since they may lead next
 
 	// While a partition has no leader, its followers' heartbeats must show whether it can still elect one, and
 	// which log an unsafe recovery should keep. Otherwise the last term and the voters are omitted.
@@ -149,7 +171,7 @@ func (r *Replica) Status() heartbeat.Replica {
 	if !out.Leads {
 		return out
 	}
-	r.machine.describe(&out)
+	r.machine.describe(&out, work)
 	v, err := Observe(r.group)
 	if err != nil {
 		return out

@@ -82,6 +82,8 @@ type queryRequest struct {
 	// Small, unless it is zero, is a hunt that the caller reads only here, because its catalog shows it as
 	// small. The hunt's home slot must not be full, or other partitions may have teams of it.
 	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
+	// Hunt, unless it is 0, is the hunt whose load the query counts as.
+	Hunt fsm.Incarnation `cbor:"230,keyasint,omitempty"`
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
@@ -117,7 +119,7 @@ func (s *Set) serveQuery(
 		if err := r.queue.Read(ctx); err != nil {
 			return resp, err
 		}
-		r.reads.Add(1)
+		r.countRead(&req)
 	}
 
 	// A long query calls view several times, and entries are applied in between. Any of them may be a split, so

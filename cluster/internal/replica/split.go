@@ -309,12 +309,20 @@ func (m *Manager) seedChild(row controller.Partition, name fsm.Replica) (handled
 		return true
 	}
 
-	// Placement relies on the measured load. Divide it in proportion to the slots, or the parent would seem
-	// as busy as before and the child idle.
+	// Placement relies on the measured load. Divide it, or the parent would seem as busy as before and the child
+	// idle. If the parent has had too few operations to show where they go, the numbers of slots decide.
 	if child := m.set.Get(row.ID); child != nil {
-		childSlots := float64(row.Range.Last-row.Range.First) + 1
-		bothSlots := float64(row.Range.Last-parent.slots().First) + 1
-		parent.machine.rate.Divide(&child.machine.rate, childSlots/bothSlots)
+		share, measured := parent.machine.work.Share(row.Range)
+		if measured {
+			// Replicas move only by the steady rate. The parts of a hot partition would therefore stay on the
+			// same nodes for minutes, and so would their leaders, which defeats the split.
+			parent.machine.rate.Sustain()
+		} else {
+			both := fsm.Range{First: parent.slots().First, Last: row.Range.Last}
+			share = float64(row.Range.Width()) / float64(both.Width())
+		}
+		parent.machine.rate.Divide(&child.machine.rate, share)
+		parent.reads.Divide(&child.reads, share)
 	}
 
 	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name,

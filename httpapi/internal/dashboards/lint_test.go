@@ -28,6 +28,8 @@ func (gauged) Gauges() cluster.Gauges {
 	for _, s := range cluster.NodeStates {
 		g.Nodes[s] = 0
 	}
+	g.HuntRates = map[string]float64{"0a1b2c3d": 5}
+	g.OwnerRates = g.HuntRates
 	return g
 }
 

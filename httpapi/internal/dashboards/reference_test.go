@@ -25,8 +25,8 @@ func TestMetricsReference(t *testing.T) {
 	var r doctest.Reference
 	r.Paragraph("# Metrics and alerts")
 	r.Paragraph(
-		"A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains a hunt or a\n" +
-			"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operate/operations.md#monitoring).",
+		"A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains the id of a hunt,\n" +
+			"an owner or a team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operate/operations.md#monitoring).",
 	)
 	r.Paragraph("## Metrics")
 	r.Table("metric", "type", "labels", "meaning")

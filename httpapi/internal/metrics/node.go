@@ -187,6 +187,13 @@ var (
 	descClock = desc("cairn_clock_offset_seconds",
 		"Offset of this node's clock from the controller leader's; positive if ahead.")
 
+	descHuntRate = desc("cairn_busiest_hunt_operations_per_second",
+		"Load of up to ten hunts in the partitions that this node leads. \"cairn status\" shows each label's hunt.",
+		"hunt")
+	descOwnerRate = desc("cairn_busiest_owner_operations_per_second",
+		"Load of up to ten owners in the partitions that this node leads. \"cairn status\" shows each label's owner.",
+		"owner")
+
 	descMedia = desc("cairn_media_bytes",
 		"Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
 	descCertificate = desc("cairn_node_certificate_expiry_timestamp_seconds",
@@ -215,6 +222,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 		descPartitions, descDesired, descTable, descNodes, descClock, descAhead,
 		descSent, descWrites, descBytes, descHeartbeats,
 		descLimit, descInFlight, descWaiting, descBreakersOpen, descFree, descCertificate,
+		descHuntRate, descOwnerRate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupFailing, descBackupSize, descBackupLost,
 	} {
@@ -264,6 +272,13 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descForeign, boolValue(g.ForeignPeers))
 	for _, use := range []string{cluster.StoreMedia, cluster.StoreBackups} {
 		gauge(descStore, boolValue(g.StoreFailing[use]), use)
+	}
+
+	for label, rate := range g.HuntRates {
+		gauge(descHuntRate, rate, label)
+	}
+	for label, rate := range g.OwnerRates {
+		gauge(descOwnerRate, rate, label)
 	}
 
 	gauge(descMedia, float64(g.Blobs.Bytes), "replica")

@@ -24,8 +24,8 @@ func statusCommand(a *command.App) *cobra.Command {
 		Use:     "status",
 		Short:   "Show the cluster's status",
 		GroupID: command.GroupCluster,
-		Long: `Show the cluster's size, its problems and its nodes. -o json prints the body of GET
-/v1/cluster.
+		Long: `Show the cluster's size, its problems, its nodes, and the hunts and owners that are
+busiest now. -o json prints the body of GET /v1/cluster.
 
 If the controller has no quorum, the command shows the responding node's local view,
 suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
@@ -224,6 +224,27 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 		}
 	}
 	nodesText(p, c.Nodes)
+	busiestText(p, "BUSIEST HUNTS", c.BusiestHunts, names(c.Nodes))
+	busiestText(p, "BUSIEST OWNERS", c.BusiestOwners, names(c.Nodes))
+}
+
+// busiestText lists hunts or owners with their load, unless there are none.
+func busiestText(p *term.Page, title string, list []rest.BusyEntry, name map[fsm.NodeID]string) {
+	if len(list) == 0 {
+		return
+	}
+
+	t := term.NewTable(title, ">OPERATIONS/S", "METRIC LABEL", "NODES")
+	for _, e := range list {
+		var nodes []string
+		for _, id := range e.Nodes {
+			nodes = append(nodes, nameOf(name, id))
+		}
+		slices.Sort(nodes)
+		t.Add(term.Printable(e.ID), strconv.Itoa(e.Rate), e.MetricLabel, strings.Join(nodes, " "))
+	}
+	p.Printf("\n")
+	p.Table(t)
 }
 
 // storageText prints the log time, the external stores and the last backup.

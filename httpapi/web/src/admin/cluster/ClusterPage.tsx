@@ -12,6 +12,7 @@ import { useRoute } from '../route';
 import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
 import { Backups } from './Backups';
 import { BackupWarnings } from './BackupWarnings';
+import { Busiest } from './Busiest';
 import {
   changesBetween,
   isUp,
@@ -146,6 +147,8 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
       <Panel flush title={text.nodes} hint={text.nodesHint}>
         <Nodes nodes={nodes} name={name} />
       </Panel>
+      <Busiest title={text.busiest.hunts} column={text.busiest.hunt} list={cluster.busiest_hunts} name={name} />
+      <Busiest title={text.busiest.owners} column={text.busiest.owner} list={cluster.busiest_owners} name={name} />
       <Panel
         flush
         title={text.partitions}

@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"encoding/hex"
+
+	"cairn/cluster/admin"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/placement"
+	"cairn/fsm/controller"
+	"cairn/fsm/feature"
+)
+
+// homesLevel is the feature level of controller.CreateHunt.Homes.
+const homesLevel feature.Level = 3
+
+// chooseHomes fills in the partitions that should take a new hunt. Rates are not replicated state, so they enter
+// the controller's log only as this choice.
+func (m *metadata) chooseHomes(cmd *controller.CreateHunt) {
+	st := m.State()
+	if st.Level() < homesLevel {
+		return
+	}
+
+	var rates []float64
+	for _, rate := range m.rates() {
+		rates = append(rates, float64(rate))
+	}
+	cmd.Homes = placement.Homes(st.Partitions(), rates, st.Upcoming(m.Now()))
+	cmd.HomesAt = st.NextHunt()
+}
+
+// busiest returns the busiest hunts and owners of the partitions that this node leads.
+func (n *Node) busiest() admin.Busiest {
+	var leaders []heartbeat.Replica
+	for _, r := range n.heartbeats.Last().Replicas {
+		if r.Leads {
+			leaders = append(leaders, r)
+		}
+	}
+	return admin.BusiestOf(leaders)
+}
+
+// MetricLabel returns what stands for the id of a hunt or an owner in metrics. These may be served without
+// authentication, and the id of an unlisted hunt is all that it takes to open its page. The label is a keyed hash,
+// so that a guessed id cannot be confirmed either.
+func (n *Node) MetricLabel(id string) string {
+	const size = 4 // bytes; only the few busiest need to differ
+	return hex.EncodeToString(n.auth.KeyedHash([]byte("\x00metric label\x00" + id))[:size])
+}
