@@ -263,6 +263,12 @@ func (n *Node) buildControlPlane() {
 func (n *Node) warnings() []heartbeat.Warning {
 	warnings := append(n.logTimes.warnings(), n.foreign.Warnings()...)
 	warnings = append(warnings, n.backups.Warnings()...)
+	if n.hooks.LacksMemory() {
+		warnings = append(warnings, heartbeat.Warning{
+			Code:    "memory_low",
+			Message: "The hunts in play need more memory than there is. Add memory, or add nodes.",
+		})
+	}
 	if n.quarantined.Load() {
 		warnings = append(warnings, heartbeat.Warning{
 			Code: "quarantine",

@@ -2,9 +2,11 @@ package httpapi
 
 import (
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
@@ -134,20 +136,41 @@ func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	return c.respond(c.presentHunt(v))
 }
 
-func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
-	l := listing{route: c.Route.Path}
+func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
+	sel := hunts.Selection{Search: p.Search, Limit: p.PageSize}
+	l := listing{route: c.Route.Path, filter: p.Search}
+	if p.Order == "newest" {
+		sel.Order = catalog.NewestFirst
+		l.route += "?order=newest"
+	}
+
+	// The position is an id or an incarnation, depending on the order.
 	from, err := l.idPosition(p.PageToken)
 	if err != nil {
 		return nil, err
 	}
-	views, more, err := c.game.Hunts.List(c.Ctx, c.session, fsm.HuntID(from), p.PageSize)
+	if sel.Order == catalog.ByID {
+		sel.After.ID = fsm.HuntID(from)
+	} else if from != "" {
+		incarnation, err := strconv.ParseUint(from, 10, 64)
+		if err != nil {
+			return nil, errCursor
+		}
+		sel.After.Incarnation = fsm.Incarnation(incarnation)
+	}
+
+	views, next, err := c.game.Hunts.List(c.Ctx, c.session, sel)
 	if err != nil {
 		return nil, err
 	}
 
 	out := rest.Hunts{Hunts: show.List(views, c.api.restHunt)}
-	if more {
-		out.NextPageToken = l.idToken(string(views[len(views)-1].ID))
+	switch {
+	case next.ID == "":
+	case sel.Order == catalog.ByID:
+		out.NextPageToken = l.idToken(string(next.ID))
+	default:
+		out.NextPageToken = l.idToken(strconv.FormatUint(uint64(next.Incarnation), 10))
 	}
 	return &out, nil
 }

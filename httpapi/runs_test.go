@@ -220,6 +220,14 @@ func TestJoinCodeFindsItsHunt(t *testing.T) {
 	want(code, 404)
 	setState("last", "closed")
 	want(code, 200)
+
+	// From level 3, a hunt that is in memory is found however many are newer.
+	create("newest")
+	want(code, 404)
+	s.cluster.Finalize()
+	want(code, 200)
+	want("7KQ2-M9XD-40TB", 404)
+
 	setState("secret", "closed")
 	want(code, 404)
 }

@@ -215,6 +215,8 @@ type Hooks interface {
 	Rules(h fsm.HuntRef) []byte
 	// Maintain is called every few seconds to finish interrupted work. Its calls are sequential.
 	Maintain(ctx context.Context)
+	// LacksMemory reports whether the hunts in play need more memory than the node has. It must not block.
+	LacksMemory() bool
 }
 
 // Preparation lets commands that were forwarded in one batch share their waits,

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
@@ -32,6 +33,8 @@ type Config struct {
 	PhotoQuota int64
 	// WebhookNetworks are those that webhooks may be sent to although they are not public.
 	WebhookNetworks []netip.Prefix
+	// Memory is the bytes that the node may use, from which the sizes of its caches follow. Zero means unknown.
+	Memory int64
 	// SpreadHunts spreads the hunts that this node creates from their first team; see fsm.Layout. It lets
 	// tests cross partitions with few teams.
 	SpreadHunts bool
@@ -74,7 +77,7 @@ func New(e engine.Engine, conf Config) *Service {
 	}
 
 	s := &Service{meta: e.Metadata()}
-	s.Catalog = catalog.New(e, conf.Logger, conf.SpreadHunts)
+	s.Catalog = catalog.New(e, conf.Logger, cache.Memory(conf.Memory), conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
 
 	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)

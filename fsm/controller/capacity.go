@@ -44,7 +44,7 @@ type Use struct {
 func (s *State) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
 	return []Use{
-		{"hunts", sorted.Len(s.hunts), MaxHunts, deleteHunts},
+		{"hunts", sorted.Len(s.hunts), s.huntLimit(), deleteHunts},
 		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
 		{"MiB of notices", s.noticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
 		{"tokens", sorted.Len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},

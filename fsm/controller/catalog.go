@@ -22,6 +22,8 @@ type CreateHunt struct {
 	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
 	Spread  bool   `cbor:"7,keyasint,omitempty"` // the hunt is never small; see fsm.Layout
 
+	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+
 	// RunOf, unless it is 0, makes the hunt the next run of that hunt's series. If a run of the series was
 	// created with RunKey, the command returns that one.
 	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty" level:"2"`
@@ -45,6 +47,8 @@ func (c *CreateHunt) apply(t *tx) Result {
 			c.Hunt, fsm.MaxID)
 	case !validHuntState(c.State):
 		return rejected(errHuntState(c.State))
+	case !c.Listing.valid():
+		return rejected(errListing)
 	}
 
 	// The command may be a retry of one whose response was lost. It then returns the hunt that exists.
@@ -72,8 +76,8 @@ func (c *CreateHunt) apply(t *tx) Result {
 	}
 
 	byAdmin := c.Creator == ""
-	if sorted.Len(t.hunts) >= t.capacity(MaxHunts, byAdmin) {
-		return rejected(errTooManyHunts)
+	if sorted.Len(t.hunts) >= t.capacity(t.huntLimit(), byAdmin) {
+		return rejected(t.errTooManyHunts())
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
 		return rejected(err)
@@ -90,6 +94,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 		Creator:      c.Creator,
 		State:        c.State,
 		Hash:         c.Hash,
+		Listing:      c.Listing.clone(),
 		Salt:         c.Salt,
 		Created:      c.Now,
 		Transitioned: c.Now,
@@ -116,6 +121,8 @@ type PutHunt struct {
 	IfVersion uint64     `cbor:"3,keyasint,omitempty"`
 	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
 
+	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
 
 	// IfOtherRuns, unless it is zero, must equal the digest of State.OtherRunsWithPrizes (Unavailable). The proposer
@@ -126,6 +133,9 @@ type PutHunt struct {
 func (c *PutHunt) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
+	}
+	if !c.Listing.valid() {
+		return rejected(errListing)
 	}
 	old := sorted.Get(t.hunts, c.Hunt)
 	if old == nil {
@@ -160,6 +170,7 @@ func (c *PutHunt) apply(t *tx) Result {
 
 	h := *old
 	h.Hash = c.Hash
+	h.Listing = c.Listing.clone()
 	h.HasPrizes = c.HasPrizes
 	h.Version++
 	h.Document = h.Version
@@ -353,14 +364,27 @@ func copyOf(h *Hunt) *Hunt {
 		return nil
 	}
 	out := *h
+	out.Listing = h.Listing.clone()
 	out.Pauses = slices.Clone(h.Pauses)
 	out.Rewind.Moves = slices.Clone(h.Rewind.Moves)
 	out.Layout.Pinned = slices.Clone(h.Layout.Pinned)
 	return &out
 }
 
-var errTooManyHunts = fsm.Errorf(fsm.TooLarge,
-	"the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
+// MaxHuntsAtLevel2 is the limit that applies in place of MaxHunts while older nodes may be members.
+const MaxHuntsAtLevel2 = 10_000
+
+// huntLimit returns the most hunts that the catalog may hold, without the reserve.
+func (s *State) huntLimit() int {
+	if s.meta.Level < ListingLevel {
+		return MaxHuntsAtLevel2
+	}
+	return MaxHunts
+}
+
+func (s *State) errTooManyHunts() *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", s.huntLimit())
+}
 
 func errNoHunt(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.NotFound, "there is no hunt %.80q", id)

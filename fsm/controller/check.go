@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"reflect"
 	"slices"
 
@@ -204,13 +205,13 @@ func (s *State) checkMembers() error {
 
 func (h *Hunt) valid() bool {
 	return fsm.ValidID(string(h.ID)) && h.Document > 0 && h.Document <= h.Version && validHuntState(h.State) &&
-		h.Pauses.Valid() && h.Rewind.Valid() && h.Layout.Valid()
+		h.Pauses.Valid() && h.Rewind.Valid() && h.Layout.Valid() && h.Listing.valid()
 }
 
 func (s *State) checkHunts() error {
 	var used []uint64
-	for _, table := range [][]Hunt{sorted.Values(s.hunts), sorted.Values(s.deleted)} {
-		for _, h := range table {
+	for _, table := range []iter.Seq[Hunt]{copies(sorted.All(s.hunts)), copies(sorted.All(s.deleted))} {
+		for h := range table {
 			if !h.valid() {
 				return violation(7, "hunt %q is not valid", h.ID)
 			}
@@ -226,7 +227,7 @@ func (s *State) checkHunts() error {
 			return violation(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if sorted.Len(s.byIncarnation) != sorted.Len(s.hunts) || sorted.Len(s.hunts) > s.capacity(MaxHunts, true) ||
+	if sorted.Len(s.byIncarnation) != sorted.Len(s.hunts) || sorted.Len(s.hunts) > s.capacity(s.huntLimit(), true) ||
 		sorted.Len(s.deleted) > MaxDeleted {
 		return violation(7, "%d hunts, %d deleted, %d by incarnation",
 			sorted.Len(s.hunts), sorted.Len(s.deleted), sorted.Len(s.byIncarnation))

@@ -16,7 +16,7 @@ const (
 	MaxMembers    = 1024      // including members that left; the earliest to leave is evicted first
 	MaxPartitions = 4096
 	MaxReplicas   = 64        // per partition target
-	MaxHunts      = 10_000    // in the catalog, excluding deleted hunts
+	MaxHunts      = 1_000_000 // in the catalog, excluding deleted hunts; see huntLimit
 	MaxDeleted    = 10_000    // deleted hunts not yet confirmed by every partition
 	MaxDocument   = 16 << 20  // bytes per hunt document, deflated
 	MaxDocuments  = 1 << 30   // total bytes of referenced documents
@@ -87,6 +87,7 @@ var commands = [...]Command{
 	81: (*RestoreHunt)(nil),
 
 	110: (*SetReplicas)(nil),
+	185: (*SetListings)(nil),
 	205: (*SetSite)(nil),
 }
 

@@ -17,6 +17,9 @@ const (
 	huntsByCreator huntIndex = iota
 	huntsByExpectedPlay
 	huntsByTenant
+	huntsWithoutListing
+	possiblyPublicHunts
+	recentHunts
 	laterRunsBySeries
 	huntIndexCount
 )
@@ -25,6 +28,9 @@ const (
 var huntKeys = [huntIndexCount]func(*Hunt) string{
 	huntsByExpectedPlay: expectedPlayKey,
 	huntsByTenant:       tenantKey,
+	huntsWithoutListing: func(h *Hunt) string { return keyIf(!h.Listing.Known(), string(h.ID)) },
+	possiblyPublicHunts: func(h *Hunt) string { return keyIf(!h.Listing.Known() || h.Listing.Public, string(h.ID)) },
+	recentHunts:         recentKey,
 
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },

@@ -26,12 +26,12 @@ func TestTablesAreBounded(t *testing.T) {
 		k.Hash = sha256.Sum256([]byte(k.ID))
 		return apply(t, m, &CreateToken{Now: 2, Token: k})
 	}
-	for i := range MaxHunts {
+	for i := range MaxHuntsAtLevel2 {
 		if res := create(i); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 	}
-	wantKind(t, create(MaxHunts), fsm.TooLarge)
+	wantKind(t, create(MaxHuntsAtLevel2), fsm.TooLarge)
 	for i := range MaxTokens - 2 { // Bootstrap created two
 		if res := token(i); res.Err != nil {
 			t.Fatal(res.Err)
@@ -47,6 +47,26 @@ func TestTablesAreBounded(t *testing.T) {
 		t.Fatal(res.Err)
 	}
 	wantKind(t, apply(t, m, &DeleteHunt{Now: 3, Hunt: "h00000"}), fsm.Overloaded)
+	if err := reopen(t, m).State().check(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLevel3RaisesTheLimitOfHunts(t *testing.T) {
+	m := New()
+	bootstrap := randomBootstrap(1)
+	bootstrap.Member.Level = feature.Latest
+	apply(t, m, bootstrap)
+	data := []byte("one document for all")
+	hash := sha256.Sum256(data)
+	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
+
+	for i := range m.State().capacity(MaxHuntsAtLevel2, true) + 1 {
+		res := apply(t, m, &CreateHunt{Now: 2, Hunt: fsm.HuntID(fmt.Sprint("h", i)), Hash: hash, State: "open"})
+		if res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
 	if err := reopen(t, m).State().check(); err != nil {
 		t.Error(err)
 	}

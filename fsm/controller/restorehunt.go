@@ -40,8 +40,8 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case sorted.Len(t.hunts) >= t.capacity(MaxHunts, true): // only admins restore
-		return rejected(errTooManyHunts)
+	case sorted.Len(t.hunts) >= t.capacity(t.huntLimit(), true): // only admins restore
+		return rejected(t.errTooManyHunts())
 	}
 
 	if err := t.retainDocument(h.Hash, true); err != nil {

@@ -90,6 +90,8 @@ type Hunt struct {
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 	Opened fsm.Time   `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
 
+	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+
 	Run Run `cbor:"50,keyasint,omitzero" level:"2"` // zero for a first run
 
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"` // in its document

@@ -124,6 +124,9 @@ func inEffect(s *State, c Command) bool {
 			!slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
 	case *SetReplicas:
 		return s.Replicas() == c.Replicas
+	case *SetListings:
+		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
+		return h.Hash != c.Hunts[0].Hash || h.ID == "" || h.Listing.Known()
 	case *SetSite:
 		return s.Site() == c.To
 	case *SetKeys:
@@ -185,7 +188,7 @@ func (r *random) accessCommand(s *State) Command {
 func (r *random) huntCommand(s *State) Command {
 	h, _ := s.Hunt(r.hunt())
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-	switch r.n(5) {
+	switch r.n(6) {
 	case 0:
 		return &SetBudget{Hunt: ref, Bytes: MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
 	case 1:
@@ -197,6 +200,8 @@ func (r *random) huntCommand(s *State) Command {
 		h.Run = Run{}
 		h.Backup = fmt.Sprint("b", r.n(2))
 		return &RestoreHunt{h}
+	case 4:
+		return &SetListings{[]HuntListing{{h.Incarnation, h.Hash, Listing{r.often(2), []byte("title")}}}}
 	default:
 		return &CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),

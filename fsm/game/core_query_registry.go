@@ -10,6 +10,7 @@ func init() {
 	registerQuery(Reader.GetStarts)
 	registerQuery(Reader.GetDeadlines)
 	registerQuery(Reader.FindJoinCode)
+	registerQuery(Reader.FindHuntsByJoinCode)
 	registerQuery(Reader.ListSubmissions)
 	registerQuery(Reader.ListFeed)
 	registerQuery(Reader.WasSubmitted)

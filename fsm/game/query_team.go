@@ -8,6 +8,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
@@ -211,18 +212,34 @@ func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
 	if err := r.m.CheckHash(r.scope.Hunt, q.Slot); err != nil {
 		return "", err
 	}
-	if h := r.hunt; h != nil {
-		h.JoinCodes.Ascend(&state.Team{JoinCode: q.Code}, func(t *state.Team) bool {
-			if t.JoinCode == q.Code {
-				id = t.ID
-			}
-			return false
-		})
-	}
-	if id == "" {
+	if id = r.teamWithCode(q.Code); id == "" {
 		return "", fsm.Errorf(fsm.NotFound, "no team has this join code")
 	}
 	return id, nil
+}
+
+func (r Reader) FindHuntsByJoinCode(q view.FindHuntsByJoinCode) (hunts []fsm.HuntRef, _ error) {
+	for ref := range r.m.Layouts() {
+		r.count(recordSteps) // a search in two trees takes about as long
+		if NewReader(r.m, ref).teamWithCode(q.Code) != "" {
+			hunts = append(hunts, ref)
+		}
+	}
+	return hunts, nil
+}
+
+// teamWithCode returns the team whose current code is the given one, or "".
+func (r Reader) teamWithCode(code joincode.Sealed) (id fsm.TeamID) {
+	if r.hunt == nil {
+		return ""
+	}
+	r.hunt.JoinCodes.Ascend(&state.Team{JoinCode: code}, func(t *state.Team) bool {
+		if t.JoinCode == code {
+			id = t.ID
+		}
+		return false
+	})
+	return id
 }
 
 func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {

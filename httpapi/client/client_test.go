@@ -108,7 +108,7 @@ func playHunts(t *testing.T, c *client.Client) {
 	check(t, "PutHunt of a stale version", fsm.KindOf(err) == fsm.PreconditionFailed, nil)
 	h, err = client.Call(ctx, c, rest.SetHuntState, rest.HuntPath{Hunt: "maze"}, rest.HuntState{State: "open"})
 	check(t, "SetHuntState", err == nil && h.State == "open", err)
-	hunts, err := client.Call(ctx, c, rest.ListHunts, rest.Page{}, nil)
+	hunts, err := client.Call(ctx, c, rest.ListHunts, rest.HuntsParams{}, nil)
 	check(t, "Hunts", err == nil && len(hunts.Hunts) == 1, err)
 }
 

@@ -18,9 +18,11 @@ var (
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Statuses: createdOnce, Idempotent: true, MaxBody: MaxHuntBody,
 	})
-	ListHunts = declare[Page, None, Hunts](Operation{
+	ListHunts = declare[HuntsParams, None, Hunts](Operation{
 		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: permission.List,
-		Summary:   "List the hunts visible to the token",
+		Summary: "List the hunts visible to the token",
+		Doc: "One page of a search looks at no more than 10,000 hunts, so it can be empty and still have a " +
+			"next_page_token.",
 		Localized: true,
 	})
 	GetHunt = declare[HuntPath, None, Hunt](Operation{

@@ -80,6 +80,16 @@ type Page struct {
 	PageToken string `query:"page_token"`
 }
 
+// HuntsParams are the parameters of ListHunts.
+type HuntsParams struct {
+	// Only hunts whose id or title contains this text, ignoring case.
+	Search string `query:"search"`
+	// By id, which is the default, or first the hunt that was last created or restored.
+	Order     string `query:"order" enum:"id,newest"`
+	PageSize  int    `query:"page_size"`
+	PageToken string `query:"page_token"`
+}
+
 // TeamPage selects a page of one of a team's lists.
 type TeamPage struct {
 	Hunt        fsm.HuntID  `path:"hunt"`

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"math"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -23,6 +24,19 @@ func tuneRuntime(conf Config) {
 	if conf.Debug == "" {
 		disableHeapProfile()
 	}
+}
+
+// availableMemory returns the runtime's memory limit or the machine's memory, whichever is less, in bytes. It is 0 if
+// neither is known.
+func availableMemory() int64 {
+	limit := debug.SetMemoryLimit(-1) // a negative value only reads it
+	if machine, err := memlimit.FromSystem(); err == nil {
+		limit = int64(min(uint64(limit), machine))
+	}
+	if limit == math.MaxInt64 {
+		return 0
+	}
+	return limit
 }
 
 // disableHeapProfile saves the memory of a profile that only the debug port can serve.

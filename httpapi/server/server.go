@@ -124,6 +124,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 			Rejected:        nodeConf.Events.Rejected,
 			PhotoQuota:      int64(conf.PhotoQuota) << 30,
 			WebhookNetworks: conf.WebhookNetworks,
+			Memory:          availableMemory(),
 			SpreadHunts:     conf.SpreadHunts,
 		})
 		return service.Hooks()

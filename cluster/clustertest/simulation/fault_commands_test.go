@@ -39,6 +39,7 @@ var (
 		"controller.RenewMember":         "it needs a damaged disk; see recovery_corruption_test.go",
 		"controller.AddMember":           "it announces a new address or version; see membership_announce_test.go",
 		"controller.SetSite":             "only the REST API proposes it; see TestSetSite",
+		"controller.SetListings":         "it needs hunts of an older release; see TestListingsAreFilledIn",
 		"controller.SetFeatureLevel":     "it needs two releases; see TestUpgrade",
 		"controller.RecordUpgradeWait":   "it needs two releases; see TestFinalizesAfterADay",
 		"controller.RewindHunt":          tooRare + "TestOneGuessUnderWrongClock",

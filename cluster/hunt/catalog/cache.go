@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"runtime"
 	"sync"
 	"time"
 
@@ -17,17 +19,14 @@ import (
 	"cairn/fsm/controller"
 )
 
-// Limits of the cache of summaries.
+// Limits of the caches, in bytes; see cache.Memory.Scale. An evicted hunt is compiled again on its next use.
 const (
-	maxSummaries    = 10_000
-	maxSummaryBytes = 16 << 20
-)
-
-// Limits of the hunt cache. An evicted hunt is compiled again on its next use.
-const (
-	maxCachedHunts     = 256
+	maxSummaryBytes    = 16 << 20
 	maxCachedHuntBytes = 128 << 20
 )
+
+// unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
+const unusedAfter = 10 * time.Minute
 
 // Each tenant has a quota for work that no caller pays for: an eighth of a core. That is mostly the compiling of a hunt
 // that was evicted. One organizer's large hunts can evict each other, so that every guess would cause it.
@@ -35,6 +34,10 @@ const (
 	tenantWindow = 30 * time.Second
 	tenantQuota  = int(tenantWindow / 8 / admission.RequestWork)
 )
+
+// All tenants together may spend half of the node's cores on compiling evicted hunts. When more hunts are in play than
+// fit into the cache, the node thus rejects requests for some of them, and goes on serving the others.
+const quotasPerCore = 4
 
 // huntCache holds the newest compiled version of recently used hunts. Every
 // submission needs one, and compiling takes milliseconds.
@@ -49,23 +52,43 @@ type huntCache struct {
 	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
 	public    *publicIndex
 
-	compiled sync.Map               // the last version that was compiled, by fsm.Incarnation; it outlasts an eviction
+	compiled sync.Map               // of compilation, by fsm.Incarnation; it outlasts an eviction
 	tenants  *admission.RateLimiter // see tenantQuota
+	node     *admission.RateLimiter // see quotasPerCore; its only principal is ""
 }
 
-func newHuntCache(cipher *atrest.Cipher) *huntCache {
-	size := func(h *Hunt) int { return h.memory }
-	tenant := func(h *Hunt) string { return h.Tenant() }
+// compilation is the last time that a hunt was compiled.
+type compilation struct {
+	version uint64
+	at      time.Time
+}
+
+func newHuntCache(cipher *atrest.Cipher, memory cache.Memory) *huntCache {
+	// Every value has a size, so the caches need no limit on their number.
+	const unlimited = math.MaxInt
+	hunts := cache.NewLRU[fsm.Incarnation](unlimited, memory.Scale(maxCachedHuntBytes), (*Hunt).Memory)
+	summarySize := func(s *Summary) int { return summaryOverhead + s.memory }
+
 	return &huntCache{
 		cipher:    cipher,
-		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size).SharedBy(tenant),
-		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, func(s *Summary) int { return s.memory }),
+		lru:       hunts.SharedBy((*Hunt).Tenant),
+		summaries: cache.NewLRU[[32]byte](unlimited, memory.Scale(maxSummaryBytes), summarySize),
 		parsing:   make(chan struct{}, 1),
 		public:    newPublicIndex(),
 
 		tenants: admission.NewRateLimiter(tenantQuota, tenantWindow),
+		node:    admission.NewRateLimiter(tenantQuota*quotasPerCore*runtime.GOMAXPROCS(0), tenantWindow),
 	}
 }
+
+// summaryOverhead is the bytes of a cached summary beyond its texts.
+const summaryOverhead = 1 << 10
+
+// Memory returns the node's memory, by which the game's services size their caches.
+func (c *Catalog) Memory() cache.Memory { return c.memory }
+
+// LastOverflow returns when the node last lacked the memory for the compiled hunts in play. It is zero if it never did.
+func (c *Catalog) LastOverflow() time.Time { return c.cache.lru.LastOverflow() }
 
 // Compile returns the compiled hunt for an entry of st.
 func (c *Catalog) Compile(st *controller.State, entry controller.Hunt) (*Hunt, error) {
@@ -96,9 +119,11 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 
 		// The first compilation of a version is paid for by the request that has made the version. A later one follows
 		// an eviction, and is charged to the tenant.
-		if last, _ := c.compiled.Swap(entry.Incarnation, entry.Version); last == entry.Version {
+		if c.wasCompiled(entry) {
 			c.tenants.Quota(entry.Tenant()).Spend(h.work)
+			c.node.Quota("").Spend(h.work)
 		}
+		c.compiled.Store(entry.Incarnation, compilation{entry.Version, time.Now()})
 		return h, nil
 	})
 	if err != nil {
@@ -108,16 +133,28 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 	return v.(*Hunt), nil
 }
 
-// admit returns Overloaded if a hunt would have to be compiled again, and its tenant has used up its quota for that.
-// An admin is always admitted, and can thus delete such a hunt.
+// wasCompiled reports whether this node has recently compiled the entry's version.
+func (c *huntCache) wasCompiled(entry controller.Hunt) bool {
+	last, ok := c.compiled.Load(entry.Incarnation)
+	return ok && last.(compilation).version == entry.Version
+}
+
+// admit returns Overloaded if a hunt would have to be compiled again, and its tenant or the node has used up its quota
+// for that. An admin is always admitted, and can thus delete such a hunt.
 func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
-	if last, _ := c.compiled.Load(entry.Incarnation); last != entry.Version || admission.IsOperator(ctx) {
+	if !c.wasCompiled(entry) || admission.IsOperator(ctx) {
 		return nil
 	}
 	if debt := c.tenants.Quota(entry.Tenant()).Debt(); debt > 0 {
 		return &fsm.Error{
 			Kind: fsm.Overloaded, After: debt,
 			Msg: "this organizer's hunts are too large for the node to keep all of them ready; retry later",
+		}
+	}
+	if debt := c.node.Quota("").Debt(); debt > 0 {
+		return &fsm.Error{
+			Kind: fsm.Overloaded, After: debt,
+			Msg: "more hunts are in play than the node has memory for; retry later",
 		}
 	}
 	return nil
@@ -139,14 +176,16 @@ func (c *huntCache) put(h *Hunt) {
 	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
 }
 
-// dropDeleted evicts the hunts that st does not have.
-func (c *huntCache) dropDeleted(st *controller.State) {
+// expire evicts the hunts that are unused, or that st does not have.
+func (c *huntCache) expire(st *controller.State) {
+	c.lru.RemoveUnused(unusedAfter)
 	c.lru.RemoveFunc(func(inc fsm.Incarnation) bool {
 		_, exists := st.HuntByIncarnation(inc)
 		return !exists
 	})
-	for inc := range c.compiled.Range {
-		if _, exists := st.HuntByIncarnation(inc.(fsm.Incarnation)); !exists {
+
+	for inc, last := range c.compiled.Range {
+		if time.Since(last.(compilation).at) >= unusedAfter {
 			c.compiled.Delete(inc)
 		}
 	}

@@ -24,9 +24,9 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 )
 
 // Catalog reads and changes the hunts in the controller's catalog.
@@ -40,6 +40,7 @@ type Catalog struct {
 	cipher *atrest.Cipher
 	log    *slog.Logger
 	cache  *huntCache
+	memory cache.Memory
 	spread bool // see controller.CreateHunt
 
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
@@ -51,18 +52,22 @@ type Catalog struct {
 	}
 }
 
+// maxLowBudgets is how many warnings a node remembers. One that it has forgotten is logged again.
+const maxLowBudgets = 10_000
+
 // New returns the catalog of a node. If spread is set, the hunts that it creates are never small.
-func New(e engine.Engine, log *slog.Logger, spread bool) *Catalog {
+func New(e engine.Engine, log *slog.Logger, memory cache.Memory, spread bool) *Catalog {
 	cipher := e.Keyring().Cipher()
 	c := &Catalog{
 		engine: e,
 		meta:   e.Metadata(),
 		cipher: cipher,
 		log:    log,
-		cache:  newHuntCache(cipher),
+		cache:  newHuntCache(cipher, memory),
+		memory: memory,
 		spread: spread,
 	}
-	c.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
+	c.lowBudgets, _ = lru.New[lowBudget, struct{}](maxLowBudgets) // the size is valid
 	return c
 }
 

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"runtime"
@@ -14,6 +15,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/hunttest"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -23,7 +25,7 @@ const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]
 
 // The exported functions of this file serve list_test.go, which imports packages above this one.
 
-func NewForTest(e engine.Engine) *Catalog { return New(e, slog.New(slog.DiscardHandler), false) }
+func NewForTest(e engine.Engine) *Catalog { return New(e, slog.New(slog.DiscardHandler), 0, false) }
 
 func CacheContents(c *Catalog) ([]*Summary, []*Hunt) {
 	return c.cache.summaries.Values(), c.cache.lru.Values()
@@ -42,7 +44,7 @@ func CreateHunts(t *testing.T, c *Catalog, n int) {
 			t.Fatal(err)
 		}
 	}
-	c.cache = newHuntCache(c.cipher)
+	c.cache = newHuntCache(c.cipher, 0)
 }
 
 // TestInstallWaits checks that a request waits for another request's install no
@@ -90,22 +92,60 @@ func TestConcurrentRequestsCompileOnce(t *testing.T) {
 	}
 }
 
-func TestCacheIsBounded(t *testing.T) {
-	for _, tt := range []struct{ size, want int }{
-		{1 << 10, maxCachedHunts}, {16 << 20, maxCachedHuntBytes / (16 << 20)}, {maxCachedHuntBytes + 1, 1},
+func TestCacheFollowsMemory(t *testing.T) {
+	for _, tt := range []struct {
+		memory     cache.Memory
+		size, want int
+	}{
+		{0, 64 << 10, 2048},
+		{cache.BaseMemory / 4, 16 << 20, 8},
+		{cache.BaseMemory * 3 / 2, 16 << 20, 12},
+		{0, maxCachedHuntBytes + 1, 1},
 	} {
-		cache := newHuntCache(nil)
-		for i := range uint64(4 * maxCachedHunts) {
+		c := newHuntCache(nil, tt.memory)
+		for i := range uint64(4 * tt.want) {
 			entry := controller.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
-			cache.put(&Hunt{Hunt: entry, memory: tt.size})
-			if n := len(cache.lru.Values()); cache.cached(entry) == nil || n > tt.want {
-				t.Fatalf("documents of %d bytes: %d entries, want at most %d including the newest", tt.size, n, tt.want)
+			c.put(&Hunt{Hunt: entry, memory: tt.size})
+			if c.cached(entry) == nil {
+				t.Fatalf("%+v: the newest hunt is not cached", tt)
 			}
 		}
-		if n := len(cache.lru.Values()); n != tt.want {
-			t.Errorf("documents of %d bytes: %d entries, want %d", tt.size, n, tt.want)
+		if n := len(c.lru.Values()); n != tt.want || c.lru.LastOverflow().IsZero() {
+			t.Errorf("%+v: %d entries, and the last overflow at %v", tt, n, c.lru.LastOverflow())
 		}
 	}
+}
+
+// TestNodeShedsCompilations checks that a node without the quota to compile evicted hunts still serves the cached
+// ones, and that a hunt which has left the cache for lack of use is compiled regardless.
+func TestNodeShedsCompilations(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := NewForTest(hunttest.NewBareEngine())
+		CreateHunts(t, c, 2)
+		get := func(id fsm.HuntID) error {
+			_, err := c.Get(t.Context(), id)
+			return err
+		}
+		if err := errors.Join(get("h0"), get("h1")); err != nil {
+			t.Fatal(err)
+		}
+
+		evicted, _ := c.meta.State().Hunt("h0")
+		c.cache.lru.RemoveFunc(func(inc fsm.Incarnation) bool { return inc == evicted.Incarnation })
+		c.cache.node.Quota("").Spend(time.Duration(runtime.GOMAXPROCS(0)) * time.Hour)
+		if evicted, cached := get("h0"), get("h1"); fsm.KindOf(evicted) != fsm.Overloaded || cached != nil {
+			t.Errorf("the evicted hunt: %v; the cached one: %v", evicted, cached)
+		}
+
+		time.Sleep(unusedAfter)
+		c.Maintain(t.Context())
+		if n := len(c.cache.lru.Values()); n != 0 {
+			t.Errorf("%d unused hunts are cached", n)
+		}
+		if err := get("h1"); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestCacheCountsCompiledSize(t *testing.T) {

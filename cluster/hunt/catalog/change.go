@@ -62,6 +62,7 @@ func (c *Catalog) create(
 			RunOf:     run.hunt,
 			RunKey:    run.key,
 			HasPrizes: len(doc.Prizes) > 0,
+			Listing:   c.listing(doc.DisplayTitle(), doc.Public),
 		}
 	})
 	if err != nil {
@@ -107,6 +108,7 @@ func (c *Catalog) Put(
 			IfVersion:   ifVersion,
 			Hash:        hash,
 			HasPrizes:   len(doc.Prizes) > 0,
+			Listing:     c.listing(doc.DisplayTitle(), doc.Public),
 			IfOtherRuns: otherRuns,
 		}
 	})

@@ -108,10 +108,10 @@ const MaintainTimeout = 3 * time.Second
 // Maintain finishes interrupted changes. Each partition's leader brings its
 // hunts up to the catalog's version, and the controller's leader removes the
 // tombstone of a deleted hunt once every partition has applied the deletion.
-// Whatever fails is retried by the next call.
+// It also fills in missing listings. Whatever fails is retried by the next call.
 func (c *Catalog) Maintain(ctx context.Context) {
 	st := c.meta.State()
-	c.cache.dropDeleted(st)
+	c.cache.expire(st)
 	for _, r := range c.engine.Replicas() {
 		if r.Leads() {
 			c.reconcile(ctx, r, st)
@@ -121,6 +121,7 @@ func (c *Catalog) Maintain(ctx context.Context) {
 		for _, h := range st.Deleted() {
 			c.removeTombstone(ctx, h)
 		}
+		c.fillListings(ctx, st)
 	}
 }
 

@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"cairn/cluster/hunt/document"
@@ -14,57 +16,84 @@ import (
 // publicIndex lists the public hunts of a catalog. Anyone may ask for them, and they can be few among thousands
 // of private ones, so a request must not have to search for them.
 //
-// Whether a hunt is public is written in its document, which is encrypted. A node reads that setting once for
-// each document, and goes through the catalog once after it has changed.
+// After the catalog has changed, a node goes once through the hunts whose listing is public. For a hunt without a
+// listing, it reads that setting from the document, once.
 type publicIndex struct {
 	list atomic.Pointer[publicList] // nil until the first request
 
 	updating chan struct{}     // a semaphore of capacity 1, which guards settings
-	settings map[[32]byte]bool // Document.Public, by the hash of the document
+	settings map[[32]byte]bool // Document.Public, by the hash of a document without a listing
 }
 
 // publicList is immutable.
 type publicList struct {
-	version uint64       // the CatalogVersion
-	ids     []fsm.HuntID // sorted
+	version uint64               // the CatalogVersion
+	hunts   []fsm.HuntRef        // in the order ByID
+	newest  func() []fsm.HuntRef // in the order NewestFirst; computed on first use
+}
+
+// Order is an order of hunts in a list.
+type Order uint8
+
+const (
+	ByID        Order = iota
+	NewestFirst       // by when they were created or restored
+)
+
+// Compare orders two hunts. The zero HuntRef, which stands for the start of a list, precedes all others.
+func (o Order) Compare(a, b fsm.HuntRef) int {
+	if o == NewestFirst {
+		return cmp.Compare(uint64(b.Incarnation)-1, uint64(a.Incarnation)-1) // 0 wraps around to the greatest
+	}
+	return cmp.Compare(a.ID, b.ID)
+}
+
+// RefOf identifies the incarnation of an entry.
+func RefOf(entry *controller.Hunt) fsm.HuntRef {
+	return fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
 }
 
 func newPublicIndex() *publicIndex {
 	return &publicIndex{updating: make(chan struct{}, 1), settings: map[[32]byte]bool{}}
 }
 
-// PublicHunts yields, in order, the public hunts of st with ids greater than after. Unless also is empty, it names one
+// PublicHunts yields the public hunts of st that follow after in an order. Unless also is empty, it names one
 // more hunt to yield, which may be private. If ctx ends first, it returns that error, and the next call continues.
 func (c *Catalog) PublicHunts(
-	ctx context.Context, st *controller.State, after, also fsm.HuntID,
+	ctx context.Context, st *controller.State, order Order, after fsm.HuntRef, also fsm.HuntID,
 ) (iter.Seq[controller.Hunt], error) {
 	list, err := c.publicList(ctx, st)
 	if err != nil {
 		return nil, err
 	}
+	refs := list.hunts
+	if order == NewestFirst {
+		refs = list.newest()
+	}
 
 	return func(yield func(controller.Hunt) bool) {
-		visit := func(id fsm.HuntID) bool {
-			entry, exists := st.Hunt(id) // the list may be of a later state
-			return !exists || id <= after || yield(entry)
+		visit := func(ref fsm.HuntRef) bool {
+			entry, exists := st.HuntByIncarnation(ref.Incarnation) // the list may be of a later state
+			return !exists || order.Compare(ref, after) <= 0 || yield(entry)
 		}
 
 		// also is merged into the sorted list, and yielded only once if the list has it too.
-		first, _ := slices.BinarySearch(list.ids, after)
-		pending := also != ""
-		for _, id := range list.ids[first:] {
-			if pending && also <= id {
+		entry, pending := st.Hunt(also)
+		extra := RefOf(&entry)
+		first, _ := slices.BinarySearchFunc(refs, after, order.Compare)
+		for _, ref := range refs[first:] {
+			if pending && order.Compare(extra, ref) <= 0 {
 				pending = false
-				if also < id && !visit(also) {
+				if extra != ref && !visit(extra) {
 					return
 				}
 			}
-			if !visit(id) {
+			if !visit(ref) {
 				return
 			}
 		}
 		if pending {
-			visit(also)
+			visit(extra)
 		}
 	}, nil
 }
@@ -89,29 +118,45 @@ func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*public
 	}
 
 	list := &publicList{version: st.CatalogVersion()}
-	for entry := range st.HuntsAfter("") {
-		public, known := index.settings[entry.Hash]
-		if !known {
+	unlisted := 0
+	for entry := range st.PossiblyPublicHunts() {
+		public := entry.Listing.Public
+		if !entry.Listing.Known() {
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
-			public = c.readPublic(st, entry)
-			index.settings[entry.Hash] = public
+			public = c.isPublic(st, entry)
+			unlisted++
 		}
 		if public && mayBePublic(&entry) {
-			list.ids = append(list.ids, entry.ID)
+			list.hunts = append(list.hunts, RefOf(&entry))
 		}
 	}
 
-	if len(index.settings) > 2*st.HuntCount() { // edits and deletions have left many behind
-		for hash := range index.settings {
-			if _, stored := st.Document(hash); !stored {
-				delete(index.settings, hash)
-			}
+	list.newest = sync.OnceValue(func() []fsm.HuntRef {
+		return slices.SortedFunc(slices.Values(list.hunts), NewestFirst.Compare)
+	})
+
+	if len(index.settings) > 2*unlisted { // edits, deletions and new listings have left many behind
+		kept := map[[32]byte]bool{}
+		for entry := range st.HuntsWithoutListing() {
+			kept[entry.Hash] = index.settings[entry.Hash]
 		}
+		index.settings = kept
 	}
 	index.list.Store(list)
 	return list, nil
+}
+
+// isPublic is readPublic with a cache. It requires publicIndex.updating.
+func (c *Catalog) isPublic(st *controller.State, entry controller.Hunt) bool {
+	settings := c.cache.public.settings
+	public, known := settings[entry.Hash]
+	if !known {
+		public = c.readPublic(st, entry)
+		settings[entry.Hash] = public
+	}
+	return public
 }
 
 // readPublic returns the setting of a hunt's document. One that cannot be read is private.

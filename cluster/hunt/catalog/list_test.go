@@ -1,7 +1,9 @@
 package catalog_test
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -22,7 +24,7 @@ func listHunts(ctx context.Context, e engine.Engine, c *catalog.Catalog, limit i
 	if err != nil {
 		return nil, err
 	}
-	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(ctx, session, "", limit)
+	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(ctx, session, hunts.Selection{Limit: limit})
 	return page, err
 }
 
@@ -89,4 +91,51 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	if page, err := listHunts(t.Context(), e, c, 10); err != nil || len(page) != 1 || page[0].ID != "h0" {
 		t.Errorf("got %+v, %v; want h0 only", page, err)
 	}
+}
+
+// TestListingsAreFilledIn checks that a search finds a hunt of an older release before and after it gets a listing,
+// and that a restarted node then parses only the documents that it returns.
+func TestListingsAreFilledIn(t *testing.T) {
+	e := hunttest.NewBareEngine()
+	c := catalog.NewForTest(e)
+	catalog.CreateHunts(t, c, 3)
+	for id, public := range map[fsm.HuntID]bool{"old": true, "secret": false} {
+		doc := fmt.Sprintf(`{"id":%q,"title":"Über Town","public":%v,"clues":[{"id":"a","answers":["x"]}]}`, id, public)
+		hash, err := catalog.Upload(c, t.Context(), []byte(doc))
+		if err == nil {
+			_, err = e.Metadata().Propose(t.Context(), &controller.CreateHunt{
+				Now: e.Metadata().Now(), Hunt: id, State: "open", Hash: hash,
+			})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	search := func(wantParsed int) {
+		t.Helper()
+		c := catalog.NewForTest(e)
+		session, err := access.New(e, c).Authorize(t.Context(), access.Request{Level: permission.List})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sel := hunts.Selection{Search: "üBER", Limit: 10}
+		page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(t.Context(), session, sel)
+		if parsed, _ := catalog.CacheContents(c); err != nil || len(page) != 1 || page[0].ID != "old" ||
+			len(parsed) != wantParsed {
+			t.Errorf("got %d hunts, %v, and parsed %d documents", len(page), err, len(parsed))
+		}
+	}
+	search(4) // all public ones
+
+	e.Finalize()
+	c.Maintain(t.Context())
+	st := e.Metadata().State()
+	for entry := range st.HuntsWithoutListing() {
+		t.Errorf("hunt %s has no listing", entry.ID)
+	}
+	if old, _ := st.Hunt("old"); old.Version != 1 || bytes.Contains(old.Listing.Title, []byte("town")) {
+		t.Errorf("the version has changed, or the title is readable: %+v", old)
+	}
+	search(1)
 }

@@ -15,6 +15,9 @@ func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry control
 		return nil, fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
 	}
 
+	// The backup's listing may be encrypted with another cluster's key. Maintain stores a new one.
+	entry.Listing = controller.Listing{}
+
 	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
 	// hunt's first incarnation. Until an upgrade is finalized, the hunt is restored without either.
 	marked := entry

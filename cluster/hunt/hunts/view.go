@@ -3,6 +3,7 @@ package hunts
 import (
 	"context"
 	"iter"
+	"strings"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
@@ -90,43 +91,70 @@ func (s *Service) Tiles(session *access.Session) string {
 	return ""
 }
 
-// List returns up to limit hunts that the caller may see, with ids greater
-// than after, and whether more follow. It needs permission.List. Anonymous callers are
+// Selection selects a page of the list of hunts.
+type Selection struct {
+	Search string // only hunts whose id or title contains this, ignoring case; at most MaxSearch bytes
+	Order  catalog.Order
+	After  fsm.HuntRef // the position after the previous page; zero for the first
+	Limit  int
+}
+
+const (
+	// MaxSearch is the length of the longest text that List searches for, in bytes.
+	MaxSearch = 256
+	// maxVisited bounds the hunts that one page of a search looks at.
+	maxVisited = 10_000
+)
+
+// List returns a page of the hunts that the caller may see, and the position after it, which is zero at the end of the
+// list. A page can be short or empty although more follow. It needs permission.List. Anonymous callers are
 // served from this node's copy of the catalog. If the deadline passes, the error is
 // Unavailable, and a retry continues from the summaries that were cached.
 func (s *Service) List(
-	ctx context.Context, session *access.Session, after fsm.HuntID, limit int,
-) (page []View, more bool, err error) {
+	ctx context.Context, session *access.Session, sel Selection,
+) (page []View, next fsm.HuntRef, err error) {
+	if len(sel.Search) > MaxSearch {
+		return nil, fsm.HuntRef{}, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
+	}
 	if err := session.CheckToken(ctx, session.Consistency()); err != nil {
-		return nil, false, err
+		return nil, fsm.HuntRef{}, err
 	}
 	meta := s.meta
 	if session.Who() == nil {
 		meta.AwaitStartup(ctx)
 	} else if err := meta.ReadIndex(ctx); err != nil {
-		return nil, false, err
+		return nil, fsm.HuntRef{}, err
 	}
 
 	st := meta.State()
-	candidates, err := s.candidates(ctx, session.Who(), st, after)
+	candidates, err := s.candidates(ctx, session.Who(), st, sel.Order, sel.After)
 	if err != nil {
-		return nil, false, errListTimeout
+		return nil, fsm.HuntRef{}, errListTimeout
 	}
 
-	size := 0
+	search := strings.ToLower(sel.Search)
+	size, visited := 0, 0
 	for entry := range candidates {
-		// Parsing large documents can use up the caller's quota, and the page then ends early too.
-		full := len(page) == limit || size > maxListBytes
-		if full || len(page) > 0 && admission.Debt(ctx) > 0 {
-			return page, true, nil
+		// Searching, or parsing large documents, can use up the caller's quota, and the page then ends early too.
+		full := len(page) == sel.Limit || size > maxListBytes || visited == maxVisited
+		if full || visited > 0 && admission.Debt(ctx) > 0 {
+			return page, next, nil
 		}
+		visited++
+		next = catalog.RefOf(&entry)
 
-		sum, err := s.catalog.Summary(ctx, st, entry)
+		var sum *catalog.Summary
+		matches, err := s.catalog.Matches(ctx, st, entry, search)
+		if matches {
+			sum, err = s.catalog.Summary(ctx, st, entry)
+		}
 		if ctx.Err() != nil {
-			return nil, false, errListTimeout
+			return nil, fsm.HuntRef{}, errListTimeout
 		}
 		if err != nil { // one unreadable hunt must not hide the others
 			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
+		}
+		if sum == nil {
 			continue
 		}
 
@@ -136,22 +164,27 @@ func (s *Service) List(
 			size += sum.Size()
 		}
 	}
-	return page, false, nil
+	return page, fsm.HuntRef{}, nil
 }
 
 var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
 
 // candidates yields the hunts that a caller may see, without visiting the others.
 func (s *Service) candidates(
-	ctx context.Context, who *access.Principal, st *controller.State, after fsm.HuntID,
+	ctx context.Context, who *access.Principal, st *controller.State, order catalog.Order, after fsm.HuntRef,
 ) (iter.Seq[controller.Hunt], error) {
 	switch {
 	case who == nil:
-		return s.catalog.PublicHunts(ctx, st, after, "")
+		return s.catalog.PublicHunts(ctx, st, order, after, "")
 	case who.Hunt.ID != "":
-		return s.catalog.PublicHunts(ctx, st, after, who.Hunt.ID)
+		return s.catalog.PublicHunts(ctx, st, order, after, who.Hunt.ID)
 	}
-	return st.HuntsAfter(after), nil // an admin, or an organizer of all hunts
+
+	// An admin, or an organizer of all hunts.
+	if order == catalog.NewestFirst {
+		return st.HuntsBefore(after.Incarnation), nil
+	}
+	return st.HuntsAfter(after.ID), nil
 }
 
 // view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the

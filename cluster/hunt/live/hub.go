@@ -58,7 +58,7 @@ func NewHub(
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
-		versions: newVersions(),
+		versions: newVersions(catalog.Memory().Scale(maxVersionBytes)),
 		hunts:    map[fsm.HuntRef]*watchedHunt{},
 	}
 	h.sub = e.Subscribe(0, h.dispatch)

@@ -10,7 +10,7 @@ import (
 	"cairn/fsm"
 )
 
-// maxVersionBytes bounds the compiled hunts that streams keep in memory.
+// maxVersionBytes bounds the compiled hunts that streams keep in memory; see cache.Memory.Scale.
 const maxVersionBytes = 256 << 20
 
 // versions reserves the memory of the compiled hunts that streams refer to. Streams of one version share it. But a
@@ -43,9 +43,9 @@ type versionUse struct {
 	stop func() bool // keeps a displacement from ending the stream
 }
 
-func newVersions() *versions {
+func newVersions(maxBytes int) *versions {
 	return &versions{
-		pool: admission.NewPool(admission.PoolConfig{Name: "hunts with open streams", Size: maxVersionBytes}),
+		pool: admission.NewPool(admission.PoolConfig{Name: "hunts with open streams", Size: maxBytes}),
 		held: map[versionKey]*heldVersion{},
 	}
 }

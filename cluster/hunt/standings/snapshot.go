@@ -68,13 +68,13 @@ func NewSnapshots(
 	s := &Snapshots{
 		engine:       e,
 		catalog:      hunts,
-		logs:         cache.NewStates[fsm.Slot, rowLog](),
+		logs:         cache.NewStates[fsm.Slot, rowLog](hunts.Memory()),
 		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
-		aggregations: cache.NewStates[bool, aggregation](),
+		aggregations: cache.NewStates[bool, aggregation](hunts.Memory()),
 		watches:      newWatches(e),
 		waits:        make(chan struct{}, maxWaits),
 		fetches:      cache.NewRecent[fetchKey, *fetched](e.Go, rejected),
-		copies:       cache.NewStates[bool, localCopy](),
+		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
 	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))
 	s.callChange = aggregate.NewMethod(server, aggregate.IDChange, s.watches.await)

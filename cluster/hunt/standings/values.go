@@ -25,7 +25,7 @@ const (
 
 // Limits of the cache of the last known values.
 const (
-	maxKnownValues     = 4096
+	maxKnownValues     = 16_384
 	maxKnownValueBytes = 32 << 20
 )
 
@@ -117,9 +117,10 @@ type knownValues struct {
 
 // NewValueCache returns an empty cache.
 func NewValueCache(e engine.Engine, snapshots *Snapshots) *ValueCache {
+	memory := snapshots.catalog.Memory()
 	return &ValueCache{
 		engine: e, snapshots: snapshots,
-		known: cache.NewLRU[stateKey](maxKnownValues, maxKnownValueBytes, knownValues.size),
+		known: cache.NewLRU[stateKey](memory.Scale(maxKnownValues), memory.Scale(maxKnownValueBytes), knownValues.size),
 	}
 }
 

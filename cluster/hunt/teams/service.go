@@ -29,7 +29,6 @@ type Service struct {
 
 	teamCounts *aggregate.Shared[struct{}, teamCount]
 	wrongCodes *admission.RateLimiter // see maxWrongCodes
-	recent     recentHunts
 }
 
 // New returns the service of a node.

@@ -281,6 +281,17 @@ type FindJoinCode struct {
 
 func (FindJoinCode) Number() Number[fsm.TeamID] { return 4 }
 
+// FindHuntsByJoinCode returns those of a partition's loaded hunts in which a team's current code is Code. It ignores
+// the hunt of its scope.
+type FindHuntsByJoinCode struct {
+	Code joincode.Sealed `cbor:"1,keyasint,omitempty"`
+}
+
+func (FindHuntsByJoinCode) Number() Number[[]fsm.HuntRef] { return 185 }
+
+// FeatureLevel implements feature.Leveled.
+func (FindHuntsByJoinCode) FeatureLevel() feature.Level { return 3 }
+
 // GetStarts returns the assigned starts of the teams that have not played. It visits every team.
 type GetStarts struct{}
 

@@ -27,7 +27,7 @@ type builds struct {
 
 func (o *builds) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.baseline, "baseline", "", "also build and measure this `COMMIT`")
+	f.StringVar(&o.baseline, "baseline", "", "also build and measure this `COMMIT`, or measure the binary at this path")
 	f.DurationVar(&o.duration, "for", 6*time.Second,
 		"duration of each measurement; idle connections send a ping every 3 s, so use a multiple of that")
 }
@@ -37,6 +37,10 @@ func (o *builds) prepare(ctx context.Context) (all []build, remove func(), err e
 	current := build{thisBuild, o.cairn}
 	if o.baseline == "" {
 		return []build{current}, func() {}, nil
+	}
+
+	if file, err := os.Stat(o.baseline); err == nil && file.Mode().IsRegular() {
+		return []build{{filepath.Base(o.baseline), o.baseline}, current}, func() {}, nil
 	}
 
 	dir, err := os.MkdirTemp("", "cairn-baseline-")

@@ -36,7 +36,7 @@ const (
 	heavyTeam = "heavy" // the team that has made itself expensive
 	manyTeams = 3000
 	// manyHunts and manyTokens leave a little room below the limits, for the requests that create some.
-	manyHunts  = controller.MaxHunts - 100
+	manyHunts  = controller.MaxHuntsAtLevel2 - 100
 	manyTokens = controller.MaxTokens / 2
 )
 

@@ -36,7 +36,7 @@ var faultsOfFirstRelease = []struct {
 		"cluster", "listHunts",
 		[]string{`/v1/hunts\?.* as stranger.*admission.Spend`},
 		[]clustertest.Change{
-			{File: "cluster/hunt/hunts/view.go", Old: `return s.catalog.PublicHunts(ctx, st, after, "")`, New: ""},
+			{File: "cluster/hunt/hunts/view.go", Old: `return s.catalog.PublicHunts(ctx, st, order, after, "")`},
 			{File: "cluster/hunt/catalog/cache.go", Old: "admission.Spend(ctx, document.ReadWork(raw))", New: ""},
 		},
 	},

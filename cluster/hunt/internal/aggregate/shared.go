@@ -16,7 +16,7 @@ import (
 
 // Limits of the last results that a Shared keeps, so that an equal one need not be sent again.
 const (
-	maxKept      = 1024
+	maxKept      = 16_384
 	maxKeptBytes = 16 << 20
 )
 
@@ -83,7 +83,8 @@ func newSharedRead(s *Server) *sharedRead {
 		server:   s,
 		computed: cache.NewRecent[sharedKey, encoded](s.engine.Go, s.rejected),
 		fetched:  cache.NewRecent[sharedKey, any](s.engine.Go, s.rejected),
-		kept:     cache.NewLRU[sharedKey](maxKept, maxKeptBytes, func(e encoded) int { return len(e.body) }),
+		kept: cache.NewLRU[sharedKey](s.catalog.Memory().Scale(maxKept), s.catalog.Memory().Scale(maxKeptBytes),
+			func(e encoded) int { return len(e.body) }),
 	}
 }
 

@@ -27,6 +27,12 @@ type LRU[K comparable, V any] interface {
 	// RemoveFunc removes the entries whose keys match.
 	RemoveFunc(match func(K) bool)
 
+	// RemoveUnused removes the entries of a shared cache that have not been used for the given time.
+	RemoveUnused(age time.Duration)
+
+	// LastOverflow returns when a shared cache last had to evict an entry that was in use. It is zero if it never did.
+	LastOverflow() time.Time
+
 	// Values returns the cached values, the least recently used first.
 	Values() (values []V)
 }
@@ -35,14 +41,28 @@ type sizedLRU[K comparable, V any] struct {
 	mu      sync.Mutex
 	lru     *simplelru.LRU[K, *entry[V]]
 	sizeOf  func(V) int
-	ownerOf func(V) string // nil unless the cache is shared
 	size    int
 	maxSize int
+
+	// These are zero unless the cache is shared.
+	ownerOf    func(V) string
+	shares     map[string]*share[K] // by owner
+	uses       uint64
+	overflowed time.Time
 }
 
 type entry[V any] struct {
 	value V
-	used  time.Time // zero unless the cache is shared
+
+	// These are zero unless the cache is shared.
+	used     time.Time
+	sequence uint64 // orders uses, which a coarse clock does not
+}
+
+// share is the part of a shared cache that one owner holds.
+type share[K comparable] struct {
+	size int
+	keys map[K]struct{}
 }
 
 // idleAfter is how long an entry of a shared cache counts as being in use.
@@ -51,7 +71,7 @@ const idleAfter = time.Minute
 // NewLRU returns an empty cache. The unit of maxSize is that of sizeOf.
 func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) LRU[K, V] {
 	c := &sizedLRU[K, V]{sizeOf: sizeOf, maxSize: maxSize}
-	lru, err := simplelru.NewLRU(maxEntries, func(_ K, e *entry[V]) { c.size -= sizeOf(e.value) })
+	lru, err := simplelru.NewLRU(maxEntries, c.removed)
 	if err != nil {
 		panic(err) // maxEntries is not positive
 	}
@@ -61,7 +81,38 @@ func NewLRU[K comparable, V any](maxEntries, maxSize int, sizeOf func(V) int) LR
 
 func (c *sizedLRU[K, V]) SharedBy(ownerOf func(V) string) LRU[K, V] {
 	c.ownerOf = ownerOf
+	c.shares = map[string]*share[K]{}
 	return c
+}
+
+// added accounts for a new entry.
+func (c *sizedLRU[K, V]) added(key K, e *entry[V]) {
+	c.size += c.sizeOf(e.value)
+	if c.ownerOf == nil {
+		return
+	}
+
+	owner := c.ownerOf(e.value)
+	if c.shares[owner] == nil {
+		c.shares[owner] = &share[K]{keys: map[K]struct{}{}}
+	}
+	c.shares[owner].size += c.sizeOf(e.value)
+	c.shares[owner].keys[key] = struct{}{}
+}
+
+// removed undoes added.
+func (c *sizedLRU[K, V]) removed(key K, e *entry[V]) {
+	c.size -= c.sizeOf(e.value)
+	if c.ownerOf == nil {
+		return
+	}
+
+	owner := c.ownerOf(e.value)
+	c.shares[owner].size -= c.sizeOf(e.value)
+	delete(c.shares[owner].keys, key)
+	if len(c.shares[owner].keys) == 0 {
+		delete(c.shares, owner)
+	}
 }
 
 func (c *sizedLRU[K, V]) Get(key K) (value V, found bool) {
@@ -77,7 +128,9 @@ func (c *sizedLRU[K, V]) Get(key K) (value V, found bool) {
 
 func (c *sizedLRU[K, V]) touch(e *entry[V]) {
 	if c.ownerOf != nil {
+		c.uses++
 		e.used = time.Now()
+		e.sequence = c.uses
 	}
 }
 
@@ -92,14 +145,14 @@ func (c *sizedLRU[K, V]) Put(key K, value V, keep func(old V) bool) {
 	c.touch(e)
 	c.lru.Remove(key)
 	c.lru.Add(key, e)
-	c.size += c.sizeOf(value)
+	c.added(key, e)
 	for c.size > c.maxSize && c.lru.Len() > 1 {
-		c.lru.Remove(c.victim())
+		c.lru.Remove(c.victim(key))
 	}
 }
 
 // victim returns the key to evict, which is never the newest.
-func (c *sizedLRU[K, V]) victim() K {
+func (c *sizedLRU[K, V]) victim(newest K) K {
 	key, oldest, _ := c.lru.GetOldest()
 	if c.ownerOf == nil || time.Since(oldest.used) >= idleAfter {
 		return key
@@ -107,21 +160,43 @@ func (c *sizedLRU[K, V]) victim() K {
 
 	// Even the oldest entry is in use. Evicting by age would let one owner's many large values push out everyone
 	// else's, so the owner that holds the most loses its oldest.
-	keys := c.lru.Keys() // the oldest first
-	entries := c.lru.Values()
-	sizes := map[string]int{}
-	for _, e := range entries {
-		sizes[c.ownerOf(e.value)] += c.sizeOf(e.value)
+	c.overflowed = time.Now()
+	var largest *share[K]
+	for _, s := range c.shares {
+		if largest != nil && s.size <= largest.size {
+			continue
+		}
+		if _, hasNewest := s.keys[newest]; !hasNewest || len(s.keys) > 1 {
+			largest = s
+		}
 	}
 
-	largest := 0
-	for i, e := range entries[:len(entries)-1] {
-		if size := sizes[c.ownerOf(e.value)]; size > largest {
-			key = keys[i]
-			largest = size
+	first := c.uses // that of the newest entry
+	for k := range largest.keys {
+		if e, _ := c.lru.Peek(k); e.sequence < first {
+			key = k
+			first = e.sequence
 		}
 	}
 	return key
+}
+
+func (c *sizedLRU[K, V]) RemoveUnused(age time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for {
+		key, oldest, ok := c.lru.GetOldest()
+		if !ok || time.Since(oldest.used) < age {
+			return
+		}
+		c.lru.Remove(key)
+	}
+}
+
+func (c *sizedLRU[K, V]) LastOverflow() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.overflowed
 }
 
 func (c *sizedLRU[K, V]) RemoveFunc(match func(K) bool) {

@@ -8,9 +8,9 @@ import (
 	"cairn/fsm"
 )
 
-// Limits of States. A value that is dropped starts again as the zero value.
+// Limits of States; see Memory.Scale. A value that is dropped starts again as the zero value.
 const (
-	maxStates     = 4096
+	maxStates     = 16_384
 	maxStateBytes = 512 << 20
 	stateLifetime = 10 * time.Minute // without an update
 )
@@ -51,10 +51,9 @@ type state[K comparable, V any] struct {
 }
 
 // NewStates returns an empty set.
-func NewStates[K comparable, V any]() States[K, V] {
-	return &states[K, V]{
-		lru: NewLRU[stateKey[K]](maxStates, maxStateBytes, func(s state[K, V]) int { return s.bytes }),
-	}
+func NewStates[K comparable, V any](memory Memory) States[K, V] {
+	size := func(s state[K, V]) int { return s.bytes }
+	return &states[K, V]{lru: NewLRU[stateKey[K]](memory.Scale(maxStates), memory.Scale(maxStateBytes), size)}
 }
 
 func (s *states[K, V]) Update(

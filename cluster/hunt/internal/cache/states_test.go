@@ -8,7 +8,7 @@ import (
 
 // TestStatesOfAHuntAreBounded checks that neither repeated freezes nor deleted hunts leave values behind.
 func TestStatesOfAHuntAreBounded(t *testing.T) {
-	s := NewStates[bool, int]().(*states[bool, int])
+	s := NewStates[bool, int](0).(*states[bool, int])
 	expect := func(hunt fsm.Incarnation, cutoff fsm.Time, want int) {
 		t.Helper()
 		err := s.Update(t.Context(), hunt, cutoff, false, func(updates *int) (int, error) {

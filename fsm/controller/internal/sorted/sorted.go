@@ -223,6 +223,29 @@ func ascend[K cmp.Ordered, V any](n *node[K, V], first K, yield func(K, *V) bool
 	return true
 }
 
+// Below iterates over the rows whose key is less than limit, from the greatest key down.
+func Below[K cmp.Ordered, V any](m Map[K, V], limit K) iter.Seq2[K, *V] {
+	return func(yield func(K, *V) bool) {
+		if m.root != nil {
+			descend(m.root, limit, yield)
+		}
+	}
+}
+
+// descend implements Below under n. It returns false once yield has.
+func descend[K cmp.Ordered, V any](n *node[K, V], limit K, yield func(K, *V) bool) bool {
+	end, _ := slices.BinarySearch(n.keys, limit)
+	for i := end - 1; i >= 0; i-- {
+		if n.children != nil && !descend(n.children[i], limit, yield) {
+			return false
+		}
+		if n.children == nil && !yield(n.keys[i], n.values[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // Values returns a new slice of the values in key order.
 func Values[K cmp.Ordered, V any](m Map[K, V]) []V {
 	out := make([]V, 0, m.len)

@@ -80,3 +80,22 @@ func TestGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestBelow(t *testing.T) {
+	const rows = 3 * maxKeys * maxKeys / 2 // three levels
+	var m Map[int, int]
+	for i := range rows {
+		m = With(m, 2*i, &i)
+	}
+	for _, limit := range []int{0, 1, 2 * maxKeys, 2*maxKeys + 1, rows, 2 * rows} {
+		left := (limit + 1) / 2
+		for key := range Below(m, limit) {
+			if left--; key != 2*left {
+				t.Fatalf("below %d: got %d, want %d", limit, key, 2*left)
+			}
+		}
+		if left != 0 {
+			t.Errorf("below %d: %d rows are missing", limit, left)
+		}
+	}
+}

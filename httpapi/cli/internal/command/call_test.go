@@ -39,13 +39,13 @@ func TestList(t *testing.T) {
 	defer node.Close()
 	c := &client.Client{Addrs: []string{node.URL}}
 	for limit, want := range map[int]int{0: 3, 2: 2, 9: 3} {
-		list, err := List(t.Context(), c, rest.ListHunts, rest.Page{}, limit)
+		list, err := List(t.Context(), c, rest.ListHunts, rest.HuntsParams{}, limit)
 		if err != nil || len(list.Hunts) != want || list.Hunts[0].ID != "a" ||
 			(list.NextPageToken != "") != (want < 3) {
 			t.Errorf("limit %d: %+v, %v", limit, list, err)
 		}
 	}
-	if _, err := List(t.Context(), c, rest.ListHunts, rest.Page{PageToken: "loop"}, 0); err == nil {
+	if _, err := List(t.Context(), c, rest.ListHunts, rest.HuntsParams{PageToken: "loop"}, 0); err == nil {
 		t.Error("a repeated page token is not an error")
 	}
 }

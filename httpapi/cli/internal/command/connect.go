@@ -20,6 +20,9 @@ import (
 // defaultAddr is where a node on this machine listens by default.
 const defaultAddr = "http://127.0.0.1:8080"
 
+// maxCompletions limits the hunts that a shell is offered.
+const maxCompletions = 200
+
 // completionTimeout bounds the requests made for shell completion.
 const completionTimeout = 2 * time.Second
 
@@ -104,7 +107,7 @@ func (a *App) retryNotifier() func(error) {
 }
 
 // completeHunt completes a first argument that is a hunt's id.
-func (a *App) completeHunt(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+func (a *App) completeHunt(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
@@ -122,7 +125,7 @@ func (a *App) completeHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	hunts, err := List(ctx, c, rest.ListHunts, rest.Page{}, 0)
+	hunts, err := List(ctx, c, rest.ListHunts, rest.HuntsParams{Search: prefix, Order: "newest"}, maxCompletions)
 	if err != nil {
 		return nil, none
 	}

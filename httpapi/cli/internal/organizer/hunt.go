@@ -38,6 +38,18 @@ func huntList(a *command.App) *cobra.Command {
 		Use:   "list",
 		Short: "List the hunts that the token can access",
 	})
+	var newest bool
+	f := c.Cmd.Flags()
+	f.StringVar(&c.Params.Search, "search", "", "list only hunts whose id or title contains `TEXT`")
+	f.BoolVar(&newest, "newest", false, "list the newest first, instead of by id")
+	f.IntVarP(&c.Cmd.Limit, "limit", "n", 0, "list only the first `N` hunts")
+	c.Cmd.Before = func([]string) error {
+		if newest {
+			c.Params.Order = "newest"
+		}
+		return nil
+	}
+
 	return c.Print(func(p *term.Page, hunts *rest.Hunts) {
 		t := term.NewTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 		for _, h := range hunts.Hunts {

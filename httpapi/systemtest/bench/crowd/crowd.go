@@ -31,6 +31,8 @@ const (
 	Hunt fsm.HuntID = "crowd"
 	// TeamSize is the number of phones in a team.
 	TeamSize = 4
+	// SmallClues is the number of clues in SmallDocument.
+	SmallClues = openClues
 
 	allClues, openClues = 40, 20
 	promptSize          = 300 // bytes
@@ -46,11 +48,34 @@ const (
 // Document returns the crowd's hunt as a draft. Half of its clues are open at the start, and each of those
 // unlocks another. A zero startsAt schedules no start.
 func Document(public bool, startsAt time.Time) ([]byte, error) {
+	settings := map[string]any{"id": Hunt, "public": public, "state": "draft"}
+	if !startsAt.IsZero() {
+		settings["starts_at"] = startsAt
+	}
+	return withClues(settings, allClues)
+}
+
+// SmallDocument returns a private, open hunt with the first SmallClues clues of Document, and no cooldown. Its teams
+// must not play for so long that they solve them all.
+func SmallDocument(id fsm.HuntID) ([]byte, error) {
+	return withClues(map[string]any{"id": id, "attempts": map[string]any{"cooldown": "none"}}, SmallClues)
+}
+
+// Guess returns a right or wrong guess at the clue with index i.
+func Guess(i int, right bool) (clue fsm.ClueID, answer string) {
+	if right {
+		return fsm.ClueID(clueID(i)), rightAnswer(i)
+	}
+	return fsm.ClueID(clueID(i)), "wrong"
+}
+
+// withClues adds n clues to the settings of a hunt, and encodes it.
+func withClues(doc map[string]any, n int) ([]byte, error) {
 	const letters = "    eeetttaaooiinnsshrdlu" // these words compress a little worse than prose
 	random := rand.New(rand.NewPCG(1, 1))
 
 	var clues []any
-	for i := range allClues {
+	for i := range n {
 		prompt := make([]byte, promptSize)
 		for j := range prompt {
 			prompt[j] = letters[random.IntN(len(letters))]
@@ -67,10 +92,7 @@ func Document(public bool, startsAt time.Time) ([]byte, error) {
 		clues = append(clues, clue)
 	}
 
-	doc := map[string]any{"id": Hunt, "public": public, "state": "draft", "clues": clues}
-	if !startsAt.IsZero() {
-		doc["starts_at"] = startsAt
-	}
+	doc["clues"] = clues
 	return json.Marshal(doc)
 }
 
@@ -94,6 +116,7 @@ type Crowd struct {
 }
 
 type team struct {
+	hunt    fsm.HuntID
 	id      fsm.TeamID
 	code    string
 	phones  []*phone
@@ -139,14 +162,21 @@ func (c *Crowd) Begin() *Phase {
 
 // Arrive spreads TeamSize phones for each team over the nodes, and returns once all have their team's state.
 func (c *Crowd) Arrive(teams []rest.Team) error {
+	return c.ArriveIn(map[fsm.HuntID][]rest.Team{Hunt: teams})
+}
+
+// ArriveIn is Arrive for the teams of several hunts.
+func (c *Crowd) ArriveIn(hunts map[fsm.HuntID][]rest.Team) error {
 	var joining errgroup.Group
 	joining.SetLimit(joinAtOnce)
-	for _, registered := range teams {
-		t := &team{id: registered.ID, code: registered.JoinCode}
-		c.teams = append(c.teams, t)
-		for range TeamSize {
-			p := c.newPhone(t)
-			joining.Go(p.join)
+	for hunt, teams := range hunts {
+		for _, registered := range teams {
+			t := &team{hunt: hunt, id: registered.ID, code: registered.JoinCode}
+			c.teams = append(c.teams, t)
+			for range TeamSize {
+				p := c.newPhone(t)
+				joining.Go(p.join)
+			}
 		}
 	}
 	return joining.Wait()

@@ -32,11 +32,8 @@ const (
 	historyRows, watchedRows        = 10, 25
 )
 
-const (
-	huntPath  = "/v1/hunts/" + string(Hunt)
-	userAgent = "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) " +
-		"Chrome/156.0.0.0 Mobile Safari/537.36"
-)
+const userAgent = "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) " +
+	"Chrome/156.0.0.0 Mobile Safari/537.36"
 
 type phone struct {
 	crowd   *Crowd
@@ -68,7 +65,8 @@ func (c *Crowd) newPhone(t *team) *phone {
 	return p
 }
 
-func (p *phone) teamPath() string { return huntPath + "/teams/" + string(p.team.id) }
+func (p *phone) huntPath() string { return "/v1/hunts/" + string(p.team.hunt) }
+func (p *phone) teamPath() string { return p.huntPath() + "/teams/" + string(p.team.id) }
 
 // problem is a rejection by a node.
 type problem struct {
@@ -185,10 +183,11 @@ func (p *phone) join() error {
 		p.cookie, _, _ = strings.Cut(resp.Header.Get("Set-Cookie"), ";")
 		return nil
 	}
+	join := p.huntPath() + "/join"
 	for _, r := range []request{
-		{path: huntPath + "/join", body: fmt.Sprintf(`{"code":%q,"dry_run":true}`, p.team.code)},
-		{path: huntPath + "/join", body: fmt.Sprintf(`{"code":%q,"player":%q}`, p.team.code, p.name), read: saveCookie},
-		{path: "/v1/whoami?hunt=" + string(Hunt)},
+		{path: join, body: fmt.Sprintf(`{"code":%q,"dry_run":true}`, p.team.code)},
+		{path: join, body: fmt.Sprintf(`{"code":%q,"player":%q}`, p.team.code, p.name), read: saveCookie},
+		{path: "/v1/whoami?hunt=" + string(p.team.hunt)},
 	} {
 		if err := retry(ctx, func() error { return p.call(r) }); err != nil {
 			return fmt.Errorf("join team %s: %w", p.team.id, err)
@@ -228,7 +227,7 @@ func (p *phone) showLeaderboard() {
 		s.watch(ctx)
 	}
 
-	history := request{path: fmt.Sprintf("%s/leaderboard/history?top=%d&view=public", huntPath, historyRows)}
+	history := request{path: fmt.Sprintf("%s/leaderboard/history?top=%d&view=public", p.huntPath(), historyRows)}
 	for announced := false; ; {
 		err := p.call(history)
 		if !delay.Sleep(ctx, historySpacing) {

@@ -1,0 +1,111 @@
+package controller
+
+import (
+	"encoding/binary"
+	"iter"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
+
+const (
+	// ListingLevel introduced Listing.
+	ListingLevel feature.Level = 3
+	// maxListingTitle limits Listing.Title, in bytes.
+	maxListingTitle = 512
+)
+
+// Listing is what decides whether a list has a hunt. It is copied from the document, so that a list need not read the
+// documents of the hunts that it omits. A hunt that was stored before ListingLevel, or restored, has the zero value
+// until SetListings fills it in.
+type Listing struct {
+	Public bool   `cbor:"1,keyasint,omitempty"` // the document's setting
+	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document, and so never empty
+}
+
+// Known reports whether l has been filled in.
+func (l Listing) Known() bool { return len(l.Title) > 0 }
+
+func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle && (l.Known() || !l.Public) }
+
+func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title)} }
+
+var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
+
+// SetListings fills in the listings of hunts. It skips a hunt that has one, has another document or is deleted, so it
+// is idempotent. The hunts keep their versions, because their documents are unchanged.
+type SetListings struct {
+	Hunts []HuntListing `cbor:"1,keyasint,omitempty"`
+}
+
+// HuntListing is the listing of a hunt's document.
+type HuntListing struct {
+	Hunt    fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+	Hash    [32]byte        `cbor:"2,keyasint,omitzero"`
+	Listing Listing         `cbor:"3,keyasint,omitempty"`
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*SetListings) FeatureLevel() feature.Level { return 3 }
+
+func (c *SetListings) apply(t *tx) (res Result) {
+	for _, l := range c.Hunts {
+		if !l.Listing.valid() || !l.Listing.Known() {
+			return rejected(errListing)
+		}
+		old := sorted.Get(t.byIncarnation, l.Hunt)
+		if old == nil || old.Hash != l.Hash || old.Listing.Known() {
+			continue
+		}
+
+		h := *old
+		h.Listing = l.Listing.clone()
+		t.storeHunt(&h)
+		res.Changed = true
+	}
+	return res
+}
+
+// HuntsWithoutListing yields the hunts whose Listing is not known, in order of id.
+func (s *State) HuntsWithoutListing() iter.Seq[Hunt] {
+	return copies(sorted.All(s.huntIndexes[huntsWithoutListing]))
+}
+
+// PossiblyPublicHunts yields the hunts whose Listing is public or not known, in order of id.
+func (s *State) PossiblyPublicHunts() iter.Seq[Hunt] {
+	return copies(sorted.All(s.huntIndexes[possiblyPublicHunts]))
+}
+
+// HuntsBefore yields the hunts whose incarnation is less than before, newest first. If before is 0, it yields all.
+func (s *State) HuntsBefore(before fsm.Incarnation) iter.Seq[Hunt] {
+	if before == 0 {
+		before = s.meta.NextHunt
+	}
+	return copies(sorted.Below(s.byIncarnation, before))
+}
+
+// RecentHunts yields the hunts that are not closed, first the one that was last created, opened or paused.
+func (s *State) RecentHunts() iter.Seq[Hunt] { return copies(sorted.All(s.huntIndexes[recentHunts])) }
+
+// recentKey gives the order of RecentHunts. Inverting the bits of a number reverses its order.
+func recentKey(h *Hunt) string {
+	if h.State == "closed" {
+		return ""
+	}
+	var key [16]byte
+	binary.BigEndian.PutUint64(key[:], ^uint64(h.Transitioned))
+	binary.BigEndian.PutUint64(key[8:], ^uint64(h.Incarnation))
+	return string(key[:])
+}
+
+func copies[K any](rows iter.Seq2[K, *Hunt]) iter.Seq[Hunt] {
+	return func(yield func(Hunt) bool) {
+		for _, h := range rows {
+			if !yield(*h) {
+				return
+			}
+		}
+	}
+}
