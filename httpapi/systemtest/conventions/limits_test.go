@@ -35,7 +35,7 @@ var innerLimits = strings.Fields(`
 	controller.MaxAddress controller.MaxBackupText controller.MaxChunk controller.MaxDocument controller.MaxEntry
 	controller.MaxEnvelope controller.MaxName controller.MaxNotice controller.MaxReason controller.MaxReplicas
 	controller.MaxSecret controller.MaxSkip controller.MaxUploads controller.MaxWebhookConfig
-	controller.MaxWebhookProgress
+	controller.MaxHomes controller.MaxWebhookProgress
 	document.MaxAnswerChars document.MaxNameChars document.MaxRounds
 	fsm.MaxLead fsm.MaxMoves game.MaxRecordEvents
 	importer.MaxDepth importer.MaxEntries importer.MaxFile importer.MaxFileBytes importer.MaxFiles importer.MaxNodes
