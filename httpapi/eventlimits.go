@@ -22,7 +22,7 @@ const (
 	endClient      = "client"      // it disconnected, or sent a message that was rejected
 	endSlow        = "slow"        // it stopped reading
 	endDisplaced   = "displaced"   // a client with a smaller share needed its lease
-	endRevoked     = "revoked"     // its token is no longer valid, or the hunt is deleted or private
+	endRevoked     = "revoked"     // its token is no longer valid, or the hunt is deleted, trashed or private
 	endUnavailable = "unavailable" // the node is draining, stopping or cut off
 )
 
@@ -130,7 +130,7 @@ func (s *eventStreams) ended(ctx context.Context, request string, displaced bool
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		reason = endSlow
 	case ctx.Err() != nil, kind == fsm.Invalid, kind == fsm.RateLimited: // the client's doing
-	case kind == fsm.Unauthenticated || kind == fsm.NotFound:
+	case kind == fsm.Unauthenticated || kind == fsm.NotFound || kind == fsm.HuntPaused:
 		reason = endRevoked
 	case kind != fsm.Internal:
 		reason = endUnavailable

@@ -130,6 +130,11 @@ GET H/time
 POST H/time/repair
 POST H/runs {"starts_at": "2030-06-01T10:00:00Z"}
 -DELETE /hunts/old-town-2
+POST H/copies {"id": "new-town", "title": "New town"}
+POST /hunts/new-town/trash
+GET /trash
+POST /hunts/new-town/untrash
+-DELETE /hunts/new-town
 POST H/runs:find {"station_code": "7KQ4-M9XD"}
 -POST /hunts {"id": "museum", "registration": "visitors", "clues": [{"id": "vase", "answers": ["clay"]}]}
 -POST /hunts/museum/teams {}

@@ -14,6 +14,7 @@ import (
 
 var runRoutes = []route{
 	bind(rest.CreateRun, createRun),
+	bind(rest.CreateCopy, createCopy),
 	bind(rest.FindRun, findRun).after(checkJoinOrigin),
 	bind(rest.GetVisits, getVisits),
 }
@@ -26,7 +27,19 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 			return nil, errStartsAt
 		}
 	}
+	return c.createFromHunt(func(ctx context.Context) (bool, error) {
+		return c.game.Archives.CreateRun(ctx, c.session, run)
+	})
+}
 
+func createCopy(c *call, _ rest.HuntPath, in rest.NewCopy) (*rest.Hunt, error) {
+	return c.createFromHunt(func(ctx context.Context) (bool, error) {
+		return c.game.Archives.CreateCopy(ctx, c.session, catalog.NewCopy{ID: in.ID, Title: in.Title, Key: c.key})
+	})
+}
+
+// createFromHunt responds to a request for a run or a copy. create binds the session to the new hunt.
+func (c *call) createFromHunt(create func(context.Context) (created bool, _ error)) (*rest.Hunt, error) {
 	// Copying the files costs as much as importing them.
 	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return nil, err
@@ -34,7 +47,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 	c.Extend(archiveTimeout + pipeline.TransferIdle)
 	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
 	defer cancel()
-	created, err := c.game.Archives.CreateRun(ctx, c.session, run)
+	created, err := create(ctx)
 	if err != nil {
 		return nil, err
 	}

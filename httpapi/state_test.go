@@ -167,6 +167,7 @@ func TestSocketsEnd(t *testing.T) {
 		},
 		"team deleted": {func(s *pipeServer, _ *phone) { s.organize("DELETE", "/teams/red", "") }, "unauthenticated"},
 		"hunt deleted": {func(s *pipeServer, _ *phone) { s.organize("DELETE", "", "") }, "not_found"},
+		"hunt trashed": {func(s *pipeServer, _ *phone) { s.organize("POST", "/trash", "") }, "hunt_paused"},
 		"keys rotated": {func(s *pipeServer, _ *phone) { s.cluster.SetSecret("new") }, "unauthenticated"},
 		"no field":     {func(_ *pipeServer, f *phone) { f.send(rest.ClientMessage{}) }, "invalid"},
 		"no key":       {func(_ *pipeServer, f *phone) { f.send(guessMessage("", "{}")) }, "invalid"},

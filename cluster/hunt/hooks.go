@@ -36,6 +36,7 @@ func (s *Service) Hooks() engine.Hooks {
 			s.Media.Maintain,
 			s.Hunts.Maintain,
 			s.Privacy.Maintain,
+			s.Privacy.EmptyTrash,
 			s.snapshots.Maintain,
 			s.Offline.Maintain,
 			s.Prizes.Maintain,

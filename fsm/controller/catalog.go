@@ -60,6 +60,9 @@ func (c *CreateHunt) apply(t *tx) Result {
 		return huntResult(earlier, false)
 	}
 	if old := sorted.Get(t.hunts, c.Hunt); old != nil {
+		if old.InTrash() {
+			return rejected(errInTrash(old.ID))
+		}
 		sameSeries := c.RunOf == 0 || old.Run.Series == run.Series
 		if old.Hash == c.Hash && sameSeries {
 			return huntResult(old, false)
@@ -204,6 +207,9 @@ func (c *SetHuntState) apply(t *tx) Result {
 	if old == nil {
 		return rejected(errNoHunt(c.Hunt))
 	}
+	if old.InTrash() {
+		return rejected(errInTrash(old.ID))
+	}
 
 	h := *old
 	if len(c.Pauses) > 0 {
@@ -214,7 +220,7 @@ func (c *SetHuntState) apply(t *tx) Result {
 		h.Opened = min(c.Opened, c.Now)
 	}
 	if !h.Pauses.Valid() {
-		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
+		return rejected(errTooManyPauses)
 	}
 
 	sameReason := c.Reason == "" || c.Reason == old.Reason
@@ -294,6 +300,10 @@ type DeleteHunt struct {
 	Now         fsm.Time        `cbor:"1,keyasint,omitempty"`
 	Hunt        fsm.HuntID      `cbor:"2,keyasint,omitempty"`
 	Incarnation fsm.Incarnation `cbor:"3,keyasint,omitempty"` // 0 means the current one
+
+	// IfTrashed, unless it is 0, must equal Hunt.Trashed (PreconditionFailed). It protects a hunt that an organizer
+	// restores just as its time in the trash ends.
+	IfTrashed fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
 }
 
 func (c *DeleteHunt) apply(t *tx) Result {
@@ -311,6 +321,9 @@ func (c *DeleteHunt) apply(t *tx) Result {
 
 	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
 		return rejected(errNoHunt(c.Hunt))
+	}
+	if c.IfTrashed != 0 && c.IfTrashed != old.Trashed {
+		return reject(fsm.PreconditionFailed, "hunt %s has been taken out of the trash", old.ID)
 	}
 	if sorted.Len(t.deleted) >= MaxDeleted {
 		return rejected(&fsm.Error{
@@ -388,6 +401,13 @@ func (s *State) errTooManyHunts() *fsm.Error {
 
 func errNoHunt(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.NotFound, "there is no hunt %.80q", id)
+}
+
+var errTooManyPauses = fsm.Errorf(fsm.Conflict,
+	"a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
+
+func errInTrash(id fsm.HuntID) *fsm.Error {
+	return fsm.Errorf(fsm.Conflict, "hunt %s is in the trash: restore it, or delete it from there", id)
 }
 
 func errHuntState(state string) *fsm.Error {

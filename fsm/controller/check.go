@@ -205,7 +205,7 @@ func (s *State) checkMembers() error {
 
 func (h *Hunt) valid() bool {
 	return fsm.ValidID(string(h.ID)) && h.Document > 0 && h.Document <= h.Version && validHuntState(h.State) &&
-		h.Pauses.Valid() && h.Rewind.Valid() && h.Layout.Valid() && h.Listing.valid()
+		h.Pauses.Valid() && h.Rewind.Valid() && h.Layout.Valid() && h.Listing.valid() && h.validTrash()
 }
 
 func (s *State) checkHunts() error {

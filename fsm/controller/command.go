@@ -87,6 +87,7 @@ var commands = [...]Command{
 	81: (*RestoreHunt)(nil),
 
 	110: (*SetReplicas)(nil),
+	165: (*TrashHunt)(nil),
 	185: (*SetListings)(nil),
 	205: (*SetSite)(nil),
 }

@@ -21,6 +21,8 @@ const (
 	possiblyPublicHunts
 	recentHunts
 	laterRunsBySeries
+	trashByID
+	trashByTime
 	huntIndexCount
 )
 
@@ -34,6 +36,8 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
+	trashByID:         trashIDKey,
+	trashByTime:       trashTimeKey,
 }
 
 // tokenIndex identifies an element of State.tokenIndexes.

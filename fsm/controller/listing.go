@@ -86,12 +86,13 @@ func (s *State) HuntsBefore(before fsm.Incarnation) iter.Seq[Hunt] {
 	return copies(sorted.Below(s.byIncarnation, before))
 }
 
-// RecentHunts yields the hunts that are not closed, first the one that was last created, opened or paused.
+// RecentHunts yields the hunts that are neither closed nor in the trash, first the one that was last created, opened or
+// paused.
 func (s *State) RecentHunts() iter.Seq[Hunt] { return copies(sorted.All(s.huntIndexes[recentHunts])) }
 
 // recentKey gives the order of RecentHunts. Inverting the bits of a number reverses its order.
 func recentKey(h *Hunt) string {
-	if h.State == "closed" {
+	if h.State == "closed" || h.InTrash() {
 		return ""
 	}
 	var key [16]byte

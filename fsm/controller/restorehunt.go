@@ -26,6 +26,9 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	if h.HasPrizes {
 		h.Recovered = h.Version
 	}
+	if h.InTrash() { // its period starts again, or an old backup's hunt would be deleted at once
+		h.Trashed = max(h.Trashed, h.Restored)
+	}
 
 	old := sorted.Get(t.hunts, h.ID)
 	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))

@@ -58,6 +58,9 @@ func (h *Hunt) timestamps() []*fsm.Time {
 	if h.Freeze.Immediate {
 		all = append(all, &h.Freeze.At)
 	}
+	if h.InTrash() {
+		all = append(all, &h.Trashed)
+	}
 	return all
 }
 

@@ -105,6 +105,10 @@ type Hunt struct {
 	Restored fsm.Time `cbor:"140,keyasint,omitempty" level:"3"`
 	// FirstIncarnation is the Incarnation that a restored hunt had when it was created. It is 0 for any other.
 	FirstIncarnation fsm.Incarnation `cbor:"141,keyasint,omitempty" level:"3"`
+
+	// Trashed is when the hunt was moved to the trash, or 0; see TrashHunt.
+	Trashed       fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
+	PausedByTrash bool     `cbor:"166,keyasint,omitempty" level:"3"` // it was open until then
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -105,6 +105,9 @@ func inEffect(s *State, c Command) bool {
 	case *RestoreHunt:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Restoring && h.Hash == c.Hunt.Hash && h.Incarnation > c.Hunt.Incarnation
+	case *TrashHunt:
+		h, _ := s.Hunt(c.Hunt.ID)
+		return h.InTrash() != c.Undo
 	case *SetBudget:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Budget == c.Bytes
@@ -188,7 +191,7 @@ func (r *random) accessCommand(s *State) Command {
 func (r *random) huntCommand(s *State) Command {
 	h, _ := s.Hunt(r.hunt())
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-	switch r.n(6) {
+	switch r.n(7) {
 	case 0:
 		return &SetBudget{Hunt: ref, Bytes: MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
 	case 1:
@@ -202,6 +205,8 @@ func (r *random) huntCommand(s *State) Command {
 		return &RestoreHunt{h}
 	case 4:
 		return &SetListings{[]HuntListing{{h.Incarnation, h.Hash, Listing{r.often(2), []byte("title")}}}}
+	case 5:
+		return &TrashHunt{Now: r.now, Hunt: ref, IfVersion: h.Version, Undo: r.often(2)}
 	default:
 		return &CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),

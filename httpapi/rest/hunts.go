@@ -61,8 +61,9 @@ var (
 	DeleteHunt = declare[HuntPath, None, None](Operation{
 		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: permission.Organize,
 		Summary: "Delete a hunt and its teams",
-		Doc:     "The id can be used again, and the new hunt shares nothing with the old one.",
-		Fresh:   true,
+		Doc: "This cannot be undone; `trashHunt` can. The id can be used again, and the new hunt shares nothing " +
+			"with the old one.",
+		Fresh: true,
 	})
 	GetBudget = declare[HuntRead, None, Budget](Operation{
 		ID: "getBudget", Method: "GET", Path: huntPath + "/budget", Access: permission.Organize,

@@ -6,7 +6,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Endpoints for runs and visitors.
+// Endpoints for runs, copies and visitors.
 var (
 	CreateRun = declare[HuntPath, NewRun, Hunt](Operation{
 		ID: "createRun", Method: "POST", Path: huntPath + "/runs", Access: permission.Organize,
@@ -15,6 +15,16 @@ var (
 			"counts as a new hunt, so a token for one hunt cannot create it. A retry with the same " +
 			"`Idempotency-Key` copies the files that a failure left out.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true,
+	})
+	CreateCopy = declare[HuntPath, NewCopy, Hunt](Operation{
+		ID: "createCopy", Method: "POST", Path: huntPath + "/copies", Access: permission.Organize,
+		Summary: "Duplicate a hunt, with new codes",
+		Doc: "The copy is a draft with the same clues, files and times, and no teams or vouchers. Its generated " +
+			"codes and its registration code are new, and it has printed sheets of its own. It counts as a new " +
+			"hunt, so a token for one hunt cannot create it. A retry with the same `Idempotency-Key` and body " +
+			"copies the files that a failure left out.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true,
 	})
 	FindRun = declare[HuntPath, RunSearch, FoundRun](Operation{
@@ -38,6 +48,12 @@ type NewRun struct {
 	// StartsAt is the run's start, with which all other times move. A hunt without a start counts from when it was
 	// opened. By default, a start in the past moves to now.
 	StartsAt *fsm.Time `json:"starts_at,omitempty"`
+}
+
+// NewCopy is a request to duplicate a hunt.
+type NewCopy struct {
+	ID    fsm.HuntID `json:"id,omitempty"`    // by default the hunt's id with a suffix, as in city-3fa91c
+	Title string     `json:"title,omitempty"` // in the hunt's first language; by default the hunt's title
 }
 
 // RunSearch is a request to find a run.

@@ -258,6 +258,7 @@ func (o *staff) dropFiles() {
 func (o *staff) deleteHunt() {
 	as := newStaff(o.serialClient, "annex").as
 	o.register(as.Hunt, "red")
+	o.trashAndRestore(as)
 	o.must("close", as, func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Hunts.SetState(ctx, s.Session, "closed", ""))
 	})
@@ -272,6 +273,21 @@ func (o *staff) deleteHunt() {
 		}
 		_, exists := state.Hunt(as.Hunt)
 		return exists, nil
+	})
+}
+
+// trashAndRestore must leave an open hunt open, with one pause, however often its requests are retried.
+func (o *staff) trashAndRestore(as access.Request) {
+	as.InTrash = true
+	o.must("trash", as, func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Hunts.Trash(ctx, s.Session))
+	})
+	o.must("untrash", as, func(ctx context.Context, s *gameSession) error {
+		v, err := s.game.Hunts.Untrash(ctx, s.Session)
+		if err == nil && (v.State != "open" || len(v.Pauses) != 1) {
+			return fmt.Errorf("the restored hunt is %s, with the pauses %v", v.State, v.Pauses)
+		}
+		return err
 	})
 }
 

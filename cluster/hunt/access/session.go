@@ -36,6 +36,8 @@ type Request struct {
 	BigScreen bool
 	// Deletes marks the deletion of the hunt, which is the only call that a hunt admits while it is being restored.
 	Deletes bool
+	// InTrash marks one of the few calls of an organizer that a hunt admits while it is in the trash.
+	InTrash bool
 	// Consistency is Stale if a recently valid team token is good enough.
 	Consistency engine.Consistency
 	// Language is the caller's Accept-Language header. The session's hunt has the texts that suit it.
@@ -71,7 +73,9 @@ type Session struct {
 //
 //	Unauthenticated  a token is needed, or the team's token has been revoked
 //	Forbidden        the token does not allow the request, whether or not its target exists
-//	NotFound         the hunt does not exist, or is private and Read was requested
+//	NotFound         the hunt does not exist, is in the trash, or is private and Read was requested
+//
+// A team whose hunt is in the trash gets HuntPaused in place of any of them.
 func (a *Authorizer) Authorize(ctx context.Context, req Request) (*Session, error) {
 	session := &Session{authorizer: a, req: req, ref: fsm.HuntRef{ID: req.Hunt}}
 	if err := session.authorize(ctx); err != nil {
@@ -85,6 +89,10 @@ func (s *Session) authorize(ctx context.Context) error {
 	who := s.req.Who
 	if who.IsDisplay() && (!s.req.BigScreen || s.ref.ID != "" && s.ref.ID != who.Hunt.ID) {
 		return errForbidden
+	}
+
+	if err := s.checkTeamsHunt(); err != nil {
+		return err
 	}
 
 	switch s.req.Level {
@@ -234,7 +242,7 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 	// This node's catalog may lag: a restore may have finished, or the hunt may be a newer one than it knows. The
 	// request must not be rejected for that.
 	h, err := lookup(ctx, s.ref.ID)
-	if err == nil && (h.Restoring || h.Incarnation < s.ref.Incarnation) {
+	if err == nil && (h.Restoring || h.InTrash() || h.Incarnation < s.ref.Incarnation) {
 		h, err = s.authorizer.catalog.Fresh(ctx, s.ref.ID)
 	}
 
@@ -250,6 +258,8 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 	case h.Restoring && !s.req.Deletes:
 		return fsm.Errorf(fsm.NotFound, "hunt %s is being restored from backup %s; if that was interrupted, "+
 			`repeat "cairn backup restore-hunt", or delete the hunt`, h.ID, h.Backup)
+	case h.InTrash() && !(s.req.InTrash && s.Organizes()):
+		return s.InTrash()
 	}
 
 	// Roles are checked by the hunt's id, so a token of a deleted hunt would otherwise open a new one with that id.

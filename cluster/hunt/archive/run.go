@@ -27,6 +27,32 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 			"a run is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}
 
+	return s.createFrom(ctx, session, func(ctx context.Context, source *catalog.Hunt) (*catalog.Hunt, bool, error) {
+		return s.catalog.CreateRun(ctx, session.Act(), source, run)
+	})
+}
+
+// CreateCopy is CreateRun for an independent copy with new codes.
+func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in catalog.NewCopy) (created bool, _ error) {
+	if err := session.Require(permission.Organize); err != nil {
+		return false, err
+	}
+	if session.Who().Hunt.ID != "" {
+		return false, fsm.Errorf(fsm.Forbidden,
+			"a copy is a new hunt, and your access is for this one only; ask an organizer of all hunts")
+	}
+
+	return s.createFrom(ctx, session, func(ctx context.Context, source *catalog.Hunt) (*catalog.Hunt, bool, error) {
+		return s.catalog.CreateCopy(ctx, session.Act(), source, in)
+	})
+}
+
+// createFrom calls create, which must be idempotent, with the session's hunt. It binds the session to the new hunt,
+// and copies the files that this lacks.
+func (s *Service) createFrom(
+	ctx context.Context, session *access.Session,
+	create func(ctx context.Context, source *catalog.Hunt) (h *catalog.Hunt, created bool, _ error),
+) (created bool, _ error) {
 	// The files are listed first, while the session is still bound to the source.
 	source := session.Hunt()
 	files, err := s.huntFiles(ctx, session)
@@ -35,7 +61,7 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 	}
 
 	if err := retry(ctx, func(ctx context.Context) error {
-		h, isNew, err := s.catalog.CreateRun(ctx, session.Act(), source, run)
+		h, isNew, err := create(ctx, source)
 		if err != nil {
 			return err
 		}

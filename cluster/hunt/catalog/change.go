@@ -351,6 +351,11 @@ func (c *Catalog) commit(
 			act.Action = "hunt.remove_pause"
 		}
 		act.Detail = fmt.Sprintf("%v to %v", cmd.Pause.From, cmd.Pause.Until)
+	case *controller.TrashHunt:
+		act.Action = "hunt.trash"
+		if cmd.Undo {
+			act.Action = "hunt.untrash"
+		}
 	case *controller.SetBudget:
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)

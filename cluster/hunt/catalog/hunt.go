@@ -106,7 +106,9 @@ func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
 // enters the teams before checking the settings.
 func IsPublic(entry *controller.Hunt, sum *Summary) bool { return sum.Public && mayBePublic(entry) }
 
-func mayBePublic(entry *controller.Hunt) bool { return !IsDraft(entry) && !entry.Restoring }
+func mayBePublic(entry *controller.Hunt) bool {
+	return !IsDraft(entry) && !entry.Restoring && !entry.InTrash()
+}
 
 // IsDraft reports whether a hunt is a draft.
 func IsDraft(entry *controller.Hunt) bool {

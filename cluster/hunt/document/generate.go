@@ -65,6 +65,33 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 	return nil
 }
 
+// RemoveCodes prepares an independent copy of a hunt. It removes the vouchers, and has Generate replace the
+// registration code, the secrets of answers that differ by team, and all generated codes. A code that the author
+// chose remains, because it may be the solution of a puzzle, or be painted on a permanent sign.
+//
+// It must be called before the document is shared between goroutines.
+func (d *Document) RemoveCodes() {
+	d.RemovePrizeCodes()
+	if d.RegistrationCode != "" {
+		d.RegistrationCode = generateCode
+	}
+
+	wasGenerated := (&generator{replaceOld: d.ReplaceOldCodes}).keeps
+	for i := range d.Stations {
+		if s := &d.Stations[i]; wasGenerated(s.Code) {
+			s.Code = ""
+		}
+	}
+	for i := range d.Clues {
+		d.Clues[i].Secret = ""
+		for _, a := range d.Clues[i].codes() {
+			if wasGenerated(a.Value) {
+				a.Value = ""
+			}
+		}
+	}
+}
+
 // codes returns the clue's answers and nudges that have a code of their own, rather than a station's.
 func (c *Clue) codes() []*answer.Answer { return append(codesOf(c.Answers), codesOf(c.Nudges)...) }
 

@@ -142,6 +142,9 @@ func (s *Service) List(
 		}
 		visited++
 		next = catalog.RefOf(&entry)
+		if entry.InTrash() { // see ListTrash
+			continue
+		}
 
 		var sum *catalog.Summary
 		matches, err := s.catalog.Matches(ctx, st, entry, search)

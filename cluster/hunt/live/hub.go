@@ -80,13 +80,15 @@ type subscriber struct {
 func (s *subscriber) Ready() <-chan struct{} { return s.mailbox.ready }
 
 // followHunt binds the session to this node's current version of the hunt. It returns NotFound if the hunt has been
-// deleted, or an edit has hidden it from the caller.
+// deleted, or an edit has hidden it from the caller. For a hunt in the trash, see access.Session.InTrash.
 func (s *subscriber) followHunt() error {
 	st := s.hub.meta.State()
 	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
 	switch {
 	case !ok:
 		return catalog.Deleted(s.session.Ref().ID)
+	case entry.InTrash():
+		return s.session.InTrash()
 	case entry.Version == s.session.Version():
 		return nil
 	}

@@ -222,6 +222,7 @@ func (s *Stream) Close() {
 //
 //	Unauthenticated  the team's token was revoked
 //	NotFound         the hunt was deleted, or is no longer visible to the caller
+//	HuntPaused       the team's hunt was moved to the trash
 //	other            this node cannot continue, but the stream can be resumed
 func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 	d := s.mailbox.take()

@@ -91,7 +91,7 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 		}
 	}
 	h, known := s.meta.State().HuntByIncarnation(incarnation)
-	if !known {
+	if !known || h.InTrash() {
 		return nil, errLink
 	}
 

@@ -77,7 +77,8 @@ func (s *Service) newestOpen(
 	return next, nil
 }
 
-func isClosed(run controller.Hunt) bool { return run.State == "closed" }
+// isClosed reports whether a run takes no new players.
+func isClosed(run controller.Hunt) bool { return run.State == "closed" || run.InTrash() }
 
 // FindTeamRun returns the run of a hunt in which a team has the join code. As for Join, the adapter must limit the
 // rate of calls that fail with NotFound. The reads are concurrent, and a missing hunt causes one too, so that the

@@ -38,6 +38,9 @@ func (s *Service) Maintain(ctx context.Context) {
 		return
 	}
 	for _, stored := range s.meta.State().Webhooks() {
+		if h, _ := s.meta.State().HuntByIncarnation(stored.Hunt); h.InTrash() {
+			continue
+		}
 		if _, running := s.running.LoadOrStore(stored.ID, true); running {
 			continue
 		}
@@ -74,6 +77,12 @@ func (s *Service) run(ctx context.Context, w *Webhook) {
 	for saved := w.Progress; ctx.Err() == nil; {
 		hunt, ok := s.hunt(w)
 		if !ok {
+			return
+		}
+		if hunt.InTrash() { // if the hunt is restored, delivery continues from here
+			if w.Delivered != saved.Delivered {
+				s.save(ctx, w)
+			}
 			return
 		}
 		more, failed := s.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})

@@ -78,6 +78,7 @@ var bodies = map[*rest.Operation]string{
 	rest.SetBudget.Operation:      `{"bytes":268435456}`,
 	rest.FreezeHunt.Operation:     `{}`,
 	rest.CreateRun.Operation:      `{}`,
+	rest.CreateCopy.Operation:     `{}`,
 	rest.FindHunt.Operation:       `{"code":"$join_code"}`,
 	rest.FindRun.Operation:        `{"join_code":"$join_code"}`,
 	rest.RejudgeHunt.Operation:    `{"revoke":true}`,
@@ -133,7 +134,7 @@ var last = []*rest.Operation{
 	rest.RevokePrize.Operation, rest.RevokeJudge.Operation, rest.RevokeDisplay.Operation,
 	rest.RevokeColleague.Operation, rest.DeleteMedia.Operation, rest.EraseHunt.Operation,
 	rest.ReplaceJoinCode.Operation, rest.RotateTeamToken.Operation, rest.ResetTeam.Operation, rest.DeleteTeam.Operation,
-	rest.DeleteHunt.Operation,
+	rest.TrashHunt.Operation, rest.UntrashHunt.Operation, rest.DeleteHunt.Operation,
 }
 
 // neverSucceed are the operations that this test can only make fail, each with the reason.

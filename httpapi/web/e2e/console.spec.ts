@@ -134,6 +134,7 @@ test('teams are pasted, found, printed, adjusted and deleted', async ({ cluster,
 
   await page.getByRole('link', { name: 'Hunts' }).click();
   await choose('Actions for School', 'Delete hunt');
+  await button('Delete now').click();
   await page.getByLabel('Type school to confirm').fill('school');
   await button('Delete hunt').click();
   await expect(page.getByText('Deleted School.')).toBeVisible();

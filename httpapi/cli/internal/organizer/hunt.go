@@ -28,7 +28,8 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a), huntSharedAnswers(a),
 		huntLatePlay(a), huntAcceptLate(a), huntDismissLate(a),
 		huntResults(a), huntExport(a), huntReset(a), huntErase(a), huntRetention(a),
-		huntExportTexts(a), huntImportTexts(a), huntRunAgain(a), huntVisits(a),
+		huntExportTexts(a), huntImportTexts(a), huntRunAgain(a), huntDuplicate(a), huntVisits(a),
+		huntTrash(a), huntUntrash(a), huntListTrash(a),
 		huntDelete(a), huntValidate(a), huntRehearse(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
@@ -181,7 +182,8 @@ func huntDelete(a *command.App) *cobra.Command {
 		Use:   "delete HUNT --yes",
 		Short: "Delete a hunt with all its teams and submissions",
 		Long: `Delete a hunt with all its teams and submissions, and the organizer tokens that are
-restricted to it. Such a token therefore cannot recreate the hunt.
+restricted to it. Such a token therefore cannot recreate the hunt. To be able to change
+your mind, use "hunt trash".
 
 A hunt that is created again gets new station codes. To keep printed ones, create it from
 an archive of "hunt export". If a backup has the hunt, an admin can bring it back with

@@ -44,6 +44,8 @@ export class GameStore {
   private team?: string;
   /** The state with the first parts of some changes. */
   private partial?: GameState;
+  /** The team as the server last sent it, while the state shows its clock as paused; see showTrashed. */
+  private sentTeam?: GameState['team'];
   private watched: Schemas['Watch'] = { size: 0 };
   /** Counts calls of forget, so that a read in progress can be dropped. */
   private epoch = 0;
@@ -116,6 +118,7 @@ export class GameStore {
   /** Drops the team's data and the nickname. */
   forget(): void {
     this.epoch++;
+    this.sentTeam = undefined;
     this.follow(undefined);
     this.commit({ ...this.withoutTeam(), player: '' });
   }
@@ -127,11 +130,12 @@ export class GameStore {
 
   private commit(state: GameState): void {
     this.state.set(state);
+    if (this.sentTeam) state = { ...state, team: this.sentTeam };
     void saveSnapshot(this.key, { state, clockOffset: serverClock.offset, began: this.began, ended: Date.now() });
   }
 
   private follow(team: string | undefined): void {
-    if (team !== this.team) this.partial = undefined;
+    if (team !== this.team) this.partial = this.sentTeam = undefined;
     this.team = team;
     this.sync.follow(team);
     if (!team) this.notify();
@@ -158,6 +162,9 @@ export class GameStore {
   }
 
   private apply(changes: Changes): void {
+    if (this.sentTeam) this.state.set({ ...this.state.get(), team: this.sentTeam });
+    this.sentTeam = undefined;
+
     const next = applyChanges(this.partial ?? (this.isShown() ? this.state.get() : EMPTY), changes);
     this.partial = changes.more ? next : undefined;
     if (changes.more) return;
@@ -176,8 +183,21 @@ export class GameStore {
     this.standings.set({ data: applyStandings(old, changes) });
   }
 
+  /**
+   * A hunt in the trash sends no state, only the error hunt_paused. The screens then show a pause. That is neither
+   * saved nor used as the base of changes, because the server describes those relative to what it has sent.
+   */
+  private showTrashed(): void {
+    const state = this.state.get();
+    const { team } = state;
+    if (!team || !['running', 'late'].includes(team.clock?.state ?? 'running')) return;
+    this.sentTeam = team;
+    this.state.set({ ...state, team: { ...team, clock: { state: 'paused' } } });
+  }
+
   private fail(error: ApiError): void {
     this.error = error;
+    if (error.code === 'hunt_paused') this.showTrashed();
     this.notify();
     if (SESSION_ERRORS.includes(error.code)) void this.sessionReader.run();
   }

@@ -1,4 +1,4 @@
-import { Lock, MapPinned, Plus, Printer, Radio, Repeat, SearchX, Trash2 } from 'lucide-preact';
+import { Copy, Lock, MapPinned, Plus, Printer, Radio, Repeat, SearchX, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
@@ -9,13 +9,15 @@ import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { BackupReminder } from '../cluster/BackupWarnings';
-import { api, useNow, useQuery, useStaff, type Hunt } from '../data';
+import { useNow, useQuery, useStaff, type Hunt } from '../data';
 import { readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
-import { AddressWarning, ConfirmAction, Loaded, Menu, Page, PhaseChip, SearchBox, toast } from '../ui';
+import { AddressWarning, Loaded, Menu, Page, PhaseChip, SearchBox } from '../ui';
+import { DuplicateDialog } from './Duplicate';
 import './hunts.css';
 import { RunAgainDialog } from './RunAgain';
+import { DeleteHunt, Trash } from './Trash';
 
 const order: Phase[] = ['running', 'paused', 'upcoming', 'draft', 'over'];
 const SHOWN_AT_ONCE = 60;
@@ -36,7 +38,10 @@ export default function HuntsPage() {
   );
   return (
     <Page title={text.title} actions={create}>
-      <Loaded query={query}>{(hunts) => (hunts.length === 0 ? <Welcome /> : <List hunts={hunts} />)}</Loaded>
+      <Loaded query={query}>
+        {(hunts) => (hunts.length > 0 ? <List hunts={hunts} /> : !staff.hunt && <Welcome />)}
+      </Loaded>
+      {query.data && <Trash />}
       {staff.role === 'admin' && query.data && <BackupReminder />}
     </Page>
   );
@@ -77,6 +82,7 @@ function List({ hunts }: { hunts: Hunt[] }) {
   const [limit, setLimit] = useState(SHOWN_AT_ONCE);
   const [deleting, setDeleting] = useState<Hunt>();
   const [repeating, setRepeating] = useState<Hunt>();
+  const [copying, setCopying] = useState<Hunt>();
   const rank = (hunt: Hunt) => order.indexOf(phaseOf(hunt, now));
   const found = groupRuns(
     hunts
@@ -94,11 +100,19 @@ function List({ hunts }: { hunts: Hunt[] }) {
       {found.length === 0 && <Empty icon={SearchX} title={text.noMatch} />}
       <ul className="plain hunt-cards">
         {found.slice(0, limit).map((runs) => (
-          <Card key={runs[0]!.id} runs={runs} now={now} onRunAgain={setRepeating} onDelete={setDeleting} />
+          <Card
+            key={runs[0]!.id}
+            runs={runs}
+            now={now}
+            onRunAgain={setRepeating}
+            onDuplicate={setCopying}
+            onDelete={setDeleting}
+          />
         ))}
       </ul>
       {found.length > limit && <Button onClick={() => setLimit(limit + SHOWN_AT_ONCE)}>{text.more}</Button>}
       {repeating && <RunAgainDialog hunt={repeating} onClose={() => setRepeating(undefined)} />}
+      {copying && <DuplicateDialog hunt={copying} onClose={() => setCopying(undefined)} />}
       {deleting && <DeleteHunt hunt={deleting} onClose={() => setDeleting(undefined)} />}
     </>
   );
@@ -125,17 +139,21 @@ function groupRuns(hunts: Hunt[]): Hunt[][] {
 
 interface Actions {
   onRunAgain: (hunt: Hunt) => void;
+  onDuplicate: (hunt: Hunt) => void;
   onDelete: (hunt: Hunt) => void;
 }
 
-function HuntMenu({ hunt, name, onRunAgain, onDelete }: Actions & { hunt: Hunt; name: string }) {
+function HuntMenu({ hunt, name, onRunAgain, onDuplicate, onDelete }: Actions & { hunt: Hunt; name: string }) {
   const staff = useStaff();
   const items = sectionsOf(staff, hunt).ofHunt.map((section) => ({
     label: frame.sections[section],
     icon: icons[section],
     onSelect: () => navigate(`h/${hunt.id}/${section}`),
   }));
-  if (!staff.hunt) items.push({ label: text.runs.action, icon: Repeat, onSelect: () => onRunAgain(hunt) });
+  if (!staff.hunt) {
+    items.push({ label: text.runs.action, icon: Repeat, onSelect: () => onRunAgain(hunt) });
+    items.push({ label: text.duplicate.action, icon: Copy, onSelect: () => onDuplicate(hunt) });
+  }
   return (
     <Menu
       label={text.actions({ hunt: name })}
@@ -181,27 +199,5 @@ function Card({ runs, now, ...actions }: Actions & { runs: Hunt[]; now: number }
         </ul>
       )}
     </li>
-  );
-}
-
-function DeleteHunt({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
-  async function submit() {
-    await api.DELETE('/v1/hunts/{hunt}', { params: { path: { hunt: hunt.id } } });
-    toast(text.delete.done({ hunt: hunt.title }));
-  }
-  return (
-    <ConfirmAction
-      danger
-      title={text.delete.title({ hunt: hunt.title })}
-      action={text.delete.action}
-      phrase={hunt.id}
-      onSubmit={submit}
-      onClose={onClose}
-    >
-      <p>{text.delete.help}</p>
-      <p>
-        <Link to={`h/${hunt.id}/results`}>{text.delete.export}</Link>
-      </p>
-    </ConfirmAction>
   );
 }

@@ -1,0 +1,49 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+)
+
+// NewCopy describes an independent copy of a hunt.
+type NewCopy struct {
+	ID    fsm.HuntID // by default the id of the source, with a suffix that follows from Key
+	Title string     // by default that of the source
+	Key   string     // idempotency key
+}
+
+// CreateCopy adds a draft with the document of source and new codes. Unlike a run, it begins a series of its own.
+// Repeating the call with the same key returns created false. It copies no files.
+func (c *Catalog) CreateCopy(
+	ctx context.Context, act audit.Act, source *Hunt, in NewCopy,
+) (h *Hunt, created bool, _ error) {
+	doc, err := document.ParseStored(source.JSON)
+	if err != nil {
+		return nil, false, err
+	}
+	doc.ID = cmp.Or(in.ID, copyID(source.ID, in.Key))
+	doc.Title = cmp.Or(in.Title, doc.Title)
+	doc.State = "draft"
+	doc.RemoveCodes()
+
+	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
+	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
+	h, created, err = c.Create(ctx, act, doc.JSON())
+	if err == nil && h.Series() == source.Series() {
+		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s already exists: choose another id for the copy", h.ID)
+	}
+	return h, created, err
+}
+
+// copyID returns an id such as city-3fa91c, which is the same for every attempt with one key.
+func copyID(source fsm.HuntID, key string) fsm.HuntID {
+	sum := sha256.Sum256([]byte(key))
+	suffix := fsm.HuntID("-" + hex.EncodeToString(sum[:3]))
+	return source[:min(len(source), fsm.MaxID-len(suffix))] + suffix
+}

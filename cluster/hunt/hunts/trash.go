@@ -1,0 +1,98 @@
+package hunts
+
+import (
+	"context"
+	"iter"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Trashed describes a hunt in the trash.
+type Trashed struct {
+	ID        fsm.HuntID
+	Title     string
+	Run       int // 0 for a first run
+	TrashedAt fsm.Time
+	DeleteAt  fsm.Time
+}
+
+func describeTrashed(st *controller.State, entry *controller.Hunt, title string) Trashed {
+	return Trashed{
+		ID:        entry.ID,
+		Title:     title,
+		Run:       entry.Run.Number,
+		TrashedAt: entry.Trashed,
+		DeleteAt:  st.TrashExpiry(entry),
+	}
+}
+
+// Trash moves the hunt to the trash; see controller.TrashHunt. Repeating it has no effect. It needs
+// permission.Organize.
+func (s *Service) Trash(ctx context.Context, session *access.Session) (Trashed, error) {
+	if err := session.Require(permission.Organize); err != nil {
+		return Trashed{}, err
+	}
+	h, err := s.catalog.Trash(ctx, session.Act(), session.Hunt(), false)
+	if err != nil {
+		return Trashed{}, err
+	}
+	return describeTrashed(s.meta.State(), &h.Hunt, h.Summary.Title), nil
+}
+
+// Untrash takes the hunt out of the trash. Repeating it has no effect. It needs permission.Organize.
+func (s *Service) Untrash(ctx context.Context, session *access.Session) (*View, error) {
+	if err := session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
+	h, err := s.catalog.Trash(ctx, session.Act(), session.Hunt(), true)
+	if err != nil {
+		return nil, err
+	}
+	return s.fullView(session, h), nil
+}
+
+// ListTrash returns up to limit of the caller's hunts in the trash, with ids greater than after, and whether more
+// follow. It needs permission.Create.
+func (s *Service) ListTrash(
+	ctx context.Context, session *access.Session, after fsm.HuntID, limit int,
+) (page []Trashed, more bool, _ error) {
+	if err := session.Require(permission.Create); err != nil {
+		return nil, false, err
+	}
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+
+	st := s.meta.State()
+	for entry := range trashOf(session.Who(), st, after) {
+		// Reading the titles of large documents can use up the caller's quota, and the page then ends early.
+		if len(page) == limit || len(page) > 0 && admission.Debt(ctx) > 0 {
+			return page, true, nil
+		}
+
+		title := string(entry.ID) // a hunt with an unreadable document can still be deleted
+		if sum, err := s.catalog.Summary(ctx, st, entry); err == nil {
+			title = sum.Title
+		} else if ctx.Err() != nil {
+			return nil, false, errListTimeout
+		}
+		page = append(page, describeTrashed(st, &entry, title))
+	}
+	return page, false, nil
+}
+
+// trashOf yields the hunts in the trash that a caller organizes, without visiting those of other organizers.
+func trashOf(who *access.Principal, st *controller.State, after fsm.HuntID) iter.Seq[controller.Hunt] {
+	if who.Can(permission.Organize, "", "") { // an admin, or an organizer of all hunts
+		return st.TrashAfter(after)
+	}
+	return func(yield func(controller.Hunt) bool) {
+		if h, _ := st.Hunt(who.Hunt.ID); h.InTrash() && h.ID > after {
+			yield(h)
+		}
+	}
+}

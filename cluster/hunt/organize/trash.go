@@ -1,0 +1,44 @@
+package organize
+
+import (
+	"context"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+)
+
+// trashStep is the most hunts that one call of EmptyTrash deletes.
+const trashStep = 16
+
+// EmptyTrash deletes the hunts whose time in the trash is over, if this node leads the controller. The next call
+// retries what fails.
+func (s *Privacy) EmptyTrash(ctx context.Context) {
+	// A deletion cannot be undone, so it must not follow from a clock that is briefly ahead. Followers observe the
+	// clock too, so that a new leader need not wait.
+	s.mu.Lock()
+	s.clock.observe(s.meta.Now())
+	now := s.clock.now(maxConfirmation)
+	s.mu.Unlock()
+	if !s.meta.Leads() {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	defer cancel()
+	for _, entry := range s.meta.State().ExpiredTrash(now, trashStep) {
+		act := audit.Act{
+			Key:    audit.Key{At: now, ID: ulid.Make().String()},
+			Actor:  audit.Actor{Role: audit.RoleNode},
+			Hunt:   fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
+			Detail: "trash",
+		}
+		err := s.catalog.DeleteExpired(ctx, act, &entry)
+		if restored := fsm.KindOf(err) == fsm.PreconditionFailed; err != nil && !restored {
+			s.log.Warn("failed to delete a hunt from the trash; will retry", "hunt", entry.ID, "err", err)
+			return
+		}
+	}
+}

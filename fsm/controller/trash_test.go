@@ -1,0 +1,89 @@
+package controller
+
+import (
+	"crypto/sha256"
+	"slices"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
+
+var week = fsm.Time(TrashPeriod.Microseconds())
+
+// withHunts returns a machine with one hunt in each state, which is also its id.
+func withHunts(t *testing.T) *Machine {
+	m := bootstrapped(t)
+	for _, state := range []string{"draft", "open", "paused", "closed"} {
+		doc := []byte(state)
+		hash := sha256.Sum256(doc)
+		apply(t, m, &PutChunk{Hash: hash, Total: len(doc), Data: doc})
+		if res := apply(t, m, &CreateHunt{Now: 10, Hunt: fsm.HuntID(state), Hash: hash, State: state}); res.Err != nil {
+			t.Fatal(res.Err)
+		}
+	}
+	return m
+}
+
+func trashCommand(m *Machine, id fsm.HuntID, now fsm.Time, undo bool) *TrashHunt {
+	h := sorted.Get(m.State().hunts, id)
+	return &TrashHunt{now, fsm.HuntRef{ID: id, Incarnation: h.Incarnation}, h.Version, undo}
+}
+
+func TestTrashKeepsTheState(t *testing.T) {
+	m := withHunts(t)
+	for id, pauses := range map[fsm.HuntID]fsm.Pauses{
+		"draft": nil, "open": {{From: 20, Until: 30}}, "paused": {{From: 10, Until: fsm.Never}}, "closed": nil,
+	} {
+		trash := trashCommand(m, id, 20, false)
+		h := apply(t, m, trash).Hunt
+		if !h.InTrash() || h.State == "open" {
+			t.Errorf("in the trash: %+v", h)
+		}
+		for _, c := range []Command{
+			&SetHuntState{Now: 25, Hunt: id, State: "open"},
+			&CreateHunt{Now: 25, Hunt: id, Hash: h.Hash, State: "open"},
+		} {
+			if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Conflict {
+				t.Errorf("%T in the trash: %+v", c, res)
+			}
+		}
+
+		h = apply(t, m, trashCommand(m, id, 30, true)).Hunt
+		if h.InTrash() || h.State != string(id) || !slices.Equal(h.Pauses, pauses) {
+			t.Errorf("restored: %+v", h)
+		}
+
+		// Both were sent while the hunt was in the trash, and arrive late.
+		for _, c := range []Command{trash, &DeleteHunt{Now: 40, Hunt: id, IfTrashed: 20}} {
+			if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.PreconditionFailed {
+				t.Errorf("a late %T: %+v", c, res)
+			}
+		}
+	}
+}
+
+func TestTrashExpires(t *testing.T) {
+	m := withHunts(t)
+	apply(t, m, trashCommand(m, "open", 20, false))
+	apply(t, m, trashCommand(m, "closed", 300, false))
+	s := *reopen(t, m).State()
+	expect := func(now fsm.Time, limit int, want ...fsm.HuntID) {
+		t.Helper()
+		var got []fsm.HuntID
+		for _, h := range s.ExpiredTrash(now, limit) {
+			got = append(got, h.ID)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("at %d, %v have expired, want %v", now, got, want)
+		}
+	}
+	expect(week+19, 9)
+	expect(week+20, 9, "open")
+	expect(week+300, 9, "open", "closed")
+	expect(week+300, 1, "open")
+
+	s.backups.Origin.Restored = 1000
+	expect(week+999, 9)
+	expect(week+1000, 9, "open", "closed")
+}

@@ -1,0 +1,29 @@
+import { useState } from 'preact/compat';
+import { hunts } from '../../i18n/console';
+import { Field } from '../../ui/Field';
+import { navigate } from '../../ui/router';
+import { api, body, LONG_TIMEOUT, withTimeout, type Hunt } from '../data';
+import { FormDialog, toast } from '../ui';
+
+const text = hunts.duplicate;
+
+export function DuplicateDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
+  const [title, setTitle] = useState(text.copyOf({ hunt: hunt.title }));
+  async function create(key: string) {
+    const copy = await body(
+      api.POST('/v1/hunts/{hunt}/copies', {
+        params: { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } },
+        body: { title: title.trim() },
+        ...withTimeout(LONG_TIMEOUT),
+      }),
+    );
+    toast(text.created({ hunt: copy.title }));
+    navigate(`h/${copy.id}`);
+  }
+  return (
+    <FormDialog title={text.title({ hunt: hunt.title })} action={text.action} onSubmit={create} onClose={onClose}>
+      <p>{text.help}</p>
+      <Field label={text.name} value={title} onChange={setTitle} />
+    </FormDialog>
+  );
+}
