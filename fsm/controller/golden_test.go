@@ -95,7 +95,7 @@ func goldenCommands() []Command {
 		&RecordUpgradeWait{1, 2},
 		&SetReplicas{5},
 		&SetSite{Site{"https://a.example", true}, Site{"https://b.example", true}},
-		&SetListings{[]HuntListing{{9, hash, Listing{true, []byte("title")}}}},
+		&SetListings{[]HuntListing{{9, hash, Listing{Public: true, Title: []byte("title")}}}},
 		&TrashHunt{now, fsm.HuntRef{ID: "h", Incarnation: 9}, 3, true},
 		&RemoveWebhook{"w1"},
 		&BeginRotation{generation},

@@ -65,8 +65,8 @@ const (
 // NextHunt returns the incarnation of the next hunt.
 func (s *State) NextHunt() fsm.Incarnation { return s.meta.NextHunt }
 
-// Upcoming returns, by partition, the number of tenants with a hunt there that is likely to be played soon: it is
-// not closed, and was created, opened or paused within a day of now. Many hunts are never closed, so the state alone
+// Upcoming returns, by partition, the number of tenants with a hunt there that is likely to be played soon. Such a
+// hunt is not closed, and its expectedPlay is within a day of now. Many hunts are never closed, so the state alone
 // would say little. It counts tenants so that one organizer cannot make a partition look busy, and considers only
 // the latest maxHomeVisits hunts.
 func (s *State) Upcoming(now fsm.Time) []int {
@@ -90,8 +90,9 @@ func (s *State) Upcoming(now fsm.Time) []int {
 	return counts
 }
 
-// expectedPlay returns the time around which a hunt that is not closed is most likely to be played.
-func (h *Hunt) expectedPlay() fsm.Time { return h.Transitioned }
+// expectedPlay returns the time around which a hunt that is not closed is most likely to be played: its scheduled
+// start, or when it was last created, opened or paused if that is later.
+func (h *Hunt) expectedPlay() fsm.Time { return max(h.Transitioned, h.Listing.Starts) }
 
 // expectedPlayKey returns the key of a hunt in huntsByExpectedPlay.
 func expectedPlayKey(h *Hunt) string {

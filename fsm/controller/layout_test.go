@@ -108,7 +108,13 @@ func TestUpcoming(t *testing.T) {
 		h.place("", now-upcomingSpan, 3)
 	}
 
-	if got := h.m.State().Upcoming(now); !slices.Equal(got, []int{0, 0, 1, 3}) {
+	// Of these, which were all created long ago, only the second starts soon.
+	for _, starts := range []fsm.Time{now - 2*upcomingSpan, now + upcomingSpan, now + upcomingSpan + 1} {
+		listing := Listing{Title: []byte("t"), Starts: starts}
+		h.createWith(CreateHunt{Now: 1, Homes: []fsm.PartitionID{1}, Listing: listing})
+	}
+
+	if got := h.m.State().Upcoming(now); !slices.Equal(got, []int{0, 1, 1, 3}) {
 		t.Errorf("upcoming by partition: %v", got)
 	}
 }

@@ -23,6 +23,8 @@ const (
 type Listing struct {
 	Public bool   `cbor:"1,keyasint,omitempty"` // the document's setting
 	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document, and so never empty
+	// Starts is the scheduled start, or 0. It decides no list, but where new hunts go; see State.Upcoming.
+	Starts fsm.Time `cbor:"230,keyasint,omitempty"`
 }
 
 // Known reports whether l has been filled in.
@@ -30,7 +32,7 @@ func (l Listing) Known() bool { return len(l.Title) > 0 }
 
 func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle && (l.Known() || !l.Public) }
 
-func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title)} }
+func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title), l.Starts} }
 
 var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
 

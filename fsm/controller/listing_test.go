@@ -15,7 +15,7 @@ func TestListings(t *testing.T) {
 	data := []byte("one document for all")
 	hash := sha256.Sum256(data)
 	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
-	public, private := Listing{true, []byte("x")}, Listing{false, []byte("y")}
+	public, private := Listing{Public: true, Title: []byte("x")}, Listing{Title: []byte("y")}
 	for _, c := range []*CreateHunt{{Hunt: "b", Listing: public}, {Hunt: "c", Listing: private}, {Hunt: "a"}} {
 		c.Now, c.Hash, c.State = 2, hash, "open"
 		apply(t, m, c)

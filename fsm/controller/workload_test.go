@@ -204,7 +204,7 @@ func (r *random) huntCommand(s *State) Command {
 		h.Backup = fmt.Sprint("b", r.n(2))
 		return &RestoreHunt{h}
 	case 4:
-		return &SetListings{[]HuntListing{{h.Incarnation, h.Hash, Listing{r.often(2), []byte("title")}}}}
+		return &SetListings{[]HuntListing{{h.Incarnation, h.Hash, Listing{r.often(2), []byte("title"), r.now}}}}
 	case 5:
 		return &TrashHunt{Now: r.now, Hunt: ref, IfVersion: h.Version, Undo: r.often(2)}
 	default:

@@ -62,7 +62,7 @@ func (c *Catalog) create(
 			RunOf:     run.hunt,
 			RunKey:    run.key,
 			HasPrizes: len(doc.Prizes) > 0,
-			Listing:   c.listing(doc.DisplayTitle(), doc.Public),
+			Listing:   c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
 		}
 	})
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *Catalog) Put(
 			IfVersion:   ifVersion,
 			Hash:        hash,
 			HasPrizes:   len(doc.Prizes) > 0,
-			Listing:     c.listing(doc.DisplayTitle(), doc.Public),
+			Listing:     c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
 			IfOtherRuns: otherRuns,
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 )
 
@@ -29,11 +30,12 @@ func searchedTitle(title string) string {
 }
 
 // listing returns the controller.Listing of a document, which is zero until the cluster's feature level allows one.
-func (c *Catalog) listing(title string, public bool) controller.Listing {
+func (c *Catalog) listing(title string, public bool, starts fsm.Time) controller.Listing {
 	if c.meta.State().Level() < controller.ListingLevel {
 		return controller.Listing{}
 	}
-	return controller.Listing{Public: public, Title: c.cipher.Seal(titlePurpose, []byte(searchedTitle(title)))}
+	sealed := c.cipher.Seal(titlePurpose, []byte(searchedTitle(title)))
+	return controller.Listing{Public: public, Title: sealed, Starts: starts}
 }
 
 // Matches reports whether a hunt's id or title contains text, which must be in lower case. It charges the caller, and
@@ -75,7 +77,7 @@ func (c *Catalog) fillListings(ctx context.Context, st *controller.State) {
 		cmd.Hunts = append(cmd.Hunts, controller.HuntListing{
 			Hunt:    entry.Incarnation,
 			Hash:    entry.Hash,
-			Listing: c.listing(sum.Title, sum.Public),
+			Listing: c.listing(sum.Title, sum.Public, sum.StartsAt),
 		})
 		if len(cmd.Hunts) == maxFilledListings || time.Since(began) > fillTime {
 			break

@@ -40,7 +40,7 @@ func TestHotHunts(t *testing.T) {
 		}
 	}
 	c.addNodes(5)
-	c.settle()
+	c.spread("six nodes")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

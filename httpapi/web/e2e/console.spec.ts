@@ -61,6 +61,32 @@ test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
   await expect(page).toHaveURL(`${cluster.url}/admin/h/mine/inbox`);
 });
 
+test('the cluster page names a busy hunt and its owner', async ({ cluster, organizer }) => {
+  const { token } = await cluster.api<Schemas['TokenCreated']>('POST', '/tokens', { role: 'organizer' });
+  const headers = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' };
+  await fetch(`${cluster.url}/v1/hunts`, { method: 'POST', headers, body: JSON.stringify({ id: 'lively', clues }) });
+  await cluster.api('POST', '/hunts/lively/teams', { id: 'red', name: 'Red' });
+  const desktop = await organizer('/cluster', { token: cluster.adminToken });
+
+  let playing = true;
+  const play = async () => {
+    while (playing) {
+      await Promise.all([cluster.api('GET', '/hunts/lively/teams/red'), new Promise((done) => setTimeout(done, 50))]);
+    }
+  };
+  const players = Promise.all([play(), play()]);
+  try {
+    await expect(desktop.page.getByRole('table', { name: 'Busiest hunts' })).toContainText('lively', {
+      timeout: 30_000,
+    });
+    await expect(desktop.page.getByRole('table', { name: 'Busiest owners' })).toBeVisible();
+    await desktop.audit('console-busiest');
+  } finally {
+    playing = false;
+    await players;
+  }
+});
+
 test('teams are pasted, found, printed, adjusted and deleted', async ({ cluster, organizer }) => {
   await cluster.api('POST', '/hunts', { id: 'school', title: 'School', clues });
   const desktop = await organizer('/h/school/teams');
