@@ -74,7 +74,7 @@ test('the cluster page names a busy hunt and its owner', async ({ cluster, organ
       await Promise.all([cluster.api('GET', '/hunts/lively/teams/red'), new Promise((done) => setTimeout(done, 50))]);
     }
   };
-  const players = Promise.all([play(), play()]);
+  const players = Promise.all(Array.from({ length: 4 }, play));
   try {
     await expect(desktop.page.getByRole('table', { name: 'Busiest hunts' })).toContainText('lively', {
       timeout: 30_000,

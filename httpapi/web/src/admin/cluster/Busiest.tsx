@@ -16,7 +16,7 @@ interface Props {
 export function Busiest({ title, column, list, name }: Props) {
   if (!list?.length) return null;
   const columns: Column<Entry>[] = [
-    { header: column, cell: ({ id }) => <strong>{id}</strong> },
+    { header: column, cell: ({ id }) => <strong className="cluster-busiest-id">{id}</strong> },
     { header: text.nodes, cell: ({ nodes }) => nodes.map(name).sort().join(', ') },
     { header: text.busiest.label, optional: true, cell: (entry) => <code>{entry.metric_label}</code> },
     { header: text.busiest.rate, kind: 'number', cell: (entry) => format.number(entry.operations_per_second) },
