@@ -66,6 +66,9 @@ type Config struct {
 	// NodeTimeout and ReassignAfter apply when a cluster is bootstrapped; zero selects the default.
 	// In an existing cluster, a nonzero value that differs only causes a warning.
 	NodeTimeout, ReassignAfter time.Duration
+	// UnloadAfter is the time without requests after which a small hunt leaves memory, in the partitions that this
+	// node leads. Zero means never.
+	UnloadAfter time.Duration
 
 	// Attach is called once, early in Open, with the node's engine, and returns the
 	// application's hooks. The engine must not be used before Attach returns.

@@ -27,6 +27,7 @@ type Gauges struct {
 	Nodes             map[string]int // members by state, with a key for each of NodeStates
 	ClockOffset       time.Duration  // how far this node's clock is ahead of the controller leader's
 	HuntsAhead        int            // hunts whose log time in a local replica is ahead of the clock
+	HuntsLoaded       int            // hunts that a local replica has in memory
 	Messages, Bytes   uint64         // sent to other nodes since startup
 	Writes            uint64         // socket writes since startup
 	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
@@ -64,6 +65,7 @@ func (n *Node) Gauges() Gauges {
 	}
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.HuntsAhead = len(n.logTimes.hunts())
+	g.HuntsLoaded = n.replicas.LoadedHunts()
 	g.Messages, g.Bytes = n.link.Sent()
 	g.Writes = n.link.Writes()
 	g.Certificate = n.certs.Expires()

@@ -174,6 +174,7 @@ func (n *Node) buildDataPlane() (err error) {
 		Log:      n.log,
 		Objects:  n.conf.Objects,
 	})
+	n.replicas.Files = n.blobs
 	return err
 }
 
@@ -263,6 +264,7 @@ func (n *Node) buildControlPlane() {
 func (n *Node) warnings() []heartbeat.Warning {
 	warnings := append(n.logTimes.warnings(), n.foreign.Warnings()...)
 	warnings = append(warnings, n.backups.Warnings()...)
+	warnings = append(warnings, n.replicas.Warnings()...)
 	if n.hooks.LacksMemory() {
 		warnings = append(warnings, heartbeat.Warning{
 			Code:    "memory_low",

@@ -17,6 +17,9 @@ type Work = time.Duration
 // RequestWork is the work of an ordinary request, and the unit of every rate limit.
 const RequestWork Work = 150 * time.Microsecond
 
+// StepWork is the work of one of the steps that a state machine counts; see partition.Result.Steps.
+const StepWork Work = 50 * time.Nanosecond
+
 // includedWork is the part of RequestWork that pays for the sizes of a request. The rest pays for what every
 // request needs, such as routing, the check of its token and a read barrier.
 const includedWork = RequestWork / 3

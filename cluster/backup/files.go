@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -36,12 +37,29 @@ type reference struct {
 // that grows with the data, by about 250 bytes per reference.
 type fileSet map[[sha256.Size]byte][]reference
 
-func (j *job) addFiles(parent context.Context) error {
+// isState reports whether a file holds the state of an unloaded hunt.
+func isState(refs []reference) bool {
+	return slices.ContainsFunc(refs, func(ref reference) bool { return ref.Owner == partition.StateOwner })
+}
+
+// addFiles adds the state files first. A hunt may be loaded at any time, and its file is then kept only for minutes.
+func (j *job) addFiles(ctx context.Context) error {
+	if err := j.addFilesOfKind(ctx, true); err != nil {
+		return err
+	}
+	return j.addFilesOfKind(ctx, false)
+}
+
+// addFilesOfKind adds either the state files or the uploads.
+func (j *job) addFilesOfKind(parent context.Context, state bool) error {
 	workers, ctx := errgroup.WithContext(parent)
 	workers.SetLimit(fileWorkers)
 	for hash, refs := range j.files {
 		if ctx.Err() != nil {
 			break
+		}
+		if isState(refs) != state {
+			continue
 		}
 		workers.Go(func() error {
 			if err := retry(ctx, func() error { return j.addFile(ctx, refs) }); err != nil {
@@ -103,6 +121,12 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 			return fsm.Errorf(fsm.Unavailable, "check whether it was deleted: %v", err)
 		}
 		lost = resp.Exists
+	}
+
+	// An archive can do without a deleted upload. Without this file it would lack a whole hunt that still exists.
+	if !lost && isState(refs) {
+		return fsm.Errorf(fsm.Conflict,
+			"the hunt was loaded during the backup, and its earlier state has been deleted since; try again")
 	}
 
 	j.mu.Lock()

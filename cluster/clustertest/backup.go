@@ -17,6 +17,8 @@ type Archive struct {
 	Partitions     [][]byte // snapshots
 	Files, Missing []string // ids
 	Abandoned      int      // sections
+
+	states [][]byte // the files of unloaded hunts
 }
 
 // ReadArchive reads a whole backup, and so verifies its checksums.
@@ -43,6 +45,9 @@ func ReadArchive(archive []byte, identities ...backup.Identity) (*Archive, error
 			a.Partitions = append(a.Partitions, content)
 		case section.Kind == backup.File:
 			a.Files = append(a.Files, MediaID(content))
+			if bytes.HasPrefix(content, []byte("cairn hunt ")) {
+				a.states = append(a.states, content)
+			}
 		case section.Kind == backup.MissingFile:
 			a.Missing = append(a.Missing, fmt.Sprintf("%x", section.Hash))
 		}
@@ -56,7 +61,7 @@ var storedKey = regexp.MustCompile(`[\x04-\x20]c\d+-\d+`)
 // Keys returns the idempotency keys of the workload's submissions. It searches the bytes, so that
 // the check does not rely on the code that restores them.
 func (a *Archive) Keys() (keys []string) {
-	for _, snapshot := range a.Partitions {
+	for _, snapshot := range slices.Concat(a.Partitions, a.states) {
 		for _, match := range storedKey.FindAll(snapshot, -1) {
 			if length := int(match[0]); length < len(match) {
 				keys = append(keys, string(match[1:1+length]))

@@ -49,7 +49,7 @@ var layoutMutants = []Mutant{
 	{
 		"snapshot-no-layout", "a snapshot omits the layouts of hunts",
 		[]Change{{
-			"fsm/partition/snapshot.go", "		fh.layout = h.layout\n", `		fh.layout = h.layout
+			"fsm/partition/snapshot.go", "	fh.layout = h.layout\n", `	fh.layout = h.layout
 		if mutant.On("snapshot-no-layout") {
 			fh.layout = fsm.Layout{}
 		}
@@ -59,7 +59,7 @@ var layoutMutants = []Mutant{
 	{
 		"snapshot-no-pins", "a snapshot omits the pinned hashes",
 		[]Change{{
-			"fsm/partition/snapshot.go", "		fh.layout = h.layout\n", `		fh.layout = h.layout
+			"fsm/partition/snapshot.go", "	fh.layout = h.layout\n", `	fh.layout = h.layout
 		if mutant.On("snapshot-no-pins") {
 			fh.layout.Pinned = nil
 		}

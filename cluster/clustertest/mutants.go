@@ -204,7 +204,7 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 		tx.journal.replaced = old.log
 	}
 `},
-			{"fsm/partition/snapshot.go", "				fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})\n", `				fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})
+			{"fsm/partition/snapshot.go", "			fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})\n", `			fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})
 				if len(j.replaced) >= len(j.log) && mutant.On("keeps-erased") {
 					fh.teams[len(fh.teams)-1].log = j.replaced
 				}
@@ -353,7 +353,7 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 			},
 		},
 	},
-})
+}, unloadMutants)
 
 const mutantFast = `package raftgroup
 

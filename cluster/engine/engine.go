@@ -185,7 +185,7 @@ type Replica interface {
 	// View calls f while no entry is being applied. f must not retain the machine.
 	View(f func(*partition.Machine))
 	// Propose commits a command as it is, without admission, routing or
-	// Hooks.Prepare. A rejection by the state machine is in the result.
+	// Hooks.Prepare. It loads the hunt if necessary. A rejection by the state machine is in the result.
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
 }
 
@@ -206,13 +206,17 @@ type Hooks interface {
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
 	// Query evaluates a query, in one or more calls of view. The work that it spends, by admission.Spend, is
-	// charged to the caller of Engine.Read or Engine.Scatter.
+	// charged to the caller of Engine.Read or Engine.Scatter. If it returns a partition.UnloadedError, the
+	// engine loads that hunt and calls it again.
 	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
 	// Aggregate serves a call of Engine.Aggregate. ctx also ends when the node stops leading.
 	Aggregate(ctx context.Context, request []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are
 	// none. Salvage uses them when the entry that installed the hunt is lost.
 	Rules(h fsm.HuntRef) []byte
+	// NextWork returns when Maintain will next have work for a loaded hunt of m if nothing changes, or fsm.Never.
+	// An unloaded hunt is loaded again at that time. It must not block or retain the machine.
+	NextWork(m *partition.Machine, h fsm.HuntRef) fsm.Time
 	// Maintain is called every few seconds to finish interrupted work. Its calls are sequential.
 	Maintain(ctx context.Context)
 	// LacksMemory reports whether the hunts in play need more memory than the node has. It must not block.

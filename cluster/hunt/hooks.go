@@ -174,6 +174,20 @@ func (k *hooks) Rules(ref fsm.HuntRef) []byte {
 	return h.Rules
 }
 
+// NextWork implements engine.Hooks. Periodic work that reads local replicas does not see an unloaded hunt, so each
+// kind of it must be accounted for here.
+func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
+	now := k.meta.Now()
+	st := k.meta.State()
+
+	// A deletion, a restore or an edit is under way.
+	entry, ok := st.Hunt(ref.ID)
+	if !ok || entry.Restoring || catalog.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
+		return now
+	}
+	return game.NewReader(m, ref).NextWork(now, st.Backups().Origin.Restored)
+}
+
 // Maintain implements engine.Hooks.
 func (k *hooks) Maintain(ctx context.Context) {
 	for _, maintain := range k.maintenance {

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/partition"
 	"cairn/store/blob"
 )
 
@@ -45,7 +46,11 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 			if h.Hunt.ID != id || !c.current(h.Hunt) {
 				continue
 			}
-			b.States = append(b.States, p.hunt)
+			state, err := c.stateOf(p, h)
+			if err != nil {
+				return nil, nil, err
+			}
+			b.States = append(b.States, state)
 			for _, ref := range h.Blobs {
 				if ref.Expires == 0 {
 					b.Blobs = append(b.Blobs, ref)
@@ -57,4 +62,17 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 
 	b.ReadFiles = func(write func(blob.Hash, io.Reader) error) error { return c.readFiles(ctx, write) }
 	return b, c.summary(), nil
+}
+
+// stateOf returns a partition's state of Source.hunt, which is in a file if the hunt was unloaded.
+func (c *contents) stateOf(p archivedPartition, h partition.HuntContents) (partition.Hunt, error) {
+	if h.State == nil {
+		return p.hunt, nil
+	}
+	content := c.stateFiles[h.State.Hash]
+	if content == nil {
+		return nil, fsm.Errorf(fsm.NotFound,
+			"the state of hunt %s was already lost when this backup was taken; use an earlier one", h.Hunt.ID)
+	}
+	return partition.ReadStateFile(c.source.Game, h.Hunt, content)
 }

@@ -24,6 +24,7 @@ var levels = [...]string{
 		"an address and an address search that an admin sets, " +
 		"prizes by rank, by staff and after a judge's decision, limits of wins per address, undone collections, " +
 		"the times of restores, categories, clues that break no tie, the ranking by release time, " +
+		"unloaded hunts, " +
 		"an order without rounds, quiz questions, forgiving answers, the times of joining, and the reset of all play",
 }
 

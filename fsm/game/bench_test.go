@@ -2,7 +2,11 @@ package game
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
 )
 
 // BenchmarkApply applies batches of new submissions, three wrong ones for each
@@ -44,4 +48,59 @@ func entriesOf(size, teams, rounds int) [][]byte {
 		}
 	}
 	return append(out, entry.Bytes())
+}
+
+// BenchmarkIdleHunt reports the memory of a played hunt with 20 clues, 8 teams and 200 guesses, loaded and unloaded.
+func BenchmarkIdleHunt(b *testing.B) {
+	const hunts, teams, guesses = 1_000, 8, 25
+	twenty := tenClues()
+	for i, clue := range twenty.Clues {
+		clue.ID = fsm.ClueID(fmt.Sprint("clue-", 10+i))
+		twenty.Clues = append(twenty.Clues, clue)
+	}
+	encoded := twenty.Encode()
+	heap := func() float64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&stats)
+		return float64(stats.HeapAlloc)
+	}
+
+	for b.Loop() {
+		m := newMachine()
+		run := func(ref fsm.HuntRef, ops ...operation) {
+			var entry batch
+			for _, op := range ops {
+				op.Header().Hunt, op.Header().Incarnation = ref.ID, ref.Incarnation
+				entry.Add(epoch, op)
+			}
+			apply(b, m, &entry)
+		}
+		ref := func(n int) fsm.HuntRef {
+			return fsm.HuntRef{ID: fsm.HuntID(fmt.Sprint("a-school-hunt-", n)), Incarnation: 1}
+		}
+		run(fsm.HuntRef{}, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+		empty := heap()
+
+		for n := range hunts {
+			ops := []operation{partition.InstallHunt("", 0, 1, fsm.Layout{Small: true}, encoded)}
+			for i := range teams {
+				ops = append(ops, &CreateTeam{Envelope: to(benchTeam(i), "k"), Name: "A team of some name"})
+				for g := range guesses {
+					ops = append(ops, benchSubmit(i, g))
+				}
+			}
+			run(ref(n), ops...)
+		}
+		b.ReportMetric((heap()-empty)/hunts, "B/loaded")
+
+		for n := range hunts {
+			file, _ := m.StateFile(ref(n))
+			run(ref(n), partition.Unload(ref(n), file, epoch))
+			b.ReportMetric(float64(file.Size), "B/file")
+		}
+		b.ReportMetric((heap()-empty)/hunts, "B/unloaded")
+		runtime.KeepAlive(m)
+	}
 }

@@ -77,7 +77,8 @@ func (q *Query) Evaluate(m *partition.Machine) ([]byte, error) {
 }
 
 // Reader returns a reader with the query's scope. It returns NotFound for a deleted incarnation: the
-// caller's catalog is behind, and an empty result would be wrong.
+// caller's catalog is behind, and an empty result would be wrong. So it would be for an unloaded hunt, for which
+// the error is a partition.UnloadedError.
 func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	ref := q.Scope.Hunt
 	in, ok := m.Installed(ref.ID)
@@ -86,6 +87,9 @@ func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 		return Reader{}, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", ref.ID)
 	}
 	r := NewReader(m, ref)
+	if r.hunt == nil && !outlivesHunt && m.Stub(ref) != nil {
+		return Reader{}, &partition.UnloadedError{Hunt: ref}
+	}
 	r.scope = q.Scope
 	r.steps = &q.steps
 	return r, nil

@@ -47,3 +47,23 @@ func (r Reader) DueTeams(now, restored fsm.Time, limit int) (due []fsm.TeamID) {
 	})
 	return due
 }
+
+// NextWork returns the earliest time at which DueTeams or PrizeWork returns something if the hunt does not change, or
+// fsm.Never. It is not after now if there is such work already.
+func (r Reader) NextWork(now, restored fsm.Time) fsm.Time {
+	h := r.hunt
+	if h == nil || len(r.PrizeWork(now)) > 0 {
+		return now
+	}
+
+	next := fsm.Never
+	h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
+		next = min(next, h.ExpiresAt(t, restored))
+		return true
+	})
+	h.ledgers.Scan(func(_ fsm.TeamID, l *prizeLedger) bool {
+		next = min(next, l.addressesExpireAt(h.Rules.Retain))
+		return true
+	})
+	return next
+}

@@ -72,15 +72,25 @@ func (l *prizeLedger) find(c view.Claimant) (latest view.Winner, found bool) {
 
 // expiredAddresses returns the time up to which the winners' addresses should be erased, or 0 if none is due. Each
 // erasure rewrites the ledger, so it includes those that would be due within a tenth of the retention period.
-func (l *prizeLedger) expiredAddresses(retain time.Duration, now fsm.Time) (before fsm.Time) {
+func (l *prizeLedger) expiredAddresses(retain time.Duration, now fsm.Time) fsm.Time {
+	if at := l.addressesExpireAt(retain); at == fsm.Never || at > now {
+		return 0
+	}
+	period := fsm.Time(retain.Microseconds())
+	return now - period + period/10
+}
+
+// addressesExpireAt returns when the oldest of the winners' addresses is due, or Never.
+func (l *prizeLedger) addressesExpireAt(retain time.Duration) fsm.Time {
+	at := fsm.Never
 	period := fsm.Time(retain.Microseconds())
 	l.addressed.Scan(func(number uint32) bool {
-		if oldest, _ := l.winners.Get(number); period != 0 && oldest.At <= now-period {
-			before = now - period + period/10
+		if oldest, _ := l.winners.Get(number); period != 0 && oldest.At < fsm.Never-period {
+			at = oldest.At + period
 		}
 		return false
 	})
-	return before
+	return at
 }
 
 // estimateMemory leaves out the winners within the prize's count, which the catalog deducts from the whole

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/fsm"
@@ -12,25 +13,34 @@ type HuntContents struct {
 	Teams   int // without deleted ones
 	Records int // in their journals
 	Blobs   []Blob
+	State   *Blob // the state file, if the hunt is unloaded
 }
 
 // Contents summarizes the installed hunts, in the order of their ids. It visits every team and blob.
 func (m *Machine) Contents() (all []HuntContents) {
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		if h.incarnation == 0 {
-			return true
+		if h.incarnation != 0 {
+			all = append(all, h.contents(id))
 		}
-		c := HuntContents{Hunt: fsm.HuntRef{ID: id, Incarnation: h.incarnation}, Blobs: h.blobs.refs.Items()}
-		for id, j := range h.teams {
-			if !h.state.Deleted(id) {
-				c.Teams++
-				c.Records += j.Len()
-			}
-		}
-		all = append(all, c)
 		return true
 	})
+	for s := range m.Stubs("") {
+		all = append(all, HuntContents{s.Hunt, int(s.teams), int(s.records), s.uploads, &s.File})
+	}
+
+	slices.SortFunc(all, func(a, b HuntContents) int { return cmp.Compare(a.Hunt.ID, b.Hunt.ID) })
 	return all
+}
+
+func (h *hunt) contents(id fsm.HuntID) HuntContents {
+	c := HuntContents{Hunt: fsm.HuntRef{ID: id, Incarnation: h.incarnation}, Blobs: h.blobs.refs.Items()}
+	for id, j := range h.teams {
+		if !h.state.Deleted(id) {
+			c.Teams++
+			c.Records += j.Len()
+		}
+	}
+	return c
 }
 
 // ForNewCluster returns the state with which a cluster that is restored from a backup begins. It
@@ -50,5 +60,18 @@ func (f *Frozen) ForNewCluster(keep func(fsm.HuntRef) bool) *Frozen {
 		})
 		out.hunts[i].blobs = local
 	}
+
+	out.stubs = newStubs().byID
+	f.stubs.Scan(func(e stubByID) bool {
+		if keep(e.stub.Hunt) {
+			local := *e.stub
+			local.uploads = slices.Clone(local.uploads)
+			for i := range local.uploads {
+				local.uploads[i].Location = ""
+			}
+			out.stubs.Load(stubByID{e.id, &local})
+		}
+		return true
+	})
 	return &out
 }

@@ -204,7 +204,7 @@ func (s *blobs) applyAdd(owner fsm.TeamID, slot fsm.Slot, body addBlobBody, memo
 	return Result{Body: wire.Marshal(b), Replayed: found}
 }
 
-// blobsOf returns the references of an incarnation, which are empty if it is not installed.
+// blobsOf returns the references of an incarnation, which are empty if it is not loaded.
 func (m *Machine) blobsOf(ref fsm.HuntRef) *blobs {
 	if h, ok := m.hunts.Get(ref.ID); ok && h.incarnation == ref.Incarnation && h.blobs != nil {
 		return h.blobs
@@ -220,8 +220,13 @@ func (m *Machine) CheckBlob(h fsm.HuntRef, b Blob, quota BlobUsage) error {
 	return nil
 }
 
-// Blob returns an owner's reference to the content with the given hash.
+// Blob returns an owner's reference to the content with the given hash, also if the hunt is unloaded.
 func (m *Machine) Blob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) (Blob, bool) {
+	if s := m.Stub(h); s != nil {
+		if found, ok := m.stubs.byHash.Get(stubBlob{&Blob{Hash: hash, Owner: owner}, &s.Hunt}); ok {
+			return *found.blob, true
+		}
+	}
 	return m.blobsOf(h).refs.Get(Blob{Hash: hash, Owner: owner})
 }
 
@@ -263,15 +268,45 @@ func (m *Machine) BlobOwners(hash [sha256.Size]byte) iter.Seq[BlobOwner] {
 			}
 			return more
 		})
+		m.stubs.ascendHash(hash, func(e stubBlob) bool {
+			if more && e.blob.Hash == hash && e.blob.Location == "" {
+				more = yield(BlobOwner{*e.hunt, e.blob.Owner})
+			}
+			return more && e.blob.Hash == hash
+		})
 	}
 }
 
 // TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.
 func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).owned }
 
-// Blobs returns the references of all hunts, including Outgoing ones. It takes constant time per hunt
-// and, like Freeze, needs exclusive access. The result is unaffected by later entries.
+// Blobs returns the references of all hunts, including state files and Outgoing ones. It takes constant time per
+// loaded hunt and, like Freeze, needs exclusive access. The result is unaffected by later entries.
 func (m *Machine) Blobs() iter.Seq[Blob] {
+	loaded := m.LoadedBlobs()
+	unloaded := []ordered.Set[stubByID]{ordered.Clone(m.stubs.byID)}
+	if m.outgoing != nil {
+		unloaded = append(unloaded, m.outgoing.frozen.stubs)
+	}
+
+	return func(yield func(Blob) bool) {
+		for b := range loaded {
+			if !yield(b) {
+				return
+			}
+		}
+		for _, set := range unloaded {
+			for _, b := range blobsOfStubs(set) {
+				if !yield(b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// LoadedBlobs is Blobs without the unloaded hunts; see UnloadedBlobs.
+func (m *Machine) LoadedBlobs() iter.Seq[Blob] {
 	var trees []ordered.Set[Blob]
 	m.hunts.Scan(func(_ fsm.HuntID, h *hunt) bool {
 		if h.blobs != nil && h.blobs.refs.Len() > 0 {

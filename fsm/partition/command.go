@@ -37,6 +37,8 @@ const (
 	KindSplit
 	KindFinishSplit
 	KindExpireBlobs
+	KindUnload
+	KindLoad
 
 	// These are not kinds. In the place of one, they announce an Envelope.Act.
 	prefixAct     Kind = FirstGameKind - 1 // the act follows
@@ -45,6 +47,15 @@ const (
 	// FirstGameKind and all greater values belong to the game.
 	FirstGameKind Kind = 16
 )
+
+// FeatureLevel returns the level from which one of the machine's own kinds may be proposed.
+func (k Kind) FeatureLevel() feature.Level {
+	switch k {
+	case KindUnload, KindLoad:
+		return 3
+	}
+	return 1
+}
 
 // Envelope is the part of a command that routing, queueing, installation,
 // salvage and deduplication may read.
@@ -185,7 +196,7 @@ func (r *reader) command() Command {
 		c.Act = r.readAct(c.Kind)
 		c.Kind = Kind(r.U8())
 	}
-	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindExpireBlobs) {
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindLoad) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
 

@@ -12,5 +12,7 @@
 // passing each record to [Hunt.Fold], exactly as [Machine.Apply] did. Journals
 // are append-only, so [Machine.Freeze] takes a snapshot without copying them.
 //
+// An idle hunt can leave the state for a file, and come back; see [Unload].
+//
 // The invariants are listed on [Machine]. fsm/DESIGN.md explains the decisions.
 package partition

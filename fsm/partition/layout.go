@@ -53,13 +53,18 @@ func (m *Machine) mergeLayouts(installed, catalog fsm.Layout) fsm.Layout {
 // Layout returns the layout of a hunt, and false if that incarnation is not installed.
 func (m *Machine) Layout(ref fsm.HuntRef) (fsm.Layout, bool) {
 	h, ok := m.hunts.Get(ref.ID)
+	if !ok {
+		if s := m.Stub(ref); s != nil {
+			return s.layout, true
+		}
+	}
 	if !ok || h.incarnation == 0 || h.incarnation != ref.Incarnation {
 		return fsm.Layout{}, false
 	}
 	return h.layout, true
 }
 
-// Layouts yields the layouts of the installed hunts.
+// Layouts yields the layouts of the loaded hunts.
 func (m *Machine) Layouts() iter.Seq2[fsm.HuntRef, fsm.Layout] {
 	return func(yield func(fsm.HuntRef, fsm.Layout) bool) {
 		m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {

@@ -27,11 +27,13 @@ import (
 //  5. Memory that a Frozen reads is never written again.
 //  6. The slots of an outgoing state follow the partition's, and it has no outgoing state of its own.
 //  7. A small hunt is installed only if its home slot is in the range.
+//  8. An id is in at most one of hunts and stubs, and only a small hunt has a stub.
 type Machine struct {
 	game  Game
 	info  Info
 	level feature.Level // the highest of all entries since Init; 0 before it
 	hunts ordered.Map[fsm.HuntID, *hunt]
+	stubs stubs     // the unloaded hunts
 	audit audit.Log // outlives hunts and teams
 
 	outgoing *outgoing // nil unless a split is unfinished
@@ -69,11 +71,12 @@ type hunt struct {
 	shareOffset int64                   // added to the slots' share of the budget; 0 in sum over all partitions
 	state       Hunt
 	blobs       *blobs
+	stub        *Stub // set only in a result of Machine.hunt
 }
 
 // New returns the state that precedes the first entry of a log.
 func New(g Game) *Machine {
-	return &Machine{game: g, hunts: ordered.NewMap[fsm.HuntID, *hunt]()}
+	return &Machine{game: g, hunts: ordered.NewMap[fsm.HuntID, *hunt](), stubs: newStubs()}
 }
 
 // Apply applies a log entry and returns one Result per command, in order. It
@@ -139,6 +142,10 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		return applyBody(c, func(body splitBody) Result { return Result{Err: m.split(body)} })
 	case c.Kind == KindFinishSplit:
 		return applyBody(c, m.finishSplit)
+	case c.Kind == KindUnload:
+		return applyBody(c, func(body unloadBody) Result { return Result{Err: m.unload(c.Ref(), body)} })
+	case c.Kind == KindLoad:
+		return m.applyLoad(c)
 	case c.Kind == KindConsistencyCheck:
 		res.ConsistencyCheck = true
 	default:
@@ -184,10 +191,14 @@ func (m *Machine) init(info Info, level feature.Level) *fsm.Error {
 	return nil
 }
 
-// hunt returns the state of a hunt id, which is zero if the id is unknown.
+// hunt returns the state of a hunt id, which is zero if the id is unknown. For an unloaded hunt it returns a
+// temporary value that has only what the stub knows.
 func (m *Machine) hunt(id fsm.HuntID) *hunt {
 	if h, ok := m.hunts.Get(id); ok {
 		return h
+	}
+	if s := m.stubs.get(id); s != nil {
+		return &hunt{deleted: s.deleted, incarnation: s.Hunt.Incarnation, version: s.Version, layout: s.layout, stub: s}
 	}
 	return &hunt{}
 }
@@ -241,6 +252,9 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d",
 			c.Hunt, c.Version, h.version), nil
 
+	case h.stub != nil && (c.Version > h.version || !in.Layout.Small):
+		return ErrUnloaded, nil
+
 	case c.Version == h.version:
 		// A hunt keeps its version when it spreads, so a repetition may still bring a new layout.
 		m.hunt(c.Hunt).layout = m.mergeLayouts(h.layout, in.Layout)
@@ -265,6 +279,8 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 		}
 	}
 
+	m.stubs.remove(c.Hunt) // of an earlier incarnation
+
 	// The id shares memory with the whole entry, so the state keeps a copy.
 	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
 	return rejected, nil
@@ -279,6 +295,14 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 	// rejected. A later incarnation is not affected.
 	h := m.hunt(c.Hunt)
 	h.deleted = max(h.deleted, c.Incarnation)
+	if h.stub != nil && h.incarnation > c.Incarnation {
+		stub := *h.stub
+		stub.deleted = h.deleted
+		m.stubs.set(&stub)
+		return nil
+	}
+
+	m.stubs.remove(c.Hunt)
 	if h.incarnation <= c.Incarnation && h.deletion == 0 {
 		m.discarded = m.discarded || h.incarnation != 0
 		h = &hunt{deleted: h.deleted, deletion: m.nextDeletion()}
@@ -330,7 +354,7 @@ func validateHunt(c *Command) *fsm.Error {
 // execute checks the envelope of a game or blob command and passes it to its hunt.
 //
 // The engine handles two rejections itself. On Moved, the sender looks for the team's partition again. On Stale,
-// the leader installs the current rules, and prepares and proposes the command again.
+// the leader loads the hunt or installs the current rules, and prepares and proposes the command again.
 func (m *Machine) execute(c *Command) (Result, error) {
 	h := m.hunt(c.Hunt)
 	switch {
@@ -343,6 +367,8 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	case !m.owns(h, c.Hunt, c.Team):
 		// The sender's table is out of date, or a split was committed while this command was queued.
 		return Result{Err: ErrMoved}, nil
+	case h.stub != nil:
+		return Result{Err: ErrUnloaded}, nil
 	case h.awaitsSpread(c):
 		return Result{Err: ErrMoved}, nil
 	case len(c.Key) > MaxKey:
@@ -444,6 +470,9 @@ func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
 	h, ok := m.hunts.Get(id)
 	switch {
 	case !ok:
+		if s := m.stubs.get(id); s != nil {
+			return Installed{Incarnation: s.Hunt.Incarnation, Version: s.Version}, true
+		}
 		return Installed{}, false
 	case h.incarnation == 0:
 		return Installed{Incarnation: h.deleted, Deleted: true}, true
@@ -452,7 +481,7 @@ func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
 }
 
 // Hunt returns the game's state for queries, or nil if that incarnation is not
-// installed. The state must not be used concurrently with Apply.
+// installed or is unloaded; see Stub. The state must not be used concurrently with Apply.
 func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
 	if h, ok := m.hunts.Get(id); ok && h.incarnation == inc {
 		return h.state

@@ -32,7 +32,8 @@ type snapshotReader struct {
 	m   *Machine
 	buf []byte // the current frame
 
-	splitting bool // an outgoing state follows
+	splitting bool   // an outgoing state follows
+	stubs     uint64 // that follow the hunts
 	lastTeam  fsm.TeamID
 }
 
@@ -98,6 +99,11 @@ func (s *snapshotReader) state() error {
 			return fmt.Errorf("hunt %d of %d: %w", i+1, hunts, err)
 		}
 	}
+	for i := range s.stubs {
+		if err := s.stub(); err != nil {
+			return fmt.Errorf("unloaded hunt %d of %d: %w", i+1, s.stubs, err)
+		}
+	}
 	if err := s.audit(); err != nil {
 		return fmt.Errorf("audit log: %w", err)
 	}
@@ -145,6 +151,10 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	s.m.info = info
 	hunts = header.Hunts
 	s.splitting = header.Splitting
+	s.stubs = header.Stubs
+	if s.stubs > 0 && s.m.level < UnloadLevel {
+		r.Fail("unloaded hunts at feature level %d", s.m.level)
+	}
 
 	hasState := info != Info{} || hunts > 0 || s.splitting
 	if !initialized && hasState || info.Range.First > info.Range.Last {

@@ -2,7 +2,7 @@ package partition
 
 import "cairn/fsm"
 
-// Size is the amount of state in a partition, without Outgoing.
+// Size is the amount of state in a partition, without Outgoing and without unloaded hunts.
 type Size struct {
 	Teams int   // including deleted ones
 	Bytes int64 // of their journals and cells

@@ -23,18 +23,21 @@ import (
 //	hunt    tagged huntHeader
 //	team    id string, journal bytes, a tagged Cell for each of its cells
 //	blob    tagged Blob
+//	stub    tagged stubHeader
 //	audit   see audit.Log.Append
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
 // their ids and by its blobs in the order of hash and owner, so equal states have
-// equal snapshots. Checksums are the store's job.
+// equal snapshots. The stubs follow all hunts, likewise in order and each with its
+// blobs. Checksums are the store's job.
 const snapshotMagic = "cairn partition 1\n"
 
 type snapshotHeader struct {
 	Info      Info   `cbor:"1,keyasint,omitempty"`
 	Hunts     uint64 `cbor:"2,keyasint,omitempty"`
 	Splitting bool   `cbor:"3,keyasint,omitempty"`
+	Stubs     uint64 `cbor:"4,keyasint,omitempty" level:"3"`
 }
 
 // huntHeader has the fields of a hunt. Without an Incarnation, those that follow it are zero.
@@ -67,6 +70,7 @@ type Frozen struct {
 	info  Info
 	level feature.Level
 	hunts []frozenHunt
+	stubs ordered.Set[stubByID]
 	audit audit.Log
 
 	split    uint64
@@ -96,6 +100,7 @@ type frozenTeam struct {
 func (m *Machine) Freeze() *Frozen {
 	f := m.view()
 	f.audit = m.audit.Clone()
+	f.stubs = ordered.Clone(m.stubs.byID)
 	for i := range f.hunts {
 		if h := &f.hunts[i]; h.blobs != nil {
 			h.blobs = ordered.Clone(h.blobs)
@@ -107,35 +112,41 @@ func (m *Machine) Freeze() *Frozen {
 // view is like Freeze, but modifies nothing and is valid only until the next Apply.
 func (m *Machine) view() *Frozen {
 	f := &Frozen{info: m.info, level: m.level, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
+	f.stubs = m.stubs.byID
 	if m.outgoing != nil {
 		f.split = m.outgoing.split
 		f.outgoing = m.outgoing.frozen
 	}
 
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
-		fh.deletion = h.deletion
-		fh.shareOffset = h.shareOffset
-		fh.layout = h.layout
-		if h.state != nil {
-			fh.now = h.now
-			fh.state = h.state.State()
-			fh.blobs = h.blobs.refs
-			fh.teams = make([]frozenTeam, 0, len(h.teams))
-			for id, j := range h.teams {
-				fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})
-			}
-		}
-		f.hunts = append(f.hunts, fh)
+		f.hunts = append(f.hunts, h.view(id))
 		return true
 	})
 	return f
 }
 
+// view returns the durable state of a hunt, which is valid until the next Apply.
+func (h *hunt) view(id fsm.HuntID) frozenHunt {
+	fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
+	fh.deletion = h.deletion
+	fh.shareOffset = h.shareOffset
+	fh.layout = h.layout
+	if h.state != nil {
+		fh.now = h.now
+		fh.state = h.state.State()
+		fh.blobs = h.blobs.refs
+		fh.teams = make([]frozenTeam, 0, len(h.teams))
+		for id, j := range h.teams {
+			fh.teams = append(fh.teams, frozenTeam{id, j.log, j.cells})
+		}
+	}
+	return fh
+}
+
 // Info returns the partition's identity.
 func (f *Frozen) Info() Info { return f.info }
 
-// Blobs yields the references of all hunts, without those of Outgoing.
+// Blobs yields the references of all hunts, including state files, but not those of Outgoing.
 func (f *Frozen) Blobs() iter.Seq2[fsm.HuntRef, Blob] {
 	return func(yield func(fsm.HuntRef, Blob) bool) {
 		more := true
@@ -146,6 +157,9 @@ func (f *Frozen) Blobs() iter.Seq2[fsm.HuntRef, Blob] {
 					return more
 				})
 			}
+		}
+		if more {
+			blobsOfStubs(f.stubs)(yield)
 		}
 	}
 }
@@ -206,11 +220,12 @@ func (s *snapshotWriter) frame(tail []byte) {
 
 func (s *snapshotWriter) state(f *Frozen) {
 	s.w.U8(uint8(f.level))
-	s.w.Tagged(snapshotHeader{f.info, uint64(len(f.hunts)), f.outgoing != nil})
+	s.w.Tagged(snapshotHeader{f.info, uint64(len(f.hunts)), f.outgoing != nil, uint64(f.stubs.Len())})
 	s.frame(nil)
 	for i := range f.hunts {
 		s.hunt(&f.hunts[i])
 	}
+	s.stubs(f.stubs)
 	f.audit.Append(&s.w)
 	s.frame(nil)
 }

@@ -87,6 +87,7 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 		child.hunts.Load(id, moved)
 		return true
 	})
+	m.splitStubs(child)
 
 	m.outgoing = &outgoing{split: body.ID, frozen: child.Freeze(), live: child}
 	return nil

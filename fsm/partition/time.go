@@ -20,7 +20,7 @@ func (h *hunt) advance(stamp fsm.Time) {
 	h.now = max(h.now, stamp)
 }
 
-// HuntTime returns the log time of a hunt, or 0 if it is not installed.
+// HuntTime returns the log time of a hunt, or 0 if it is not loaded.
 func (m *Machine) HuntTime(id fsm.HuntID) fsm.Time { return m.hunt(id).now }
 
 // LogTime returns the latest log time of any hunt, for diagnostics. Rules use HuntTime.

@@ -144,6 +144,8 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
 	case c.ReassignAfter < 0:
 		return errors.New("--reassign-after must not be negative")
+	case c.UnloadAfter < 0:
+		return errors.New("--unload-after must not be negative; 0 keeps all hunts in memory")
 	}
 	return nil
 }
@@ -283,6 +285,8 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter,
 		"downtime after which a node's replicas are moved; fixed at bootstrap")
+	f.DurationVar(&cfg.UnloadAfter, "unload-after", 0,
+		"time without requests after which a hunt leaves memory until the next one, such as 1h (default: never)")
 
 	reloadableFlags(f, cfg)
 	f.StringVar(&cfg.LogFormat, "log-format", server.LogText, "`FORMAT` of the log on stderr: text or json")

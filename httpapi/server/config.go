@@ -64,6 +64,8 @@ type Config struct {
 	// default. On an existing cluster, a different nonzero value logs a warning.
 	NodeTimeout   time.Duration
 	ReassignAfter time.Duration
+	// UnloadAfter is the time without requests after which a hunt leaves memory. Zero means never.
+	UnloadAfter time.Duration
 
 	// TeamRate, StaffRate and AddressRate limit the requests per second of a team token, any
 	// other token, and an address without a valid token. Zero disables the limit.

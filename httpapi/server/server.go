@@ -247,6 +247,7 @@ func (p *process) nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers ne
 		MaxPartitions: conf.MaxPartitions,
 		NodeTimeout:   conf.NodeTimeout,
 		ReassignAfter: conf.ReassignAfter,
+		UnloadAfter:   conf.UnloadAfter,
 		Replicas:      conf.Replicas,
 	}
 }

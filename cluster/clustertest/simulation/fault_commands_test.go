@@ -23,6 +23,7 @@ var (
 	// them once it has run seedsForAllCommands seeds.
 	occasionalCommands = []string{
 		"game.Tick", "game.Rejudge", "game.ResetTeam", "game.DeleteTeam", "game.Ask",
+		"partition.Unload", "partition.Load",
 		"partition.Split", "partition.FinishSplit", "controller.PublishSplit", "controller.FinishSplit",
 		"controller.SpreadHunt", "controller.RegisterSnapshots", "controller.SetReplicas",
 		"controller.NodeDown", "controller.NodeUp", "controller.SetAdminState", "controller.RemoveMember",
@@ -60,6 +61,7 @@ var partitionCommands = map[partition.Kind]string{
 	partition.KindAddBlob: "AddBlob", partition.KindRemoveBlob: "RemoveBlob", partition.KindExpireBlobs: "ExpireBlobs",
 	partition.KindSplit: "Split", partition.KindFinishSplit: "FinishSplit",
 	partition.KindConsistencyCheck: "ConsistencyCheck",
+	partition.KindUnload:           "Unload", partition.KindLoad: "Load",
 }
 
 // commandNames has every command that the decoders know, by its partition.Kind or, for the controller, its type.

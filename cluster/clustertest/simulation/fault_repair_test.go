@@ -39,23 +39,26 @@ var serialWorkloads = []func(*serialClient){
 // TestRepairsUnderFaults runs the serialWorkloads during crashes, power cuts, partitions, snapshots and one more
 // kind of fault. Together they must send every command; see occasionalCommands.
 func TestRepairsUnderFaults(t *testing.T) {
-	seed, err := strconv.ParseUint(os.Getenv("CAIRN_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64() >> 32
-	}
 	accepted := new(commandSet)
-	runRepairs(t, seed, accepted)
+	runRepairs(t, repairSeed(), clustertest.Spread, accepted)
 	if !t.Failed() {
 		accepted.require(t, occasionalCommands)
 	}
 }
 
-func runRepairs(t *testing.T, seed uint64, accepted *commandSet) {
+func repairSeed() uint64 {
+	if seed, err := strconv.ParseUint(os.Getenv("CAIRN_SEED"), 10, 64); err == nil {
+		return seed
+	}
+	return rand.Uint64() >> 32
+}
+
+func runRepairs(t *testing.T, seed uint64, layout clustertest.Layout, accepted *commandSet) {
 	defer mustEnd(seed)()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	size := faultSize{
 		nodes: 3, partitions: 2, reassign: cluster.DefaultReassignAfter, trailing: shortTrailing * rng.IntN(2),
-		play: clustertest.Workload{PerTeam: 1}, accepted: accepted,
+		play: clustertest.Workload{PerTeam: 1, Layout: layout}, accepted: accepted, unloadAfter: eagerUnload,
 	}
 	kind := []string{"split", "members", "delay", "disk"}[rng.IntN(4)]
 	t.Logf("CAIRN_SEED=%d, with the fault %s", seed, kind)
@@ -69,6 +72,7 @@ func runRepairs(t *testing.T, seed uint64, accepted *commandSet) {
 		outages := slices.Concat(nemeses["crash"], nemeses["power"], nemeses["partition"], nemeses["silence"])
 		faults.Go(func() { w.injectFaults(ctx, rand.New(rand.NewPCG(seed, 1)), outages, 10*time.Second) })
 		faults.Go(func() { w.injectFaults(ctx, rand.New(rand.NewPCG(seed, 2)), nemeses["leaders"], 2*time.Second) })
+		faults.Go(func() { w.unloadConstantly(ctx, rand.New(rand.NewPCG(seed, 4))) })
 		early, cancel := context.WithTimeout(ctx, time.Minute) // while all clients are active
 		defer cancel()
 		faults.Go(func() { w.injectFaults(early, rand.New(rand.NewPCG(seed, 3)), nemeses[kind], 30*time.Second) })
@@ -148,7 +152,7 @@ func (r *repairRun) randomStep() {
 		r.put("h", m.document())
 	case n < 9:
 		r.accept(clue, word)
-	case n < 12:
+	case n < 12 && t.open < game.MaxOpenQuestions:
 		r.question(t)
 	case n < 15 && m.solvedAt(t, "photo") == 0:
 		r.photo(t)

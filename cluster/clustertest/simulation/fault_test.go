@@ -46,6 +46,7 @@ type faultSize struct {
 	look        time.Duration // interval of the invariant checks
 	reassign    time.Duration // see Config.ReassignAfter
 	trailing    int           // see Config.Trailing
+	unloadAfter time.Duration // see Config.UnloadAfter; if set, hunts are also unloaded while they are in use
 	quiet       bool
 	accepted    *commandSet // optional
 	// script, if set, replaces the random faults. The workload ends with it.
@@ -75,6 +76,9 @@ func sizeOf(seed uint64, only []string, layout clustertest.Layout, quiet bool) f
 		s.nodes, s.partitions, s.maxPause, s.look = 3, 2, 10*time.Minute, 10*time.Second
 		s.play.Rounds, s.play.Round, s.play.Pause = 9, 20*time.Minute, 30*time.Second
 		s.play.Edits, s.play.TablePoll = 10*time.Minute, 5*time.Minute
+	}
+	if seed/4%3 > 0 && !quiet {
+		s.unloadAfter = eagerUnload
 	}
 	s.most = s.nodes
 	kinds := slices.Clone(only)
@@ -255,6 +259,7 @@ func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
 		rng := rand.New(rand.NewPCG(s.seed, uint64(10+i)))
 		faults.Go(func() { w.injectFaults(faultCtx, rng, nemeses[kind], s.maxPause) })
 	}
+	faults.Go(func() { w.unloadConstantly(faultCtx, rand.New(rand.NewPCG(s.seed, 4))) })
 	faults.Wait()
 	w.heal()
 	playing.Wait()
@@ -402,7 +407,8 @@ func TestFaultSeeds(t *testing.T) {
 			Elections: res.elections, Snapshots: res.snapshots, Caught: res.caught, Summary: res.Summary,
 		})
 		if repairs && ok && seed%5 == 0 {
-			t.Run(fmt.Sprint(seed, "-repairs"), func(t *testing.T) { runRepairs(t, seed, accepted) })
+			t.Run(fmt.Sprint(seed, "-repairs"), func(t *testing.T) { runRepairs(t, seed, clustertest.Spread, accepted) })
+			t.Run(fmt.Sprint(seed, "-unloading"), func(t *testing.T) { runRepairs(t, seed, clustertest.Small, accepted) })
 		}
 		if single {
 			break

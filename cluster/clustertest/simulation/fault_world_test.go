@@ -43,6 +43,8 @@ type faultWorld struct {
 	layout   clustertest.Layout
 	accepted *commandSet // may be nil
 
+	unloadAfter time.Duration // see faultSize
+
 	joinToken atomic.Pointer[string]                 // replaces the initial one after a rotation
 	onLog     atomic.Pointer[func(*simNode, string)] // called with each message that a node logs
 
@@ -80,6 +82,9 @@ type machine struct {
 // shortTrailing is a Config.Trailing with which snapshots are frequent.
 const shortTrailing = 8
 
+// eagerUnload is a Config.UnloadAfter with which hunts are unloaded between two requests.
+const eagerUnload = 400 * time.Millisecond
+
 // newFaultWorld bootstraps a cluster, waits for it to converge, and creates the hunt and teams.
 func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Duration, rng *rand.Rand) *faultWorld {
 	t.Helper()
@@ -97,6 +102,9 @@ func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 		reassign: s.reassign, trailing: s.trailing, layout: s.play.Layout, begins: make(chan struct{}),
 		replicas: s.replicas,
 		accepted: s.accepted,
+	}
+	if w.layout != clustertest.Spread { // only small hunts are unloaded
+		w.unloadAfter = s.unloadAfter
 	}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
 	for i := range s.nodes {
@@ -200,6 +208,7 @@ func (w *faultWorld) onFatal(sn *simNode, what string) func(error) {
 func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
 	c.Replicas = w.replicas
+	c.UnloadAfter = w.unloadAfter
 	if w.trailing == shortTrailing {
 		c.PurgeDelay = 4 * time.Second // restarts, splits and moves then cause purges during faults
 	}

@@ -85,6 +85,12 @@ var (
 		"no-gap-on-failover": {"", "TestStreamGapOnFailover", ""},
 		"no-gap-on-move":     {"", "TestStreamGapOnMove", ""},
 
+		"unload-any-state":    {"", "TestGuessOvertakesUnloading", ""},
+		"unload-one-copy":     {"", "TestUnloadingNeedsEveryVoter", ""},
+		"unload-unreferenced": {"", "TestNewVoterNeedsStateFile", ""},
+		"unload-never-due":    {"", "TestRetentionOfUnloadedHunt", ""},
+		"unload-backup-lacks": {"", "TestBackupOutlastedByCollection", ""},
+
 		"shift-new-key": {"", "TestInterruptedShift", ""},
 		"shift-partial": {"", "TestInterruptedShift", ""},
 
@@ -141,7 +147,8 @@ func TestMutants(t *testing.T) {
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
 		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
-		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored|TestGalaWithout"
+		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored|TestGalaWithout" +
+		"|TestGuessOvertakes|TestUnloadingNeeds|TestNewVoterNeeds|TestRetentionOfUnloaded|TestBackupOutlasted"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

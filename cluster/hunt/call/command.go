@@ -22,9 +22,8 @@ const proposalWork admission.Work = 25 * time.Microsecond
 // Work returns what a caller is charged for a command or a query, from the steps that the state machine has counted
 // (see game.Query.Steps) and the size of the result.
 func Work(steps int, result []byte) admission.Work {
-	const perStep = 50 * time.Nanosecond
 	const perByte = 40 * time.Nanosecond // to build, encode and decode the result, and to convert it for the client
-	return perStep*admission.Work(steps) + perByte*admission.Work(len(result))
+	return admission.StepWork*admission.Work(steps) + perByte*admission.Work(len(result))
 }
 
 // Propose commits a command and decodes its result, and charges the work to the account of ctx. replayed is true if an

@@ -61,6 +61,8 @@ type Service struct {
 
 	configLocks      sync.Map // fsm.PartitionID to a semaphore (chan struct{}) of capacity 1; see Guard
 	missing, corrupt atomic.Int64
+
+	passes map[fsm.PartitionID]repairPass // only repair uses it
 }
 
 // New opens the node's blob stores and registers its methods. Background work ends with ctx.

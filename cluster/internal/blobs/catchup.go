@@ -101,8 +101,10 @@ func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders,
 }
 
 // replicated returns the references whose content a replica must hold.
-func replicated(r *replica.Replica) iter.Seq[partition.Blob] {
-	all := r.Machine().Blobs()
+func replicated(r *replica.Replica) iter.Seq[partition.Blob] { return onReplicas(r.Machine().Blobs()) }
+
+// onReplicas omits the references whose content is in an object store.
+func onReplicas(all iter.Seq[partition.Blob]) iter.Seq[partition.Blob] {
 	return func(yield func(partition.Blob) bool) {
 		for b := range all {
 			if b.Location == "" && !yield(b) {
@@ -130,7 +132,7 @@ func (s *Service) serveCatchUp(
 		err = r.Raft().Wait(ctx, req.Index)
 	}
 	if err == nil {
-		_, err = s.fetchMissing(ctx, r, req.Sources)
+		_, err = s.fetchMissing(ctx, replicated(r), req.Sources)
 	}
 	if err != nil {
 		return none, fsm.Errorf(fsm.Unavailable, "%v", err)
@@ -138,13 +140,15 @@ func (s *Service) serveCatchUp(
 	return none, nil
 }
 
-// fetchMissing fetches the files that a replica lacks. It returns how many are still missing, and
+// fetchMissing fetches the files that this node lacks. It returns how many are still missing, and
 // the first error other than errLost.
-func (s *Service) fetchMissing(ctx context.Context, r *replica.Replica, sources []fsm.NodeID) (missing int64, _ error) {
+func (s *Service) fetchMissing(
+	ctx context.Context, files iter.Seq[partition.Blob], sources []fsm.NodeID,
+) (missing int64, _ error) {
 	var failed atomic.Int64
 	var workers errgroup.Group
 	workers.SetLimit(catchUpWorkers)
-	for b := range replicated(r) {
+	for b := range files {
 		if s.durable.Has(b.Hash, b.Size) {
 			continue
 		}

@@ -17,6 +17,8 @@ import (
 const (
 	// repairInterval is the time between two searches for missing files.
 	repairInterval = 4 * time.Second
+	// repairPage is the number of references of unloaded hunts that one search checks in each replica.
+	repairPage = 1024
 	// collectInterval is the time between two rounds of garbage collection and scrubbing.
 	collectInterval = time.Minute
 	// gracePeriod is how long content is kept without a reference. It exceeds maxCommitTime plus
@@ -61,19 +63,45 @@ func (s *Service) Run(ctx context.Context) {
 func (s *Service) repair(ctx context.Context) {
 	var total int64
 	var failure error
+	passes := map[fsm.PartitionID]repairPass{}
 	for _, r := range s.conf.Replicas.All() {
-		missing, err := s.fetchMissing(ctx, r, s.likelyHolders(r.ID()))
-		total += missing
-		if failure == nil {
-			failure = err
-		}
+		missing, err := s.fetchMissing(ctx, onReplicas(r.Machine().LoadedBlobs()), s.likelyHolders(r.ID()))
+		pass, unloadedErr := s.repairUnloaded(ctx, r, s.passes[r.ID()])
+		passes[r.ID()] = pass
+		total += missing + max(pass.missing, pass.missingBefore)
+		failure = cmp.Or(failure, err, unloadedErr)
 	}
+	s.passes = passes
 	s.purgeAgain()
 
 	if before := s.missing.Swap(total); total > 0 && total != before && ctx.Err() == nil {
 		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total,
 			"err", cmp.Or(failure, errLost))
 	}
+}
+
+// repairPass is the progress of repair through the files of a replica's unloaded hunts.
+type repairPass struct {
+	after                  blob.Hash // the last one checked
+	missing, missingBefore int64     // in this pass, and in the previous one
+}
+
+// repairUnloaded checks the next page of a pass. These files are too many to check in every search, and they are
+// seldom missing: every voter has a state file before the stub exists, and Guard checks all files of a new voter.
+func (s *Service) repairUnloaded(ctx context.Context, r *replica.Replica, pass repairPass) (repairPass, error) {
+	var page []partition.Blob
+	r.View(func(m *partition.Machine) { page = m.UnloadedBlobs(pass.after, repairPage) })
+	if len(page) == 0 {
+		return repairPass{missingBefore: pass.missing}, nil
+	}
+
+	missing, err := s.fetchMissing(ctx, onReplicas(slices.Values(page)), s.likelyHolders(r.ID()))
+	pass.missing += missing
+	pass.after = page[len(page)-1].Hash
+	if len(page) < repairPage {
+		pass = repairPass{missingBefore: pass.missing}
+	}
+	return pass, err
 }
 
 // collect removes unreferenced files.

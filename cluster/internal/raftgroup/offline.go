@@ -143,7 +143,7 @@ func SalvageExtent(damaged DamagedStore) (end DiskState, covered, contiguous uin
 // Salvage applies everything readable in a corrupt replica to a new machine, and returns the
 // number of entries that it had to skip. Without a snapshot it first applies the entry initial,
 // because the entries that initialized the machine may be lost. It uses the Machine, Replica and
-// Name of c.
+// Name of c. If the machine has a method SkipEntry, that is called in the place of each unreadable entry.
 func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, missing uint64, err error) {
 	c.Snapshots = damaged
 	a := c.applier()
@@ -166,6 +166,9 @@ func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, mi
 		// Terms never decrease within one log, so an entry with a lower term is left over from another.
 		if damaged.GetLog(i, &entry) != nil || entry.Term < have.Term {
 			missing++
+			if m, ok := c.Machine.(interface{ SkipEntry() }); ok {
+				m.SkipEntry()
+			}
 			continue
 		}
 		if entry.Type == raft.LogCommand {

@@ -15,6 +15,7 @@
 //	failover.go               replacing a failed leader
 //	split.go                  splitting a partition
 //	recover.go, salvage.go    unsafe recovery of a partition without a quorum, and corrupt replicas
+//	unload.go, load.go        idle hunts, which leave memory; see unloading.md
 //	feed.go, subscription.go  subscriptions to changes, on the leader and on the subscriber
 //
 // Terms:

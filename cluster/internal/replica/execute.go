@@ -60,6 +60,8 @@ func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partitio
 // Preparing a command, such as matching a guess, depends on the version of its hunt. If that changes before the
 // command is applied, the state machine rejects it as Stale, and execute prepares it again. Unless maxLookup is
 // 0, it limits the wait for the controller in each preparation, and the total wait of those retries.
+//
+// A command for an unloaded hunt is rejected as Stale too, and repeated once execute has loaded the hunt.
 func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
 	r.commit(ctx, ps, maxLookup)
 	ps = staleOf(ps)
@@ -70,6 +72,14 @@ func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Du
 	lookup, cancel := limit(ctx, maxLookup)
 	defer cancel()
 	for attempt := 0; len(ps) > 0; attempt++ {
+		// An unloaded hunt needs only this partition, so that it can be played while the controller has no leader.
+		onlyUnloaded := !slices.ContainsFunc(ps, func(p *proposal) bool { return p.res.Err != partition.ErrUnloaded })
+		if ps = r.loadFor(lookup, ps); onlyUnloaded {
+			r.commit(ctx, ps, maxLookup)
+			ps = staleOf(ps)
+			continue
+		}
+
 		// This node's catalog may be behind the partition: a previous leader had a newer one, or the hunt
 		// was deleted. Preparing again from the same catalog would give the same rejection.
 		if err := r.meta.ReadIndex(lookup); err != nil {

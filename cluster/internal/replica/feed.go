@@ -154,6 +154,17 @@ func (f *feed) unregister(s *feedSession, topic interest) {
 	}
 }
 
+// hunts returns the hunts that have a subscriber.
+func (f *feed) hunts() map[fsm.Incarnation]bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	hunts := map[fsm.Incarnation]bool{}
+	for topic := range f.topics {
+		hunts[topic.Hunt] = true
+	}
+	return hunts
+}
+
 // take removes up to maxFeedBatch changes from a session. If there are none, ready signals the next.
 func (f *feed) take(id uint64) (changes []partition.Change, ready <-chan struct{}, err error) {
 	f.mu.Lock()

@@ -139,6 +139,13 @@ func (p *Machine) Blobs() iter.Seq[partition.Blob] {
 	return p.m.Blobs()
 }
 
+// LoadedBlobs is Blobs without the unloaded hunts.
+func (p *Machine) LoadedBlobs() iter.Seq[partition.Blob] {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.LoadedBlobs()
+}
+
 // Restore replaces the state with a snapshot.
 func (p *Machine) Restore(r io.Reader) (err error) {
 	m := p.restored

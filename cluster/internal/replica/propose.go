@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/meta"
@@ -24,12 +25,15 @@ type proposal struct {
 	res partition.Result
 	err error // why the command was not applied or has no result, or else res.Err
 
+	loadWork admission.Work // on the leader, of loading the command's hunt
+
 	history rpc.History     // on the node that routes the command
 	ctx     context.Context // on the leader, if the command has a trace of its own
 }
 
 func (p *proposal) setResult(res partition.Result) {
 	p.res = res
+	p.res.Steps += int(p.loadWork / admission.StepWork)
 	p.err = nil
 	if res.Err != nil {
 		p.err = res.Err

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -106,6 +107,11 @@ func (s *Set) salvage(row controller.Partition) error {
 		Machine: NewMachine(s.hooks.NewHunt),
 		rules:   s.hooks.Rules,
 		catalog: s.conf.Meta.State(),
+		readState: func(stub *partition.Stub) ([]byte, error) {
+			ctx, cancel := context.WithTimeout(s.ctx, unloadTimeout)
+			defer cancel()
+			return s.Files.ReadState(ctx, stub.Hunt, stub.File)
+		},
 	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))
@@ -142,13 +148,21 @@ func (s *Set) salvage(row controller.Partition) error {
 }
 
 // salvageMachine replays a log with gaps. If the entry that installed a hunt is missing, it installs
-// the hunt's current rules; otherwise all later commands of that hunt would be rejected.
+// the hunt's current rules; otherwise all later commands of that hunt would be rejected. For the same reason it
+// loads a hunt that a command finds unloaded.
 type salvageMachine struct {
 	*Machine
 	rules    func(fsm.HuntRef) []byte
 	catalog  *controller.State // for the layouts, and the feature level that the rules may need
 	rejected int               // commands that were stale nevertheless
+
+	readState  func(*partition.Stub) ([]byte, error)
+	unreadable *partition.Stub // the last one for which readState has failed
+	skipped    bool            // an entry was unreadable
 }
+
+// SkipEntry is called by raftgroup.Salvage.
+func (m *salvageMachine) SkipEntry() { m.skipped = true }
 
 func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 	commands, err := partition.Decode(entry)
@@ -159,6 +173,12 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 	// The commands are applied one by one, so that an installation can be inserted between two.
 	for _, c := range commands {
 		res, err := m.applyOne(c.Now, &c.Command)
+		if res.Err == partition.ErrUnloaded {
+			if !m.skipped {
+				continue // as in the original history, where the leader has loaded the hunt and repeated the command
+			}
+			res, err = m.loadAndRetry(c.Now, &c.Command, res)
+		}
 		if isStale(res) && c.Command.NeedsHunt() {
 			res, err = m.installAndRetry(c.Now, &c.Command, res)
 		}
@@ -170,6 +190,31 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 		}
 	}
 	return nil, nil
+}
+
+// loadAndRetry applies a command again after loading its hunt. It returns stale if the state file cannot be read.
+//
+// The command may have been rejected in the original history too, and then repeated after a load. Without an
+// idempotency key it then takes effect twice, so this is done only once an entry is missing, which may be a load.
+func (m *salvageMachine) loadAndRetry(
+	now fsm.Time, c *partition.Command, stale partition.Result,
+) (partition.Result, error) {
+	stub := m.m.Stub(c.Ref())
+	if stub == m.unreadable {
+		return stale, nil
+	}
+	content, err := m.readState(stub)
+	if err != nil {
+		m.unreadable = stub
+		return stale, nil
+	}
+
+	for _, load := range stub.Load(content) {
+		if _, err := m.applyOne(now, load); err != nil {
+			return stale, err
+		}
+	}
+	return m.applyOne(now, c)
 }
 
 // installAndRetry applies a command again under its hunt's current rules. It returns stale if the

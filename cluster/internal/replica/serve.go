@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"net"
 
 	"cairn/cluster/admission"
@@ -82,7 +83,7 @@ type queryRequest struct {
 	// Small, unless it is zero, is a hunt that the caller reads only here, because its catalog shows it as
 	// small. The hunt's home slot must not be full, or other partitions may have teams of it.
 	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
-	// Hunt, unless it is 0, is the hunt whose load the query counts as.
+	// Hunt, unless it is 0, is the hunt whose load the query counts as, and which it keeps in memory.
 	Hunt fsm.Incarnation `cbor:"230,keyasint,omitempty"`
 }
 
@@ -138,7 +139,21 @@ func (s *Set) serveQuery(
 
 	// The caller's account may be on another node, so the work is counted here and charged there.
 	var counted admission.Account
-	resp.Body, err = r.hooks.Query(admission.WithAccount(ctx, &counted), view, req.Body)
+	r.idle.touch(req.Hunt)
+	for {
+		resp.Body, err = r.hooks.Query(admission.WithAccount(ctx, &counted), view, req.Body)
+		unloaded, ok := errors.AsType[*partition.UnloadedError](err)
+		if !ok {
+			break
+		}
+
+		// A follower cannot load the hunt. Its NotLeader sends the caller of a stale read to the leader.
+		work, err := r.load(ctx, unloaded.Hunt)
+		if err != nil {
+			return resp, err
+		}
+		counted.Spend(work)
+	}
 	resp.Work = counted.Spent()
 	resp.Index = r.group.Applied()
 	return resp, err

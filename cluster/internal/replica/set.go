@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -56,6 +57,8 @@ const (
 // one partition must not run concurrently; after startup only the Manager makes them.
 type Set struct {
 	Limits Limits
+	// Files needs the set to be created, so it is assigned afterwards, and before Open.
+	Files StateFiles
 
 	conf         Config
 	ctx          context.Context
@@ -66,6 +69,7 @@ type Set struct {
 	incarnations *incarnations
 	split        chan struct{} // see SplitApplied
 	spread       chan struct{} // signaled when a replica has filled a hunt's home slot
+	loaded       atomic.Int64  // see LoadedHunts
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
 	// state of a fenced replica. Only the Manager's goroutine uses them.

@@ -269,6 +269,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		opened:        time.Now(),
 		reconfiguring: make(chan struct{}, 1),
 		tenure:        leading,
+		files:         s.Files,
 		log:           s.log,
 		meta:          s.conf.Meta,
 		hooks:         s.hooks,

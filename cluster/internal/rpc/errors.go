@@ -17,6 +17,10 @@ func errNoLeader() error {
 	}
 }
 
+// LongOutage is the Error.After from which Unavailable is not retried. The cause outlasts the request, and retries
+// would replace its message by that of a missing leader.
+const LongOutage = time.Minute
+
 // ReadError converts OutcomeUnknown to Unavailable, since a read has no effect.
 func ReadError(err error) error {
 	if err != nil && fsm.KindOf(err) == fsm.OutcomeUnknown {
@@ -48,6 +52,9 @@ func (h *History) Record(err error) (retry bool, final error) {
 		// The request is idempotent, so a retry finds out what has happened.
 		h.maybeApplied = true
 		return true, nil
+
+	case kind == fsm.Unavailable && fsm.AsError(err).After >= LongOutage && !h.maybeApplied:
+		return false, err
 
 	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent):
 		// This attempt had no effect, and another node or a later attempt may succeed.

@@ -184,6 +184,8 @@ var (
 		"1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
 	descAhead = desc("cairn_hunts_time_ahead",
 		"Hunts whose log time is more than a minute ahead of this node's clock.")
+	descLoaded = desc("cairn_hunts_loaded",
+		"Hunts whose teams this node has in memory. An idle hunt leaves after --unload-after.")
 	descClock = desc("cairn_clock_offset_seconds",
 		"Offset of this node's clock from the controller leader's; positive if ahead.")
 
@@ -219,7 +221,7 @@ var (
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact,
-		descPartitions, descDesired, descTable, descNodes, descClock, descAhead,
+		descPartitions, descDesired, descTable, descNodes, descClock, descAhead, descLoaded,
 		descSent, descWrites, descBytes, descHeartbeats,
 		descLimit, descInFlight, descWaiting, descBreakersOpen, descFree, descCertificate,
 		descHuntRate, descOwnerRate,
@@ -267,6 +269,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descInFlight, float64(g.Admission.InFlight))
 	gauge(descWaiting, float64(g.Admission.Queued))
 	gauge(descAhead, float64(g.HuntsAhead))
+	gauge(descLoaded, float64(g.HuntsLoaded))
 	gauge(descBreakersOpen, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
 	gauge(descForeign, boolValue(g.ForeignPeers))

@@ -33,7 +33,7 @@ var storedTypes = map[string][]string{
 	"fsm/game/rules":          {"Hunt"},
 	"fsm/partition": {
 		"Kind", "Info", "Installation", "addBlobBody", "expireBody", "splitBody", "snapshotHeader", "huntHeader",
-		"Cell",
+		"Cell", "unloadBody", "loadBody", "stubHeader",
 	},
 	"fsm/audit": {"Record"},
 }

@@ -1,0 +1,403 @@
+//go:build full
+
+package simulation
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/backup"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/restore"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+const unloadTeams = 4
+
+// newUnloadingSim returns three nodes that unload after ten seconds, with a small hunt that has been played.
+func newUnloadingSim(t *testing.T) (*sim, HuntRef) {
+	s := newSimTuned(t, 3, 1, func(_ *simNode, c *cluster.Config) {
+		c.Attach = attachDefault
+		c.UnloadAfter = 10 * time.Second
+	})
+	h := s.create(unloadTeams)
+	s.played(h, unloadTeams)
+	return s, h
+}
+
+// stubOf returns a node's stub of a hunt, or nil.
+func (n *Node) stubOf(h HuntRef) (stub *partition.Stub) {
+	for _, r := range n.Replicas.All() {
+		r.View(func(m *partition.Machine) {
+			if found := m.Stub(h); found != nil {
+				stub = found
+			}
+		})
+	}
+	return stub
+}
+
+// awaitUnloaded waits until no running node has a hunt in memory, and returns the stub of h.
+func (s *sim) awaitUnloaded(h HuntRef) (stub *partition.Stub) {
+	s.t.Helper()
+	s.until("the hunt is unloaded", func() bool {
+		for _, sn := range s.nodes {
+			if sn.node == nil {
+				continue
+			}
+			if stub = sn.node.stubOf(h); stub == nil || sn.node.Gauges().HuntsLoaded > 0 {
+				return false
+			}
+		}
+		return true
+	})
+	return stub
+}
+
+func (s *sim) statePath(i int, stub *partition.Stub) string {
+	return filepath.Join(s.nodes[i].data, "blobs", hex.EncodeToString(stub.File.Hash[:]))
+}
+
+func (s *sim) editHunt(version uint64, old, replacement string) {
+	s.do("edit", func(ctx context.Context) error {
+		return onlyErr(s.live(0).PutHunt(ctx, "h", version, []byte(strings.Replace(simHunt, old, replacement, 1))))
+	})
+}
+
+// TestUnloadedHuntOutlivesEverything unloads a hunt before each event, and then requires its guesses and its photo.
+func TestUnloadedHuntOutlivesEverything(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		photos := s.keptPhoto(h)
+		s.longGuesses(h, unloadTeams, 80) // so that a load takes several entries
+		survives := func(event func()) {
+			t.Helper()
+			s.awaitUnloaded(h)
+			event()
+			s.remembered(h, unloadTeams)
+			s.readable(photos)
+		}
+
+		survives(func() { // the collection of files, and a restart from snapshots
+			time.Sleep(10 * time.Minute)
+			s.snapshotAll()
+			for i := range s.nodes {
+				s.crash(i)
+			}
+			for i := range s.nodes {
+				s.start(i)
+			}
+			s.settle()
+		})
+		survives(func() {
+			follower, _ := s.followerAndOthers(0)
+			s.do("a stale read", func(ctx context.Context) error {
+				_, _, err := s.live(follower).Team(ctx, h, team(0), Stale)
+				return err
+			})
+		})
+		survives(func() { s.editHunt(1, `"H"`, `"Edited"`) })
+		survives(func() {
+			archive := s.takeArchive()
+			source := restore.Source{Archive: bytes.NewReader(archive), Game: game.NewHunt}
+			b, summary, err := restore.ReadHunt(t.Context(), source, h.ID)
+			if err != nil || len(b.States) != 1 || b.States[0] == nil || summary.Hunts[0].Teams != unloadTeams {
+				t.Fatalf("the backup has %+v, %v", summary, err)
+			}
+			r := s.restored(archive, 1)
+			defer r.stopNodes()
+			r.remembered(h, unloadTeams)
+			r.readable(photos)
+		})
+		survives(func() { // all replicas are replaced
+			for old := range 3 {
+				s.remove(old, old+1)
+				s.another(old + 1)
+				s.whole(3, old)
+			}
+		})
+		survives(func() { // until the hunt has moved to a new partition
+			for home, splits := s.homeOf(h), 0; s.homeOf(h) == home && splits < 4; splits++ {
+				s.split(home)
+				s.splitsFinished()
+			}
+		})
+	})
+}
+
+// keptPhoto adds a photo that does not expire to the first team.
+func (s *sim) keptPhoto(h HuntRef) [][]byte {
+	photos := s.photos(4, 0)
+	r := s.caughtUpLeader(s.homeOf(h))
+	var kept partition.Blob
+	r.View(func(m *partition.Machine) { kept = m.BlobsOwnedBy(h, team(0))[0] })
+	kept.Expires = 0
+	s.do("keep the photo", func(ctx context.Context) error {
+		return onlyErr(r.Execute(ctx, partition.AddBlob(h, kept, partition.BlobUsage{})))
+	})
+	return photos
+}
+
+// TestUnloadingNeedsEveryVoter requires that no replica discards a hunt whose file it lacks.
+func TestUnloadingNeedsEveryVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		follower, _ := s.followerAndOthers(0)
+		unblock := s.blockBlobs(follower)
+		time.Sleep(time.Minute)
+		if s.live(follower).stubOf(h) != nil {
+			t.Fatal("a voter has discarded a hunt whose file it lacks")
+		}
+		unblock()
+		s.awaitUnloaded(h)
+	})
+}
+
+func TestNewVoterNeedsStateFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		stub := s.awaitUnloaded(h)
+		s.remove(0, 1)
+		fresh := s.another(1)
+		unblock := s.blockBlobs(fresh)
+		time.Sleep(20 * time.Second)
+		if s.votes(fresh) {
+			t.Fatal("a replica without the state file has become a voter")
+		}
+		unblock()
+		s.until("the newcomer votes", func() bool { return s.votes(fresh) })
+		if _, err := os.Stat(s.statePath(fresh, stub)); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestGuessOvertakesUnloading commits a guess between the storing of the file and the command.
+func TestGuessOvertakesUnloading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		guess := func() bool {
+			sub, err := s.submit(0, h, team(0), "free", "yes", "late")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return sub.Replayed
+		}
+		leader := s.leads(rpc.GroupOf(0))
+		s.do("unload", func(ctx context.Context) error { return s.live(leader).unloadNow(ctx, h, func() { guess() }) })
+		if !guess() {
+			t.Error("the guess is lost")
+		}
+	})
+}
+
+func TestUsedHuntStaysLoaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		for range 6 {
+			time.Sleep(5 * time.Second)
+			if s.live(0).stubOf(h) != nil {
+				t.Fatal("a hunt was unloaded between two reads")
+			}
+			s.wantTeams(h, unloadTeams)
+		}
+	})
+}
+
+// TestRetentionOfUnloadedHunt sends no request between the unloading and the erasure.
+func TestRetentionOfUnloadedHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		pixels := s.keptPhoto(h)[0][1000:1100]
+		s.editHunt(1, "{", `{"privacy":{"retain":"2m"},`)
+		s.do("close", func(ctx context.Context) error { return onlyErr(s.live(0).SetHuntState(ctx, "h", "closed", "")) })
+		before := s.awaitUnloaded(h)
+
+		time.Sleep(2 * time.Minute)
+		s.requireGone(map[string][]byte{"photo": pixels})
+		if _, err := os.Stat(s.statePath(0, before)); err == nil {
+			t.Error("the state from before the erasure is still on disk")
+		}
+		if after := s.awaitUnloaded(h); after.Due != fsm.Never {
+			t.Errorf("the hunt is due again at %v", after.Due)
+		}
+		s.wantExpired(unloadTeams)
+	})
+}
+
+func TestDeletionOfUnloadedHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		const secret = "a guess that only this test makes"
+		if _, err := s.submit(0, h, team(0), "free", secret, "secret"); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitUnloaded(h)
+		s.remembered(h, 1) // the log now has the state too
+		s.awaitUnloaded(h)
+		if len(s.filesWith("blobs", []byte(secret))) < len(s.nodes) {
+			t.Fatal("precondition failed: the state files lack the guess")
+		}
+		s.do("delete", func(ctx context.Context) error { return s.live(0).DeleteHunt(ctx, h.ID) })
+		s.requireGone(map[string][]byte{"guess": []byte(secret)})
+	})
+}
+
+// TestLostStateFile first removes all copies but that of one follower, and then all.
+func TestLostStateFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		stub := s.awaitUnloaded(h)
+		_, others := s.followerAndOthers(0)
+		for _, i := range others {
+			if err := os.Remove(s.statePath(i, stub)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.remembered(h, unloadTeams)
+
+		stub = s.awaitUnloaded(h)
+		for i := range s.nodes {
+			if err := os.Remove(s.statePath(i, stub)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i := range s.nodes {
+			_, write := s.submit(i, h, team(0), "free", "yes", "new")
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			_, _, read := s.live(i).Team(ctx, h, team(0), Default)
+			cancel()
+			for _, err := range []error{write, read} {
+				if fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "stored state") {
+					t.Errorf("through node %d, the error is %v", i, err)
+				}
+			}
+		}
+		s.until("the status warns", func() bool { return s.warns(0, "hunt_state_lost") })
+
+		// One lost hunt must not prevent the backup of the others, and must not be restored as an empty one.
+		source := restore.Source{Archive: bytes.NewReader(s.takeArchive()), Game: game.NewHunt}
+		if _, _, err := restore.ReadHunt(t.Context(), source, h.ID); fsm.KindOf(err) != fsm.NotFound {
+			t.Errorf("reading the hunt from the backup: %v", err)
+		}
+		s.do("delete", func(ctx context.Context) error { return s.live(0).DeleteHunt(ctx, h.ID) })
+		s.until("the warning ends", func() bool { return !s.warns(0, "hunt_state_lost") })
+	})
+}
+
+// TestBackupOutlastedByCollection loads a hunt during a backup, and removes its file as the collection would.
+func TestBackupOutlastedByCollection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		stub := s.awaitUnloaded(h)
+
+		// Another hunt makes the snapshot so large that the backup writes some of it before it reads the files.
+		s.longGuesses(s.createFrom(strings.Replace(simHunt, `"h"`, `"large"`, 1), 4), 4, 400)
+		to := &interruptedBuffer{at: 1, call: func() {
+			if _, err := s.submit(0, h, team(0), "free", "yes", "new"); err != nil {
+				t.Error(err)
+			}
+			for i := range s.nodes {
+				_ = os.Remove(s.statePath(i, stub))
+			}
+		}}
+		_, err := s.live(s.controllerLeader()).Backups().Create(t.Context(), backup.Request{}, to)
+		if err == nil || !strings.Contains(err.Error(), "was loaded during the backup") {
+			t.Errorf("a backup that lacks a hunt has the error %v", err)
+		}
+	})
+}
+
+// TestUnloadedHuntMissesEdit changes the catalog without the broadcast that follows an edit.
+func TestUnloadedHuntMissesEdit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, h := newUnloadingSim(t)
+		defer s.close()
+		before := s.awaitUnloaded(h)
+		s.do("close", func(ctx context.Context) error {
+			cmd := &controller.SetHuntState{Now: s.live(0).Clock.Time(), Hunt: h.ID, State: "closed"}
+			return onlyErr(s.live(0).Meta.Propose(ctx, cmd))
+		})
+		s.until("the partition has the edit", func() bool {
+			stub := s.live(0).stubOf(h)
+			return stub != nil && stub.Version > before.Version
+		})
+	})
+}
+
+// unloadNow unloads a hunt if this node leads its partition, even if it is in use. It calls meanwhile once the file
+// is stored.
+func (n *Node) unloadNow(ctx context.Context, h HuntRef, meanwhile func()) error {
+	for _, r := range n.Replicas.All() {
+		var (
+			due     fsm.Time
+			file    partition.Blob
+			content []byte
+		)
+		r.View(func(m *partition.Machine) {
+			if file, content = m.StateFile(h); content != nil {
+				due = n.Hooks.NextWork(m, h)
+			}
+		})
+		if content != nil && r.Leads() && due > n.Clock.Time() {
+			return n.Replicas.Files.StoreState(ctx, r, h, file, content, func() error {
+				meanwhile()
+				return onlyErr(r.Propose(ctx, partition.Unload(h, file, due)))
+			})
+		}
+	}
+	return nil
+}
+
+// unloadConstantly unloads all small hunts in the middle of their use, until ctx ends.
+func (w *faultWorld) unloadConstantly(ctx context.Context, rng *rand.Rand) {
+	for w.unloadAfter > 0 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(span(rng, 50*time.Millisecond, time.Second)):
+		}
+		for i := range w.Nodes() {
+			short, cancel := context.WithTimeout(ctx, time.Second)
+			_ = w.ask(short, i, func(ctx context.Context, n *Node) error {
+				for _, entry := range n.Meta.State().Hunts() {
+					delay := func() { time.Sleep(span(rng, time.Microsecond, 20*time.Millisecond)) }
+					_ = n.unloadNow(ctx, HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}, delay)
+				}
+				return nil
+			})
+			cancel()
+		}
+	}
+}
+
+// TestUnloadingUnderFaults is TestRepairsUnderFaults with small hunts that are constantly unloaded.
+func TestUnloadingUnderFaults(t *testing.T) {
+	accepted := new(commandSet)
+	runRepairs(t, repairSeed(), clustertest.Small, accepted)
+	if _, loaded := accepted.names.Load("partition.Load"); !loaded && !t.Failed() {
+		t.Error("precondition failed: no hunt was loaded")
+	}
+}

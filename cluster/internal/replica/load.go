@@ -1,0 +1,254 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// This file loads an unloaded hunt for the request that needs it. unloading.md describes the protocol.
+
+// StateFiles stores the state files of unloaded hunts.
+type StateFiles interface {
+	// StoreState makes a file durable on every voter of the partition that r leads, and then calls commit. This
+	// node changes no voter in between.
+	StoreState(
+		ctx context.Context, r *Replica, hunt fsm.HuntRef, file partition.Blob, content []byte, commit func() error,
+	) error
+	// ReadState returns the content of a file, from any node. It returns fs.ErrNotExist if no live member has it.
+	ReadState(ctx context.Context, hunt fsm.HuntRef, file partition.Blob) ([]byte, error)
+}
+
+const (
+	// lostRetry is how long requests for a hunt fail at once after its state file could not be found or decoded.
+	// Each search asks every member.
+	lostRetry = 5 * time.Second
+	// maxLostWarnings limits the hunts that a replica names in the status.
+	maxLostWarnings = 10
+)
+
+var (
+	errNotLoaded = &fsm.Error{
+		Kind: fsm.Unavailable, After: time.Second, Msg: "the hunt is being loaded; the request was not applied",
+	}
+	errStateLost = &fsm.Error{
+		Kind: fsm.Unavailable, After: rpc.LongOutage,
+		Msg: `the hunt's stored state cannot be read; an admin must check "cairn status"`,
+	}
+)
+
+// loadWork estimates the work of loading a state file: two commits, and folding its records twice.
+func loadWork(size int64) admission.Work {
+	return 2*admission.RequestWork + admission.Work(size)*100*time.Nanosecond
+}
+
+// loader is a leader's soft state of loads. The zero value is ready.
+type loader struct {
+	mu      sync.Mutex
+	running map[fsm.HuntRef]chan struct{} // closed when that load has ended
+	lost    map[fsm.HuntRef]time.Time     // when the state file was last found to be unreadable
+}
+
+// lock waits until no other request is loading the hunt.
+func (l *loader) lock(ctx context.Context, hunt fsm.HuntRef) (unlock func(), _ error) {
+	l.mu.Lock()
+	for l.running[hunt] != nil {
+		other := l.running[hunt]
+		l.mu.Unlock()
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return nil, errNotLoaded
+		}
+		l.mu.Lock()
+	}
+	defer l.mu.Unlock()
+
+	if l.running == nil {
+		l.running = map[fsm.HuntRef]chan struct{}{}
+	}
+	done := make(chan struct{})
+	l.running[hunt] = done
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.running, hunt)
+		close(done)
+	}, nil
+}
+
+// setLost records that a hunt's state file is unreadable, and reports whether that is new.
+func (l *loader) setLost(hunt fsm.HuntRef) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lost == nil {
+		l.lost = map[fsm.HuntRef]time.Time{}
+	}
+	_, known := l.lost[hunt]
+	l.lost[hunt] = time.Now()
+	return !known
+}
+
+func (l *loader) recentlyLost(hunt fsm.HuntRef) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	at, known := l.lost[hunt]
+	return known && time.Since(at) < lostRetry
+}
+
+// stillLost returns the hunts with an unreadable state file, and forgets those that have been loaded or deleted.
+func (l *loader) stillLost(m *partition.Machine) (ids []fsm.HuntID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for hunt := range l.lost {
+		if m.Stub(hunt) == nil {
+			delete(l.lost, hunt)
+		} else {
+			ids = append(ids, hunt.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// load loads a hunt as the leader, unless that has been done, and returns the work that it has caused. The caller
+// then repeats its request. The error is NotLeader or Unavailable, because that request has not been applied,
+// whatever has become of the load.
+func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (admission.Work, error) {
+	if !r.Leads() {
+		return 0, r.notLeader()
+	}
+	unlock, err := r.loader.lock(ctx, hunt)
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+
+	var stub *partition.Stub
+	r.View(func(m *partition.Machine) { stub = m.Stub(hunt) })
+	if stub == nil {
+		return 0, nil
+	}
+	content, err := r.readState(ctx, stub)
+	if err != nil {
+		return 0, err
+	}
+
+	r.idle.touch(hunt.Incarnation)
+	work := loadWork(stub.File.Size)
+	for _, cmd := range stub.Load(content) {
+		res, err := r.proposeOnce(ctx, cmd)
+		if fsm.KindOf(err) == fsm.NotLeader {
+			return work, err
+		} else if err != nil || res.Err != nil {
+			return work, errNotLoaded
+		}
+	}
+
+	// The broadcast of an edit may have failed while the hunt was unloaded. Prepare supplies the rules, as for a
+	// broadcast. If this fails too, the application's maintenance finds the hunt, now that it is loaded.
+	if version, missed := r.missedEdit(stub); missed {
+		install := partition.InstallHunt(hunt.ID, hunt.Incarnation, version, fsm.Layout{}, nil)
+		r.commit(ctx, []*proposal{{cmd: install}}, lookupTimeout)
+	}
+	return work, nil
+}
+
+// missedEdit returns the catalog's version of an unloaded hunt, and whether the stub is behind the catalog.
+func (r *Replica) missedEdit(stub *partition.Stub) (version uint64, missed bool) {
+	entry, ok := r.meta.State().Hunt(stub.Hunt.ID)
+	current := ok && entry.Incarnation == stub.Hunt.Incarnation
+	return entry.Version, current && entry.Version > stub.Version
+}
+
+// readState returns the content of a stub's state file, which is known to decode.
+func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, error) {
+	if r.loader.recentlyLost(stub.Hunt) {
+		return nil, errStateLost
+	}
+
+	content, err := r.files.ReadState(ctx, stub.Hunt, stub.File)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, errNotLoaded
+	}
+
+	// A file that this release cannot decode would stop every replica if it reached the log.
+	if err == nil {
+		_, err = partition.ReadStateFile(r.machine.game, stub.Hunt, content)
+	}
+	if err == nil {
+		return content, nil
+	}
+
+	if r.loader.setLost(stub.Hunt) {
+		r.log.Error("cannot read the state file of an unloaded hunt", "hunt", stub.Hunt.ID, "partition", r.id,
+			"hash", fmt.Sprintf("%x", stub.File.Hash), "err", err)
+	}
+	return nil, errStateLost
+}
+
+// loadFor loads the hunts of the proposals that were rejected as unloaded. It returns the proposals that can be
+// committed again, and fails the others.
+func (r *Replica) loadFor(ctx context.Context, ps []*proposal) (ready []*proposal) {
+	for _, p := range ps {
+		if p.res.Err == partition.ErrUnloaded {
+			work, err := r.load(ctx, p.cmd.Ref())
+			p.loadWork += work
+			if err != nil {
+				failAll([]*proposal{p}, err)
+				continue
+			}
+		}
+		ready = append(ready, p)
+	}
+	return ready
+}
+
+// Warnings names the unloaded hunts that this node has failed to load for lack of a readable state file.
+func (s *Set) Warnings() (all []heartbeat.Warning) {
+	for _, r := range s.All() {
+		for _, id := range r.lostHunts() {
+			message := fmt.Sprintf("Hunt %s cannot be loaded, because no running node has a readable copy of its "+
+				`state. Start the nodes that are down, or delete the hunt and run "cairn backup restore-hunt".`, id)
+			all = append(all, heartbeat.Warning{Code: "hunt_state_lost", Message: message, Hunt: id})
+		}
+	}
+	return all[:min(len(all), maxLostWarnings)]
+}
+
+func (r *Replica) lostHunts() (ids []fsm.HuntID) {
+	// A heartbeat must not wait for a replica that is stuck in Apply, unless there is something to report.
+	r.loader.mu.Lock()
+	none := len(r.loader.lost) == 0
+	r.loader.mu.Unlock()
+	if !none {
+		r.View(func(m *partition.Machine) { ids = r.loader.stillLost(m) })
+	}
+	return ids
+}
+
+// LoadedHunts returns the number of hunts in the memory of this node's replicas, as of the last round of UnloadIdle.
+// It never waits for a replica, so that the metrics remain available when one is stuck.
+func (s *Set) LoadedHunts() int { return int(s.loaded.Load()) }
+
+func (s *Set) countLoaded() {
+	loaded := map[fsm.Incarnation]bool{}
+	for _, r := range s.All() {
+		r.View(func(m *partition.Machine) {
+			for ref := range m.Layouts() {
+				loaded[ref.Incarnation] = true
+			}
+		})
+	}
+	s.loaded.Store(int64(len(loaded)))
+}

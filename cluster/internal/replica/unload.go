@@ -1,0 +1,215 @@
+package replica
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/placement"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// This file has a leader's periodic work for idle hunts. unloading.md describes the protocol.
+
+const (
+	// The time between two rounds is half of the idle time, within these bounds.
+	minUnloadInterval = 100 * time.Millisecond
+	maxUnloadInterval = 2 * time.Second
+	// huntsPerRound limits the hunts that a partition unloads in one round, and those that it loads.
+	huntsPerRound = 64
+	// stubsPerRound is the number of stubs that a partition compares with the catalog in one round.
+	stubsPerRound = 256
+	// unloadTimeout bounds the loads of a partition in one round, and likewise its unloads. It must be far below the
+	// time for which a file without a reference is kept.
+	unloadTimeout = 5 * time.Second
+)
+
+// idleTracker is a leader's record of when its loaded hunts were last used. The zero value is ready.
+type idleTracker struct {
+	mu    sync.Mutex
+	hunts map[fsm.Incarnation]idleHunt
+}
+
+type idleHunt struct {
+	since   time.Time
+	logTime fsm.Time // every command for a team moves it, so commands need not call touch
+}
+
+// touch records a use of a hunt.
+func (t *idleTracker) touch(hunt fsm.Incarnation) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.hunts, hunt)
+}
+
+func (t *idleTracker) reset() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.hunts = nil
+}
+
+// update returns the small hunts of m that have been unused for the given time. It visits the loaded hunts.
+func (t *idleTracker) update(m *partition.Machine, after time.Duration) (idle []fsm.HuntRef) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	now := time.Now()
+	next := make(map[fsm.Incarnation]idleHunt, len(t.hunts))
+	for ref, layout := range m.Layouts() {
+		if !layout.Small {
+			continue
+		}
+		h, known := t.hunts[ref.Incarnation]
+		if logTime := m.HuntTime(ref.ID); !known || h.logTime != logTime {
+			h = idleHunt{since: now, logTime: logTime}
+		}
+		next[ref.Incarnation] = h
+		if now.Sub(h.since) >= after {
+			idle = append(idle, ref)
+		}
+	}
+	t.hunts = next
+	return idle
+}
+
+// UnloadIdle unloads the hunts that have been unused for the given time in the partitions that this node leads, and
+// loads those that have work to do, until ctx ends. If after is 0, it only loads what other leaders have unloaded.
+func (s *Set) UnloadIdle(ctx context.Context, after time.Duration) {
+	interval := maxUnloadInterval
+	if after > 0 {
+		interval = min(max(after/2, minUnloadInterval), maxUnloadInterval)
+	}
+
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.conf.Clock.Tick(interval):
+		}
+
+		unloads := after > 0 && s.conf.Meta.State().Level() >= partition.UnloadLevel
+		for _, r := range s.All() {
+			if !r.Leads() || s.Serving(r.id) == nil {
+				r.idle.reset() // a follower does not see the leader's queries
+				continue
+			}
+
+			// The context ends with the leadership, so that no Unload is proposed in a later term than the one in
+			// which its file was stored. Another leader may have changed the voters in between.
+			_ = r.whileLeading(ctx, func(ctx context.Context) error {
+				r.loadDue(ctx, s.conf.Clock.Time())
+				if unloads {
+					r.unloadIdle(ctx, s.conf.Clock.Time(), after)
+				}
+				return nil
+			})
+		}
+		s.countLoaded()
+	}
+}
+
+// loadDue loads the hunts whose periodic work is due, and those that have missed an edit, which may have brought
+// that work forward. The next round retries what fails.
+func (r *Replica) loadDue(ctx context.Context, now fsm.Time) {
+	var due []fsm.HuntRef
+	var compare []*partition.Stub
+	r.View(func(m *partition.Machine) {
+		for stub := range m.DueStubs(now) {
+			if len(due) == huntsPerRound {
+				break
+			}
+			if !r.loader.recentlyLost(stub.Hunt) {
+				due = append(due, stub.Hunt)
+			}
+		}
+		for stub := range m.Stubs(r.comparedUpTo) {
+			if compare = append(compare, stub); len(compare) == stubsPerRound {
+				break
+			}
+		}
+	})
+
+	// A missed edit is rare, so the stubs take turns.
+	r.comparedUpTo = ""
+	if len(compare) == stubsPerRound {
+		r.comparedUpTo = compare[len(compare)-1].Hunt.ID
+	}
+	for _, stub := range compare {
+		if _, missed := r.missedEdit(stub); missed {
+			due = append(due, stub.Hunt)
+		}
+	}
+	if len(due) == 0 {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, unloadTimeout)
+	defer cancel()
+	for _, hunt := range due {
+		_, _ = r.load(ctx, hunt) // it reports a lost file itself
+	}
+}
+
+// unloadIdle unloads some of the hunts that have been unused for the given time.
+func (r *Replica) unloadIdle(ctx context.Context, now fsm.Time, after time.Duration) {
+	var idle []fsm.HuntRef
+	r.View(func(m *partition.Machine) { idle = r.idle.update(m, after) })
+	if len(idle) == 0 {
+		return
+	}
+
+	// Every voter must store the file, so there is no point in trying while one is unreachable.
+	v, err := Observe(r.group)
+	if err != nil || slices.ContainsFunc(v.Members, func(m placement.Member) bool { return m.Voter && !m.Alive }) {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, unloadTimeout)
+	defer cancel()
+	subscribed := r.machine.feed.hunts()
+	for _, hunt := range idle[:min(len(idle), huntsPerRound)] {
+		// A hunt that stays loaded, for whatever reason, is considered again after another idle period.
+		r.idle.touch(hunt.Incarnation)
+		if subscribed[hunt.Incarnation] {
+			continue
+		}
+
+		if err := r.unload(ctx, hunt, now, after); err != nil {
+			if ctx.Err() == nil {
+				r.log.Warn("cannot unload an idle hunt; will retry", "hunt", hunt.ID, "partition", r.id, "err", err)
+			}
+			return
+		}
+	}
+}
+
+// unload unloads a hunt, unless it cannot be, or has work to do within the next idle period.
+func (r *Replica) unload(ctx context.Context, hunt fsm.HuntRef, now fsm.Time, after time.Duration) error {
+	// The due time and the file come from one state, so the file's hash protects both against a later command.
+	var (
+		due     fsm.Time
+		file    partition.Blob
+		content []byte
+	)
+	r.View(func(m *partition.Machine) {
+		due = r.hooks.NextWork(m, hunt)
+		ahead := m.HuntTime(hunt.ID)-now > fsm.MaxLead // only a loaded hunt is reported and repaired
+		if due > now+fsm.Time(after.Microseconds()) && !ahead {
+			file, content = m.StateFile(hunt)
+		}
+	})
+	if content == nil {
+		return nil
+	}
+
+	// The state in memory is discarded only for a file that is known to load.
+	if _, err := partition.ReadStateFile(r.machine.game, hunt, content); err != nil {
+		return err
+	}
+	return r.files.StoreState(ctx, r, hunt, file, content, func() error {
+		_, err := r.proposeOnce(ctx, partition.Unload(hunt, file, due)) // a rejection means that the hunt was used
+		return err
+	})
+}

@@ -1,0 +1,161 @@
+package partition
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"iter"
+
+	"cairn/fsm"
+	"cairn/fsm/ordered"
+)
+
+// StateOwner is the Blob.Owner of a state file. It is not a valid id, so no upload has this owner.
+const StateOwner fsm.TeamID = "(state)"
+
+// Stub is what a partition keeps of an unloaded hunt; see unload.go. It is immutable, so snapshots share it.
+type Stub struct {
+	Hunt    fsm.HuntRef
+	Version uint64   // of the rules in the state file
+	File    Blob     // the state file
+	Due     fsm.Time // when the hunt must be loaded for its periodic work, or fsm.Never
+
+	deleted        fsm.Incarnation // see hunt.deleted
+	layout         fsm.Layout
+	teams, records uint32 // see HuntContents
+	uploads        []Blob // the hunt's references, by hash and then owner
+	received       []byte // the beginning of the state file, while a load is unfinished
+}
+
+// stateFile returns the reference to a state file. Without a Location it is on the replicas, whatever holds uploads.
+func stateFile(hash [sha256.Size]byte, size int64) Blob {
+	return Blob{Hash: hash, Owner: StateOwner, Size: size}
+}
+
+// blobs yields the state file and the uploads.
+func (s *Stub) blobs(yield func(*Blob) bool) {
+	more := yield(&s.File)
+	for i := 0; more && i < len(s.uploads); i++ {
+		more = yield(&s.uploads[i])
+	}
+}
+
+// dueAt makes an unfinished load due at once, so that the next leader completes it.
+func (s *Stub) dueAt() fsm.Time {
+	if len(s.received) > 0 {
+		return 0
+	}
+	return s.Due
+}
+
+// stubs holds the unloaded hunts of a partition. Only byID is durable.
+type stubs struct {
+	byID   ordered.Set[stubByID]
+	byDue  ordered.Set[*Stub]    // those that are ever due
+	byHash ordered.Set[stubBlob] // their state files and uploads
+}
+
+// stubByID repeats the id, so that a lookup allocates nothing.
+type stubByID struct {
+	id   fsm.HuntID
+	stub *Stub
+}
+
+type stubBlob struct {
+	blob *Blob
+	hunt *fsm.HuntRef
+}
+
+func newStubs() stubs {
+	return stubs{
+		byID: ordered.NewSet(func(a, b stubByID) bool { return a.id < b.id }),
+		byDue: ordered.NewSet(func(a, b *Stub) bool {
+			return cmp.Or(cmp.Compare(a.dueAt(), b.dueAt()), cmp.Compare(a.Hunt.ID, b.Hunt.ID)) < 0
+		}),
+		byHash: ordered.NewSet(func(a, b stubBlob) bool {
+			return cmp.Or(compareBlobs(*a.blob, *b.blob), cmp.Compare(a.hunt.ID, b.hunt.ID)) < 0
+		}),
+	}
+}
+
+// get returns nil unless the hunt is unloaded.
+func (s stubs) get(id fsm.HuntID) *Stub {
+	found, _ := s.byID.Get(stubByID{id: id})
+	return found.stub
+}
+
+// set adds a stub, in place of any other with its id.
+func (s stubs) set(stub *Stub) {
+	s.remove(stub.Hunt.ID)
+	s.byID.Set(stubByID{stub.Hunt.ID, stub})
+	if stub.dueAt() != fsm.Never {
+		s.byDue.Set(stub)
+	}
+	for b := range stub.blobs {
+		s.byHash.Set(stubBlob{b, &stub.Hunt})
+	}
+}
+
+func (s stubs) remove(id fsm.HuntID) {
+	found, ok := s.byID.Delete(stubByID{id: id})
+	if !ok {
+		return
+	}
+	s.byDue.Delete(found.stub)
+	for b := range found.stub.blobs {
+		s.byHash.Delete(stubBlob{b, &found.stub.Hunt})
+	}
+}
+
+// ascendHash visits the references from the first one with this hash on.
+func (s stubs) ascendHash(hash [sha256.Size]byte, visit func(stubBlob) bool) {
+	s.byHash.Ascend(stubBlob{&Blob{Hash: hash}, &fsm.HuntRef{}}, visit)
+}
+
+// blobsOfStubs yields the state files and the uploads of a set of stubs.
+func blobsOfStubs(set ordered.Set[stubByID]) iter.Seq2[fsm.HuntRef, Blob] {
+	return func(yield func(fsm.HuntRef, Blob) bool) {
+		set.Scan(func(e stubByID) bool {
+			for b := range e.stub.blobs {
+				if !yield(e.stub.Hunt, *b) {
+					return false
+				}
+			}
+			return true
+		})
+	}
+}
+
+// Stub returns the stub of an incarnation, or nil unless it is unloaded. It remains valid after later entries.
+func (m *Machine) Stub(ref fsm.HuntRef) *Stub {
+	if s := m.stubs.get(ref.ID); s != nil && s.Hunt == ref {
+		return s
+	}
+	return nil
+}
+
+// Stubs yields the stubs whose ids follow after, in the order of their ids.
+func (m *Machine) Stubs(after fsm.HuntID) iter.Seq[*Stub] {
+	return func(yield func(*Stub) bool) {
+		m.stubs.byID.Ascend(stubByID{id: after}, func(e stubByID) bool { return e.id == after || yield(e.stub) })
+	}
+}
+
+// DueStubs yields the stubs that must be loaded by now, the earliest first. It visits no others.
+func (m *Machine) DueStubs(now fsm.Time) iter.Seq[*Stub] {
+	return func(yield func(*Stub) bool) {
+		m.stubs.byDue.Scan(func(s *Stub) bool { return s.dueAt() <= now && yield(s) })
+	}
+}
+
+// UnloadedBlobs returns a page of the references of unloaded hunts, in the order of their hashes: the first limit
+// whose hashes follow after. The zero hash starts at the beginning.
+func (m *Machine) UnloadedBlobs(after [sha256.Size]byte, limit int) (page []Blob) {
+	m.stubs.ascendHash(after, func(e stubBlob) bool {
+		if !bytes.Equal(e.blob.Hash[:], after[:]) {
+			page = append(page, *e.blob)
+		}
+		return len(page) < limit
+	})
+	return page
+}

@@ -1,0 +1,335 @@
+package partition
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/ordered"
+	"cairn/fsm/wire"
+)
+
+// An idle hunt can be unloaded: its rules and journals move to a state file outside the log, and the partition keeps
+// a Stub. This file has the two commands. The whole protocol is described in cluster/internal/replica/unloading.md.
+//
+// A state file is stateMagic followed by the hunt's frames of a snapshot. It omits what a stub can change or must
+// still show, namely the deleted incarnation and the references to uploads.
+const stateMagic = "cairn hunt 1\n"
+
+const (
+	// UnloadLevel is the feature level from which hunts may be unloaded.
+	UnloadLevel feature.Level = 3
+	// MaxStateFile limits the bytes of a state file, because no other entry is applied while a hunt is encoded or
+	// folded. A larger hunt stays loaded.
+	MaxStateFile = 4 << 20
+	// loadChunk is the bytes of a state file in one command.
+	loadChunk = MaxEntry / 2
+)
+
+// ErrUnloaded rejects a command that needs the state of an unloaded hunt. The leader loads it and tries again.
+var ErrUnloaded = fsm.Errorf(fsm.Stale, "the hunt is not loaded")
+
+// UnloadedError is ErrUnloaded for a query, of which the engine does not know the hunt.
+type UnloadedError struct{ Hunt fsm.HuntRef }
+
+func (e *UnloadedError) Error() string { return ErrUnloaded.Msg }
+
+// Unwrap returns ErrUnloaded.
+func (e *UnloadedError) Unwrap() error { return ErrUnloaded }
+
+type unloadBody struct {
+	Hash [sha256.Size]byte `cbor:"1,keyasint,omitzero" level:"3"` // of the state file
+	Due  fsm.Time          `cbor:"2,keyasint,omitempty" level:"3"`
+}
+
+type loadBody struct {
+	Hash   [sha256.Size]byte `cbor:"1,keyasint,omitzero" level:"3"` // of the whole state file
+	Offset int64             `cbor:"2,keyasint,omitempty" level:"3"`
+	Chunk  []byte            `cbor:"3,keyasint,omitempty" level:"3"`
+}
+
+// StateFile encodes a hunt for Unload. The content is nil unless the hunt can be unloaded: it must be loaded, small,
+// within MaxStateFile, and without temporary references, whose expiry needs its state.
+func (m *Machine) StateFile(ref fsm.HuntRef) (file Blob, content []byte) {
+	h := m.hunt(ref.ID)
+	loaded := h.state != nil && h.incarnation == ref.Incarnation
+	if !loaded || !h.layout.Final().Small || h.blobs.byExpiry.Len() > 0 || h.bytes > MaxStateFile {
+		return Blob{}, nil
+	}
+
+	frozen := h.view(ref.ID)
+	frozen.deleted = 0
+	frozen.blobs = newBlobs().refs
+
+	var buf bytes.Buffer
+	w := &snapshotWriter{out: bufio.NewWriter(&buf)}
+	w.write([]byte(stateMagic))
+	w.hunt(&frozen)
+	_ = w.out.Flush() // a buffer accepts every write
+	if buf.Len() > MaxStateFile {
+		return Blob{}, nil
+	}
+	return stateFile(sha256.Sum256(buf.Bytes()), int64(buf.Len())), buf.Bytes()
+}
+
+// Unload returns the command that replaces a hunt by a stub. The file, a result of StateFile, must already be durable.
+// due becomes Stub.Due. The command is a Conflict unless the hunt still has exactly the state in the file.
+func Unload(h fsm.HuntRef, file Blob, due fsm.Time) *Command {
+	return &Command{
+		Kind: KindUnload, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation},
+		Body: wire.Marshal(unloadBody{Hash: file.Hash, Due: due}),
+	}
+}
+
+func (m *Machine) unload(ref fsm.HuntRef, body unloadBody) *fsm.Error {
+	if m.level < UnloadLevel {
+		return fsm.Errorf(fsm.Conflict, "unloading a hunt needs feature level %d", UnloadLevel)
+	}
+
+	// Any command may have been applied since the leader wrote the file. Each replica therefore encodes the hunt
+	// itself, and discards only a state that the file is proven to hold.
+	file, content := m.StateFile(ref)
+	if content == nil || file.Hash != body.Hash {
+		return fsm.Errorf(fsm.Conflict, "hunt %.64q has changed, or cannot be unloaded", ref.ID)
+	}
+
+	h := m.hunt(ref.ID)
+	contents := h.contents(ref.ID)
+	ref.ID = fsm.HuntID(strings.Clone(string(ref.ID))) // it shares memory with the whole entry
+	m.hunts.Delete(ref.ID)
+	m.stubs.set(&Stub{
+		Hunt:    ref,
+		Version: h.version,
+		File:    file,
+		Due:     body.Due,
+		deleted: h.deleted,
+		layout:  h.layout,
+		teams:   uint32(contents.Teams),
+		records: uint32(contents.Records),
+		uploads: contents.Blobs,
+	})
+	return nil
+}
+
+// Load returns the commands that bring the hunt back, given the content of its state file. They must be applied in
+// order, and each may be repeated. They omit what an interrupted load has already delivered.
+//
+// A command succeeds without an effect if the hunt is not unloaded. It is a Conflict if the stub has another file or
+// lacks an earlier part, or if the complete content has another hash.
+func (s *Stub) Load(content []byte) (cmds []*Command) {
+	for offset := len(s.received); offset < len(content); offset += loadChunk {
+		chunk := content[offset:min(offset+loadChunk, len(content))]
+		cmds = append(cmds, &Command{
+			Kind: KindLoad, Envelope: Envelope{Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation},
+			Body: wire.Marshal(loadBody{Hash: s.File.Hash, Offset: int64(offset), Chunk: chunk}),
+		})
+	}
+	return cmds
+}
+
+func (m *Machine) applyLoad(c *Command) (Result, error) {
+	var fatalLoad error
+	res, fatal := applyBody(c, func(body loadBody) (res Result) {
+		res.Err, fatalLoad = m.load(c.Ref(), body)
+		return res
+	})
+	return res, errors.Join(fatal, fatalLoad)
+}
+
+func (m *Machine) load(ref fsm.HuntRef, body loadBody) (rejected *fsm.Error, fatal error) {
+	old := m.Stub(ref)
+	if old == nil {
+		return nil, nil // it has been loaded, deleted, or moved by a split, which the waiting request finds out
+	}
+
+	have := int64(len(old.received))
+	switch {
+	case body.Hash != old.File.Hash, body.Offset > have, body.Offset+int64(len(body.Chunk)) > old.File.Size:
+		return fsm.Errorf(fsm.Conflict, "the data does not continue the state file of hunt %s", ref.ID), nil
+	case body.Offset < have:
+		return nil, nil // a repetition, such as by a new leader
+	}
+
+	stub := *old
+	content := slices.Concat(old.received, body.Chunk)
+	if int64(len(content)) < stub.File.Size {
+		stub.received = content
+		m.stubs.set(&stub)
+		return nil, nil
+	}
+
+	// Any part may be the wrong one, so the next load must start again.
+	if sha256.Sum256(content) != stub.File.Hash {
+		stub.received = nil
+		m.stubs.set(&stub)
+		return fsm.Errorf(fsm.Conflict, "the data is not the state file of hunt %s", ref.ID), nil
+	}
+
+	// The content is what Unload has encoded. If this release cannot read it, another may, so a rejection would make
+	// the replicas diverge.
+	h, err := stub.decode(m.game, content)
+	if err != nil {
+		return nil, err
+	}
+	m.stubs.remove(ref.ID)
+	m.hunts.Set(stub.Hunt.ID, h)
+	return nil, nil
+}
+
+// decode builds the hunt from its state file, as Restore would from a snapshot.
+func (s *Stub) decode(g Game, content []byte) (*hunt, error) {
+	h, err := decodeStateFile(g, s.Hunt, content)
+	if err != nil {
+		return nil, err
+	}
+	h.deleted = s.deleted
+	for _, b := range s.uploads {
+		h.blobs.add(b)
+	}
+	return h, nil
+}
+
+// ReadStateFile returns the game's state in a hunt's state file, without changing any machine.
+func ReadStateFile(g Game, ref fsm.HuntRef, content []byte) (Hunt, error) {
+	h, err := decodeStateFile(g, ref, content)
+	if err != nil {
+		return nil, err
+	}
+	return h.state, nil
+}
+
+func decodeStateFile(g Game, ref fsm.HuntRef, content []byte) (*hunt, error) {
+	frames, ok := bytes.CutPrefix(content, []byte(stateMagic))
+	if !ok {
+		return nil, fmt.Errorf("%w: not a state file of a hunt", wire.ErrMalformed)
+	}
+
+	// A small hunt has one slot, so it is valid in any partition that has the stub.
+	scratch := New(g)
+	scratch.level = feature.Latest
+	scratch.info.Range.Last = fsm.Slots - 1
+	r := &snapshotReader{in: bufio.NewReader(bytes.NewReader(frames)), m: scratch}
+	if err := r.hunt(); err != nil {
+		return nil, fmt.Errorf("reading the state file of hunt %s: %w", ref.ID, err)
+	}
+
+	h := scratch.hunt(ref.ID)
+	if _, err := r.in.ReadByte(); err == nil || h.state == nil || h.incarnation != ref.Incarnation {
+		return nil, fmt.Errorf("%w: not the state file of hunt %s", wire.ErrMalformed, ref.ID)
+	}
+	return h, nil
+}
+
+// splitStubs gives child the stubs of its slots. As in keepSmall, the other side remembers only a deletion.
+func (m *Machine) splitStubs(child *Machine) {
+	for _, e := range m.stubs.byID.Items() {
+		other := child
+		if child.info.Range.Contains(e.stub.layout.Home) {
+			m.stubs.remove(e.id)
+			child.stubs.set(e.stub)
+			other = m
+		}
+		if e.stub.deleted != 0 {
+			other.hunts.Set(e.id, &hunt{deleted: e.stub.deleted})
+		}
+	}
+}
+
+// stubHeader has the fields of a Stub in a snapshot.
+type stubHeader struct {
+	ID          fsm.HuntID        `cbor:"1,keyasint,omitempty" level:"3"`
+	Deleted     fsm.Incarnation   `cbor:"2,keyasint,omitempty" level:"3"`
+	Incarnation fsm.Incarnation   `cbor:"3,keyasint,omitempty" level:"3"`
+	Version     uint64            `cbor:"4,keyasint,omitempty" level:"3"`
+	Layout      fsm.Layout        `cbor:"5,keyasint,omitempty" level:"3"`
+	Hash        [sha256.Size]byte `cbor:"6,keyasint,omitzero" level:"3"`
+	Size        int64             `cbor:"7,keyasint,omitempty" level:"3"`
+	Due         fsm.Time          `cbor:"8,keyasint,omitempty" level:"3"`
+	Teams       uint32            `cbor:"9,keyasint,omitempty" level:"3"`
+	Records     uint32            `cbor:"10,keyasint,omitempty" level:"3"`
+	Blobs       uint32            `cbor:"11,keyasint,omitempty" level:"3"` // frames that follow
+	Received    []byte            `cbor:"12,keyasint,omitempty" level:"3"`
+}
+
+const maxStubFrame = MaxStateFile + 4<<10
+
+func (s *snapshotWriter) stubs(set ordered.Set[stubByID]) {
+	set.Scan(func(e stubByID) bool {
+		s.w.Tagged(stubHeader{
+			ID:          e.id,
+			Deleted:     e.stub.deleted,
+			Incarnation: e.stub.Hunt.Incarnation,
+			Version:     e.stub.Version,
+			Layout:      e.stub.layout,
+			Hash:        e.stub.File.Hash,
+			Size:        e.stub.File.Size,
+			Due:         e.stub.Due,
+			Teams:       e.stub.teams,
+			Records:     e.stub.records,
+			Blobs:       uint32(len(e.stub.uploads)),
+			Received:    e.stub.received,
+		})
+		s.frame(nil)
+		for _, b := range e.stub.uploads {
+			s.w.Tagged(b)
+			s.frame(nil)
+		}
+		return s.err == nil
+	})
+}
+
+// stub reads a stub's header, and then its blobs.
+func (s *snapshotReader) stub() error {
+	r, err := s.frame(maxStubFrame)
+	if err != nil {
+		return err
+	}
+
+	var header stubHeader
+	r.Tagged(&header)
+	id := header.ID
+	last, _ := s.m.stubs.byID.Max()
+	_, loaded := s.m.hunts.Get(id)
+	switch layout := header.Layout; {
+	case id <= last.id || loaded:
+		r.Fail("hunt %.64q is out of order, or also loaded", id)
+	case len(id) > fsm.MaxID || header.Blobs > MaxBlobs || header.Size > MaxStateFile ||
+		int64(len(header.Received)) >= header.Size:
+		r.Fail("hunt %.64q exceeds a limit", id)
+	case header.Incarnation <= header.Deleted:
+		r.Fail("incarnation %d is installed although %d was deleted", header.Incarnation, header.Deleted)
+	case !layout.Final().Small || !slices.IsSorted(layout.Pinned) || !s.m.info.Range.Contains(layout.Home):
+		r.Fail("the layout of hunt %s is not valid in this partition", id)
+	}
+	if err := r.Done(); err != nil {
+		return err
+	}
+
+	// The references are checked like those of a loaded hunt.
+	h := &hunt{layout: header.Layout, blobs: newBlobs()}
+	for i := range header.Blobs {
+		if err := s.blob(id, h); err != nil {
+			return fmt.Errorf("blob %d of %d: %w", i+1, header.Blobs, err)
+		}
+	}
+
+	s.m.stubs.set(&Stub{
+		Hunt:     fsm.HuntRef{ID: id, Incarnation: header.Incarnation},
+		Version:  header.Version,
+		File:     stateFile(header.Hash, header.Size),
+		Due:      header.Due,
+		deleted:  header.Deleted,
+		layout:   header.Layout,
+		teams:    header.Teams,
+		records:  header.Records,
+		uploads:  h.blobs.refs.Items(),
+		received: header.Received,
+	})
+	return nil
+}
