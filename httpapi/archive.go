@@ -78,7 +78,7 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
 		files := slices.Collect(a.Document.Media())
-		for _, w := range c.game.Media.WarnOfPositions(ctx, c.Principal, c.session.Ref().ID, files) {
+		for _, w := range c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, files) {
 			out.Warnings = append(out.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 		}
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -222,8 +223,10 @@ func (c *call) Reauthenticate() error {
 
 	ctx, cancel := context.WithTimeout(c.R.Context(), pipeline.DefaultTimeout) // an upload outlasts c.Ctx
 	defer cancel()
-	_, err := c.api.verify(ctx, c.token, Default)
-	return err
+	if _, err := c.api.verify(ctx, c.token, Default); err != nil || c.session == nil {
+		return err
+	}
+	return c.session.Watch(c.Principal)()
 }
 
 // verify returns the principal of any token. Unlike authenticate, it also checks that a team's
@@ -240,29 +243,41 @@ func (a *api) verify(ctx context.Context, token string, cons Consistency) (*acce
 	return who, err
 }
 
-// stillValid returns a function that checks a token again, against state that is at most
-// 5 seconds old. A stream may outlive the token that opened it.
-func (a *api) stillValid(token string) func(context.Context) error {
+// stillValid returns a function that checks the request's token and its access to the hunt again, against state that
+// is at most 5 seconds old. A stream may outlive the token that opened it. The function does not retain the request.
+func (c *call) stillValid() func(context.Context) error {
+	a := c.api
+	token := c.token
+	checkAccess := c.session.Watch(c.Principal)
 	return func(ctx context.Context) error {
-		_, err := a.verify(ctx, token, Stale)
-		return err
+		if _, err := a.verify(ctx, token, Stale); err != nil {
+			return err
+		}
+		return checkAccess()
 	}
 }
 
-// tokenCheck returns the function with which a stream checks the request's token again. It does not retain
+// tokenCheck returns the function with which a stream checks the request's token and access again. It does not retain
 // the request.
 func (c *call) tokenCheck() func(context.Context) error {
+	if c.Principal != nil && !c.Principal.IsTeam() {
+		stillValid := c.stillValid()
+		return func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, pipeline.DefaultTimeout)
+			defer cancel()
+			return stillValid(ctx)
+		}
+	}
+
+	checkAccess := c.session.Watch(c.Principal)
+	if c.Principal == nil {
+		return func(context.Context) error { return checkAccess() }
+	}
+
+	// The stream itself ends when the team's token is revoked.
 	a := c.api
 	token := c.token
-	switch {
-	case c.Principal == nil:
-		return func(context.Context) error { return nil }
-	case c.Principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
-		return func(ctx context.Context) error { return a.game.Access.CheckTeamSignature(ctx, token) }
-	}
 	return func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, pipeline.DefaultTimeout)
-		defer cancel()
-		return a.stillValid(token)(ctx)
+		return cmp.Or(a.game.Access.CheckTeamSignature(ctx, token), checkAccess())
 	}
 }

@@ -57,6 +57,14 @@ type Tokens interface {
 	) (controller.Token, string, error)
 	AcceptInvitation(ctx context.Context, secret, nonce string, dryRun bool) (controller.Token, string, error)
 	RevokeToken(ctx context.Context, act audit.Act, id string) error
+	// CreateCreator returns the secret of a creator's token or invitation.
+	CreateCreator(ctx context.Context, act audit.Act, in auth.NewCreator) (controller.Token, string, error)
+	// AttachInvitation accepts the invitation to a hunt for an owner.
+	AttachInvitation(ctx context.Context, owner, secret string) (controller.Token, error)
+	// AwaitRevocation returns once no node authenticates by a state that is older than this node's.
+	AwaitRevocation(ctx context.Context) error
+	// HuntTokens returns the tokens whose scope is one hunt.
+	HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error)
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 	// CreateSession returns the secret of a new session of the token with the given id.
 	CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error)

@@ -45,7 +45,19 @@ func inviteColleague(c *call, p rest.HuntPath, in rest.NewInvitation) (*rest.Inv
 
 	// A browser does not send a URL's fragment, so the secret stays out of the logs of proxies.
 	link := fmt.Sprintf("%s/admin/h/%s#invitation=%s", c.api.site.BaseURL(c.R), p.Hunt, secret)
-	return &rest.Invitation{Token: restToken(&t), Secret: secret, URL: link}, nil
+	sharesCodes := in.Role == access.RoleOrganizer && len(c.game.Metadata().State().Runs(p.Hunt)) > 1
+	return &rest.Invitation{Token: restToken(&t), Secret: secret, URL: link, SharesCodes: sharesCodes}, nil
+}
+
+// warnOfColleagues returns a warning for a new run if the hunt that it repeats has organizers of its own.
+func (c *call) warnOfColleagues(source fsm.HuntID) []rest.FieldError {
+	for t := range c.game.Metadata().State().HuntTokens(source) {
+		if t.Role == access.RoleOrganizer {
+			const detail = "the organizers who were invited to the earlier run know this run's answers and codes"
+			return []rest.FieldError{{Path: "clues", Detail: detail}}
+		}
+	}
+	return nil
 }
 
 func listColleagues(c *call, _ rest.HuntPath, _ rest.None) (*rest.Colleagues, error) {
@@ -67,6 +79,10 @@ func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedI
 	t, secret, err := c.cluster.AcceptInvitation(c.Ctx, in.Invitation, in.Nonce, in.DryRun)
 	if err != nil {
 		return nil, err
+	}
+
+	if t.Role == access.RoleCreator {
+		return &rest.AcceptedInvitation{Token: restToken(&t), Secret: secret}, nil
 	}
 
 	// The response has the hunt's title, which is read with the role that the invitation grants.

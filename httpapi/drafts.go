@@ -114,7 +114,8 @@ func rehearseHunt(c *call, _ rest.None, in rest.NewRehearsal) (*rest.Rehearsal, 
 			out.Findings = append(out.Findings, rest.Finding(f))
 		}
 	}
-	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, c.Principal, doc.ID, slices.Collect(doc.Media())) {
+	who := c.session.WhoIn(doc.ID)
+	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, who, doc.ID, slices.Collect(doc.Media())) {
 		out.Findings = append(out.Findings, rest.Finding(rehearsal.PositionFinding(w.Path)))
 	}
 	return out, nil

@@ -13,6 +13,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/openapi"
+	"cairn/httpapi/rest"
 )
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
@@ -202,6 +203,15 @@ POST /cluster/nodes/n1/leave
 DELETE /cluster/nodes/n1?force=true
 POST /tokens {"role": "organizer", "ttl": "720h"}
 GET /tokens
+PATCH /cluster/quota {"hunts": 200}
+GET /cluster/quota
+POST /owners:invite {"name": "Ms. Rivera"}
+POST /hunts/fair/transfer {"owner": "ow-1"}
+PATCH /owners/ow-1 {"quota": {"webhooks": true}}
+GET /owners?q=rivera
+GET /owners/ow-1
+-POST /owners:invite {"name": "Mr. Okafor"}
+DELETE /owners/ow-2
 `
 
 var (
@@ -256,6 +266,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 // TestExamples records the examples of the OpenAPI document. "make docs" updates both.
 func TestExamples(t *testing.T) {
 	examples := signInExamples(t)
+	examples[rest.AttachInvitation.ID] = attachExample(t)
 	runScript(t, exampleScript, func(_ *server, line, id, body string, a response) {
 		if _, recorded := examples[id]; !recorded && line[0] != '-' && line[0] != '!' {
 			examples[id] = openapi.Example{Request: exampleOf(body), Response: exampleOf(a.body)}
@@ -280,6 +291,17 @@ func TestExamples(t *testing.T) {
 	if want, _ := os.ReadFile(file); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%s differs from the API's responses; run with -update if that is meant (%v)", file, err)
 	}
+}
+
+// attachExample is not part of exampleScript, because it needs a creator's token.
+func attachExample(t *testing.T) openapi.Example {
+	s := newServer(t)
+	var invitation rest.Invitation
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, exampleHunt)
+	s.must(t, &invitation, "POST", "/v1/hunts/old-town/colleagues", apitest.Admin, `{"name":"Alan","role":"organizer"}`)
+	body := fmt.Sprintf(`{"invitation": %q}`, invitation.Secret)
+	attached := s.must(t, nil, "POST", "/v1/invitations:attach", s.creator(t, "Alan").Secret, body)
+	return openapi.Example{Request: exampleOf(body), Response: exampleOf(attached.body)}
 }
 
 // exampleOf returns a body without its secrets, or nil if it is not JSON.

@@ -104,7 +104,7 @@ func (c *call) presentStored(v *hunts.View) *rest.Hunt {
 
 func (c *call) warnOfPositions(v *hunts.View) {
 	v.WarnOfFiles(func(files []document.MediaRef) document.Problems {
-		return c.game.Media.WarnOfPositions(c.Ctx, c.Principal, v.ID, files)
+		return c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(v.ID), v.ID, files)
 	})
 }
 

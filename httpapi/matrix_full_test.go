@@ -118,7 +118,7 @@ func (t *trial) try(r row, column string, via carrier) response {
 
 // The columns that organize the maze, and those that belong to it.
 var (
-	organizers = []string{"org", "orgall", "admin"}
+	organizers = []string{"org", "orgall", "admin", "owner"}
 	insiders   = append([]string{"own", "peer", "judge", "display"}, organizers...)
 )
 
@@ -286,6 +286,7 @@ func TestRoles(t *testing.T) {
 const matrixLegend = `
 y allowed, a 401, f 403, n 404; y/n is y if the hunt "maze" is public and n if it is private.
 Teams: other (of another hunt), own (red), peer (blue). Organizers: otherorg (of another hunt), org, orgall.
+Creators: owner (of the maze), otherowner.
 xsite is an admin's cookie sent by another site, which cannot read the response.
 The last six are tokens that are not valid; replaced is red's former token.`
 

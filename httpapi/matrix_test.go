@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -48,9 +49,16 @@ func parseMatrix(t *testing.T) (columns []string, rows []row) {
 		default:
 			r.want["display"] = "f"
 		}
+
+		r.want["owner"] = r.want["org"]
+		r.want["otherowner"] = r.want["otherorg"]
+		if strings.Contains(r.path, "/lake") { // otherorg organizes it
+			r.want["otherowner"] = r.want["org"]
+		}
+		maps.Copy(r.want, creatorRows[r.String()])
 		rows = append(rows, r)
 	}
-	return append(columns, "display"), rows
+	return append(columns, "display", "owner", "otherowner"), rows
 }
 
 // TestEveryRouteHasARow compares the matrix with the router.

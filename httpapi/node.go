@@ -52,6 +52,7 @@ func gamePrincipal(p *auth.Principal, err error) (*access.Principal, error) {
 		Expires: p.Expires,
 		Token:   p.Token,
 		Name:    p.Name,
+		Owner:   p.Owner,
 		Node:    p.Node,
 		KeyHash: p.KeyHash,
 	}, nil

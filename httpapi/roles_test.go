@@ -225,6 +225,15 @@ POST   /v1/cluster/restores                             a    f     f    f    f  
 POST   /v1/tokens                                       a    f     f    f    f        f    f      y     f
 GET    /v1/tokens                                       a    f     f    f    f        f    f      y     f
 DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y     f
+GET    /v1/owners                                       a    f     f    f    f        f    f      y     f
+GET    /v1/owners/ow-2                                  a    f     f    f    f        f    f      y     f
+PATCH  /v1/owners/ow-2                                  a    f     f    f    f        f    f      y     f
+DELETE /v1/owners/ow-2                                  a    f     f    f    f        f    f      y     f
+POST   /v1/owners:invite                                a    f     f    f    f        f    f      y     f
+POST   /v1/hunts/maze/transfer                          a    f     f    f    f        f    f      y     f
+GET    /v1/cluster/quota                                a    f     f    f    f        f    f      y     f
+PATCH  /v1/cluster/quota                                a    f     f    f    f        f    f      y     f
+POST   /v1/invitations:attach                           a    f     f    f    f        f    f      f     f
 GET    /livez                                           y    y     y    y    y        y    y      y     y
 GET    /readyz                                          y    y     y    y    y        y    y      y     y
 GET    /metrics                                         a    a     a    a    a        a    a      y     a
@@ -257,6 +266,16 @@ var displayRows = []string{
 	"GET /v1/hunts/maze/screen",
 	"GET /v1/hunts/maze/photos/PHOTO",
 	"GET /v1/whoami",
+}
+
+// creatorRows are the exceptions for the two creators. Otherwise "owner", who owns the maze, equals the organizer of
+// the maze, and "otherowner" is a stranger to every hunt.
+var creatorRows = map[string]map[string]string{
+	"POST /v1/hunts":              {"otherowner": "y"},
+	"POST /v1/archives":           {"otherowner": "y"},
+	"POST /v1/hunts/maze/runs":    {"owner": "y"},
+	"POST /v1/hunts/maze/copies":  {"owner": "y"},
+	"POST /v1/invitations:attach": {"owner": "n", "otherowner": "n"},
 }
 
 // matrixBodies are the request bodies of the rows that need one.
@@ -308,6 +327,11 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/colleagues":            `{"name":"Ada","role":"judge"}`,
 	"POST /v1/invitations:accept":               `{"invitation":"cairn_i_x","nonce":"` + sessionKey + `"}`,
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
+	"PATCH /v1/owners/ow-2":                     `{"suspended":true}`,
+	"POST /v1/owners:invite":                    `{"name":"Cy"}`,
+	"POST /v1/hunts/maze/transfer":              `{"owner":"ow-2"}`,
+	"PATCH /v1/cluster/quota":                   `{"hunts":5}`,
+	"POST /v1/invitations:attach":               `{"invitation":"cairn_i_x"}`,
 	"POST /v1/hunts/maze/reset":                 `{}`,
 	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,

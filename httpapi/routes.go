@@ -35,7 +35,7 @@ func routes(a *api) []route {
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
 		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, lateRoutes,
-		siteRoutes, pageRoutes(a),
+		siteRoutes, ownerRoutes, pageRoutes(a),
 	)
 
 	// A move needs a handler of its own only if its response is more than the command's result.
@@ -104,7 +104,7 @@ func bindBatch[Params, In, Out, Line any](
 		if err != nil {
 			return err
 		}
-		return pipeline.ServeBatch(c.Call, lines, c.api.stillValid(c.token))
+		return pipeline.ServeBatch(c.Call, lines, c.stillValid())
 	})
 }
 

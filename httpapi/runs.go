@@ -56,7 +56,11 @@ func (c *call) createFromHunt(create func(context.Context) (created bool, _ erro
 	if created {
 		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: c.session.Ref().ID}))
 	}
-	return c.presentHunt(c.game.Hunts.Get(c.session)), nil
+	out := c.presentHunt(c.game.Hunts.Get(c.session))
+	if out.Run != 0 { // a copy has new codes
+		out.Warnings = c.warnOfColleagues(fsm.HuntID(c.Param("hunt")))
+	}
+	return out, nil
 }
 
 func findRun(c *call, p rest.HuntPath, in rest.RunSearch) (*rest.FoundRun, error) {

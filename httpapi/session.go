@@ -174,7 +174,7 @@ func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
 }
 
 func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
-	return &rest.WhoAmI{
+	out := &rest.WhoAmI{
 		Role:      p.Role,
 		Hunt:      p.Hunt.ID,
 		Team:      p.Team,
@@ -184,6 +184,13 @@ func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 		TokenID:   p.Token,
 		Proof:     c.linkProof(),
 	}
+	if p.IsCreator() {
+		st := c.game.Metadata().State()
+		out.Owner = p.Owner
+		out.Quota = new(restQuota(st.Quota(p.Owner)))
+		out.Use = new(restUse(st.OwnerUse(p.Owner)))
+	}
+	return out
 }
 
 func getWhoAmI(c *call, _ rest.SessionParams, _ rest.None) (*rest.WhoAmI, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
@@ -66,9 +67,9 @@ func (c *call) allTokens() ([]controller.Token, error) {
 
 // delegatedTokens returns the hunt's dependent tokens of the roles by id, which is the order of their creation.
 func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
-	all, err := c.allTokens()
+	all, err := c.cluster.HuntTokens(c.Ctx, c.session.Ref().ID)
 	tokens := slices.DeleteFunc(all, func(t controller.Token) bool {
-		return !t.Dependent() || !slices.Contains(roles, t.Role) || t.Hunt != c.session.Ref().ID
+		return !t.Dependent() || !slices.Contains(roles, t.Role)
 	})
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
 	return tokens, err
@@ -101,7 +102,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	}
 
 	who := c.session.Who()
-	invited := who.Name != "" && who.Hunt.ID != "" // other organizers of one hunt have no name
+	invited := who.Name != "" && !who.CreatesHunts() // other organizers of one hunt have no name
 	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer cannot revoke another; ask the person who invited you")
 	}
@@ -130,12 +131,21 @@ const (
 	maxTTL = 10 * 365 * 24 * time.Hour
 )
 
+var undelegatedRoles = []string{access.RoleAdmin, access.RoleOrganizer, access.RoleCreator, roleJoin}
+
 func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, error) {
 	ttl, err := checkNewToken(&in)
 	if err != nil {
 		return nil, err
 	}
-	t, secret, err := c.cluster.CreateToken(c.Ctx, c.session.Act(), in.Role, in.Hunt, ttl, in.Uses)
+
+	var t controller.Token
+	var secret string
+	if in.Role == access.RoleCreator {
+		t, secret, err = c.createCreator(auth.NewCreator{Owner: in.Owner, Name: in.Name, TTL: ttl})
+	} else {
+		t, secret, err = c.cluster.CreateToken(c.Ctx, c.session.Act(), in.Role, in.Hunt, ttl, in.Uses)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -145,8 +155,12 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	delegated := controller.Delegated(in.Role)
 	switch {
-	case in.Role != access.RoleAdmin && in.Role != access.RoleOrganizer && in.Role != roleJoin && !delegated:
-		return 0, problem.Invalid("role", "must be admin, organizer, judge, display or join")
+	case !delegated && !slices.Contains(undelegatedRoles, in.Role):
+		return 0, problem.Invalid("role", "must be admin, organizer, creator, judge, display or join")
+	case in.Role != access.RoleCreator && in.Name != "":
+		return 0, problem.Invalid("name", "is for creators only")
+	case in.Role != access.RoleCreator && in.Owner != "":
+		return 0, problem.Invalid("owner", "is for creators only")
 	case in.Hunt == "" && delegated:
 		return 0, problem.Invalid("hunt", "is required for a "+in.Role)
 	case in.Hunt != "" && in.Role != access.RoleOrganizer && !delegated:
@@ -182,6 +196,7 @@ func restToken(t *controller.Token) rest.Token {
 		FromKey:    t.FromKey,
 		CreatedBy:  t.Creator,
 		Account:    t.Account,
+		Owner:      t.Owner,
 		AcceptedAt: show.Time(t.Accepted),
 	}
 	if t.Pending() {

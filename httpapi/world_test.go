@@ -64,7 +64,14 @@ func newMatrixWorld(t testing.TB, public bool) *world {
 	s := newServer(t, withPages)
 	// The clock stands still, so that a rejected command leaves the state as it is.
 	s.cluster.Clock = func() fsm.Time { return apitest.Start + fsm.Time(time.Hour.Microseconds()) }
-	return populate(t, s, public)
+	w := populate(t, s, public)
+
+	t = unchecked{t}
+	w.tokens["owner"] = s.creator(t, "Ada").Secret
+	w.tokens["otherowner"] = s.creator(t, "Bo").Secret
+	s.must(t, nil, "PATCH", "/v1/owners/ow-1", apitest.Admin, `{"quota":{"interactive":true,"webhooks":true}}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/transfer", apitest.Admin, `{"owner":"ow-1"}`)
+	return w
 }
 
 func populate(t testing.TB, s *server, public bool) *world {
@@ -126,7 +133,7 @@ func (n realNode) Authenticate(ctx context.Context, token string) (*access.Princ
 }
 
 // newRealServer is newServer with the real token service in place of a stub.
-func newRealServer(t testing.TB) *server {
+func newRealServer(t testing.TB, edit ...func(*httpapi.Config)) *server {
 	t.Helper()
 	dir, err := store.Open(t.TempDir(), store.Options{NoSync: true, HungAfter: time.Minute})
 	if err != nil {
@@ -153,5 +160,8 @@ func newRealServer(t testing.TB) *server {
 	n.Service = n.Auth()
 	cfg := httpapi.Config{Cluster: n, Version: "test"}
 	withPages(&cfg)
+	for _, f := range edit {
+		f(&cfg)
+	}
 	return &server{Handler: httpapi.New(cfg)}
 }

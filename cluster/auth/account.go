@@ -20,7 +20,7 @@ const AccountSessionLifetime = 12 * time.Hour
 type SignIn struct {
 	Account    string     // see controller.Token.Account
 	Name       string     // for other staff and the audit log
-	Role       string     // in all hunts, from the provider's claims; may be empty
+	Role       string     // from the provider's claims; may be empty
 	Invitation string     // the secret of an invitation to accept; may be empty
 	Hunt       fsm.HuntID // preferred among the account's invitations; may be empty
 	KeyHash    [32]byte   // see controller.Session
@@ -28,9 +28,9 @@ type SignIn struct {
 
 // SignIn returns the secret of a new session.
 //
-// A person with a Role gets a session for all hunts. Anyone else needs an accepted invitation: the session is then
-// for one of the returned hunts, and without any the error is Forbidden and nothing is proposed. The error is
-// NotFound for an invitation that is not valid.
+// A person with a Role gets a session of that role. Anyone else needs an accepted invitation. The session is then a
+// creator's, or else for one of the returned hunts. Without any the error is Forbidden and nothing is proposed. The
+// error is NotFound for an invitation that is not valid.
 func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts []fsm.HuntID, err error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return "", nil, err
@@ -44,10 +44,15 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	// A session belongs to a token: the account's own if it has a role, and otherwise that of an invitation.
 	t := controller.Token{ID: controller.AccountToken(in.Account), Role: in.Role}
 	if in.Role == "" {
-		t, hunts = chooseInvitation(s.meta.State().Invitations(in.Account), in, s.clock.Time())
-		if len(hunts) == 0 {
+		invitations := s.meta.State().Invitations(in.Account)
+		if i := slices.IndexFunc(invitations, func(t controller.Token) bool { return t.Role == RoleCreator }); i >= 0 {
+			t = invitations[i] // its session also reaches the hunts of the other invitations
+		} else if t, hunts = chooseInvitation(invitations, in, s.clock.Time()); len(hunts) == 0 {
 			return "", nil, fsm.Errorf(fsm.Forbidden, "%s has no role here; ask for an invitation", in.Name)
 		}
+	}
+	if s.meta.State().Suspended(t.Owner) {
+		return "", nil, errSuspended
 	}
 	t.Name = in.Name
 
@@ -57,13 +62,17 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	// The account's own token may not exist yet, so controller.SignIn stores it along with the session.
 	var cmd controller.Command = &controller.CreateSession{Token: t.ID, Session: session}
 	if in.Role != "" {
-		cmd = &controller.SignIn{
+		signIn := &controller.SignIn{
 			Account: in.Account,
 			Name:    in.Name,
 			Role:    in.Role,
 			Hash:    randomHash(),
 			Session: session,
 		}
+		if in.Role == RoleCreator {
+			signIn.NewOwner = newID()
+		}
+		cmd = signIn
 	}
 	if err := s.proposeAs(ctx, t, "token.sign_in", cmd); err != nil {
 		return "", nil, err

@@ -1,9 +1,9 @@
 // Package auth issues, revokes and verifies bearer tokens. The prefix of a token identifies
 // its type:
 //
-//   - Admin, organizer, judge, display and join tokens are random. The controller stores their SHA-256.
+//   - Admin, organizer, creator, judge, display and join tokens are random. The controller stores their SHA-256.
 //   - A session stands for one of those in a browser's cookie, and is stored in the same way.
-//   - An invitation authenticates nothing. It is exchanged once for an organizer or judge token.
+//   - An invitation authenticates nothing. It is exchanged once for an organizer, creator or judge token.
 //   - The token of an account at an identity provider has no secret, only sessions.
 //   - A key token is signed with the cluster key, and proves access to a node's data directory.
 //
@@ -33,6 +33,7 @@ import (
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
+	RoleCreator   = controller.RoleCreator
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleJoin      = "join"
@@ -52,6 +53,7 @@ type Principal struct {
 	Role    string      // any but RoleJoin
 	Token   string      // id of the stored token; empty for a key token
 	Name    string      // of a judge, display, invited organizer or account
+	Owner   string      // of a creator
 	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never
@@ -93,6 +95,9 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 		return nil, err
 	}
 	if err := c.checkExpiry(s.clock.Now()); err != nil {
+		return nil, err
+	}
+	if err := s.checkSuspension(ctx, c.token.Owner); err != nil {
 		return nil, err
 	}
 	s.renew(ctx, c)

@@ -33,8 +33,15 @@ func (s *Service) Invite(
 	if err != nil {
 		return t, "", err
 	}
-	secret := invitationPrefix + t.ID + "." + rand.Text()
 	t.Name = name
+	return s.storeInvitation(ctx, act, t, ttl)
+}
+
+// storeInvitation stores a generated token as an invitation, and returns the secret that replaces the token's.
+func (s *Service) storeInvitation(
+	ctx context.Context, act audit.Act, t controller.Token, ttl time.Duration,
+) (controller.Token, string, error) {
+	secret := invitationPrefix + t.ID + "." + rand.Text()
 	t.Hash = transport.HashToken(secret)
 	t.AcceptBy = fsm.TimeOf(s.clock.Now().Add(ttl))
 	return s.store(ctx, act, t, secret)

@@ -67,6 +67,9 @@ func sessionEnd(s *controller.Session) time.Time {
 // principal returns the holder of the credential, without its hunt.
 func (c credential) principal() *Principal {
 	p := &Principal{Role: c.token.Role, Token: c.token.ID, Name: c.token.Name, Expires: c.token.Expires}
+	if c.token.Role == RoleCreator {
+		p.Owner = c.token.Owner
+	}
 	if c.session != nil {
 		p.KeyHash = c.session.KeyHash
 		if end := c.session.Expires; end != 0 && !c.token.Expired(end) {
@@ -127,11 +130,11 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 		return nil
 	}
 	if !ok { // an earlier attempt may have timed out before every member had the revocation
-		return s.awaitRevocation(ctx)
+		return s.AwaitRevocation(ctx)
 	}
 
 	if _, err := s.meta.Propose(ctx, &controller.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
 		return err
 	}
-	return s.awaitRevocation(ctx)
+	return s.AwaitRevocation(ctx)
 }

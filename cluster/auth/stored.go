@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,6 +29,7 @@ const (
 var rolePrefix = map[string]string{
 	RoleAdmin:     "cairn_a_",
 	RoleOrganizer: "cairn_o_",
+	RoleCreator:   "cairn_c_",
 	RoleJudge:     "cairn_r_", // r: reviewer
 	RoleDisplay:   "cairn_d_",
 }
@@ -41,16 +43,19 @@ func hasRolePrefix(token string) bool {
 	return false
 }
 
+// newID returns the id of a new token or owner. Ids sort by the time of their creation.
+func newID() string { return strings.ToLower(ulid.Make().String()) }
+
 // Generate returns the record and the text of a new token, without storing it. Only an
 // organizer, judge or display token may name a hunt, and only a join token may limit its uses; other
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
 func (s *Service) Generate(
 	role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
 ) (t controller.Token, text string, err error) {
-	id := strings.ToLower(ulid.Make().String())
+	id := newID()
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
-		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, judge, display, join", role)
+		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, creator, judge, display, join", role)
 	case hunt != "" && role != RoleOrganizer && !controller.Delegated(role):
 		err = fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be restricted to a hunt")
 	case role == RoleJoin:
@@ -112,7 +117,8 @@ func (s *Service) CreateDelegated(
 	return s.store(ctx, act, t, text)
 }
 
-// store commits a generated token, as an act of act.Actor, and passes text through.
+// store commits a generated token, as an act of act.Actor, and passes text through. A token whose Owner is its own
+// id creates that owner.
 func (s *Service) store(
 	ctx context.Context, act audit.Act, t controller.Token, text string,
 ) (controller.Token, string, error) {
@@ -133,7 +139,7 @@ func (s *Service) store(
 	}
 	cmd := &controller.Audited{
 		Act:     tokenAct(act, action, t),
-		Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
+		Command: &controller.CreateToken{Now: s.clock.Time(), Token: t, NewOwner: t.Owner == t.ID},
 	}
 	_, err := s.meta.Propose(ctx, cmd)
 
@@ -165,6 +171,14 @@ func (s *Service) ListTokens(ctx context.Context) ([]controller.Token, error) {
 	return s.meta.State().Tokens(), nil
 }
 
+// HuntTokens returns the tokens whose scope is one hunt, in order of id. The read is linearizable.
+func (s *Service) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return slices.Collect(s.meta.State().HuntTokens(hunt)), nil
+}
+
 // RevokeToken deletes a stored token, with its sessions, judges, displays and webhooks.
 // Once it returns nil, no node accepts the token, with the
 // exception described at [Service.AuthenticateStale]. It returns OutcomeUnknown if ctx ends
@@ -187,12 +201,12 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	if err != nil && !revokedByEarlierAttempt {
 		return err
 	}
-	return s.awaitRevocation(ctx)
+	return s.AwaitRevocation(ctx)
 }
 
-// awaitRevocation returns nil once no member can miss a revocation that this node has applied. That is when
+// AwaitRevocation returns nil once no member can miss a revocation that this node has applied. That is when
 // every member has applied it too, or after Lease, when no member trusts a copy from before it any longer.
-func (s *Service) awaitRevocation(ctx context.Context) error {
+func (s *Service) AwaitRevocation(ctx context.Context) error {
 	applied := s.meta.Raft().Applied()
 	if applied <= s.enforced.Load() {
 		return nil // a sign-out needs no valid session, so repeating it must not cost a call to every member

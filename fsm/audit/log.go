@@ -16,7 +16,7 @@ const (
 	// cluster. A hunt's judges share a stream, because its organizer can create any number of them.
 	// So do its invited organizers, which are the organizers that have a name and no AccountPrefix.
 	MaxStream = 5_000
-	// MaxPool limits the records of organizers and judges together, and separately those of all
+	// MaxPool limits the records of organizers, creators and judges together, and separately those of all
 	// other roles. The pool's longest stream loses a record.
 	MaxPool = 25_000
 	// MaxEncoded bounds the bytes that Log.Append writes.
@@ -44,7 +44,7 @@ func (s streamID) compare(o streamID) int {
 
 // pool returns the index of the stream's pool; see MaxPool.
 func (s streamID) pool() int {
-	if s.role == "organizer" || s.role == "judge" {
+	if s.role == "organizer" || s.role == "creator" || s.role == "judge" {
 		return 1
 	}
 	return 0

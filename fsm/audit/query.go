@@ -21,9 +21,14 @@ type Query struct {
 	Since     fsm.Time    `cbor:"6,keyasint,omitempty"` // selects acts from this time on
 	Before    Key         `cbor:"7,keyasint,omitempty"` // selects older acts
 	Limit     int         `cbor:"8,keyasint,omitempty"` // 1 to MaxPage
+	// Among selects acts on these hunts, in ascending order. Only nodes that know owners get such a query.
+	Among []fsm.Incarnation `cbor:"150,keyasint,omitempty"`
 }
 
 func (q *Query) covers(h fsm.HuntRef) bool {
+	if _, found := slices.BinarySearch(q.Among, h.Incarnation); !found && len(q.Among) > 0 {
+		return false
+	}
 	return (!q.HuntsOnly || h.ID != "") && (q.Hunt.ID == "" || q.Hunt.ID == h.ID) &&
 		(q.Hunt.Incarnation == 0 || q.Hunt.Incarnation == h.Incarnation)
 }

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"cmp"
+
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller/internal/sorted"
@@ -14,31 +16,45 @@ const MaxAccounts = MaxTokens / 2
 // revocation, so the person keeps one quota of hunts and one identity in the audit log.
 func AccountToken(account string) string { return audit.AccountPrefix + account }
 
-// SignIn stores a session for a person to whom an identity provider gives a role in all hunts. It creates
+// SignIn stores a session for a person to whom an identity provider gives a role. It creates
 // the account's token, or updates its name and role. A change of the role ends the token's other sessions.
 // A retry is a no-op.
 type SignIn struct {
 	Account string   `cbor:"1,keyasint,omitempty"` // see Token.Account
 	Name    string   `cbor:"2,keyasint,omitempty"`
-	Role    string   `cbor:"3,keyasint,omitempty"` // admin or organizer
+	Role    string   `cbor:"3,keyasint,omitempty"` // admin, organizer or creator
 	Hash    [32]byte `cbor:"4,keyasint,omitzero"`  // of a new token; random, because it has no secret
 	Session Session  `cbor:"5,keyasint,omitzero"`
+	// NewOwner must be set for a creator. It is the ID of the owner to create if the account has none.
+	NewOwner string `cbor:"150,keyasint,omitempty" level:"3"`
 }
 
 // FeatureLevel returns the level that introduced the command.
 func (*SignIn) FeatureLevel() feature.Level { return 2 }
 
 func (c *SignIn) apply(t *tx) Result {
-	validRole := c.Role == "admin" || c.Role == "organizer"
+	validRole := c.Role == "admin" || c.Role == "organizer" || c.Role == RoleCreator && c.NewOwner != ""
 	if c.Account == "" || c.Session.Expires == 0 || !validRole {
 		return reject(fsm.Invalid, "a sign-in needs an account, an expiry, and the role admin or organizer")
 	}
 	token := Token{ID: AccountToken(c.Account), Account: c.Account, Name: c.Name, Role: c.Role, Hash: c.Hash}
+	owner, hasOwner := t.OwnerByAccount(c.Account)
+	if c.Role == RoleCreator {
+		if owner.Suspended != 0 {
+			return rejected(errSuspended)
+		}
+		token.Owner = cmp.Or(owner.ID, c.NewOwner)
+	}
 	if err := token.validate(); err != nil {
 		return rejected(err)
 	}
 	if _, retried := t.Session(token.ID, c.Session.Hash); retried {
 		return Result{}
+	}
+
+	// What the person has created in one role, such as the judges of others' hunts, must not pass to an owner.
+	if old := sorted.Get(t.tokens, token.ID); old != nil && old.Account == c.Account && old.Owner != token.Owner {
+		t.dropToken(old)
 	}
 
 	switch old := sorted.Get(t.tokens, token.ID); {
@@ -52,11 +68,12 @@ func (c *SignIn) apply(t *tx) Result {
 		token.Hash = old.Hash
 		token.Created = old.Created
 		t.putToken(&token)
-	case countAccounts(&t.State) >= t.capacity(MaxAccounts, token.createdByAdmin()):
+	case token.Owner == "" && countAccounts(&t.State) >= t.capacity(MaxAccounts, token.createdByAdmin()):
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d accounts: an admin must revoke one",
 			MaxAccounts)
 	default:
-		if res := t.apply(&CreateToken{Now: c.Session.Renewed, Token: token}); res.Err != nil {
+		create := &CreateToken{Now: c.Session.Renewed, Token: token, NewOwner: token.Owner != "" && !hasOwner}
+		if res := t.apply(create); res.Err != nil {
 			return res
 		}
 	}
@@ -65,9 +82,13 @@ func (c *SignIn) apply(t *tx) Result {
 	return Result{Changed: true}
 }
 
+// countsAsAccount reports whether the token counts toward MaxAccounts. That of a creator counts toward MaxOwners.
+func (k *Token) countsAsAccount() bool { return k.Account != "" && !k.Invited() && k.Owner == "" }
+
 func countAccounts(s *State) int { return sorted.Len(s.tokenIndexes[accountTokens]) }
 
-// Invitations returns the tokens of the invitations that an account has accepted, sorted by ID.
+// Invitations returns the tokens of the invitations that an account has accepted, sorted by ID. An owner who is
+// signed in accepts them with its ID as the account.
 func (s *State) Invitations(account string) (tokens []Token) {
 	for k := range sorted.Group(s.tokenIndexes[invitationsByAccount], account, "") {
 		tokens = append(tokens, *k)

@@ -43,13 +43,15 @@ type Use struct {
 // Uses returns the use of each cluster-wide limit that grows with what people create.
 func (s *State) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
+	shared := s.sharedUse()
 	return []Use{
-		{"hunts", sorted.Len(s.hunts), s.huntLimit(), deleteHunts},
-		{"MiB of hunt files", s.documentBytes >> 20, MaxDocuments >> 20, deleteHunts},
-		{"MiB of notices", s.noticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
-		{"tokens", sorted.Len(s.tokens), MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
+		{"hunts", shared.Hunts, s.huntLimit(), deleteHunts},
+		{"MiB of hunt files", shared.DocumentBytes >> 20, MaxDocuments >> 20, deleteHunts},
+		{"MiB of notices", shared.NoticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
+		{"tokens", shared.Tokens, MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(s), MaxAccounts, "Revoke the tokens of people who have left."},
+		{"owners", sorted.Len(s.owners), MaxOwners, `Find unused ones with "cairn owner list", and delete them.`},
 		{"webhooks", sorted.Len(s.webhooks), MaxWebhooks, "Delete those of finished hunts."},
-		{"unfinished deletions", sorted.Len(s.deleted), MaxDeleted, "They finish once all partitions are available."},
+		{"unfinished deletions", shared.Deleting, MaxDeleted, "They finish once all partitions are available."},
 	}
 }

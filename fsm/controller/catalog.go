@@ -31,6 +31,9 @@ type CreateHunt struct {
 
 	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
 
+	Owner       string     `cbor:"150,keyasint,omitempty" level:"3"` // of a run, it must be that of its series
+	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty" level:"3"` // see Hunt.RequestedID
+
 	// Homes lists the partitions that the proposer has chosen by their load, the best first. HomesAt is the
 	// State.NextHunt of the state from which it chose. See homePartition.
 	Homes   []fsm.PartitionID `cbor:"230,keyasint,omitempty" level:"3"`
@@ -41,7 +44,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	switch {
 	case c.Now <= 0:
 		return rejected(errNoTime)
-	case !fsm.ValidID(string(c.Hunt)):
+	case !fsm.ValidID(string(c.Hunt)) || len(c.RequestedID) > fsm.MaxID:
 		return reject(fsm.Invalid,
 			"hunt id %.80q must be 1 to %d of a-z, 0-9, '.', '_', '-' and begin with a letter or digit",
 			c.Hunt, fsm.MaxID)
@@ -64,11 +67,10 @@ func (c *CreateHunt) apply(t *tx) Result {
 			return rejected(errInTrash(old.ID))
 		}
 		sameSeries := c.RunOf == 0 || old.Run.Series == run.Series
-		if old.Hash == c.Hash && sameSeries {
+		if old.Hash == c.Hash && sameSeries && (c.Owner == "" || c.Owner == old.Owner) {
 			return huntResult(old, false)
 		}
-		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id",
-			c.Hunt)
+		return rejected(errHuntExists(c.Hunt))
 	}
 
 	// The printed sheets of every run link to the ID of the first. If that run was deleted, a new hunt with
@@ -79,13 +81,16 @@ func (c *CreateHunt) apply(t *tx) Result {
 	}
 
 	byAdmin := c.Creator == ""
-	if sorted.Len(t.hunts) >= t.capacity(t.huntLimit(), byAdmin) {
+	if err := c.checkNewHunt(&t.State); err != nil {
+		return rejected(err)
+	}
+	if c.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), byAdmin) {
 		return rejected(t.errTooManyHunts())
 	}
 	if err := checkCreator(&t.State, c.Creator); err != nil {
 		return rejected(err)
 	}
-	if err := t.retainDocument(c.Hash, byAdmin); err != nil {
+	if err := t.retainDocument(c.Hash, c.Owner, byAdmin); err != nil {
 		return rejected(err)
 	}
 
@@ -105,11 +110,19 @@ func (c *CreateHunt) apply(t *tx) Result {
 		Budget:       DefaultBudget,
 		Run:          run,
 		HasPrizes:    c.HasPrizes,
+		Owner:        c.Owner,
+		RequestedID:  c.RequestedID,
+	}
+	if h.Owner != "" {
+		h.Budget = t.Quota(h.Owner).StateBytes
 	}
 	h.Layout = fsm.Layout{Home: t.chooseHome(h, c), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)
 	t.meta.NextHunt++
 	t.storeHunt(h)
+	if err := t.checkDocumentQuota(h.Owner, 0); err != nil {
+		return rejected(err)
+	}
 
 	res := huntResult(h, true)
 	res.Created = true
@@ -166,7 +179,7 @@ func (c *PutHunt) apply(t *tx) Result {
 	}
 
 	// Releasing a document can evict an unreferenced one, so the new document is retained first.
-	if err := t.retainDocument(c.Hash, old.Creator == ""); err != nil {
+	if err := t.retainDocument(c.Hash, old.Owner, old.Creator == ""); err != nil {
 		return rejected(err)
 	}
 	t.releaseDocument(old.Hash)
@@ -177,7 +190,12 @@ func (c *PutHunt) apply(t *tx) Result {
 	h.HasPrizes = c.HasPrizes
 	h.Version++
 	h.Document = h.Version
+
+	before := t.OwnerUse(h.Owner).DocumentBytes
 	t.storeHunt(&h)
+	if err := t.checkDocumentQuota(h.Owner, before); err != nil {
+		return rejected(err)
+	}
 	return huntResult(&h, true)
 }
 
@@ -325,7 +343,7 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	if c.IfTrashed != 0 && c.IfTrashed != old.Trashed {
 		return reject(fsm.PreconditionFailed, "hunt %s has been taken out of the trash", old.ID)
 	}
-	if sorted.Len(t.deleted) >= MaxDeleted {
+	if old.Owner == "" && t.sharedUse().Deleting >= MaxDeleted {
 		return rejected(&fsm.Error{
 			Kind:  fsm.Overloaded,
 			After: time.Minute,
@@ -346,6 +364,7 @@ func (c *DeleteHunt) apply(t *tx) Result {
 	deleted := *old
 	deleted.Transitioned = c.Now
 	t.deleted = sorted.With(t.deleted, deleted.Incarnation, &deleted)
+	t.addUse(deleted.Owner, 1, OwnerUse{Deleting: 1})
 
 	t.dropHuntTokens(old.ID) // they must not grant access to a later hunt with this ID
 	return huntResult(old, true)
@@ -357,9 +376,11 @@ type ForgetDeleted struct {
 }
 
 func (c *ForgetDeleted) apply(t *tx) Result {
-	if sorted.Get(t.deleted, c.Incarnation) == nil {
+	h := sorted.Get(t.deleted, c.Incarnation)
+	if h == nil {
 		return Result{}
 	}
+	t.addUse(h.Owner, -1, OwnerUse{Deleting: 1})
 	t.deleted = sorted.Without(t.deleted, c.Incarnation)
 	t.meta.CatalogVersion = t.meta.Version
 	return Result{Changed: true}
@@ -408,6 +429,11 @@ var errTooManyPauses = fsm.Errorf(fsm.Conflict,
 
 func errInTrash(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.Conflict, "hunt %s is in the trash: restore it, or delete it from there", id)
+}
+
+func errHuntExists(id fsm.HuntID) *fsm.Error {
+	return fsm.Errorf(fsm.Conflict,
+		"hunt %s already exists with a different document: update it or choose another id", id)
 }
 
 func errHuntState(state string) *fsm.Error {

@@ -35,6 +35,7 @@ func (s *State) derive() {
 		}
 		d.refs++
 	}
+	s.countUses()
 }
 
 // check returns an error that names the first violated invariant of State.
@@ -56,6 +57,7 @@ func (s *State) check() error {
 		s.checkWebhooks,
 		s.checkSessions,
 		s.checkIndexes,
+		s.checkOwners,
 		s.backups.check,
 	}
 	for _, check := range checks {
@@ -73,7 +75,7 @@ func violation(invariant int, format string, args ...any) error {
 func (s *State) checkEmpty() error {
 	rows := sorted.Len(s.members) + len(s.partitions) + sorted.Len(s.snapshots) + s.audit.Len()
 	rows += sorted.Len(s.hunts) + sorted.Len(s.deleted) + sorted.Len(s.documents) + sorted.Len(s.notices)
-	rows += sorted.Len(s.tokens) + sorted.Len(s.sessions) + sorted.Len(s.webhooks)
+	rows += sorted.Len(s.tokens) + sorted.Len(s.sessions) + sorted.Len(s.webhooks) + sorted.Len(s.owners)
 	if rows > 0 || !s.backups.empty() || !reflect.DeepEqual(s.meta, initialMetadata) {
 		return violation(1, "the state is not empty before bootstrap")
 	}
@@ -227,8 +229,8 @@ func (s *State) checkHunts() error {
 			return violation(7, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if sorted.Len(s.byIncarnation) != sorted.Len(s.hunts) || sorted.Len(s.hunts) > s.capacity(s.huntLimit(), true) ||
-		sorted.Len(s.deleted) > MaxDeleted {
+	if sorted.Len(s.byIncarnation) != sorted.Len(s.hunts) || s.sharedUse().Hunts > s.capacity(s.huntLimit(), true) ||
+		s.sharedUse().Deleting > MaxDeleted {
 		return violation(7, "%d hunts, %d deleted, %d by incarnation",
 			sorted.Len(s.hunts), sorted.Len(s.deleted), sorted.Len(s.byIncarnation))
 	}
@@ -263,7 +265,7 @@ func (s *State) checkDocuments() error {
 	if len(idle) > MaxUploads || !distinctBelow(idle, s.meta.Version+1) {
 		return violation(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
 	}
-	if held != s.documentBytes || held > s.capacity(MaxDocuments, true) {
+	if held != s.documentBytes || s.sharedUse().DocumentBytes > s.capacity(MaxDocuments, true) {
 		return violation(9, "%d bytes of documents are held, %d counted", held, s.documentBytes)
 	}
 	return nil
@@ -280,7 +282,7 @@ func (s *State) checkTokens() error {
 			return violation(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
-	if sorted.Len(s.tokens) > s.capacity(MaxTokens, true) {
+	if s.sharedUse().Tokens > s.capacity(MaxTokens, true) {
 		return violation(10, "%d tokens", sorted.Len(s.tokens))
 	}
 	return nil

@@ -87,6 +87,10 @@ var commands = [...]Command{
 	81: (*RestoreHunt)(nil),
 
 	110: (*SetReplicas)(nil),
+	150: (*UpdateOwner)(nil),
+	151: (*DeleteOwner)(nil),
+	152: (*TransferHunt)(nil),
+	153: (*SetDefaultQuota)(nil),
 	165: (*TrashHunt)(nil),
 	185: (*SetListings)(nil),
 	205: (*SetSite)(nil),

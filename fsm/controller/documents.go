@@ -95,7 +95,8 @@ func (t *tx) evictUpload() {
 }
 
 // retainDocument adds a reference to a document, which must be complete. An admin's hunt may use the reserve.
-func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
+// That of an owner counts toward its quota instead.
+func (t *tx) retainDocument(hash [32]byte, owner string, admin bool) *fsm.Error {
 	old := sorted.Get(t.documents, string(hash[:]))
 	if old == nil || !old.complete() {
 		return errUploadAgain("the hunt's document is missing or incomplete: upload it again")
@@ -105,10 +106,10 @@ func (t *tx) retainDocument(hash [32]byte, admin bool) *fsm.Error {
 	if d.refs == 0 {
 		t.documentBytes += d.Total
 	}
-	if t.documentBytes > t.capacity(MaxDocuments, admin) {
+	if used := t.sharedUse().DocumentBytes; owner == "" && used > t.capacity(MaxDocuments, admin) {
 		return fsm.Errorf(fsm.TooLarge,
 			"hunt documents would total %d bytes deflated; the limit is %d: delete a hunt first",
-			t.documentBytes, MaxDocuments)
+			used, MaxDocuments)
 	}
 
 	d.refs++

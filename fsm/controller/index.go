@@ -18,11 +18,14 @@ const (
 	huntsByExpectedPlay
 	huntsByTenant
 	huntsWithoutListing
-	possiblyPublicHunts
+	possiblyPublicHunts // the admin's
+	possiblyPublicByOwner
 	recentHunts
 	laterRunsBySeries
 	trashByID
 	trashByTime
+	huntsByOwner
+	huntsByRequestedID
 	huntIndexCount
 )
 
@@ -31,13 +34,25 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 	huntsByExpectedPlay: expectedPlayKey,
 	huntsByTenant:       tenantKey,
 	huntsWithoutListing: func(h *Hunt) string { return keyIf(!h.Listing.Known(), string(h.ID)) },
-	possiblyPublicHunts: func(h *Hunt) string { return keyIf(!h.Listing.Known() || h.Listing.Public, string(h.ID)) },
-	recentHunts:         recentKey,
+	possiblyPublicHunts: func(h *Hunt) string {
+		return keyIf(h.Listing.possiblyPublic() && h.Owner == "", string(h.ID))
+	},
+	possiblyPublicByOwner: func(h *Hunt) string {
+		return keyIf(h.Listing.possiblyPublic(), sorted.GroupKey(h.Owner, h.ID))
+	},
+	recentHunts: recentKey,
 
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
 	trashByID:         trashIDKey,
 	trashByTime:       trashTimeKey,
+	huntsByOwner:      func(h *Hunt) string { return sorted.GroupKey(h.Owner, h.ID) },
+	huntsByRequestedID: func(h *Hunt) string {
+		if h.RequestedID == "" {
+			return ""
+		}
+		return sorted.GroupKey(h.Owner, h.RequestedID)
+	},
 }
 
 // tokenIndex identifies an element of State.tokenIndexes.
@@ -47,6 +62,7 @@ const (
 	tokensByHash tokenIndex = iota
 	tokensByHunt
 	tokensByCreator
+	tokensByOwner
 	invitationsByAccount
 	accountTokens
 	permanentAdmins
@@ -58,9 +74,10 @@ var tokenKeys = [tokenIndexCount]func(*Token) string{
 	tokensByHash:    func(k *Token) string { return string(k.Hash[:]) },
 	tokensByHunt:    func(k *Token) string { return sorted.GroupKey(k.Hunt, k.ID) },
 	tokensByCreator: func(k *Token) string { return sorted.GroupKey(k.Creator, k.ID) },
+	tokensByOwner:   func(k *Token) string { return sorted.GroupKey(k.Owner, k.ID) },
 
 	invitationsByAccount: func(k *Token) string { return keyIf(k.Invited(), sorted.GroupKey(k.Account, k.ID)) },
-	accountTokens:        func(k *Token) string { return keyIf(k.Account != "" && !k.Invited(), k.ID) },
+	accountTokens:        func(k *Token) string { return keyIf(k.countsAsAccount(), k.ID) },
 	permanentAdmins:      func(k *Token) string { return keyIf(k.PermanentAdmin(), k.ID) },
 }
 
@@ -92,11 +109,15 @@ func (s *State) buildIndexes() {
 		s.tokenIndexes[i] = sorted.By(s.tokens, key)
 	}
 	s.idleDocuments = sorted.By(s.documents, idleKey)
+	s.ownersByAccount = sorted.By(s.owners, accountOf)
+	s.listedOwners = sorted.By(s.owners, listedKey)
 }
 
 // setHunt replaces the catalog's entry for an id, or removes it if h is nil. Nothing else changes the catalog.
 func (t *tx) setHunt(id fsm.HuntID, h *Hunt) {
 	old := sorted.Get(t.hunts, id)
+	t.countHunt(old, -1)
+	t.countHunt(h, 1)
 	t.hunts = sorted.Reindex(t.hunts, func(h *Hunt) fsm.HuntID { return h.ID }, old, h)
 	t.byIncarnation = sorted.Reindex(t.byIncarnation, incarnationOf, old, h)
 	for i, key := range huntKeys {
@@ -108,6 +129,8 @@ func (t *tx) setHunt(id fsm.HuntID, h *Hunt) {
 // setToken replaces the token with an id, or removes it if k is nil. Nothing else changes the table of tokens.
 func (t *tx) setToken(id string, k *Token) {
 	old := sorted.Get(t.tokens, id)
+	t.countToken(old, -1)
+	t.countToken(k, 1)
 	t.tokens = sorted.Reindex(t.tokens, func(k *Token) string { return k.ID }, old, k)
 	for i, key := range tokenKeys {
 		t.tokenIndexes[i] = sorted.Reindex(t.tokenIndexes[i], key, old, k)

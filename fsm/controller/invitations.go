@@ -89,6 +89,11 @@ func (c *AcceptInvitation) apply(t *tx) Result {
 	if err := k.validate(); err != nil {
 		return rejected(err)
 	}
+	if k.Role == RoleCreator && k.Account != "" {
+		if err := t.bindAccount(k.Owner, k.Account); err != nil {
+			return rejected(err)
+		}
+	}
 
 	t.putToken(&k)
 	return Result{Changed: true}

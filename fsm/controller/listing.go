@@ -32,6 +32,8 @@ func (l Listing) Known() bool { return len(l.Title) > 0 }
 
 func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle && (l.Known() || !l.Public) }
 
+func (l Listing) possiblyPublic() bool { return l.Public || !l.Known() }
+
 func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title), l.Starts} }
 
 var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
@@ -75,9 +77,28 @@ func (s *State) HuntsWithoutListing() iter.Seq[Hunt] {
 	return copies(sorted.All(s.huntIndexes[huntsWithoutListing]))
 }
 
-// PossiblyPublicHunts yields the hunts whose Listing is public or not known, in order of id.
+// PossiblyPublicHunts yields the hunts whose Listing is public or not known. Unless all owners' hunts are listed by
+// default, it visits only those of the admin, and of the owners for which an admin has allowed that.
 func (s *State) PossiblyPublicHunts() iter.Seq[Hunt] {
-	return copies(sorted.All(s.huntIndexes[possiblyPublicHunts]))
+	byOwner := s.huntIndexes[possiblyPublicByOwner]
+	lists := []iter.Seq[Hunt]{copies(sorted.All(s.huntIndexes[possiblyPublicHunts]))}
+	if s.DefaultQuota().Listed == On {
+		lists = append(lists, copies(sorted.All(byOwner)))
+	} else {
+		for id := range sorted.All(s.listedOwners) {
+			lists = append(lists, groupCopies(sorted.Group(byOwner, id, "")))
+		}
+	}
+
+	return func(yield func(Hunt) bool) {
+		for _, list := range lists {
+			for h := range list {
+				if !yield(h) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // HuntsBefore yields the hunts whose incarnation is less than before, newest first. If before is 0, it yields all.

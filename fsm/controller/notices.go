@@ -83,7 +83,7 @@ func (c *AddNotice) apply(t *tx) Result {
 	case int64(list.size+n.size()) > h.NoticeBudget() && !h.Restoring:
 		return reject(fsm.BudgetExceeded,
 			"the notices have used their part of the hunt's storage budget; an admin can raise it")
-	case t.noticeBytes+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
+	case h.Owner == "" && t.sharedUse().NoticeBytes+n.size() > t.capacity(MaxNoticeBytes, h.Creator == ""):
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
 			MaxNoticeBytes>>20)
 	}
@@ -97,6 +97,7 @@ func (c *AddNotice) apply(t *tx) Result {
 	list.Notices = append(slices.Clip(list.Notices), n)
 	list.size += n.size()
 	t.noticeBytes += n.size()
+	t.addUse(h.Owner, 1, OwnerUse{NoticeBytes: n.size()})
 	t.notices = sorted.With(t.notices, list.Hunt, &list)
 	return Result{Created: true, Changed: true}
 }

@@ -92,6 +92,7 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 		}
 	}
 	t.deleted = sorted.Map[fsm.Incarnation, Hunt]{}
+	t.countUses()
 	for _, d := range sorted.All(t.documents) {
 		if d.refs == 0 {
 			t.setDocument(d.Hash, nil)

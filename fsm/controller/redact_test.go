@@ -20,7 +20,7 @@ func TestNothingPrintsSecrets(t *testing.T) {
 	for name, v := range map[string]any{
 		"*Bootstrap": c, "Bootstrap": *c, "[]Command": []Command{c},
 		"Token": token, "*Token": &token, "[]Token": m.State().Tokens(),
-		"*CreateToken": &CreateToken{1, token}, "CreateToken": CreateToken{1, token},
+		"*CreateToken": &CreateToken{1, token, false}, "CreateToken": CreateToken{1, token, false},
 		"*State": m.State(), "State": *m.State(), "*Machine": m,
 		"*PutChunk": &PutChunk{Data: []byte(secret)}, "PutChunk": PutChunk{Data: []byte(secret)},
 	} {

@@ -30,6 +30,12 @@ func (c *RestoreHunt) apply(t *tx) Result {
 		h.Trashed = max(h.Trashed, h.Restored)
 	}
 
+	// An admin restores the hunt, so the owner's quota does not stop it.
+	h.Owner = t.restoredOwner(h)
+	if _, taken := t.RequestedHunt(h.Owner, h.RequestedID); taken || h.Owner != c.Hunt.Owner {
+		h.RequestedID = ""
+	}
+
 	old := sorted.Get(t.hunts, h.ID)
 	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))
 	unrelated := slices.IndexFunc(linked, func(run Hunt) bool { return run.seriesSalt() != h.seriesSalt() })
@@ -43,11 +49,11 @@ func (c *RestoreHunt) apply(t *tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case sorted.Len(t.hunts) >= t.capacity(t.huntLimit(), true): // only admins restore
+	case h.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), true): // only admins restore
 		return rejected(t.errTooManyHunts())
 	}
 
-	if err := t.retainDocument(h.Hash, true); err != nil {
+	if err := t.retainDocument(h.Hash, h.Owner, true); err != nil {
 		return rejected(err)
 	}
 	t.meta.NextHunt++

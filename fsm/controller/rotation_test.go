@@ -45,11 +45,11 @@ func TestRotation(t *testing.T) {
 		{&BeginRotation{next(3, "ca2", "a", "b")}, fmt.Sprint(fsm.PreconditionFailed)},
 		{&BeginRotation{second}, "2 distributing 0"},
 		{&BeginRotation{next(2, "other", "a", "b")}, fmt.Sprint(fsm.Conflict)},
-		{&CreateToken{1, join("j2")}, fmt.Sprint(fsm.Conflict)},
+		{&CreateToken{1, join("j2"), false}, fmt.Sprint(fsm.Conflict)},
 		{&SetKeys{Keys{Switching, second, nil}}, fmt.Sprint(fsm.Invalid)},
 		{&SetKeys{switching}, "2 switching 0"},
 		{&SetKeys{switching.Advance()}, "2 complete 0"},
-		{&CreateToken{1, join("j2")}, "2 complete 1"},
+		{&CreateToken{1, join("j2"), false}, "2 complete 1"},
 		{&SetKeys{switching}, "2 complete 1"}, // delayed retries
 		{&BeginRotation{second}, "2 complete 1"},
 		{&SetKeys{Keys{Complete, next(5, "ca5"), nil}}, "5 complete 0"}, // after an unsafe recovery

@@ -106,24 +106,33 @@ type Hunt struct {
 	// FirstIncarnation is the Incarnation that a restored hunt had when it was created. It is 0 for any other.
 	FirstIncarnation fsm.Incarnation `cbor:"141,keyasint,omitempty" level:"3"`
 
+	// Owner is the ID of the hunt's owner, which all runs of a series share. It is empty for the admin.
+	Owner string `cbor:"150,keyasint,omitempty" level:"3"`
+	// RequestedID is the id that the owner asked for, to which ID adds a random suffix. It is unique among the
+	// owner's hunts, so that a retry of the creation finds the hunt. It is empty for a run, and after a transfer.
+	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty" level:"3"`
+
 	// Trashed is when the hunt was moved to the trash, or 0; see TrashHunt.
 	Trashed       fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
 	PausedByTrash bool     `cbor:"166,keyasint,omitempty" level:"3"` // it was open until then
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of
-// one organizer. A hunt that an admin created is a tenant by itself.
+// one owner or organizer. A hunt that an admin created is a tenant by itself.
 func (h *Hunt) Tenant() string {
+	if h.Owner != "" {
+		return OwnerTenant(h.Owner)
+	}
 	if h.Creator != "" {
 		return h.Creator
 	}
 	return string(h.ID)
 }
 
-// Token is an admin, organizer, judge, display or join token. The secret is not stored.
+// Token is an admin, organizer, creator, judge, display or join token. The secret is not stored.
 type Token struct {
 	ID   string `cbor:"1,keyasint,omitempty"`
-	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
+	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, creator, judge, display, join
 	// Hunt is the scope of an organizer, judge or display token; empty means all hunts.
 	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
 	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge, display, invited organizer or account
@@ -140,6 +149,8 @@ type Token struct {
 	Accepted fsm.Time `cbor:"13,keyasint,omitempty" level:"2"` // zero until the invitation is accepted
 	// Account identifies a person at an identity provider. Such a token has no secret, only sessions.
 	Account string `cbor:"14,keyasint,omitempty" level:"2"`
+	// Owner is the owner that a creator's token signs in as, or the owner of Hunt. It is empty for the admin.
+	Owner string `cbor:"150,keyasint,omitempty" level:"3"`
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that

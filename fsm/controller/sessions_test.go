@@ -12,7 +12,7 @@ import (
 func createToken(t *testing.T, m *Machine, k Token) Result {
 	t.Helper()
 	k.Hash = sha256.Sum256([]byte(k.ID))
-	return apply(t, m, &CreateToken{5, k})
+	return apply(t, m, &CreateToken{5, k, false})
 }
 
 func TestSessionsAreBoundedByToken(t *testing.T) {

@@ -42,6 +42,7 @@ const (
 	tagBackups   uint8 = 11
 	tagAudit     uint8 = 12
 	tagSessions  uint8 = 13
+	tagOwner     uint8 = 14
 	tagEnd       uint8 = 255
 )
 
@@ -67,6 +68,7 @@ func (s *State) sections() []section {
 		tagBackups:   single(&s.backups, func() bool { return s.backups.empty() }),
 		tagAudit:     auditSection(&s.audit),
 		tagSessions:  table(&s.sessions, func(l *sessionList) string { return l.Token }),
+		tagOwner:     table(&s.owners, func(o *Owner) string { return o.ID }),
 	}
 }
 

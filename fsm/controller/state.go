@@ -49,6 +49,8 @@ import (
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
 //  19. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
 //  20. The indexes of hunts, tokens and documents match their tables; see index.go.
+//  21. The Owner of a hunt or token, if set, exists, and a hunt's tokens have its owner. Owners are valid, and their
+//     accounts are distinct. uses and owned match the tables.
 type State struct {
 	meta metadata
 
@@ -71,6 +73,12 @@ type State struct {
 	tokenIndexes [tokenIndexCount]sorted.Map[string, Token]
 	sessions     sorted.Map[string, sessionList] // by token ID
 	snapshots    sorted.Map[fsm.PartitionID, Snapshot]
+
+	owners          sorted.Map[string, Owner]
+	ownersByAccount sorted.Map[string, Owner]    // derived from owners
+	listedOwners    sorted.Map[string, Owner]    // derived: those whose own quota has Listed
+	uses            sorted.Map[string, OwnerUse] // derived: by owner, unless it is zero
+	owned           OwnerUse                     // derived: the sum of uses
 
 	audit   audit.Log
 	backups Backups
@@ -96,6 +104,8 @@ type metadata struct {
 	UpgradeWaited time.Duration `cbor:"13,keyasint,omitempty"` // see Upgrade
 
 	Replicas int `cbor:"110,keyasint,omitempty" level:"2"` // see State.Replicas
+
+	Quota Quota `cbor:"150,keyasint,omitempty" level:"3"` // see State.DefaultQuota
 
 	Site Site `cbor:"205,keyasint,omitempty" level:"3"`
 }

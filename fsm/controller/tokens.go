@@ -20,8 +20,8 @@ var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
 // Delegated reports whether tokens of a role belong to one hunt and end with the token that created them.
 func Delegated(role string) bool { return role == "judge" || role == "display" }
 
-// Dependent reports whether the token has a delegated role or was invited. Its hunt's organizers manage it.
-func (k Token) Dependent() bool { return Delegated(k.Role) || k.Invited() }
+// Dependent reports whether the token has a delegated role or was invited to a hunt. Its hunt's organizers manage it.
+func (k Token) Dependent() bool { return Delegated(k.Role) || k.Invited() && k.Role != RoleCreator }
 
 // Expired reports whether the token has expired at the given time.
 func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <= now }
@@ -32,11 +32,20 @@ func (s *State) validCreator(id string) bool {
 	return id == "" || k != nil && (k.Creator == "" || k.Role == "organizer")
 }
 
+// lostHunt reports whether a token is that of an owner who does not own h. A request is authorized before its command
+// is proposed, and what it added after a transfer would escape the revocations of that transfer.
+func (s *State) lostHunt(token string, h *Hunt) bool {
+	k := sorted.Get(s.tokens, token)
+	return k != nil && k.Role == RoleCreator && k.Owner != h.Owner
+}
+
 // CreateToken stores a token by its hash. The ID and the hash must both be new (Conflict), except
 // that a retry with the same ID and hash is a no-op.
 type CreateToken struct {
 	Now   fsm.Time `cbor:"1,keyasint,omitempty"`
 	Token Token    `cbor:"2,keyasint,omitzero"` // Apply sets Created, and limits Expires to that of the Creator
+	// NewOwner also creates the Owner of a creator's token, with the token's name.
+	NewOwner bool `cbor:"150,keyasint,omitempty" level:"3"`
 }
 
 func (c *CreateToken) apply(t *tx) Result {
@@ -66,8 +75,23 @@ func (c *CreateToken) apply(t *tx) Result {
 		return rejected(errNoHunt(k.Hunt)) // the token would be valid for a later hunt with this ID
 	}
 
-	if sorted.Len(t.tokens) >= t.capacity(MaxTokens, k.createdByAdmin()) {
-		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
+	if h := sorted.Get(t.hunts, k.Hunt); h != nil {
+		if t.lostHunt(k.Creator, h) {
+			return rejected(errRevoked)
+		}
+		k.Owner = h.Owner
+	}
+	if c.NewOwner {
+		if err := t.addOwner(&Owner{ID: k.Owner, Name: k.Name, Account: k.Account, Created: c.Now}); err != nil {
+			return rejected(err)
+		}
+	}
+	if k.Owner != "" && sorted.Get(t.owners, k.Owner) == nil {
+		return rejected(errNoOwner(k.Owner))
+	}
+
+	if err := t.checkTokenLimit(&k); err != nil {
+		return rejected(err)
 	}
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
 		return reject(fsm.TooLarge, "hunt %s has reached the limit of %d %ss: revoke one first",

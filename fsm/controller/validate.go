@@ -76,12 +76,15 @@ func (k *Token) validate() *fsm.Error {
 	switch {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
-	case !slices.Contains([]string{"admin", "organizer", "judge", "display", "join"}, k.Role):
+	case k.Role == RoleCreator && k.Owner == "",
+		!slices.Contains([]string{"admin", "organizer", RoleCreator, "judge", "display", "join"}, k.Role):
 		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge, display or join, not %.80q",
 			k.Role)
 	case Delegated(k.Role) && k.Hunt == "":
 		return fsm.Errorf(fsm.Invalid, "a %s token must be scoped to a hunt", k.Role)
-	case k.Invited() && (k.Hunt == "" || k.Name == "" || k.Role == "display"):
+	case k.Owner != "" && k.Role != RoleCreator && k.Hunt == "":
+		return fsm.Errorf(fsm.Invalid, "only a creator's token, or that of one hunt, can have an owner")
+	case k.Invited() && k.Role != RoleCreator && (k.Hunt == "" || k.Name == "" || k.Role == "display"):
 		return fsm.Errorf(fsm.Invalid, "an invitation must name an organizer or judge of one hunt")
 	case k.Creator != "" && !k.Dependent():
 		return fsm.Errorf(fsm.Invalid, "only a judge, display or invited token can have a creator")

@@ -54,7 +54,7 @@ func (c *AddWebhook) apply(t *tx) Result {
 		return reject(fsm.TooLarge, "the webhook is too large")
 	case sorted.Get(t.byIncarnation, w.Hunt) == nil:
 		return reject(fsm.NotFound, "the hunt has been deleted")
-	case !t.validCreator(w.Creator):
+	case !t.validCreator(w.Creator) || t.lostHunt(w.Creator, sorted.Get(t.byIncarnation, w.Hunt)):
 		return rejected(errRevoked)
 	case sorted.Get(t.webhooks, w.ID) != nil:
 		return Result{} // a retry
@@ -62,6 +62,9 @@ func (c *AddWebhook) apply(t *tx) Result {
 		return reject(fsm.TooLarge, "a hunt can have %d webhooks: delete one first", MaxHuntWebhooks)
 	case sorted.Len(t.webhooks) >= t.capacity(MaxWebhooks, t.isAdmin(w.Creator)):
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
+	}
+	if err := t.checkWebhookQuota(sorted.Get(t.byIncarnation, w.Hunt).Owner); err != nil {
+		return rejected(err)
 	}
 
 	t.webhooks = sorted.With(t.webhooks, w.ID, &w)

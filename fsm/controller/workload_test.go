@@ -130,6 +130,15 @@ func inEffect(s *State, c Command) bool {
 	case *SetListings:
 		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
 		return h.Hash != c.Hunts[0].Hash || h.ID == "" || h.Listing.Known()
+	case *UpdateOwner:
+		return c.Suspended == Unset || s.Suspended(c.ID) == (c.Suspended == On)
+	case *DeleteOwner:
+		_, exists := s.Owner(c.ID)
+		return !exists
+	case *TransferHunt:
+		return !slices.ContainsFunc(s.Runs(c.Hunt.ID), func(h Hunt) bool { return h.Owner != c.Owner })
+	case *SetDefaultQuota:
+		return c.Quota.Hunts == 0 || s.DefaultQuota().Hunts == c.Quota.Hunts
 	case *SetSite:
 		return s.Site() == c.To
 	case *SetKeys:
@@ -152,7 +161,7 @@ func (r *random) anyCommand(s *State) Command {
 	if !s.Bootstrapped() {
 		return randomBootstrap(r.now)
 	}
-	kinds := []func(*State) Command{r.accessCommand, r.huntCommand, r.clusterCommand, r.rare}
+	kinds := []func(*State) Command{r.accessCommand, r.huntCommand, r.clusterCommand, r.ownerCommand, r.rare}
 	if n := r.n(2 * len(kinds)); n < len(kinds) {
 		return kinds[n](s)
 	}
@@ -210,7 +219,34 @@ func (r *random) huntCommand(s *State) Command {
 	default:
 		return &CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),
-			RunOf: h.Incarnation, RunKey: fmt.Sprint("k", r.n(3)),
+			RunOf: h.Incarnation, RunKey: fmt.Sprint("k", r.n(3)), Owner: h.Owner,
+		}
+	}
+}
+
+func (r *random) ownerCommand(s *State) Command {
+	owner := fmt.Sprint("o", r.n(3))
+	h, _ := s.Hunt(r.hunt())
+	quota := Quota{Hunts: r.n(6), Tokens: r.n(6), Webhooks: Switch(r.n(3))}
+	switch r.n(7) {
+	case 0:
+		k := Token{ID: r.token().ID, Role: RoleCreator, Owner: owner, Name: "Ada", Hash: r.secret()}
+		k.AcceptBy = (r.now + 200) * fsm.Time(r.n(2))
+		return &CreateToken{Now: r.now, Token: k, NewOwner: r.often(2)}
+	case 1:
+		session := Session{Hash: r.secret(), Renewed: r.now, Expires: r.now + 50}
+		return &SignIn{fmt.Sprint("a", r.n(2)), "Ada", RoleCreator, r.secret(), session, owner}
+	case 2:
+		return &UpdateOwner{Now: r.now, ID: owner, Suspended: Switch(r.n(3)), Quota: quota, ResetQuota: r.often(2)}
+	case 3:
+		return &DeleteOwner{owner}
+	case 4:
+		return &TransferHunt{fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, []string{owner, ""}[r.n(2)]}
+	case 5:
+		return &SetDefaultQuota{quota, r.often(2)}
+	default:
+		return &CreateHunt{
+			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "open", Owner: owner, RequestedID: r.hunt(),
 		}
 	}
 }

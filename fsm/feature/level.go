@@ -21,6 +21,7 @@ var levels = [...]string{
 		"results by a team's current division, rejudging in order, " +
 		"a million hunts, the search for a hunt by its title or by any team's code, " +
 		"the trash, late play, reports of phones, previews of places, uploads that replace abandoned ones, " +
+		"owners with their quotas, " +
 		"an address and an address search that an admin sets, " +
 		"prizes by rank, by staff and after a judge's decision, limits of wins per address, undone collections, " +
 		"the times of restores, categories, clues that break no tie, the ranking by release time, " +

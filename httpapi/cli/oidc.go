@@ -15,6 +15,8 @@ func oidcFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"people with any `CLAIM=VALUE[,...]` are admins, such as groups=ops (default: none)")
 	f.StringSliceVar(&cfg.OIDC.Organizers, "oidc-organizers", nil,
 		"people with any `CLAIM=VALUE[,...]` organize all hunts (default: none)")
+	f.StringSliceVar(&cfg.OIDC.Creators, "oidc-creators", nil,
+		"people with any `CLAIM=VALUE[,...]` create hunts of their own; * is anyone (default: none)")
 }
 
 // readOIDC reads the client's secret, and validates the settings of the identity provider.

@@ -57,6 +57,9 @@ type Invitation struct {
 	Token
 	Secret string `json:"invitation"` // no bearer token; it can only be accepted
 	URL    string `json:"url"`        // the link to send, which has the secret in its fragment
+	// SharesCodes is present if an organizer is invited to a hunt that has other runs. That person sees the answers
+	// and station codes, which those runs use too.
+	SharesCodes bool `json:"shares_codes,omitempty"`
 }
 
 // Colleagues lists the invited organizers and the judges of a hunt.
@@ -75,5 +78,5 @@ type Acceptance struct {
 type AcceptedInvitation struct {
 	Token
 	Secret string `json:"token,omitempty"` // the colleague's bearer token; absent after a dry run
-	Title  string `json:"title"`           // the hunt's title
+	Title  string `json:"title"`           // the hunt's title; empty for a creator's invitation
 }

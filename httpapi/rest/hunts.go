@@ -14,7 +14,8 @@ var (
 		ID: "createHunt", Method: "POST", Path: "/v1/hunts", Access: permission.Create,
 		Summary: "Create a hunt; repeating it with the same document has no effect",
 		Doc: "The body is JSON or YAML. Another document under an existing id is a conflict. Upload files " +
-			"afterwards, under the ids that the document names.",
+			"afterwards, under the ids that the document names. The id of a creator's hunt gets a random suffix, so " +
+			"use the one in the response.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Statuses: createdOnce, Idempotent: true, MaxBody: MaxHuntBody,
 	})

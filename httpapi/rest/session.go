@@ -57,17 +57,21 @@ type SessionParams struct {
 
 // WhoAmI describes the token of the request.
 type WhoAmI struct {
-	Role      string     `json:"role" enum:"admin,organizer,judge,display,team"` // what the token may do
-	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                 // absent if the token is for all hunts
-	Team      fsm.TeamID `json:"team,omitempty"`                                 // the id of a team token's team
-	Player    string     `json:"player,omitempty"`                               // the name given when joining
-	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                           // absent if the token does not expire
+	Role      string     `json:"role" enum:"admin,organizer,creator,judge,display,team"` // what the token may do
+	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                         // absent if the token is for all hunts
+	Team      fsm.TeamID `json:"team,omitempty"`                                         // the id of a team token's team
+	Player    string     `json:"player,omitempty"`                                       // the name given when joining
+	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                                   // absent if the token does not expire
 
 	Name    string `json:"name,omitempty"`     // the name of a judge, display, invited organizer or account
 	TokenID string `json:"token_id,omitempty"` // the id under which the token is listed; absent for a team
 	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
 	// that header in a link to a download. It grants nothing without the session's cookie.
 	Proof string `json:"proof,omitempty"`
+
+	Owner string    `json:"owner,omitempty"` // of a creator: the id of its owner
+	Quota *Quota    `json:"quota,omitempty"` // of a creator: what it may have
+	Use   *OwnerUse `json:"use,omitempty"`   // of a creator: what it has
 }
 
 // Join is a request to join a team.

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -106,8 +107,9 @@ func (s *Session) BulkAct(action, detail string) *audit.Act {
 }
 
 // AuditLog returns a page of the audit log, merged from the controller and all partitions. An organizer
-// sees no acts on the cluster, and the organizer of one hunt only those on that hunt. The hunt of
-// the query need not exist any more. It needs Create.
+// sees no acts on the cluster, and the organizer of one hunt only those on that hunt. A creator sees those on the
+// hunts that it owns, or on one that it names and organizes. For others, the hunt of the query need not exist any more.
+// It needs Create.
 func (a *Authorizer) AuditLog(
 	ctx context.Context, s *Session, q audit.Query, c engine.Consistency,
 ) (page audit.Page, _ error) {
@@ -116,6 +118,25 @@ func (a *Authorizer) AuditLog(
 	}
 
 	who := s.req.Who
+	if who.IsCreator() {
+		if err := a.meta.ReadIndex(ctx); err != nil {
+			return page, err
+		}
+		who = a.In(who, q.Hunt.ID)
+		if q.Hunt.ID != "" && !who.Can(permission.Organize, q.Hunt.ID, "") {
+			return page, errForbidden
+		}
+	}
+	if who.IsCreator() && q.Hunt.ID == "" {
+		for h := range a.meta.State().HuntsOwnedBy(who.Owner, "") {
+			q.Among = append(q.Among, h.Incarnation)
+		}
+		if len(q.Among) == 0 {
+			return page, nil
+		}
+		slices.Sort(q.Among)
+	}
+
 	q.HuntsOnly = who.Role != RoleAdmin
 	if who.Hunt.ID != "" {
 		if q.Hunt.ID != "" && q.Hunt.ID != who.Hunt.ID {

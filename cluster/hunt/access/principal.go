@@ -12,12 +12,14 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/catalog"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // Roles of a Principal.
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = catalog.RoleOrganizer
+	RoleCreator   = controller.RoleCreator
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleTeam      = "team"
@@ -27,7 +29,8 @@ const (
 // anonymous caller.
 type Principal struct {
 	Role       string
-	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts
+	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts; for a creator, see creator.go
+	Owner      string      // of a creator
 	Team       fsm.TeamID
 	Generation uint32     // of a team's token
 	Player     string     // the name that a team's player joined with, if any
@@ -49,7 +52,7 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	}
 
 	ofHunt := p.Hunt.ID == hunt
-	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || ofHunt)
+	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || ofHunt) || p.Role == RoleCreator && ofHunt && hunt != ""
 	judge := p.Role == RoleJudge && ofHunt
 	player := p.Role == RoleTeam && ofHunt
 	display := p.Role == RoleDisplay && ofHunt
@@ -58,7 +61,7 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	case permission.Token:
 		return true
 	case permission.Create:
-		return p.Role == RoleOrganizer
+		return p.Role == RoleOrganizer || p.Role == RoleCreator
 	case permission.Organize:
 		return organizer
 	case permission.Team, permission.Play:
@@ -72,6 +75,14 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	}
 	return false
 }
+
+// CreatesHunts reports whether the caller may add a hunt, such as a run of one that it organizes.
+func (p *Principal) CreatesHunts() bool {
+	return p.IsCreator() || p.Can(permission.Create, "", "") && p.Hunt.ID == ""
+}
+
+// IsCreator reports whether the caller acts as an owner.
+func (p *Principal) IsCreator() bool { return p != nil && p.Role == RoleCreator }
 
 // IsDisplay reports whether the caller is a big screen.
 func (p *Principal) IsDisplay() bool { return p != nil && p.Role == RoleDisplay }

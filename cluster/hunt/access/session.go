@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
 )
 
@@ -75,9 +76,12 @@ type Session struct {
 //	Forbidden        the token does not allow the request, whether or not its target exists
 //	NotFound         the hunt does not exist, is in the trash, or is private and Read was requested
 //
-// A team whose hunt is in the trash gets HuntPaused in place of any of them.
+// A team whose hunt is in the trash or suspended gets HuntPaused in place of any of them.
 func (a *Authorizer) Authorize(ctx context.Context, req Request) (*Session, error) {
 	session := &Session{authorizer: a, req: req, ref: fsm.HuntRef{ID: req.Hunt}}
+	if err := session.enterHunt(ctx); err != nil {
+		return nil, err
+	}
 	if err := session.authorize(ctx); err != nil {
 		return nil, err
 	}
@@ -253,6 +257,8 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 		return HiddenHunt(s.ref.ID)
 	case err != nil:
 		return err
+	case !s.Organizes() && s.authorizer.meta.State().Suspended(h.Owner): // its own staff cannot sign in
+		return HiddenHunt(s.ref.ID)
 	case h.Restoring && !s.Organizes():
 		return HiddenHunt(s.ref.ID)
 	case h.Restoring && !s.req.Deletes:
@@ -279,6 +285,9 @@ func (s *Session) SetHunt(h *catalog.Hunt) {
 // BindCreated binds the session to a hunt that its caller has just created.
 func (s *Session) BindCreated(ctx context.Context, ref fsm.HuntRef) error {
 	s.ref = ref
+	if err := s.enterHunt(ctx); err != nil {
+		return err
+	}
 	return s.Refresh(ctx)
 }
 
@@ -434,6 +443,8 @@ func (s *Session) Holder() admission.Holder {
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: string(who.Team)}
 	case exists: // staff of one hunt
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: who.Token}
+	case who.IsCreator():
+		return admission.Holder{Tenant: controller.OwnerTenant(who.Owner), Owner: who.Token}
 	}
 	return admission.Holder{Tenant: catalog.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}
 }

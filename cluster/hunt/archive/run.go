@@ -16,13 +16,13 @@ import (
 // CreateRun creates the next run of the hunt, copies its files, and binds the session to it. Repeating it
 // with the same idempotency key copies what is missing, and returns created false.
 //
-// It needs permission.Organize for all hunts. An organizer of only this one could not open the run, and must not
-// be able to redirect the sheets of the other runs.
+// It needs permission.Organize for all hunts, or as the owner. An organizer of only this one could not open the run,
+// and must not be able to redirect the sheets of the other runs.
 func (s *Service) CreateRun(ctx context.Context, session *access.Session, run catalog.NewRun) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
-	if session.Who().Hunt.ID != "" {
+	if !session.Who().CreatesHunts() {
 		return false, fsm.Errorf(fsm.Forbidden,
 			"a run is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}
@@ -37,7 +37,7 @@ func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in ca
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
-	if session.Who().Hunt.ID != "" {
+	if !session.Who().CreatesHunts() {
 		return false, fsm.Errorf(fsm.Forbidden,
 			"a copy is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}

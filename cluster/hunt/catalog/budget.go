@@ -17,10 +17,12 @@ func partitionsBudget(entry *controller.Hunt, reserved int) int64 {
 // checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with each
 // partition's copy of its rules once the hunt has spread. The partitions cannot do that, because all must
 // install each version.
-func (c *Catalog) checkDocumentBudget(id fsm.HuntID, document int, rules int64) error {
+func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int, rules int64) error {
 	st := c.meta.State()
 	entry, exists := st.Hunt(id)
-	if !exists {
+	if !exists && owner != "" {
+		entry.Budget = st.Quota(owner).StateBytes
+	} else if !exists {
 		entry.Budget = controller.DefaultBudget
 	}
 	if need := int64(document) + rules*int64(len(st.Partitions())); need > entry.Budget/2 {

@@ -2,10 +2,12 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 
 	"cairn/cluster/admission"
@@ -29,29 +31,42 @@ func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *
 		return nil, false, err
 	}
 
-	h, created, err = c.create(ctx, act, source, runOf{})
+	owner, err := c.ownerOf(act.Actor)
+	if err != nil {
+		return nil, false, err
+	}
+
+	return c.createFor(ctx, act, source, owner)
+}
+
+// createFor is Create for the hunt of an owner, or of the admin if that is empty. This node's catalog must be current.
+func (c *Catalog) createFor(
+	ctx context.Context, act audit.Act, source []byte, owner string,
+) (h *Hunt, created bool, err error) {
+	h, created, err = c.create(ctx, act, source, origin{owner: owner})
 	if fsm.KindOf(err) == fsm.Conflict {
-		// A concurrent attempt may have stored the same document with another salt.
-		return c.create(ctx, act, source, runOf{})
+		// A concurrent attempt may have stored the same document with another salt or suffix.
+		return c.create(ctx, act, source, origin{owner: owner})
 	}
 	return h, created, err
 }
 
 // create makes one attempt to add a hunt, or a run of one.
 func (c *Catalog) create(
-	ctx context.Context, act audit.Act, source []byte, run runOf,
+	ctx context.Context, act audit.Act, source []byte, from origin,
 ) (h *Hunt, created bool, err error) {
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
-	stored, salt, err := c.prepare(ctx, act, doc)
+	requested := c.chooseID(doc, from)
+	stored, salt, err := c.prepare(ctx, act, doc, from.owner)
 	if err != nil {
 		return nil, false, err
 	}
 
 	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
-		return &controller.CreateHunt{
+		cmd := &controller.CreateHunt{
 			Now:       c.meta.Now(),
 			Hunt:      doc.ID,
 			Hash:      hash,
@@ -59,17 +74,23 @@ func (c *Catalog) create(
 			State:     doc.State,
 			Creator:   creator(act),
 			Spread:    c.spread,
-			RunOf:     run.hunt,
-			RunKey:    run.key,
+			RunOf:     from.runOf,
+			RunKey:    from.runKey,
 			HasPrizes: len(doc.Prizes) > 0,
 			Listing:   c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
 		}
+		if from.owner != "" {
+			cmd.Creator = ""
+			cmd.Owner = from.owner
+			cmd.RequestedID = requested
+		}
+		return cmd
 	})
 	if err != nil {
 		return nil, false, err
 	}
 
-	if run.hunt != 0 && !res.Created { // an earlier attempt may have stored another document
+	if from.runOf != 0 && !res.Created { // an earlier attempt may have stored another document
 		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
 		return h, false, err
 	}
@@ -89,8 +110,12 @@ func (c *Catalog) Put(
 	if doc.ID != id {
 		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", doc.ID)
 	}
-	stored, _, err := c.prepare(ctx, act, doc)
+	entry, _ := c.meta.State().Hunt(id)
+	stored, _, err := c.prepare(ctx, act, doc, entry.Owner)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.checkSchedule(ctx, act, id, "", doc); err != nil {
 		return nil, err
 	}
 	otherRuns, err := c.checkSeriesCodes(ctx, ifVersion, doc)
@@ -126,8 +151,13 @@ func (c *Catalog) Put(
 // prepare completes a posted document with generated values such as codes, checks that the cluster can run it, and
 // returns its stored form.
 func (c *Catalog) prepare(
-	ctx context.Context, act audit.Act, doc *document.Document,
+	ctx context.Context, act audit.Act, doc *document.Document, owner string,
 ) (stored []byte, salt [32]byte, err error) {
+	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
+	if !c.meta.State().MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
+		return nil, salt, ErrNoPages
+	}
+
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
 	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
 	var previous *document.Document
@@ -159,8 +189,8 @@ func (c *Catalog) prepare(
 		return nil, salt, err
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
-	if err == nil && creator(act) != "" { // an admin's document is exempt
-		err = c.checkDocumentBudget(doc.ID, len(stored)+winnersMemory(compiled), memory)
+	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
+		err = c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory)
 	}
 	return stored, salt, err
 }
@@ -212,6 +242,12 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 	if _, err := c.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
 		return nil, err
 	}
+	if set, ok := cmd.(*controller.SetHuntState); ok {
+		if err := c.checkSchedule(ctx, act, id, set.State, nil); err != nil {
+			return nil, err
+		}
+	}
+
 	res, err := c.commit(ctx, act, id, cmd)
 	if err != nil {
 		return nil, err
@@ -367,6 +403,9 @@ func (c *Catalog) commit(
 	case *controller.RestoreHunt:
 		act.Action = "hunt.restore"
 		act.Detail = "from backup " + cmd.Hunt.Backup
+	case *controller.TransferHunt:
+		act.Action = "hunt.transfer"
+		act.Detail = cmp.Or(cmd.Owner, "admin")
 	case *controller.DeleteHunt:
 		act.Action = "hunt.delete"
 	}

@@ -19,7 +19,7 @@ type NewCopy struct {
 }
 
 // CreateCopy adds a draft with the document of source and new codes. Unlike a run, it begins a series of its own.
-// Repeating the call with the same key returns created false. It copies no files.
+// Repeating the call with the same key returns created false. It copies no files. The copy has the same owner.
 func (c *Catalog) CreateCopy(
 	ctx context.Context, act audit.Act, source *Hunt, in NewCopy,
 ) (h *Hunt, created bool, _ error) {
@@ -27,14 +27,18 @@ func (c *Catalog) CreateCopy(
 	if err != nil {
 		return nil, false, err
 	}
-	doc.ID = cmp.Or(in.ID, copyID(source.ID, in.Key))
+	doc.ID = cmp.Or(in.ID, copyID(cmp.Or(source.RequestedID, source.ID), in.Key))
 	doc.Title = cmp.Or(in.Title, doc.Title)
 	doc.State = "draft"
 	doc.RemoveCodes()
 
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+
 	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
 	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
-	h, created, err = c.Create(ctx, act, doc.JSON())
+	h, created, err = c.createFor(ctx, act, doc.JSON(), source.Owner)
 	if err == nil && h.Series() == source.Series() {
 		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s already exists: choose another id for the copy", h.ID)
 	}

@@ -128,11 +128,12 @@ func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*public
 			public = c.isPublic(st, entry)
 			unlisted++
 		}
-		if public && mayBePublic(&entry) {
+		if public && mayBePublic(&entry) && st.MayList(entry.Owner) {
 			list.hunts = append(list.hunts, RefOf(&entry))
 		}
 	}
 
+	slices.SortFunc(list.hunts, ByID.Compare)
 	list.newest = sync.OnceValue(func() []fsm.HuntRef {
 		return slices.SortedFunc(slices.Values(list.hunts), NewestFirst.Compare)
 	})

@@ -96,6 +96,9 @@ func warnBudget(h *catalog.Hunt) document.Problems {
 	if h.Document.Registration != document.RegistrationOpen || int64(h.Document.TeamLimit()) <= teams {
 		return nil
 	}
+	if h.Owner != "" && h.Document.MaxTeams == 0 { // the default limit of teams exceeds what a quota is meant for
+		return nil
+	}
 	const format = "the hunt's storage budget of %d MiB suits about %d teams; ask an admin to raise it"
 	return document.Problems{{Path: "max_teams", Detail: fmt.Sprintf(format, h.Budget>>20, teams)}}
 }

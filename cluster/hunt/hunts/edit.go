@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // Create creates a hunt from a JSON document, which it does not retain.
@@ -25,12 +26,13 @@ func (s *Service) Create(
 		return nil, false, err
 	}
 
-	// The hunt's id is in the document, so only now can the token of one hunt's organizer be checked against it.
+	// The hunt's id is in the document, so only now can the token of one hunt's organizer be checked against it. A
+	// creator's hunt gets an id of its own.
 	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
-	if !session.Who().Can(permission.Organize, doc.ID, "") {
+	if !session.Who().CreatesHunts() && !session.Who().Can(permission.Organize, doc.ID, "") {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", session.Who().Hunt.ID)
 	}
 
@@ -124,6 +126,31 @@ func (s *Service) Delete(ctx context.Context, session *access.Session) error {
 		return err
 	}
 	return s.catalog.Delete(ctx, session.Act(), session.Ref().ID)
+}
+
+// DeleteOwned deletes a hunt as part of the deletion of its owner. It leaves one alone that has been deleted or
+// transferred since it was listed. It needs permission.Admin.
+func (s *Service) DeleteOwned(ctx context.Context, session *access.Session, id fsm.HuntID, owner string) error {
+	if err := session.Require(permission.Admin); err != nil {
+		return err
+	}
+	if h, exists := s.meta.State().Hunt(id); !exists || h.Owner != owner {
+		return nil
+	}
+	return s.catalog.Delete(ctx, session.Act(), id)
+}
+
+// Transfer gives the hunt and all of its runs to an owner, or to the admin if that is empty. It needs permission.Admin.
+func (s *Service) Transfer(ctx context.Context, session *access.Session, owner string) (*View, error) {
+	if err := session.Require(permission.Admin); err != nil {
+		return nil, err
+	}
+	cmd := &controller.TransferHunt{Hunt: session.Ref(), Owner: owner}
+	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return s.fullView(session, h), nil
 }
 
 // warningTimeout bounds a read that only decides whether to warn.

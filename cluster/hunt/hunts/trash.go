@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/catalog"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -68,7 +69,7 @@ func (s *Service) ListTrash(
 	}
 
 	st := s.meta.State()
-	for entry := range trashOf(session.Who(), st, after) {
+	for entry := range trashOf(session, st, after) {
 		// Reading the titles of large documents can use up the caller's quota, and the page then ends early.
 		if len(page) == limit || len(page) > 0 && admission.Debt(ctx) > 0 {
 			return page, true, nil
@@ -86,7 +87,17 @@ func (s *Service) ListTrash(
 }
 
 // trashOf yields the hunts in the trash that a caller organizes, without visiting those of other organizers.
-func trashOf(who *access.Principal, st *controller.State, after fsm.HuntID) iter.Seq[controller.Hunt] {
+func trashOf(session *access.Session, st *controller.State, after fsm.HuntID) iter.Seq[controller.Hunt] {
+	who := session.Who()
+	if who.IsCreator() {
+		return func(yield func(controller.Hunt) bool) {
+			for h := range session.CreatorHunts(st, catalog.ByID, fsm.HuntRef{ID: after}) {
+				if h.InTrash() && session.WhoIn(h.ID).Can(permission.Organize, h.ID, "") && !yield(h) {
+					return
+				}
+			}
+		}
+	}
 	if who.Can(permission.Organize, "", "") { // an admin, or an organizer of all hunts
 		return st.TrashAfter(after)
 	}

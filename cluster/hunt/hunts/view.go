@@ -127,7 +127,7 @@ func (s *Service) List(
 	}
 
 	st := meta.State()
-	candidates, err := s.candidates(ctx, session.Who(), st, sel.Order, sel.After)
+	candidates, err := s.candidates(ctx, session, st, sel.Order, sel.After)
 	if err != nil {
 		return nil, fsm.HuntRef{}, errListTimeout
 	}
@@ -161,7 +161,7 @@ func (s *Service) List(
 			continue
 		}
 
-		if catalog.IsPublic(&entry, sum) || session.Who().Can(permission.Read, entry.ID, "") {
+		if catalog.IsPublic(&entry, sum) || session.WhoIn(entry.ID).Can(permission.Read, entry.ID, "") {
 			sum = sum.In(session.Language())
 			page = append(page, s.view(session, &entry, sum))
 			size += sum.Size()
@@ -174,9 +174,11 @@ var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be rea
 
 // candidates yields the hunts that a caller may see, without visiting the others.
 func (s *Service) candidates(
-	ctx context.Context, who *access.Principal, st *controller.State, order catalog.Order, after fsm.HuntRef,
+	ctx context.Context, session *access.Session, st *controller.State, order catalog.Order, after fsm.HuntRef,
 ) (iter.Seq[controller.Hunt], error) {
-	switch {
+	switch who := session.Who(); {
+	case who.IsCreator():
+		return session.CreatorHunts(st, order, after), nil
 	case who == nil:
 		return s.catalog.PublicHunts(ctx, st, order, after, "")
 	case who.Hunt.ID != "":
@@ -203,7 +205,8 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 	v.Frozen = freeze.At(s.meta.Now()).Frozen
 
 	switch {
-	case session.Who().Can(permission.Organize, entry.ID, ""):
+	case session.WhoIn(entry.ID).Can(permission.Organize, entry.ID, ""):
+		v.Owner = entry.Owner
 		v.Reason = entry.Reason
 		v.FinishClue = sum.Finish
 		v.Pauses = show.List(entry.Pauses, showPause)
@@ -222,10 +225,10 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 // fullView is view plus the map, for teams and organizers, and the document, for organizers.
 func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
-	if session.Who().Can(permission.Member, h.ID, "") {
+	if session.WhoIn(h.ID).Can(permission.Member, h.ID, "") {
 		v.Map = showMap(h.Document.Map)
 	}
-	if session.Who().Can(permission.Organize, h.ID, "") {
+	if session.WhoIn(h.ID).Can(permission.Organize, h.ID, "") {
 		v.Document = h.JSON
 	}
 	return &v

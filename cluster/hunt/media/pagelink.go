@@ -91,7 +91,7 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 		}
 	}
 	h, known := s.meta.State().HuntByIncarnation(incarnation)
-	if !known || h.InTrash() {
+	if !known || h.InTrash() || !s.meta.State().MayRunPages(h.Owner) {
 		return nil, errLink
 	}
 

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -77,6 +78,9 @@ func (s *Pages) Get(ctx context.Context, session *access.Session, clue fsm.ClueI
 func (s *Pages) Preview(ctx context.Context, session *access.Session, id string) (*PageLink, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
+	}
+	if !s.meta.State().MayRunPages(session.Hunt().Owner) {
+		return nil, catalog.ErrNoPages
 	}
 	if _, err := s.media.Find(ctx, session, id); err != nil {
 		return nil, err

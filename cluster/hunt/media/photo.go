@@ -184,7 +184,7 @@ func (s *Service) admitPhoto(
 	// Anyone may have registered a restricted team. Such teams stop at half of the hunt's quota, so that they cannot
 	// use up the space of the others.
 	quota = teamQuota
-	limit := s.photoQuota
+	limit := s.byteQuota(h.Ref(), s.photoQuota)
 	if restricted {
 		quota = openTeamQuota
 		limit /= 2

@@ -102,10 +102,19 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	return s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
 		Hunt:  session.Ref(),
 		Type:  mediaType,
-		Quota: fileQuota,
+		Quota: partition.BlobUsage{Files: fileQuota.Files, Bytes: s.byteQuota(session.Ref(), fileQuota.Bytes)},
 		Act:   uploadAct(session, u),
 		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
 	})
+}
+
+// byteQuota returns how many bytes of files, or of photos, a hunt may have: its owner's quota, or else the admin's.
+func (s *Service) byteQuota(hunt fsm.HuntRef, ofAdmin int64) int64 {
+	st := s.meta.State()
+	if h, _ := st.HuntByIncarnation(hunt.Incarnation); h.Owner != "" {
+		return st.Quota(h.Owner).FileBytes
+	}
+	return ofAdmin
 }
 
 // sniff returns an upload's media type, and its body, which fails with tooLarge beyond limit bytes.

@@ -56,6 +56,8 @@ type Overview struct {
 	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
 	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
 
+	Owner string `json:"owner,omitempty"` // for organizers: the id of its owner; absent if it belongs to the admin
+
 	HasPrizes bool `json:"has_prizes,omitempty"` // see listPrizes
 
 	UsesLocation bool `json:"uses_location,omitempty"` // a clue takes the phone's position, or shows the way to a place

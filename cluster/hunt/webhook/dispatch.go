@@ -56,7 +56,7 @@ func (s *Service) Maintain(ctx context.Context) {
 }
 
 // hunt returns the hunt of a webhook. It returns false once this node must stop delivering: the webhook is gone,
-// its creator's token has expired, or the node no longer leads the controller.
+// its creator's token has expired, its hunt's owner may send none, or the node no longer leads the controller.
 func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
 	state := s.meta.State()
 	if creator, ok := state.Token(w.Creator); ok && creator.Expired(s.meta.Now()) {
@@ -64,7 +64,8 @@ func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
 	}
 	for _, stored := range state.Webhooks() {
 		if stored.ID == w.ID && stored.Creator == w.Creator && s.meta.Leads() {
-			return state.HuntByIncarnation(stored.Hunt)
+			h, exists := state.HuntByIncarnation(stored.Hunt)
+			return h, exists && state.MaySendWebhooks(h.Owner)
 		}
 	}
 	return controller.Hunt{}, false

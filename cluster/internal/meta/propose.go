@@ -71,7 +71,8 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 	entry := controller.Encode(cmd)
 	once := false
 	switch controller.Unwrap(cmd).(type) {
-	case *controller.SetHuntState, *controller.SetAdminState: // a retry could undo a later change
+	case *controller.SetHuntState, *controller.SetAdminState, *controller.UpdateOwner,
+		*controller.TransferHunt, *controller.SetDefaultQuota: // a retry could undo a later change
 		once = true
 	}
 

@@ -25,6 +25,7 @@ type Cluster struct {
 	mu       sync.Mutex
 	tokens   map[string]controller.Token // by secret
 	sessions map[string]session          // by secret
+	creators int                         // the tokens that CreateCreator has made
 }
 
 // Start is the time at which the default clock starts.

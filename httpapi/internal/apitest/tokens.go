@@ -1,6 +1,7 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -37,9 +38,13 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Princ
 	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
 		return nil, errToken
 	}
+	if stored, exists := c.Metadata().State().Token(t.ID); t.Owner != "" &&
+		(!exists || c.Metadata().State().Suspended(stored.Owner)) {
+		return nil, errToken
+	}
 	return &access.Principal{
 		Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name,
-		KeyHash: session.keyHash,
+		KeyHash: session.keyHash, Owner: t.Owner,
 	}, nil
 }
 
@@ -154,6 +159,65 @@ func (c *Cluster) ListTokens(ctx context.Context) ([]controller.Token, error) {
 	}
 	return out, nil
 }
+
+// HuntTokens implements httpapi.Tokens.
+func (c *Cluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error) {
+	if err := c.Begin(ctx, "ListTokens"); err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var out []controller.Token
+	for _, t := range c.tokens {
+		if t.Hunt == hunt {
+			out = append(out, t)
+		}
+	}
+	return out, nil
+}
+
+// CreateCreator implements httpapi.Tokens. The first new owner has the id ow-1, and its token the secret cairn_c_1.
+func (c *Cluster) CreateCreator(
+	ctx context.Context, act audit.Act, in auth.NewCreator,
+) (controller.Token, string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.creators++
+	secret := fmt.Sprint("cairn_c_", c.creators)
+	t := controller.Token{
+		ID:      fmt.Sprint("tk-c", c.creators),
+		Role:    access.RoleCreator,
+		Owner:   cmp.Or(in.Owner, fmt.Sprint("ow-", c.creators)),
+		Name:    in.Name,
+		Hash:    sha256.Sum256([]byte(secret)),
+		Created: c.Now(),
+	}
+	if in.Invite {
+		t.AcceptBy = c.Now() + fsm.Time(in.TTL.Microseconds())
+	}
+
+	cmd := &controller.Audited{
+		Act:     act.Describe("token.create", "", ""),
+		Command: &controller.CreateToken{Now: c.Now(), Token: t, NewOwner: in.Owner == ""},
+	}
+	if _, err := c.Metadata().Propose(ctx, cmd); err != nil {
+		return t, "", err
+	}
+	c.tokens[secret] = t
+	if in.Invite {
+		return t, "cairn_i_" + t.ID, nil
+	}
+	return t, secret, nil
+}
+
+// AttachInvitation implements httpapi.Tokens. It spends the invitation, but gives the owner no access.
+func (c *Cluster) AttachInvitation(ctx context.Context, _, secret string) (controller.Token, error) {
+	t, _, err := c.AcceptInvitation(ctx, secret, "", false)
+	return t, err
+}
+
+// AwaitRevocation implements httpapi.Tokens. There is no other node.
+func (c *Cluster) AwaitRevocation(context.Context) error { return nil }
 
 // register makes a token's id and expiry known to the controller, which webhooks need of their creator.
 func (c *Cluster) register(t controller.Token) {

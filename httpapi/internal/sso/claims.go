@@ -39,6 +39,8 @@ func (c Config) person(subject string, all claims) Person {
 		p.Role = "admin"
 	case slices.ContainsFunc(c.Organizers, all.matches):
 		p.Role = "organizer"
+	case slices.Contains(c.Creators, Anyone) || slices.ContainsFunc(c.Creators, all.matches):
+		p.Role = "creator"
 	}
 	return p
 }

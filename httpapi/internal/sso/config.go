@@ -18,15 +18,19 @@ type Config struct {
 	ClientSecret string `json:"-"`
 	// Scopes are requested in addition to openid, email and profile.
 	Scopes []string
-	// Admins and Organizers are rules of the form CLAIM=VALUE. Any one that matches gives the role.
-	Admins, Organizers []string
+	// Admins, Organizers and Creators are rules of the form CLAIM=VALUE. Any one that matches gives the role, and
+	// the first role counts. Creators may also have the rule Anyone.
+	Admins, Organizers, Creators []string
 }
+
+// Anyone is the rule that matches every person whom the provider signs in.
+const Anyone = "*"
 
 // Validate returns an error, which names the flag, if c is not usable at the given public URL.
 func (c Config) Validate(publicURL string) error {
 	rules := slices.Concat(c.Admins, c.Organizers)
 	if c.Issuer == "" {
-		if c.ClientID != "" || c.ClientSecret != "" || len(rules)+len(c.Scopes) > 0 {
+		if c.ClientID != "" || c.ClientSecret != "" || len(rules)+len(c.Creators)+len(c.Scopes) > 0 {
 			return errors.New("the other --oidc flags need --oidc-issuer")
 		}
 		return nil
@@ -46,6 +50,11 @@ func (c Config) Validate(publicURL string) error {
 	for _, rule := range rules {
 		if claim, value, _ := strings.Cut(rule, "="); claim == "" || value == "" {
 			return fmt.Errorf("--oidc-admins and --oidc-organizers take CLAIM=VALUE, such as groups=ops, not %q", rule)
+		}
+	}
+	for _, rule := range c.Creators {
+		if claim, value, _ := strings.Cut(rule, "="); rule != Anyone && (claim == "" || value == "") {
+			return fmt.Errorf("--oidc-creators takes * or CLAIM=VALUE, such as groups=teachers, not %q", rule)
 		}
 	}
 	return nil

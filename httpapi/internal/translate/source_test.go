@@ -40,6 +40,8 @@ var sourceFiles = []string{
 	"fsm/controller/catalog.go",
 	"fsm/controller/invitations.go",
 	"fsm/controller/notices.go",
+	"fsm/controller/owners.go",
+	"fsm/controller/quota.go",
 	"fsm/controller/runs.go",
 	"fsm/controller/tokens.go",
 	"fsm/controller/webhooks.go",

@@ -35,7 +35,7 @@ const connectionBytes = 16 << 10
 var only = flag.String("operations", "", "call only the operations with these `ids`, separated by |")
 
 // roles are those of hunt.tokens, and none.
-var roles = []string{"stranger", "team", "display", "judge", "organizer", "admin"}
+var roles = []string{"stranger", "team", "display", "judge", "creator", "organizer", "admin"}
 
 // TestCosts is described in the package's comment. With -v it prints every measurement.
 func TestCosts(t *testing.T) {
@@ -86,6 +86,9 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 	for i, url := range n.urlsOf(op) {
 		for _, role := range roles {
 			if i > 0 && role == "admin" && op.Access != permission.Admin { // the organizer has tried this variant
+				continue
+			}
+			if role == "creator" && h.tokens[role] == "" { // it differs from an organizer only in a full cluster
 				continue
 			}
 			next := func() request {

@@ -50,8 +50,28 @@ func (n *node) huntInFullCluster() *hunt {
 	}
 
 	h := n.create("small", object{"clues": onlineClues()})
+	n.giveToCreator(h)
 	n.readVersion(h)
 	return h
+}
+
+// giveToCreator transfers a hunt to an owner that has nearly used up the default quota of hunts.
+func (n *node) giveToCreator(h *hunt) {
+	creator := n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"creator","name":"Ada"}`)
+	owner := n.field(creator, "owner")
+	h.tokens["creator"] = n.field(creator, "token")
+	h.values["hunt_owner"] = owner
+
+	n.must("PATCH", "/v1/owners/"+owner, apitest.Admin, `{"quota":{"interactive":true,"webhooks":true}}`)
+	n.must("POST", h.path("/transfer"), apitest.Admin, `{"owner":"`+owner+`"}`)
+	for i := range 90 {
+		n.must("POST", "/v1/hunts", h.tokens["creator"], fmt.Sprintf(`{"id":"o%d","clues":[{"id":"a","answers":["a"]}]}`, i))
+	}
+
+	// The transfer has removed the webhook.
+	h.values["webhook"] = n.field(n.must("POST", h.path("/webhooks"), apitest.Admin, `{"url":"https://example.org"}`), "id")
+	invitation := n.must("POST", h.path("/colleagues"), apitest.Admin, `{"name":"Bo","role":"judge"}`)
+	h.values["attachment"] = n.field(invitation, "invitation")
 }
 
 // prose returns about size bytes that do not compress well.
@@ -216,7 +236,8 @@ func (n *node) create(id string, doc object) *hunt {
 		"adjustment": n.field(post("/teams/heavy/adjustments", apitest.Organizer, adjustment), "id"),
 		"id":         n.field(n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"organizer"}`), "id"),
 		"unused":     n.field(post("/media", apitest.Organizer, "No clue shows this file."), "id"),
-		"file":       "none", "pack": "none",
+		"file":       "none", "pack": "none", "hunt_owner": "", "attachment": "none",
+		"owner": n.field(n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"creator","name":"Bo"}`), "owner"),
 	}
 	return h
 }

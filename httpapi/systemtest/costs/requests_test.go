@@ -121,6 +121,12 @@ var bodies = map[*rest.Operation]string{
 	rest.StartSignIn.Operation:      `{}`,
 	rest.FinishSignIn.Operation:     `{"code":"a","state":"b"}`,
 
+	rest.InviteOwner.Operation:        `{"name":"Cy"}`,
+	rest.UpdateOwner.Operation:        `{"name":"Bo $N"}`,
+	rest.UpdateDefaultQuota.Operation: `{"tokens":300}`,
+	rest.TransferHunt.Operation:       `{"owner":"$hunt_owner"}`,
+	rest.AttachInvitation.Operation:   `{"invitation":"$attachment"}`,
+
 	rest.UpdateSite.Operation:         `{"address_search":false}`,
 	rest.SplitPartition.Operation:     `{"at":100}`,
 	rest.TransferLeadership.Operation: `{"to":"n1"}`,

@@ -36,6 +36,6 @@ const (
 	Judge
 	// Organize admits the hunt's organizers.
 	Organize
-	// Create admits any organizer; creating a hunt also checks the hunt's id.
+	// Create admits any organizer or creator; creating a hunt also checks the hunt's id.
 	Create
 )

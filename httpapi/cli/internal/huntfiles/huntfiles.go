@@ -271,3 +271,6 @@ func (o Observed) ReadAt(p []byte, offset int64) (int, error) {
 	o.Progress(offset + int64(n))
 	return n, err
 }
+
+// SetHunt directs the uploads to a hunt whose id is not the one in its file.
+func (s *Set) SetHunt(id fsm.HuntID) { s.hunt = id }

@@ -22,7 +22,7 @@ func Commands(a *command.App, recoverController RecoverFunc) []*cobra.Command {
 		readyCommand(a), statusCommand(a), nodesCommand(a), partitionsCommand(a),
 		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a),
 		operatorCommand(a, recoverController), tokenCommand(a), auditCommand(a), backupCommand(a),
-		dashboardsCommand(a), debugCommand(a),
+		ownerCommand(a), dashboardsCommand(a), debugCommand(a),
 	}
 }
 

@@ -33,17 +33,20 @@ func tokenCreate(a *command.App) *cobra.Command {
 		Example: `  cairn token create --role organizer --hunt lighthouse --ttl 720h
   cairn token create --role judge --hunt lighthouse --name Ada    # organizers can do this
   cairn token create --role display --hunt lighthouse             # and this, for a big screen
+  cairn token create --role creator --name "Ms. Rivera"
   cairn token create --role join --uses 3
   TOKEN=$(cairn token create --role admin -o json | jq -r .token)
   sudo cairn token create --role admin --data /var/lib/cairn    # when all admin tokens are lost`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			switch ofHunt := in.Role == "judge" || in.Role == "display"; {
+			case in.Role == "creator":
+				in.Name = name
 			case !ofHunt && !slices.Contains([]string{"admin", "organizer", "join"}, in.Role):
-				return command.Usagef("--role %q must be admin, organizer, judge, display or join; "+
+				return command.Usagef("--role %q must be admin, organizer, creator, judge, display or join; "+
 					"team tokens come from \"cairn team add\"", in.Role)
 			case ofHunt && (hunt == "" || in.Uses != 0), !ofHunt && name != "":
 				return command.Usagef(
-					"--role judge and --role display need --hunt and take no --uses; only they take --name",
+					"--role judge and --role display need --hunt and take no --uses; only they and creators take --name",
 				)
 			}
 			if ttl <= 0 && cmd.Flags().Changed("ttl") {
@@ -73,9 +76,10 @@ func tokenCreate(a *command.App) *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, judge, display or join")
+	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, creator, judge, display or join")
 	f.StringVar(&hunt, "hunt", "", "limit an organizer, judge or display to this `HUNT`")
-	f.StringVar(&name, "name", "", "`NAME` of a judge or display, which other staff see")
+	f.StringVar(&name, "name", "", "`NAME` of a creator, judge or display, which other staff see")
+	f.StringVar(&in.Owner, "owner", "", "`ID` of the existing owner that a creator's token is for (default: a new one)")
 	f.DurationVar(&ttl, "ttl", 0, "time until it expires (default: never; join: 24h)")
 	f.Uint32Var(&in.Uses, "uses", 0, "number of nodes that can join with the token (default: unlimited)")
 	f.StringVar(&a.Data.Path,
@@ -165,7 +169,7 @@ func tokenList(a *command.App) *cobra.Command {
 	var scope tokenScope
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the admin, organizer, judge, display and join tokens",
+		Short: "List the admin, organizer, creator, judge, display and join tokens",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			tokens, body, err := listTokens(ctx, c, scope)
 			if err != nil {

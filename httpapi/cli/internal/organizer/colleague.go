@@ -24,6 +24,9 @@ func colleagueInvite(a *command.App) *cobra.Command {
 	c.Cmd.Flags().StringVar(&c.Body.TTL, "ttl", "", "`DURATION` within which the link must be used (default: 168h)")
 	return c.Print(func(p *term.Page, i *rest.Invitation) {
 		p.Printf("This link works once, until %s:\n%s\n", term.Time(i.AcceptBy), i.URL)
+		if i.SharesCodes {
+			p.Printf("An organizer sees the answers and station codes, which the hunt's other runs use too.\n")
+		}
 	})
 }
 

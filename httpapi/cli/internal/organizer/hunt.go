@@ -29,7 +29,7 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntLatePlay(a), huntAcceptLate(a), huntDismissLate(a),
 		huntResults(a), huntExport(a), huntReset(a), huntErase(a), huntRetention(a),
 		huntExportTexts(a), huntImportTexts(a), huntRunAgain(a), huntDuplicate(a), huntVisits(a),
-		huntTrash(a), huntUntrash(a), huntListTrash(a),
+		huntTrash(a), huntUntrash(a), huntListTrash(a), huntTransfer(a),
 		huntDelete(a), huntValidate(a), huntRehearse(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
@@ -201,6 +201,26 @@ var Verdicts = []string{
 	"arrived",
 }
 
+func huntTransfer(a *command.App) *cobra.Command {
+	var owner string
+	c := command.NewCall(a, rest.TransferHunt, &cobra.Command{
+		Use:   "transfer HUNT OWNER",
+		Short: "Give a hunt and all of its runs to another owner, as an admin",
+		Long: `Give a hunt and all of its runs to the OWNER with an ID from "cairn owner list", or to "admin".
+Links, teams and results stay. The previous owner loses access, and the hunts' colleagues,
+display tokens and webhooks end.`,
+	})
+	c.Cmd.Bind(&c.Params.Hunt, &owner)
+	c.Cmd.Before = func([]string) error {
+		c.Body.Owner = new(owner)
+		if owner == "admin" {
+			c.Body.Owner = new("")
+		}
+		return nil
+	}
+	return c.Print(func(p *term.Page, h *rest.Hunt) { p.Printf("Hunt %s now belongs to %s.\n", h.ID, owner) })
+}
+
 func huntBudget(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "budget HUNT [SIZE]",
@@ -236,11 +256,9 @@ func getOrSetBudget(ctx context.Context, c *client.Client, args []string) (*rest
 	if len(args) == 1 {
 		return client.Call(ctx, c, rest.GetBudget, rest.HuntRead{Hunt: hunt}, nil)
 	}
-	for unit, bytes := range map[string]int64{"mib": 1 << 20, "gib": 1 << 30} {
-		number, found := strings.CutSuffix(strings.ToLower(args[1]), unit)
-		if n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 32); found && err == nil {
-			return client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: hunt}, rest.NewBudget{Bytes: n * bytes})
-		}
+	bytes, err := command.ParseSize(args[1])
+	if err != nil {
+		return nil, err
 	}
-	return nil, command.Usagef("SIZE must be a whole number of MiB or GiB, as in 512MiB")
+	return client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: hunt}, rest.NewBudget{Bytes: bytes})
 }

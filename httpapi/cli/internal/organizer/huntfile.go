@@ -64,6 +64,11 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 	if err != nil {
 		return err
 	}
+	if h.ID != doc.ID { // a creator's hunt
+		files.SetHunt(h.ID)
+		fmt.Fprintf(a.Stderr, "The server has added a suffix to the ID. Before \"hunt update\", write id: %s in %s.\n",
+			h.ID, file)
+	}
 	if err := uploadFiles(ctx, a, c, files); err != nil {
 		return fmt.Errorf("%w\nHunt %s exists, but lacks files; repeat the command to upload them", err, h.ID)
 	}

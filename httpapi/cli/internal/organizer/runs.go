@@ -32,6 +32,7 @@ newest open one. Only the team cards must be printed again.`,
 	}
 	return c.Print(func(p *term.Page, h *rest.Hunt) {
 		p.Printf("Created %s, run %d of %s. Open it with: cairn hunt open %s\n", h.ID, h.Run, h.Series, h.ID)
+		printWarnings(a, h.Warnings)
 	})
 }
 

@@ -284,6 +284,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|results/preview|time.*)|.*/adjustments.*|.*/late_play`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},
 	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
+	{"Owners", `/v1/(owners.*|cluster/quota|hunts/\{hunt\}/transfer)`, "Creators, their hunts and their quotas."},
 	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, the address, tokens, keys, backups and the audit log."},
 	{"Node", `/[^/]+`, "Probes, metrics and this reference."},
 }

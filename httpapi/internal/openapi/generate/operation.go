@@ -73,7 +73,7 @@ var accessText = [...]string{
 	permission.Team:     "The team itself, and organizers.",
 	permission.Play:     "The team itself, and organizers.",
 	permission.Organize: "Organizers.",
-	permission.Create:   "Organizers.",
+	permission.Create:   "Organizers and creators.",
 	permission.Admin:    "Admins.",
 	permission.Member:   "The hunt's teams and organizers.",
 	permission.Judge:    "The hunt's judges and organizers.",

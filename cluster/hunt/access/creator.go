@@ -1,0 +1,155 @@
+package access
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// A creator's token names no hunt, and by itself it opens none. For each request, the Authorizer replaces its
+// principal with what the creator is in the request's hunt:
+//
+//   - In a hunt that it owns, it is the same principal with Hunt set, which Can treats as that hunt's organizer.
+//   - In a hunt that it was invited to, it is the holder of that invitation. It thus has an invited colleague's limits,
+//     and what it creates there ends with the invitation.
+//   - In any other hunt, and in one that does not exist, it stays as it is, and has the rights of a stranger.
+
+// In returns the principal as which a caller acts in a hunt. It differs from who only for a creator.
+func (a *Authorizer) In(who *Principal, hunt fsm.HuntID) *Principal {
+	if !who.IsCreator() {
+		return who
+	}
+	st := a.meta.State()
+	in := *who
+	in.Hunt = fsm.HuntRef{}
+
+	h, exists := st.Hunt(hunt)
+	if !exists || who.Owner == "" || st.Suspended(h.Owner) {
+		return &in
+	}
+	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+	if h.Owner == who.Owner {
+		in.Hunt = ref
+		return &in
+	}
+
+	for t := range a.invitations(st, who.Owner) {
+		if t.Hunt == hunt && in.Role != RoleOrganizer { // of two invitations, the organizer's counts
+			in.Role = t.Role
+			in.Hunt = ref
+			in.Owner = ""
+			in.Token = t.ID
+			in.Name = t.Name
+		}
+	}
+	return &in
+}
+
+// invitations yields the valid invitations to hunts that an owner has accepted, as itself or with its account.
+func (a *Authorizer) invitations(st *controller.State, owner string) iter.Seq[controller.Token] {
+	o, _ := st.Owner(owner)
+	now := a.meta.Now()
+	return func(yield func(controller.Token) bool) {
+		for _, account := range []string{o.ID, o.Account} {
+			for _, t := range st.Invitations(account) {
+				if t.Hunt != "" && !t.Expired(now) && !yield(t) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// enterHunt replaces a creator's principal with what it is in the session's hunt.
+func (s *Session) enterHunt(ctx context.Context) error {
+	creator := s.req.Who
+	if !creator.IsCreator() || s.ref.ID == "" {
+		return nil
+	}
+	s.req.Who = s.authorizer.In(creator, s.ref.ID)
+	if s.req.Who.Hunt.ID != "" {
+		return nil
+	}
+
+	// The creator may just have got the hunt through another node. This node catches up whether or not it knows the
+	// id, so that the latency does not reveal another's hunt.
+	if err := s.authorizer.meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	s.req.Who = s.authorizer.In(creator, s.ref.ID)
+	return nil
+}
+
+// WhoIn returns the principal as which the caller acts in a hunt other than the request's, such as one in a list.
+func (s *Session) WhoIn(hunt fsm.HuntID) *Principal {
+	if hunt == s.ref.ID {
+		return s.req.Who
+	}
+	return s.authorizer.In(s.req.Who, hunt)
+}
+
+// CreatorHunts yields the hunts that the caller, a creator, owns or was invited to, and that follow after in an order.
+func (s *Session) CreatorHunts(st *controller.State, order catalog.Order, after fsm.HuntRef) iter.Seq[controller.Hunt] {
+	var refs []fsm.HuntRef
+	add := func(h controller.Hunt) {
+		if ref := catalog.RefOf(&h); order.Compare(ref, after) > 0 && !st.Suspended(h.Owner) {
+			refs = append(refs, ref)
+		}
+	}
+	for h := range st.HuntsOwnedBy(s.req.Who.Owner, "") {
+		add(h)
+	}
+	for t := range s.authorizer.invitations(st, s.req.Who.Owner) {
+		h, _ := st.Hunt(t.Hunt)
+		add(h)
+	}
+	slices.SortFunc(refs, order.Compare)
+	refs = slices.Compact(refs)
+
+	return func(yield func(controller.Hunt) bool) {
+		for _, ref := range refs {
+			if h, _ := st.Hunt(ref.ID); !yield(h) {
+				return
+			}
+		}
+	}
+}
+
+// errTeamSuspended has the kind of errTeamInTrash, for the same reason.
+var errTeamSuspended = fsm.Errorf(fsm.HuntPaused, "an admin has suspended this hunt; play continues if that ends")
+
+// suspended reports whether the owner of a hunt is suspended.
+func (a *Authorizer) suspended(hunt fsm.HuntID) bool {
+	st := a.meta.State()
+	h, _ := st.Hunt(hunt)
+	return st.Suspended(h.Owner)
+}
+
+// Watch returns a function that fails once the caller has lost the session's hunt although its token is still valid:
+// after a transfer, the end of a creator's invitation, or a suspension. A request that lasts must call it again and
+// again. The function does not retain the session. token is the principal that Request.Who had.
+func (s *Session) Watch(token *Principal) func() error {
+	a := s.authorizer
+	hunt := s.req.Hunt
+	was := s.req.Who
+	organizes := s.Organizes()
+
+	return func() error {
+		if token.IsCreator() && hunt != "" && was.Hunt.ID != "" {
+			if now := a.In(token, hunt); now.Hunt != was.Hunt || now.Token != was.Token {
+				return errForbidden
+			}
+		}
+		switch {
+		case organizes || !a.suspended(hunt):
+			return nil
+		case was.IsTeam() && was.Hunt.ID == hunt:
+			return errTeamSuspended
+		}
+		return HiddenHunt(hunt)
+	}
+}

@@ -1,0 +1,88 @@
+package catalog
+
+import (
+	"cmp"
+	"crypto/rand"
+	"strconv"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// ErrNoPages rejects an interactive clue of an owner who may have none.
+var ErrNoPages = fsm.Errorf(fsm.Forbidden, "interactive pages are turned off for this hunt; an admin can allow them")
+
+// origin says whose a new hunt is, and whether it is a run. See controller.CreateHunt.
+type origin struct {
+	owner  string // empty for the admin
+	runOf  fsm.Incarnation
+	runKey string
+}
+
+// ownerOf returns the owner of the hunts that an actor creates from a document.
+func (c *Catalog) ownerOf(actor audit.Actor) (string, error) {
+	if actor.Role != controller.RoleCreator {
+		return "", nil
+	}
+	token, _ := c.meta.State().Token(actor.Token)
+	if token.Owner == "" {
+		return "", fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
+	}
+	return token.Owner, nil
+}
+
+// All hunts share one space of ids, which are printed in links. If owners chose their ids, a conflict would reveal
+// another's hunt, and an owner could take the id of a deleted one, and with it the scans of its sheets. The id of an
+// owner's hunt therefore ends in a hyphen and a random suffix of 40 bits.
+const (
+	suffixLength = 8
+	// suffixAlphabet is Crockford's base 32 in lower case, which omits the letters that are mistaken for digits.
+	suffixAlphabet = "0123456789abcdefghjkmnpqrstvwxyz"
+	maxStem        = fsm.MaxID - suffixLength - 1
+)
+
+// chooseID gives the document of an owner's new hunt its id, and returns the controller.Hunt.RequestedID.
+func (c *Catalog) chooseID(doc *document.Document, from origin) (requested fsm.HuntID) {
+	if from.owner == "" {
+		return ""
+	}
+
+	// A retry must name the hunt of the first attempt. That of a run finds it by its key instead.
+	if from.runOf == 0 {
+		requested = doc.ID
+		if h, exists := c.meta.State().RequestedHunt(from.owner, requested); exists {
+			doc.ID = h.ID
+			return requested
+		}
+	}
+
+	suffix := make([]byte, suffixLength)
+	rand.Read(suffix)
+	for i, b := range suffix {
+		suffix[i] = suffixAlphabet[int(b)%len(suffixAlphabet)]
+	}
+	doc.ID = stem(doc.ID) + "-" + fsm.HuntID(suffix)
+	return requested
+}
+
+func stem(id fsm.HuntID) fsm.HuntID { return id[:min(len(id), maxStem)] }
+
+// isSuffixed reports whether chooseID may have made id from requested.
+func isSuffixed(id, requested fsm.HuntID) bool {
+	return len(id) > suffixLength && id[:len(id)-suffixLength] == stem(requested)+"-"
+}
+
+// ownedRunID returns the id of the next run of an owner's series before its suffix, such as city-2. Unlike nextRunID,
+// it does not depend on the ids of others' hunts.
+func ownedRunID(st *controller.State, series fsm.HuntID) fsm.HuntID {
+	number := 2
+	if runs := st.Runs(series); len(runs) > 0 {
+		number = runs[0].RunNumber() + 1
+	}
+	first, _ := st.Hunt(series)
+	name := cmp.Or(first.RequestedID, series)
+	ending := fsm.HuntID("-" + strconv.Itoa(number))
+	return name[:min(len(name), maxStem-len(ending))] + ending
+}

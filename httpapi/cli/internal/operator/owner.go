@@ -1,0 +1,181 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func ownerCommand(a *command.App) *cobra.Command {
+	return a.Online(command.Group("owner", "Manage the people who create hunts of their own", command.GroupCluster,
+		ownerInvite(a), ownerList(a), ownerShow(a), ownerQuota(a),
+		ownerSuspension(a, "suspend", true, "Stop an owner's sign-ins, and hide its hunts from players"),
+		ownerSuspension(a, "resume", false, "End an owner's suspension"),
+		ownerDelete(a)))
+}
+
+func ownerInvite(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.InviteOwner, &cobra.Command{
+		Use:     "invite NAME",
+		Short:   "Print a link that makes one person a creator",
+		Example: `  cairn owner invite "Ms. Rivera"`,
+	})
+	c.Cmd.Bind(&c.Body.Name)
+	c.Cmd.Flags().StringVar(&c.Body.Owner, "owner", "", "make it a new sign-in for the existing owner with this `ID`")
+	c.Cmd.Flags().StringVar(&c.Body.TTL, "ttl", "", "`DURATION` within which the link must be used (default: 168h)")
+	return c.Print(func(p *term.Page, i *rest.Invitation) {
+		p.Printf("This link for owner %s works once, until %s:\n%s\n", i.Owner, term.Time(i.AcceptBy), i.URL)
+	})
+}
+
+func ownerList(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListOwners, &cobra.Command{Use: "list", Short: "List the owners, with their use"})
+	c.Cmd.Flags().StringVar(&c.Params.Search, "search", "", "only those whose name contains `TEXT`")
+	return c.Print(func(p *term.Page, list *rest.Owners) { p.Table(ownerTable(list.Owners...)) })
+}
+
+func ownerTable(owners ...rest.Owner) *term.Table {
+	t := term.NewTable("=ID", "NAME", ">HUNTS", ">TOKENS", "CREATED", "STATE")
+	for _, o := range owners {
+		state := "active"
+		if o.SuspendedAt != 0 {
+			state = "suspended"
+		}
+		t.Add(o.ID, o.Name, fmt.Sprint(o.Use.Hunts, "/", o.Quota.Hunts), fmt.Sprint(o.Use.Tokens, "/", o.Quota.Tokens),
+			term.Time(&o.Created), state)
+	}
+	return t
+}
+
+func quotaTable(q rest.Quota) *term.Table {
+	t := term.NewTable(">HUNTS", ">TOKENS", ">STATE", ">FILES", "LISTED", "INTERACTIVE", "WEBHOOKS")
+	t.Add(q.Hunts, q.Tokens, term.ByteSize(q.StateBytes), term.ByteSize(q.FileBytes),
+		term.YesNo(q.Listed), term.YesNo(q.Interactive), term.YesNo(q.Webhooks))
+	return t
+}
+
+func ownerShow(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.GetOwner, &cobra.Command{
+		Use:   "show OWNER",
+		Short: "Show an owner with its quota, sign-ins and hunts",
+	})
+	c.Cmd.Bind(&c.Params.Owner)
+	return c.Print(func(p *term.Page, o *rest.OwnerDetails) {
+		tokens := term.NewTable("=TOKEN ID", "NAME", "CREATED", "EXPIRES", "ACCEPT BY")
+		for _, k := range o.Tokens {
+			tokens.Add(k.ID, k.Name, term.Time(&k.Created), term.Time(k.ExpiresAt), term.Time(k.AcceptBy))
+		}
+		hunts := term.NewTable("=HUNT")
+		for _, id := range o.Hunts {
+			hunts.Add(id)
+		}
+
+		p.Table(ownerTable(o.Owner))
+		for _, t := range []*term.Table{quotaTable(o.Quota), tokens, hunts} {
+			p.Printf("\n")
+			p.Table(t)
+		}
+	})
+}
+
+func ownerSuspension(a *command.App, verb string, suspended bool, short string) *cobra.Command {
+	c := command.NewCall(a, rest.UpdateOwner, &cobra.Command{Use: verb + " OWNER", Short: short})
+	c.Cmd.Bind(&c.Params.Owner)
+	c.Body.Suspended = &suspended
+	return c.Print(func(p *term.Page, o *rest.Owner) { p.Table(ownerTable(*o)) })
+}
+
+func ownerDelete(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.DeleteOwner, &cobra.Command{
+		Use:   "delete OWNER",
+		Short: "Delete an owner with all of its hunts, teams and tokens",
+	})
+	c.Cmd.Bind(&c.Params.Owner)
+	c.Cmd.Confirm("confirm the deletion", "this deletes owner {OWNER} with all of its hunts and their teams")
+	return c.Cmd.Report("Deleted owner {OWNER}.")
+}
+
+func ownerQuota(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "quota [OWNER]",
+		Short: "Show or change the quota of one owner, or the default for all",
+		Long: `Show the quota of an OWNER, or without one the default for all owners. Flags change it.
+What is set for one owner takes precedence over the default, until --reset.`,
+		Example: "  cairn owner quota --hunts 200 --files 1GiB\n  cairn owner quota 01jc2v8 --listed --webhooks=false",
+	}
+	patch := quotaFlags(cmd)
+
+	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+		in, err := patch()
+		if err != nil {
+			return err
+		}
+		q, err := patchQuota(ctx, c, args, in)
+		if err != nil {
+			return err
+		}
+		return a.Print(q, func(p *term.Page) { p.Table(quotaTable(*q)) })
+	})
+	return cmd
+}
+
+// patchQuota changes the quota of the owner in args, or else the default, and returns it. The patch may be empty.
+func patchQuota(ctx context.Context, c *client.Client, args []string, in rest.QuotaPatch) (*rest.Quota, error) {
+	if len(args) == 0 {
+		return client.Call(ctx, c, rest.UpdateDefaultQuota, nil, in)
+	}
+	o, err := client.Call(ctx, c, rest.UpdateOwner, rest.OwnerPath{Owner: args[0]}, rest.OwnerPatch{Quota: in})
+	if err != nil {
+		return nil, err
+	}
+	return &o.Quota, nil
+}
+
+// quotaFlags declares the flags of a quota. The function that it returns collects those that were given.
+func quotaFlags(cmd *cobra.Command) func() (rest.QuotaPatch, error) {
+	f := cmd.Flags()
+	hunts := f.Int("hunts", 0, "allow `N` hunts; each run counts")
+	tokens := f.Int("tokens", 0, "allow `N` sign-ins, colleagues and displays")
+	state := f.String("state", "", "storage budget of each new hunt, a `SIZE` in MiB or GiB")
+	files := f.String("files", "", "`SIZE` of each hunt's files, and separately of its photos")
+	listed := f.Bool("listed", false, "list public hunts on the home page")
+	interactive := f.Bool("interactive", false, "allow interactive pages")
+	webhooks := f.Bool("webhooks", false, "allow webhooks")
+	reset := f.Bool("reset", false, "return everything that no flag sets to its default")
+
+	size := func(flag, text string) (*int64, error) {
+		if !f.Changed(flag) {
+			return nil, nil
+		}
+		bytes, err := command.ParseSize(text)
+		return &bytes, err
+	}
+	return func() (in rest.QuotaPatch, err error) {
+		in = rest.QuotaPatch{
+			Hunts:       onlyIf(f.Changed("hunts"), hunts),
+			Tokens:      onlyIf(f.Changed("tokens"), tokens),
+			Listed:      onlyIf(f.Changed("listed"), listed),
+			Interactive: onlyIf(f.Changed("interactive"), interactive),
+			Webhooks:    onlyIf(f.Changed("webhooks"), webhooks),
+			Reset:       *reset,
+		}
+		if in.StateBytes, err = size("state", *state); err != nil {
+			return in, err
+		}
+		in.FileBytes, err = size("files", *files)
+		return in, err
+	}
+}
+
+func onlyIf[T any](given bool, value *T) *T {
+	if !given {
+		return nil
+	}
+	return value
+}

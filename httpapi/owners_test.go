@@ -1,0 +1,364 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/httpapi"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/sso"
+	"cairn/httpapi/internal/sso/ssotest"
+	"cairn/httpapi/rest"
+)
+
+// creator returns the token of a new owner.
+func (s *server) creator(t testing.TB, name string) (token rest.TokenCreated) {
+	t.Helper()
+	s.must(t, &token, "POST", "/v1/tokens", apitest.Admin, `{"role":"creator","name":"`+name+`"}`)
+	return token
+}
+
+// ownHunt creates a hunt, and returns its path.
+func (s *server) ownHunt(t *testing.T, token, document string) string {
+	t.Helper()
+	var h rest.Hunt
+	s.must(t, &h, "POST", "/v1/hunts", token, document)
+	return "/v1/hunts/" + string(h.ID)
+}
+
+// listed returns the paths of the hunts in a caller's list.
+func (s *server) listed(t *testing.T, token string) (paths []string) {
+	t.Helper()
+	var list rest.Hunts
+	s.must(t, &list, "GET", "/v1/hunts", token, "")
+	for _, h := range list.Hunts {
+		paths = append(paths, "/v1/hunts/"+string(h.ID))
+	}
+	return paths
+}
+
+func (s *server) invite(t *testing.T, hunt, token, role string) (invitation rest.Invitation) {
+	t.Helper()
+	s.must(t, &invitation, "POST", hunt+"/colleagues", token, `{"name":"Guest","role":"`+role+`"}`)
+	return invitation
+}
+
+// accept returns the token for an invitation.
+func (s *server) accept(t *testing.T, invitation string) string {
+	t.Helper()
+	var accepted rest.AcceptedInvitation
+	s.must(t, &accepted, "POST", "/v1/invitations:accept", "", `{"invitation":"`+invitation+`","nonce":"`+sessionKey+`"}`)
+	return accepted.Secret
+}
+
+func TestCreatorsSeeOnlyTheirOwn(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, maze)
+	ofAda, ofBo := s.ownHunt(t, ada.Secret, maze), s.ownHunt(t, bo.Secret, maze)
+
+	for token, want := range map[string]string{ada.Secret: ofAda, bo.Secret: ofBo, "": "/v1/hunts/maze"} {
+		if got := s.listed(t, token); !slices.Equal(got, []string{want}) {
+			t.Errorf("the list is %v, want only %s", got, want)
+		}
+	}
+	s.must(t, nil, "POST", ofBo+"/teams", bo.Secret, `{"name":"Owls"}`)
+	if log := s.audit(t, ada.Secret, ""); len(log.Records) != 1 || !strings.HasSuffix(ofAda, string(log.Records[0].Hunt)) {
+		t.Errorf("the audit log has %+v", log.Records)
+	}
+
+	// The owner outlives its token.
+	s.must(t, nil, "DELETE", "/v1/tokens/"+ada.ID, apitest.Admin, "")
+	var invitation rest.Invitation
+	s.must(t, &invitation, "POST", "/v1/owners:invite", apitest.Admin, `{"owner":"`+ada.Owner+`"}`)
+	var h rest.Hunt
+	if s.must(t, &h, "GET", ofAda, s.accept(t, invitation.Secret), ""); h.Owner != ada.Owner || h.Document == nil {
+		t.Errorf("with a new sign-in, the hunt has the owner %q and the document %s", h.Owner, h.Document)
+	}
+}
+
+func TestCopiesAndTrashOfCreators(t *testing.T) {
+	s := newServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	var copied, again rest.Hunt
+	s.must(t, &copied, "POST", hunt+"/copies", apitest.Admin, "", rest.KeyHeader, "k")
+	s.must(t, &again, "POST", hunt+"/copies", ada.Secret, "", rest.KeyHeader, "k")
+	if copied.Owner != ada.Owner || again.ID != copied.ID {
+		t.Errorf("the copy is %s of %q, and its retry %s", copied.ID, copied.Owner, again.ID)
+	}
+
+	s.must(t, nil, "POST", "/v1/hunts/"+string(copied.ID)+"/trash", ada.Secret, "")
+	for token, want := range map[string]bool{ada.Secret: true, bo.Secret: false} {
+		if trash := s.must(t, nil, "GET", "/v1/trash", token, "").body; strings.Contains(trash, "maze") != want {
+			t.Errorf("the trash of %s is %s", token, trash)
+		}
+	}
+}
+
+func TestIDsOfCreatorsAreNeverReused(t *testing.T) {
+	s := newServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	first := s.ownHunt(t, ada.Secret, schoolYard)
+	if !regexp.MustCompile(`/yard-\w{8}$`).MatchString(first) || s.ownHunt(t, ada.Secret, schoolYard) != first {
+		t.Errorf("%s has no suffix, or a retry has made another hunt", first)
+	}
+
+	// A run has the owner of its series, whoever creates it.
+	var run, again rest.Hunt
+	s.must(t, &run, "POST", first+"/runs", apitest.Admin, "", rest.KeyHeader, "k")
+	s.must(t, &again, "POST", first+"/runs", ada.Secret, "", rest.KeyHeader, "k")
+	if !regexp.MustCompile(`^yard-2-\w{8}$`).MatchString(string(run.ID)) || again.ID != run.ID || run.Owner != ada.Owner {
+		t.Errorf("the run is %s of %q, and its retry %s", run.ID, run.Owner, again.ID)
+	}
+
+	// Asking for another's id neither reveals nor takes it.
+	wanted := strings.Replace(schoolYard, "yard", strings.TrimPrefix(first, "/v1/hunts/"), 1)
+	taken := s.ownHunt(t, bo.Secret, wanted)
+	s.must(t, nil, "DELETE", taken, bo.Secret, "")
+	s.must(t, nil, "DELETE", first, ada.Secret, "")
+	if taken == first || s.ownHunt(t, bo.Secret, wanted) == first || s.ownHunt(t, ada.Secret, schoolYard) == first {
+		t.Errorf("the id of %s was used again", first)
+	}
+}
+
+func TestQuotas(t *testing.T) {
+	s := newServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"hunts":1,"file_bytes":1048576}`)
+	s.do(t, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"hunts":0}`).is(t, 400, "a quota of no hunts")
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	s.ownHunt(t, bo.Secret, maze)
+
+	requests := [][2]string{
+		{hunt + "/runs", ""},
+		{hunt + "/media", strings.Repeat("a large file ", 100_000)},
+		{hunt + "/webhooks", `{"url":"https://example.org/hook"}`},
+		{"/v1/hunts", `{"id":"dial","clues":[{"id":"a","page":"` + mediaID("page") + `","answers":["a"]}]}`},
+	}
+	for i, want := range []string{"budget_exceeded", "too_large", "forbidden", "forbidden"} {
+		if got := s.do(t, "POST", requests[i][0], ada.Secret, requests[i][1]).code(t); got != want {
+			t.Errorf("POST %s: %s, want %s", requests[i][0], got, want)
+		}
+	}
+
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin,
+		`{"quota":{"hunts":3,"file_bytes":2097152,"listed":true,"interactive":true,"webhooks":true}}`)
+	for _, r := range requests {
+		s.must(t, nil, "POST", r[0], ada.Secret, r[1])
+	}
+	if got := s.listed(t, ""); !slices.Equal(got, []string{hunt}) {
+		t.Errorf("the home page lists %v, want only %s", got, hunt)
+	}
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"quota":{"reset":true}}`)
+	if got := s.listed(t, ""); got != nil {
+		t.Errorf("after a reset, the home page lists %v", got)
+	}
+}
+
+// watchEvents opens a hunt's event stream. The function that it returns fails unless the stream ends.
+func (s *server) watchEvents(t *testing.T, hunt, token string) (awaitEnd func()) {
+	t.Helper()
+	front := httptest.NewServer(s)
+	req, _ := http.NewRequestWithContext(t.Context(), "GET", front.URL+hunt+"/events", nil)
+	req.Header.Set("Authorization", "Bearer "+token)
+	front.Client().Timeout = time.Minute
+	resp, err := front.Client().Do(req)
+	if err != nil || resp.StatusCode != http.StatusOK {
+		t.Fatal(resp, err)
+	}
+	return func() {
+		t.Helper()
+		defer front.Close()
+		defer resp.Body.Close()
+		s.must(t, nil, "POST", hunt+"/notices", apitest.Admin, `{"text":"Too late"}`)
+		if events, err := io.ReadAll(resp.Body); err != nil || strings.Contains(string(events), "Too late") {
+			t.Errorf("the stream went on: %v\n%s", err, events)
+		}
+	}
+}
+
+func TestSuspension(t *testing.T) {
+	s := newRealServer(t)
+	ada := s.creator(t, "Ada")
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	var team rest.TeamCreated
+	s.must(t, &team, "POST", hunt+"/teams", ada.Secret, `{"id":"red","name":"Red"}`)
+	colleague := s.accept(t, s.invite(t, hunt, ada.Secret, "organizer").Secret)
+	awaitEnd := s.watchEvents(t, hunt, team.Token)
+
+	requests := []struct {
+		method, path, token, body string
+		suspended                 int
+	}{
+		{"GET", "/v1/whoami", ada.Secret, "", 401},
+		{"GET", hunt, colleague, "", 401},
+		{"GET", hunt, "", "", 404},
+		{"GET", hunt + "/leaderboard", "", "", 404},
+		{"POST", hunt + "/teams", "", `{"name":"New"}`, 404},
+		{"POST", hunt + "/join", "", `{"code":"` + team.Team.JoinCode + `"}`, 404},
+		{"POST", hunt + "/teams/red/submissions", team.Token, `{"clue":"gate","answer":"no"}`, 409},
+		{"GET", hunt, apitest.Admin, "", 200},
+	}
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":true}`)
+	for _, r := range requests {
+		s.do(t, r.method, r.path, r.token, r.body).is(t, r.suspended, r.method+" "+r.path)
+	}
+	awaitEnd()
+
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":false}`)
+	for _, r := range requests {
+		s.must(t, nil, r.method, r.path, r.token, r.body)
+	}
+}
+
+func TestTransfer(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	s.must(t, nil, "POST", hunt+"/runs", ada.Secret, "")
+	colleague := s.accept(t, s.invite(t, hunt, ada.Secret, "organizer").Secret)
+	awaitEnd := s.watchEvents(t, hunt, ada.Secret)
+
+	s.do(t, "POST", hunt+"/transfer", apitest.Admin, `{}`).is(t, 400, "a transfer without an owner")
+	s.must(t, nil, "POST", hunt+"/transfer", apitest.Admin, `{"owner":"`+bo.Owner+`"}`)
+	awaitEnd()
+	s.do(t, "GET", hunt+"/teams", ada.Secret, "").is(t, 403, "the previous owner")
+	s.do(t, "GET", hunt+"/teams", colleague, "").is(t, 401, "its colleague")
+	if ofAda, ofBo := s.listed(t, ada.Secret), s.listed(t, bo.Secret); len(ofAda) != 0 || len(ofBo) != 2 {
+		t.Errorf("the owners have %v and %v", ofAda, ofBo)
+	}
+}
+
+func TestDeleteOwner(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	s.ownHunt(t, ada.Secret, maze)
+	s.ownHunt(t, ada.Secret, secret)
+	kept := s.ownHunt(t, bo.Secret, maze)
+
+	s.must(t, nil, "DELETE", "/v1/owners/"+ada.Owner, apitest.Admin, "")
+	s.do(t, "GET", "/v1/whoami", ada.Secret, "").is(t, 401, "its token")
+	var owners rest.Owners
+	s.must(t, &owners, "GET", "/v1/owners", apitest.Admin, "")
+	if got := s.listed(t, apitest.Admin); !slices.Equal(got, []string{kept}) || len(owners.Owners) != 1 {
+		t.Errorf("%v and %+v remain", got, owners)
+	}
+}
+
+func TestOwnersAreSearchedInPages(t *testing.T) {
+	s := newServer(t)
+	for _, name := range []string{"Ada Lee", "Bo", "Cy LEE", "Di"} {
+		s.creator(t, name)
+	}
+	var first, second rest.Owners
+	s.must(t, &first, "GET", "/v1/owners?q=lee&page_size=1", apitest.Admin, "")
+	s.must(t, &second, "GET", "/v1/owners?q=lee&page_size=1&page_token="+first.NextPageToken, apitest.Admin, "")
+	if first.Owners[0].Name != "Ada Lee" || second.Owners[0].Name != "Cy LEE" || second.NextPageToken != "" {
+		t.Errorf("the pages are %+v and %+v", first, second)
+	}
+}
+
+func TestInvitedCreator(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	hunt := s.ownHunt(t, ada.Secret, secret)
+	invitation := s.invite(t, hunt, ada.Secret, "organizer")
+	for range 2 {
+		s.must(t, nil, "POST", "/v1/invitations:attach", bo.Secret, `{"invitation":"`+invitation.Secret+`"}`)
+	}
+	if got, log := s.listed(t, bo.Secret), s.audit(t, ada.Secret, "action=token.accept"); len(got) != 1 ||
+		len(log.Records) != 1 {
+		t.Errorf("the guest has %v, and the audit log %+v", got, log.Records)
+	}
+
+	// The guest has the limits of any invited organizer, and what it creates ends with its invitation.
+	s.do(t, "POST", hunt+"/runs", bo.Secret, "").is(t, 403, "a run")
+	s.do(t, "POST", hunt+"/colleagues", bo.Secret, `{"name":"Cy","role":"organizer"}`).is(t, 403, "an organizer")
+	judge := s.accept(t, s.invite(t, hunt, bo.Secret, "judge").Secret)
+	awaitEnd := s.watchEvents(t, hunt, bo.Secret)
+	s.must(t, nil, "DELETE", hunt+"/colleagues/"+invitation.ID, ada.Secret, "")
+	awaitEnd()
+	s.do(t, "GET", hunt, bo.Secret, "").is(t, 404, "the former guest")
+	s.do(t, "GET", hunt, judge, "").is(t, 401, "its judge")
+}
+
+func TestOrganizerOfOneRunTakesNoScans(t *testing.T) {
+	s := newRealServer(t)
+	ada := s.creator(t, "Ada")
+	today := s.ownHunt(t, ada.Secret, strings.Replace(schoolYard, "{", `{"ends_at":"2080-01-01T00:00:00Z",`, 1))
+	var run rest.Hunt
+	s.must(t, &run, "POST", today+"/runs", ada.Secret, `{"starts_at":"2090-01-01T00:00:00Z"}`)
+	later := "/v1/hunts/" + string(run.ID)
+	invitation := s.invite(t, later, ada.Secret, "organizer")
+	guest := s.accept(t, invitation.Secret)
+	if s.must(t, &run, "POST", later+"/runs", ada.Secret, ""); !invitation.SharesCodes || len(run.Warnings) != 1 {
+		t.Errorf("the owner is not told that the runs share their codes: %+v, %+v", invitation, run.Warnings)
+	}
+
+	var h rest.Hunt
+	s.must(t, &h, "POST", later+"/state", guest, `{"state":"open"}`)
+	now := strings.Replace(string(h.Document), "2090-", "2020-", 1)
+	s.do(t, "PUT", later, guest, now, "If-Match", "*").is(t, 409, "moving the open run to today")
+	s.must(t, nil, "POST", later+"/state", guest, `{"state":"draft"}`)
+	s.must(t, nil, "PUT", later, guest, now, "If-Match", "*")
+	s.do(t, "POST", later+"/state", guest, `{"state":"open"}`).is(t, 409, "opening it today")
+
+	s.must(t, nil, "POST", today+"/state", ada.Secret, `{"state":"closed"}`)
+	s.must(t, nil, "POST", later+"/state", guest, `{"state":"open"}`)
+}
+
+func TestCreatorsSignInAtAProvider(t *testing.T) {
+	for name, rules := range map[string][]string{"by a rule": {sso.Anyone}, "by an invitation": nil} {
+		t.Run(name, func(t *testing.T) {
+			provider := ssotest.Start(signInURL)
+			t.Cleanup(provider.Close)
+			s := newRealServer(t, func(cfg *httpapi.Config) {
+				cfg.Site.PublicURL = "https://hunt.example.org"
+				cfg.OIDC = sso.Config{
+					Issuer: provider.Issuer, ClientID: ssotest.ClientID, ClientSecret: ssotest.ClientSecret,
+					Creators: rules,
+				}
+			})
+			signIn := func(user, invitation string) (who rest.SignedIn) {
+				var to rest.SignInRedirect
+				s.must(t, &to, "POST", startPath, "", "{}", keyHeader, sessionKey)
+				body := fmt.Sprintf(`{"code":%q,"state":%q,"invitation":%q}`,
+					provider.Login(t, to.URL, user), to.State, invitation)
+				if a := s.do(t, "POST", finishPath, "", body, keyHeader, sessionKey); a.status == http.StatusOK {
+					a.decode(t, &who)
+				}
+				return who
+			}
+
+			var invitation rest.Invitation
+			if rules == nil {
+				s.must(t, &invitation, "POST", "/v1/owners:invite", apitest.Admin, `{"name":"Ada"}`)
+			}
+			ada := signIn("ada", invitation.Secret)
+			if rules != nil {
+				s.must(t, nil, "DELETE", "/v1/tokens/"+ada.TokenID, apitest.Admin, "")
+			}
+			if again := signIn("ada", ""); ada.Role != "creator" || again.Owner != ada.Owner {
+				t.Fatalf("the sign-ins are %+v and %+v", ada, again)
+			}
+
+			// A successor takes the owner over.
+			s.must(t, &invitation, "POST", "/v1/owners:invite", apitest.Admin, `{"owner":"`+ada.Owner+`"}`)
+			if bo := signIn("bo", invitation.Secret); bo.Owner != ada.Owner || signIn("ada", "").Owner == ada.Owner {
+				t.Errorf("the successor is %+v, or the predecessor still signs in", bo)
+			}
+			s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":true}`)
+			if bo := signIn("bo", ""); bo.Role != "" {
+				t.Errorf("a suspended owner signs in: %+v", bo)
+			}
+		})
+	}
+}
