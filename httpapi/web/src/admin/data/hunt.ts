@@ -17,13 +17,18 @@ export function useHunt(): Hunt {
   return use(CurrentHunt)!;
 }
 
-/** Returns all hunts that the user may see, without their documents. */
-export async function readHunts(): Promise<Hunt[]> {
+/** The most hunts that the console reads at once. A cluster can hold a million. */
+export const MAX_HUNTS = 1000;
+
+/** Returns the newest hunts that the user may see and whose id or title contains the search, without their documents. */
+export async function readHunts(search?: string): Promise<Hunt[]> {
   const hunts: Hunt[] = [];
   for (let token: string | undefined; ;) {
-    const page = await body(api.GET('/v1/hunts', { params: { query: { page_size: 1000, page_token: token } } }));
+    const query = { search, order: 'newest', page_size: MAX_HUNTS - hunts.length, page_token: token } as const;
+    const page = await body(api.GET('/v1/hunts', { params: { query } }));
     hunts.push(...page.hunts);
-    if (!(token = page.next_page_token)) return hunts;
+    token = page.next_page_token;
+    if (!token || hunts.length >= MAX_HUNTS) return hunts;
   }
 }
 

@@ -10,7 +10,7 @@ import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { BackupReminder } from '../cluster/BackupWarnings';
 import { useNow, useQuery, useStaff, type Hunt } from '../data';
-import { readHunts } from '../data/hunt';
+import { MAX_HUNTS, readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
 import { AddressWarning, Loaded, Menu, Page, PhaseChip, SearchBox } from '../ui';
@@ -28,7 +28,7 @@ export default function HuntsPage() {
   const staff = useStaff();
   // An organizer of one hunt is also sent the public ones.
   const query = useQuery(staff.hunt ?? '', async () =>
-    (await readHunts()).filter(({ id }) => !staff.hunt || id === staff.hunt),
+    (await readHunts(staff.hunt)).filter(({ id }) => !staff.hunt || id === staff.hunt),
   );
   const create = !staff.hunt && !!query.data?.length && (
     <Link to="new" className="button primary">
@@ -84,8 +84,13 @@ function List({ hunts }: { hunts: Hunt[] }) {
   const [repeating, setRepeating] = useState<Hunt>();
   const [copying, setCopying] = useState<Hunt>();
   const rank = (hunt: Hunt) => order.indexOf(phaseOf(hunt, now));
+
+  // A list that is cut short lacks the older hunts, so the server must search. Its last result shows meanwhile.
+  const partial = hunts.length >= MAX_HUNTS;
+  const remote = partial ? search.trim() : '';
+  const searched = useQuery(remote, async () => (remote ? readHunts(remote) : undefined), { keep: true });
   const found = groupRuns(
-    hunts
+    ((remote && searched.data) || hunts)
       .filter(({ id, title }) => `${id} ${title}`.toLowerCase().includes(search.trim().toLowerCase()))
       .sort((a, b) => rank(a) - rank(b) || a.title.localeCompare(b.title)),
   );
@@ -95,6 +100,7 @@ function List({ hunts }: { hunts: Hunt[] }) {
       {(hunts.length >= SEARCH_FROM || search) && (
         <div className="row">
           <SearchBox label={text.search} value={search} onChange={setSearch} />
+          {partial && <span className="muted small">{text.partial}</span>}
         </div>
       )}
       {found.length === 0 && <Empty icon={SearchX} title={text.noMatch} />}
