@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os/exec"
 	"slices"
 	"time"
@@ -341,7 +342,11 @@ func (s *serviceBench) play(
 	}
 
 	verdicts, _ := phase.Guesses(ctx)
-	report(fmt.Sprint("guess_cpu_ms/", len(hunts)), cpu.Seconds()*1000/float64(verdicts.Expected))
+	perGuess := cpu.Seconds() * 1000 / float64(verdicts.Expected)
+	if math.IsInf(verdicts.Percentile(99), 0) { // an overloaded cluster has not done the work of those guesses
+		perGuess = math.NaN()
+	}
+	report(fmt.Sprint("guess_cpu_ms/", len(hunts)), perGuess)
 	report(fmt.Sprint("guess_p99_ms/", len(hunts)), verdicts.Percentile(99))
 	report(fmt.Sprint("errors/", len(hunts)), float64(failures(&load.Result{Errors: phase.Errors()})))
 	return nil
