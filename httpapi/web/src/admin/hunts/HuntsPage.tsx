@@ -100,7 +100,7 @@ function List({ hunts }: { hunts: Hunt[] }) {
       {(hunts.length >= SEARCH_FROM || search) && (
         <div className="row">
           <SearchBox label={text.search} value={search} onChange={setSearch} />
-          {partial && <span className="muted small">{text.partial}</span>}
+          {partial && !remote && <span className="muted small">{text.partial}</span>}
         </div>
       )}
       {found.length === 0 && <Empty icon={SearchX} title={text.noMatch} />}
