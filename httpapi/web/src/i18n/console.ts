@@ -10,6 +10,7 @@ export const {
   inbox,
   live,
   online,
+  owners,
   prizes,
   results,
   storage,

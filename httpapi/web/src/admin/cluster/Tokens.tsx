@@ -21,7 +21,14 @@ type Token = Schemas['Token'];
 type Created = Schemas['TokenCreated'];
 type Role = keyof typeof text.roleHints;
 
-const tones = { admin: 'accent', organizer: 'info', judge: 'good', display: 'neutral', join: 'neutral' } as const;
+const tones = {
+  admin: 'accent',
+  organizer: 'info',
+  creator: 'info',
+  judge: 'good',
+  display: 'neutral',
+  join: 'neutral',
+} as const;
 
 async function readTokens(): Promise<Token[]> {
   const tokens: Token[] = [];
@@ -56,7 +63,9 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
           ? uses_left === undefined
             ? text.uses.any
             : text.uses.left({ n: uses_left })
-          : text.allHunts),
+          : role === 'creator'
+            ? text.ownHunts
+            : text.allHunts),
     },
     { header: text.created, optional: true, cell: ({ created_at }) => format.time(created_at) },
     {

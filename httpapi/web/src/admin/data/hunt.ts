@@ -35,7 +35,10 @@ export async function readHunts(search?: string): Promise<Hunt[]> {
 /** Returns a hunt with the ETag of its version. */
 export async function readHunt(id: string): Promise<{ hunt: Hunt; etag: string }> {
   const { data, response } = await api.GET('/v1/hunts/{hunt}', { params: { path: { hunt: id } } });
-  if (!data!.document && session.get().staff?.role !== 'judge') {
+  const role = session.get().staff?.role;
+  if (!data!.document && role === 'creator') {
+    checkSession(); // it is a judge of this hunt, unless its session has ended
+  } else if (!data!.document && role !== 'judge') {
     // The server ignores a cookie that is not valid for the hunt, and responds with the public view.
     checkSession();
     throw new ApiError({ type: 'about:blank', title: 'Forbidden', status: 403, code: 'forbidden' });

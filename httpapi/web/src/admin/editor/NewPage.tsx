@@ -9,7 +9,7 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
-import { api, body, useAction, useQuery } from '../data';
+import { api, body, useAction, useQuery, useStaff } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { pendingFeature, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
@@ -53,6 +53,8 @@ const icons: Record<string, LucideIcon | undefined> = {
 export default function NewPage() {
   const [source, setSource] = useState<Source>();
   const templates = useQuery('templates', () => body(api.GET('/v1/templates')), { interval: 3_600_000 });
+  const mayUsePages = useStaff().quota?.interactive !== false;
+  const usable = ({ name }: Schemas['Template']) => mayUsePages || name !== 'interactive';
   const importTable = async (text: string) => setSource(await readSource(new File([text], 'list.tsv'), () => {}));
   // The other two ways to begin are below the list, where a small screen does not show them.
   const jump = (id: string) => () => document.getElementById(id)!.scrollIntoView();
@@ -68,7 +70,9 @@ export default function NewPage() {
       <h2 id="templates" className="editor-anchor">
         {words.templates}
       </h2>
-      <Loaded query={templates}>{({ templates }) => <Templates templates={templates} onSelect={setSource} />}</Loaded>
+      <Loaded query={templates}>
+        {({ templates }) => <Templates templates={templates.filter(usable)} onSelect={setSource} />}
+      </Loaded>
       <h2 id="import" className="editor-anchor">
         {words.import}
       </h2>
@@ -231,7 +235,8 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   const [fallbackId] = useState(() => newId('hunt'));
   const [results, setResults] = useState(false);
   const [progress, setProgress] = useState<{ name: string; fraction: number }>();
-  const created = useRef<string | undefined>(undefined);
+  /** The id that was asked for, and the one that the hunt got. The server adds a suffix to that of a creator. */
+  const created = useRef<{ requested: string; id: string }>(undefined);
   /** The ids of attempts whose outcome is unknown. A hunt that has one may be the result of that attempt. */
   const [interrupted] = useState(() => new Set<string>());
   const id = typedId ?? (archive ? '' : slug(title) || (title && fallbackId));
@@ -244,20 +249,22 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   }
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
-    if (created.current !== id) {
+    if (created.current?.requested !== id) {
       const hunt = {
         ...withDefaults(document),
         id,
         title: typedTitle ? inEach(languages, typedTitle) : document.title,
       };
-      const { response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
+      const { data, response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
       checkNew(id, response.status === 201);
-      created.current = id;
+      created.current = { requested: id, id: data!.id };
     }
+
+    const hunt = created.current.id;
     for (const [i, { path, data }] of files.entries()) {
-      await uploadMedia(id, decode(data), (sent) => setProgress({ name: path, fraction: (i + sent) / files.length }));
+      await uploadMedia(hunt, decode(data), (sent) => setProgress({ name: path, fraction: (i + sent) / files.length }));
     }
-    return id;
+    return hunt;
   }
   async function createFromArchive(file: File): Promise<string> {
     const report = (fraction: number) => setProgress({ name: file.name, fraction });

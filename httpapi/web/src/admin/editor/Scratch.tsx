@@ -69,11 +69,13 @@ export function Scratch({ onTable }: { onTable: (text: string) => Promise<void> 
   async function create() {
     if (attempt.current?.plan !== plan) attempt.current = { plan, document: documentOf(plan) };
     const { document } = attempt.current;
-    const hunt = document.id as string;
-    await api.POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) }).catch((cause) => {
-      if (!asApiError(cause).transient) attempt.current = undefined;
-      throw cause;
-    });
+    const { data } = await api
+      .POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) })
+      .catch((cause) => {
+        if (!asApiError(cause).transient) attempt.current = undefined;
+        throw cause;
+      });
+    const hunt = data!.id; // the server adds a suffix to the id of a creator's hunt
 
     const names = plan.players === 'group' ? teams.split(/[,;]/).flatMap((name) => name.trim() || []) : [];
     for (const [i, name] of [...new Set(names)].entries()) {

@@ -11,7 +11,7 @@ import { Toasts } from '../../ui/Toasts';
 import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, useHuntSource } from '../data/hunt';
 import { invitation } from '../data/invitation';
-import { session, type Staff } from '../data/session';
+import { session, staffIn, type Staff } from '../data/session';
 import { TimeWarning } from '../repair/TimeWarning';
 import { useRoute, type Route } from '../route';
 import { Loaded } from '../ui';
@@ -25,6 +25,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
   new: lazy(() => import('../editor/NewPage')),
   online: lazy(() => import('../online/OnlinePage')),
+  owners: lazy(() => import('../owners/OwnersPage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
   audit: lazy(() => import('../audit/AuditPage')),
   build: lazy(() => import('../editor/EditorPage')),
@@ -56,8 +57,9 @@ export function App() {
 }
 
 function Console() {
-  const [route, staff] = [useRoute(), useStaff()];
+  const route = useRoute();
   const { connection, ...hunt } = useHuntSource(route.hunt);
+  const staff = staffIn(useStaff(), hunt.data);
   const resolveMedia = useCallback((id: string) => mediaUrl(route.hunt, id), [route.hunt]);
   format.setZone(hunt.data?.time_zone);
   return (

@@ -2,6 +2,7 @@ import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { frame } from '../../i18n/console';
+import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useStaff, type Schemas } from '../data';
 import { AccessDialog } from '../ui/AccessDialog';
@@ -10,7 +11,7 @@ const text = frame.colleagues;
 
 type Role = Schemas['NewInvitation']['role'];
 
-function statusOf({ accept_by, accepted_at, created_at }: Schemas['Token']): string {
+export function statusOf({ accept_by, accepted_at, created_at }: Schemas['Token']): string {
   if (!accept_by) return text.joined({ time: format.time(accepted_at ?? created_at) });
   return Date.parse(accept_by) > serverClock.now() ? text.pending({ time: format.time(accept_by) }) : text.expired;
 }
@@ -21,11 +22,17 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
   // An organizer of one hunt who has a name was invited, and can neither pass that role on nor revoke it.
   const roles: Role[] = staff.name && staff.hunt ? ['judge'] : ['organizer', 'judge'];
   const [role, setRole] = useState(roles[0]!);
+  const [sharesCodes, setSharesCodes] = useState(false);
+  async function invite(name: string) {
+    const invitation = await body(api.POST('/v1/hunts/{hunt}/colleagues', { params: { path }, body: { name, role } }));
+    setSharesCodes(!!invitation.shares_codes);
+    return invitation;
+  }
   return (
     <AccessDialog
       text={text}
       list={async () => (await body(api.GET('/v1/hunts/{hunt}/colleagues', { params: { path } }))).colleagues}
-      create={(name) => body(api.POST('/v1/hunts/{hunt}/colleagues', { params: { path }, body: { name, role } }))}
+      create={invite}
       describe={(token) => (
         <>
           <span>{frame.roles[token.role as Role]}</span>
@@ -45,6 +52,7 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
         onChange={setRole}
       />
       <p className="muted">{text.roles[role]}</p>
+      {sharesCodes && <Callout tone="warn">{text.sharesCodes}</Callout>}
     </AccessDialog>
   );
 }

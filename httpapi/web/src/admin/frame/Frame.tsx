@@ -24,7 +24,7 @@ import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
-import { useAction, useStaff, type Hunt } from '../data';
+import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
@@ -57,7 +57,7 @@ export function Frame({ hunt, connection, children }: Props) {
 
   const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
   // The pages for operators are reached through the account, and are listed only while one of them is open.
-  const listed = ['online', 'cluster', 'audit'].includes(current)
+  const listed = ['online', 'owners', 'cluster', 'audit'].includes(current)
     ? global
     : global.filter((section) => section === 'hunts');
   function invite() {
@@ -182,7 +182,12 @@ function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
 function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => void; onClose: () => void }) {
   const staff = useStaff();
   const { busy, error, run } = useAction();
-  const administration = sectionsOf(staff).global.filter((section) => section !== 'hunts');
+  // Most servers have one user. Until another organizer is invited, only the other pages for operators lead to them.
+  const readOwner = () => body(api.GET('/v1/owners', { params: { query: { page_size: 1 } } }));
+  const hasOwners = useQuery('owners', async () => staff.role === 'admin' && (await readOwner()).owners.length > 0);
+  const administration = sectionsOf(staff).global.filter((section) =>
+    section === 'owners' ? hasOwners.data : section !== 'hunts',
+  );
   const drafts = huntsWithDrafts();
   const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
   return (

@@ -5,10 +5,10 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Mark } from '../../ui/Mark';
-import { href } from '../../ui/router';
-import { useAction, useQuery, type Schemas } from '../data';
+import { href, navigate } from '../../ui/router';
+import { api, useAction, useQuery, type Schemas } from '../data';
 import { acceptInvitation, closeInvitation, forgetNonce } from '../data/invitation';
-import { session, signIn } from '../data/session';
+import { session, signIn, type Staff } from '../data/session';
 import { useProvider } from '../data/sso';
 import { CopyButton, Loaded } from '../ui';
 import { ProviderButton } from './ProviderSignIn';
@@ -29,11 +29,7 @@ export function InvitationPage({ secret }: { secret: string }) {
     <main className="console-sign-in brand">
       <Mark size={64} className="stacking" />
       <div className="card stack">
-        {accepted ? (
-          <Accepted {...accepted} />
-        ) : (
-          <Offer secret={secret} signedIn={!!current} onAccepted={setAccepted} />
-        )}
+        {accepted ? <Accepted {...accepted} /> : <Offer secret={secret} current={current} onAccepted={setAccepted} />}
       </div>
     </main>
   );
@@ -41,11 +37,13 @@ export function InvitationPage({ secret }: { secret: string }) {
 
 interface OfferProps {
   secret: string;
-  signedIn: boolean;
+  /** The user that this browser is signed in as. */
+  current?: Staff;
   onAccepted: (invited: Invited) => void;
 }
 
-function Offer({ secret, signedIn, onAccepted }: OfferProps) {
+function Offer({ secret, current, onAccepted }: OfferProps) {
+  const signedIn = !!current;
   const offer = useQuery(secret, () => acceptInvitation(secret, true));
   const provider = useProvider();
   const { busy, error, run } = useAction();
@@ -54,6 +52,27 @@ function Offer({ secret, signedIn, onAccepted }: OfferProps) {
     await signIn(invited.token!);
     forgetNonce();
     onAccepted(invited);
+  }
+  async function attach(hunt: string) {
+    await api.POST('/v1/invitations:attach', { body: { invitation: secret } });
+    closeInvitation();
+    navigate(`h/${hunt}`);
+  }
+
+  // A creator adds the hunt to those that it has, and stays signed in.
+  if (current?.role === 'creator' && offer.data?.hunt) {
+    const { hunt, role, title } = offer.data;
+    return (
+      <>
+        <h1>{text.title({ name: current.name ?? '' })}</h1>
+        <p>{text.intro({ role, hunt: title })}</p>
+        <Alert>{error}</Alert>
+        <Button variant="primary" busy={busy} onClick={() => run(() => attach(hunt))}>
+          {text.accept}
+        </Button>
+        <Button onClick={closeInvitation}>{t.common.cancel}</Button>
+      </>
+    );
   }
   if (offer.error?.code === 'not_found') {
     return (
@@ -84,7 +103,7 @@ function Offer({ secret, signedIn, onAccepted }: OfferProps) {
 }
 
 function Accepted({ name = '', hunt, token }: Invited) {
-  const link = `${location.origin}${href(`h/${hunt}`)}#token=${token}`;
+  const link = `${location.origin}${href(hunt ? `h/${hunt}` : '')}#token=${token}`;
   return (
     <>
       <h1>{text.title({ name })}</h1>

@@ -11,6 +11,7 @@ import {
   Server,
   Trophy,
   Users,
+  UsersRound,
 } from 'lucide-preact';
 import type { Hunt } from '../data';
 import type { Staff } from '../data/session';
@@ -19,6 +20,7 @@ import { usesPhotos } from '../data/uses';
 export const icons = {
   hunts: Compass,
   online: Globe,
+  owners: UsersRound,
   cluster: Server,
   audit: ScrollText,
   build: PencilRuler,
@@ -40,7 +42,8 @@ export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; o
   const gallery: Section[] = !hunt?.document || usesPhotos(hunt.document) ? ['gallery'] : [];
   const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
-    global: role === 'judge' ? [] : role === 'admin' ? ['hunts', 'online', 'cluster', 'audit'] : ['hunts', 'audit'],
+    global:
+      role === 'judge' ? [] : role === 'admin' ? ['hunts', 'online', 'owners', 'cluster', 'audit'] : ['hunts', 'audit'],
     ofHunt:
       role === 'judge'
         ? ['inbox', ...gallery, ...prizes]

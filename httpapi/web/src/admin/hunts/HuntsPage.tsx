@@ -16,6 +16,7 @@ import { icons, sectionsOf } from '../frame/sections';
 import { AddressWarning, Loaded, Menu, Page, PhaseChip, SearchBox } from '../ui';
 import { DuplicateDialog } from './Duplicate';
 import './hunts.css';
+import { QuotaNotice } from './QuotaNotice';
 import { RunAgainDialog } from './RunAgain';
 import { DeleteHunt, Trash } from './Trash';
 
@@ -38,6 +39,7 @@ export default function HuntsPage() {
   );
   return (
     <Page title={text.title} actions={create}>
+      {staff.role === 'creator' && <QuotaNotice />}
       <Loaded query={query}>
         {(hunts) => (hunts.length > 0 ? <List hunts={hunts} /> : !staff.hunt && <Welcome />)}
       </Loaded>
@@ -151,6 +153,8 @@ interface Actions {
 
 function HuntMenu({ hunt, name, onRunAgain, onDuplicate, onDelete }: Actions & { hunt: Hunt; name: string }) {
   const staff = useStaff();
+  // The list does not say whether a creator is an organizer or a judge of a hunt to which it was invited.
+  if (staff.role === 'creator' && hunt.owner !== staff.owner) return null;
   const items = sectionsOf(staff, hunt).ofHunt.map((section) => ({
     label: frame.sections[section],
     icon: icons[section],

@@ -7,7 +7,7 @@ import { live, results as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
+import { api, body, useAction, useHunt, useNow, useQuery, UserError, useStaff } from '../data';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { Awarding } from '../prizes/Awarding';
@@ -34,6 +34,7 @@ export default function ResultsPage() {
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
   const [presented, setPresented] = useState<Row[]>();
   const [confirming, setConfirming] = useState(false);
+  const mayUseWebhooks = useStaff().quota?.webhooks !== false;
   const [rejudging, setRejudging] = useState(false);
   const late = useLatePlay().data;
   const [opening, publishing] = [useAction(), useAction()];
@@ -97,7 +98,7 @@ export default function ResultsPage() {
             <summary>{t.technical}</summary>
             <div className="stack">
               <Feeds {...{ division, category }} />
-              <Webhooks />
+              {mayUseWebhooks && <Webhooks />}
               <StoragePanel hunt={hunt.id} />
             </div>
           </details>

@@ -15,6 +15,7 @@ const topics = {
   prizes: 'organize/prizes.md',
   results: 'organize/organizing.md#present-the-results',
   online: 'organize/online.md',
+  owners: 'operate/many-organizers.md',
   cluster: 'operate/operations.md#monitoring',
   audit: 'operate/security.md#audit-log',
 } satisfies Record<Section | 'new', string>;

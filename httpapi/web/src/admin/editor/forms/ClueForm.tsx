@@ -2,6 +2,7 @@ import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
+import { useStaff } from '../../data';
 import { usesMap } from '../../data/uses';
 import { Advanced } from '../advanced';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
@@ -29,6 +30,7 @@ export interface ItemFormProps extends Pick<OfflineProps, 'offlineClues'> {
 }
 
 export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProps) {
+  const mayUsePages = useStaff().quota?.interactive !== false;
   const document = asObject(hunt.value);
   const count = (field: string) => (clue.at(field).items.length > 0 ? format.number(clue.at(field).items.length) : '');
   const of = (...fields: string[]) => fields.map((field) => clue.at(field));
@@ -109,9 +111,11 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           <Files at={clue.at('files').optional} />
         </f.Section>
       </Advanced>
-      <Advanced of={of('page')}>
-        <PageSection at={clue.at('page')} />
-      </Advanced>
+      {(mayUsePages || !!clue.at('page').value) && (
+        <Advanced of={of('page')}>
+          <PageSection at={clue.at('page')} />
+        </Advanced>
+      )}
       <Advanced of={of('tags', 'id', 'meta')} used={!!clue.at('tags').value}>
         <f.Section title={catalog.clue.more} of={of('tags', 'id', 'meta')}>
           <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />

@@ -1,0 +1,169 @@
+import { useRef, useState } from 'preact/compat';
+import { format } from '../../i18n';
+import { frame, owners as text } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Dialog } from '../../ui/Dialog';
+import { Field } from '../../ui/Field';
+import { api, body, useQuery, type Schemas } from '../data';
+import { Checkbox, CopyButton, FormDialog, Select, toast } from '../ui';
+
+export type Owner = Schemas['Owner'];
+
+export const MEGABYTE = 1 << 20;
+export const PERMISSIONS = ['listed', 'interactive', 'webhooks'] as const;
+
+/** The numbers of a quota, each with the unit in which it is edited. */
+const AMOUNTS = [
+  ['hunts', 1],
+  ['tokens', 1],
+  ['state_bytes', MEGABYTE],
+  ['file_bytes', MEGABYTE],
+] as const;
+
+/** Returns the first owners that match a search. A page of the API can be short although more follow. */
+export async function readOwners(search: string, limit: number): Promise<{ owners: Owner[]; more: boolean }> {
+  const owners: Owner[] = [];
+  let token: string | undefined;
+  do {
+    const query = { q: search.trim(), page_size: Math.min(limit - owners.length, 1000), page_token: token };
+    const page = await body(api.GET('/v1/owners', { params: { query } }));
+    owners.push(...page.owners);
+    token = page.next_page_token;
+  } while (token && owners.length < limit);
+  return { owners, more: !!token };
+}
+
+/** Invites a new owner, or gives an existing one another sign-in, and then shows the link. */
+export function InviteDialog({ owner, onClose }: { owner?: Owner; onClose: () => void }) {
+  const [name, setName] = useState('');
+  const [invitation, setInvitation] = useState<Schemas['Invitation']>();
+  const created = useRef(false); // the form also closes after a success, and the link must then stay
+  async function invite() {
+    setInvitation(await body(api.POST('/v1/owners:invite', { body: owner ? { owner: owner.id } : { name } })));
+    created.current = true;
+  }
+
+  if (invitation) {
+    return (
+      <Dialog persistent title={text.invite.linkFor({ name: owner?.name ?? name })} onClose={onClose}>
+        <p>{text.invite.send({ time: format.time(invitation.accept_by!) })}</p>
+        <Field label={frame.access.link} readOnly value={invitation.url} onChange={() => {}}>
+          <CopyButton compact label={frame.access.copy} value={invitation.url} />
+        </Field>
+        <div className="dialog-actions">
+          <Button variant="primary" onClick={onClose}>
+            {text.invite.done}
+          </Button>
+        </div>
+      </Dialog>
+    );
+  }
+  return (
+    <FormDialog
+      title={owner ? text.signIns.add : text.invite.action}
+      action={text.invite.create}
+      onSubmit={invite}
+      onClose={() => created.current || onClose()}
+    >
+      <p>{owner ? text.signIns.addHelp({ name: owner.name }) : text.invite.help}</p>
+      {!owner && <Field required label={text.name} value={name} onChange={setName} />}
+    </FormDialog>
+  );
+}
+
+interface QuotaProps {
+  title: string;
+  help?: string;
+  quota: Schemas['Quota'];
+  /** Offers to return to the limits of all owners. */
+  resettable?: boolean;
+  save: (patch: Schemas['QuotaPatch']) => unknown;
+  onClose: () => void;
+}
+
+/** Only the fields that were edited are saved, so the others keep following the defaults. */
+export function QuotaDialog({ title, help, quota, resettable, save, onClose }: QuotaProps) {
+  const [typed, setTyped] = useState<Partial<Record<(typeof AMOUNTS)[number][0], string>>>({});
+  const [checked, setChecked] = useState<Schemas['QuotaPatch']>({});
+  function submit() {
+    const patch = { ...checked };
+    for (const [key, unit] of AMOUNTS) {
+      if (typed[key] !== undefined) patch[key] = Math.round(Number(typed[key]) * unit);
+    }
+    return save(patch);
+  }
+  return (
+    <FormDialog
+      title={title}
+      action={text.quota.save}
+      alternative={resettable ? { action: text.quota.reset, onSubmit: () => save({ reset: true }) } : undefined}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {help && <p>{help}</p>}
+      {AMOUNTS.map(([key, unit]) => (
+        <Field
+          key={key}
+          required
+          type="number"
+          min={1}
+          label={text.quota[key]}
+          hint={text.quota.hints[key]}
+          value={typed[key] ?? String(Math.round(quota[key] / unit))}
+          onChange={(value) => setTyped({ ...typed, [key]: value })}
+        />
+      ))}
+      {PERMISSIONS.map((key) => (
+        <Checkbox
+          key={key}
+          label={text.quota[key]}
+          hint={text.quota.hints[key]}
+          value={checked[key] ?? quota[key]}
+          onChange={(value) => setChecked({ ...checked, [key]: value })}
+        />
+      ))}
+    </FormDialog>
+  );
+}
+
+/** The dialog asks for whichever of the hunt and the new owner is not given. */
+type TransferProps = ({ hunt: string; to?: never } | { to: Owner; hunt?: never }) & {
+  /** The owner whose page is open. */
+  from: string;
+  onClose: () => void;
+};
+
+const CHOICES = 50;
+
+export function TransferDialog({ hunt, to, from, onClose }: TransferProps) {
+  const [typedHunt, setTypedHunt] = useState('');
+  const [search, setSearch] = useState('');
+  const [chosen, setChosen] = useState<string>();
+  const found = useQuery(search, async () => (to ? undefined : readOwners(search, CHOICES)), { keep: true }).data;
+  const options = [
+    ...(found?.owners ?? []).filter(({ id }) => id !== from).map(({ id, name }) => ({ value: id, label: name })),
+    { value: '', label: frame.roles.admin },
+  ];
+  // A search can remove the chosen owner from the options, and what is saved must be what is shown.
+  const owner = to?.id ?? (options.find(({ value }) => value === chosen) ?? options[0]!).value;
+
+  async function submit() {
+    const params = { path: { hunt: hunt ?? typedHunt.trim() } };
+    const moved = await body(api.POST('/v1/hunts/{hunt}/transfer', { params, body: { owner } }));
+    toast(text.transfer.done({ hunt: moved.title }));
+  }
+  return (
+    <FormDialog
+      title={to ? text.transfer.give : text.transfer.title({ hunt })}
+      action={text.transfer.action}
+      disabled={!to && !found}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>{text.transfer.help}</p>
+      {to && <Field required verbatim label={text.transfer.hunt} value={typedHunt} onChange={setTypedHunt} />}
+      {(found?.more || search) && <Field type="search" label={text.search} value={search} onChange={setSearch} />}
+      {!to && <Select label={text.transfer.to} options={options} value={owner} onChange={setChosen} />}
+    </FormDialog>
+  );
+}
