@@ -141,7 +141,7 @@ func TestRequestsOfTheApp(t *testing.T) {
 	c := New(ctx, []string{front.URL})
 	defer c.Close()
 	phase := c.Begin()
-	p := c.newPhone(&team{id: "otters", code: created.Team.JoinCode})
+	p := c.newPhone(&team{hunt: Hunt, id: "otters", code: created.Team.JoinCode})
 	occasion := func(name string) {
 		t.Helper()
 		want := slices.Sorted(slices.Values(expected[name])) // two connections have no common order
