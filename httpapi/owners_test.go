@@ -192,6 +192,7 @@ func TestSuspension(t *testing.T) {
 	var team rest.TeamCreated
 	s.must(t, &team, "POST", hunt+"/teams", ada.Secret, `{"id":"red","name":"Red"}`)
 	colleague := s.accept(t, s.invite(t, hunt, ada.Secret, "organizer").Secret)
+	pending := s.invite(t, hunt, ada.Secret, "judge").Secret
 	awaitEnd := s.watchEvents(t, hunt, team.Token)
 
 	requests := []struct {
@@ -205,6 +206,8 @@ func TestSuspension(t *testing.T) {
 		{"POST", hunt + "/teams", "", `{"name":"New"}`, 404},
 		{"POST", hunt + "/join", "", `{"code":"` + team.Team.JoinCode + `"}`, 404},
 		{"POST", hunt + "/teams/red/submissions", team.Token, `{"clue":"gate","answer":"no"}`, 409},
+		{"POST", "/v1/hunts:find", "", `{"code":"` + team.Team.JoinCode + `"}`, 404},
+		{"POST", "/v1/invitations:accept", "", `{"invitation":"` + pending + `","nonce":"` + sessionKey + `"}`, 404},
 		{"GET", hunt, apitest.Admin, "", 200},
 	}
 	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":true}`)
@@ -313,6 +316,29 @@ func TestOrganizerOfOneRunTakesNoScans(t *testing.T) {
 
 	s.must(t, nil, "POST", today+"/state", ada.Secret, `{"state":"closed"}`)
 	s.must(t, nil, "POST", later+"/state", guest, `{"state":"open"}`)
+
+	s.must(t, nil, "POST", later+"/trash", guest, "")
+	s.must(t, nil, "POST", today+"/state", ada.Secret, `{"state":"open"}`)
+	s.do(t, "POST", later+"/untrash", guest, "").is(t, 409, "taking it out of the trash today")
+}
+
+func TestColleagueNeitherDeletesNorCreates(t *testing.T) {
+	s := newRealServer(t)
+	var invitation rest.Invitation
+	s.must(t, &invitation, "POST", "/v1/owners:invite", apitest.Admin, `{"name":"Ada"}`)
+	ada := s.accept(t, invitation.Secret)
+	hunt := s.ownHunt(t, ada, secret)
+	colleague := s.accept(t, s.invite(t, hunt, ada, "organizer").Secret)
+
+	var h rest.Hunt
+	s.must(t, &h, "GET", hunt, colleague, "")
+	s.do(t, "POST", "/v1/hunts", colleague, string(h.Document)).is(t, 200, "repeating the creation")
+	other := `{"id":"` + string(h.ID) + `","clues":[{"id":"a","answers":["a"]}]}`
+	s.do(t, "POST", "/v1/hunts", colleague, other).is(t, 409, "another document")
+
+	s.do(t, "DELETE", hunt, colleague, "").is(t, 403, "a deletion by the colleague")
+	s.must(t, nil, "POST", hunt+"/trash", colleague, "")
+	s.must(t, nil, "DELETE", hunt, ada, "")
 }
 
 func TestCreatorsSignInAtAProvider(t *testing.T) {

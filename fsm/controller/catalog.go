@@ -70,7 +70,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 		if old.Hash == c.Hash && sameSeries && (c.Owner == "" || c.Owner == old.Owner) {
 			return huntResult(old, false)
 		}
-		return rejected(errHuntExists(c.Hunt))
+		return rejected(ErrHuntExists(c.Hunt))
 	}
 
 	// The printed sheets of every run link to the ID of the first. If that run was deleted, a new hunt with
@@ -431,7 +431,8 @@ func errInTrash(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.Conflict, "hunt %s is in the trash: restore it, or delete it from there", id)
 }
 
-func errHuntExists(id fsm.HuntID) *fsm.Error {
+// ErrHuntExists rejects the creation of a hunt whose id belongs to one with another document.
+func ErrHuntExists(id fsm.HuntID) *fsm.Error {
 	return fsm.Errorf(fsm.Conflict,
 		"hunt %s already exists with a different document: update it or choose another id", id)
 }

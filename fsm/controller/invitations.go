@@ -22,7 +22,7 @@ func (k Token) Pending() bool { return k.Invited() && k.Accepted == 0 }
 
 // checkInvitedOrganizer returns why an invited organizer's token cannot be added, or nil.
 func (t *tx) checkInvitedOrganizer(k *Token) *fsm.Error {
-	if creator := sorted.Get(t.tokens, k.Creator); creator != nil && creator.Invited() {
+	if creator := sorted.Get(t.tokens, k.Creator); creator != nil && creator.Invited() && creator.Role != RoleCreator {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer can invite only judges")
 	}
 	n := 0
@@ -62,7 +62,7 @@ func (c *AcceptInvitation) Find(s *State) (Token, *fsm.Error) {
 
 	// Under the invitation's hash the token must be pending, and under the new hash it must be accepted.
 	wrongStage := k.Pending() == retried
-	if !k.Invited() || wrongStage || k.AcceptBy <= c.Now || k.Expired(c.Now) {
+	if !k.Invited() || wrongStage || k.AcceptBy <= c.Now || k.Expired(c.Now) || s.Suspended(k.Owner) {
 		return Token{}, errNoInvitation
 	}
 	return k, nil

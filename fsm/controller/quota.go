@@ -240,7 +240,7 @@ func (c *CreateHunt) checkNewHunt(s *State) *fsm.Error {
 	case s.Suspended(c.Owner):
 		return errSuspended
 	case taken != nil: // by a concurrent attempt, which has drawn another suffix
-		return errHuntExists(taken.ID)
+		return ErrHuntExists(taken.ID)
 	case use.Hunts >= quota.Hunts:
 		return fsm.Errorf(fsm.BudgetExceeded, "your quota allows %d hunts; delete one, or ask an admin to raise it",
 			quota.Hunts)

@@ -39,6 +39,31 @@ func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *
 	return c.createFor(ctx, act, source, owner)
 }
 
+// Existing is Create for a caller who may only repeat it. It returns the hunt if that has the document, and otherwise
+// Conflict or NotFound.
+func (c *Catalog) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, source []byte) (*Hunt, error) {
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	h, err := c.Load(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+
+	doc, err := document.ParseContext(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	stored, _, err := c.prepare(ctx, act, doc, h.Owner)
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.Equal(stored, h.JSON) {
+		return nil, controller.ErrHuntExists(h.ID)
+	}
+	return h, nil
+}
+
 // createFor is Create for the hunt of an owner, or of the admin if that is empty. This node's catalog must be current.
 func (c *Catalog) createFor(
 	ctx context.Context, act audit.Act, source []byte, owner string,

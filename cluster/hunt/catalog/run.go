@@ -97,6 +97,9 @@ func (c *Catalog) checkSchedule(
 
 	now := c.meta.Now()
 	before := periodOf(entry.State, sum.StartsAt, sum.EndsAt, now)
+	if entry.InTrash() { // it is being taken out
+		before = openPeriod{}
+	}
 	after := periodOf(cmp.Or(state, entry.State), sum.StartsAt, sum.EndsAt, now)
 	if doc != nil {
 		after = periodOf(entry.State, doc.StartsAt, doc.EndsAt, now)
@@ -106,7 +109,7 @@ func (c *Catalog) checkSchedule(
 	}
 
 	for _, run := range st.Runs(id) {
-		if run.ID == id || periodOf(run.State, 0, 0, now) == (openPeriod{}) {
+		if run.ID == id || run.InTrash() || periodOf(run.State, 0, 0, now) == (openPeriod{}) {
 			continue
 		}
 		sum, err := c.Summary(ctx, st, run)

@@ -9,6 +9,11 @@ import (
 
 // Trash moves a hunt that still has the version of h to the trash, or with undo takes it out again.
 func (c *Catalog) Trash(ctx context.Context, act audit.Act, h *Hunt, undo bool) (*Hunt, error) {
+	if undo {
+		if err := c.checkSchedule(ctx, act, h.ID, "", nil); err != nil {
+			return nil, err
+		}
+	}
 	cmd := &controller.TrashHunt{Now: c.meta.Now(), Hunt: h.Ref(), IfVersion: h.Version, Undo: undo}
 	return c.Change(ctx, act, h.ID, cmd)
 }

@@ -32,11 +32,16 @@ func (s *Service) Create(
 	if err != nil {
 		return nil, false, err
 	}
-	if !session.Who().CreatesHunts() && !session.Who().Can(permission.Organize, doc.ID, "") {
-		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", session.Who().Hunt.ID)
+	var h *catalog.Hunt
+	switch who := session.Who(); {
+	case who.CreatesHunts():
+		h, created, err = s.catalog.Create(ctx, session.Act(), slices.Clone(source))
+	case who.Can(permission.Organize, doc.ID, ""):
+		// Its hunt may be deleted during the request. A new one would take the printed links, and have no owner.
+		h, err = s.catalog.Existing(ctx, session.Act(), who.Hunt, source)
+	default:
+		err = fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", who.Hunt.ID)
 	}
-
-	h, created, err := s.catalog.Create(ctx, session.Act(), slices.Clone(source))
 	if err != nil {
 		return nil, false, err
 	}
@@ -120,10 +125,14 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	return view, nil
 }
 
-// Delete deletes the hunt and its teams. It needs permission.Organize.
+// Delete deletes the hunt and its teams. It needs permission.Organize. An owner's colleagues can only move its hunt to
+// the trash.
 func (s *Service) Delete(ctx context.Context, session *access.Session) error {
 	if err := session.Require(permission.Organize); err != nil {
 		return err
+	}
+	if h, _ := s.meta.State().Hunt(session.Ref().ID); h.Owner != "" && !session.Who().CreatesHunts() {
+		return fsm.Errorf(fsm.Forbidden, "only the hunt's owner can delete it at once; you can move it to the trash")
 	}
 	return s.catalog.Delete(ctx, session.Act(), session.Ref().ID)
 }

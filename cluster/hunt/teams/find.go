@@ -55,7 +55,8 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 	found := slices.Concat(lists...)
 	slices.SortFunc(found, catalog.NewestFirst.Compare)
 	for _, ref := range found {
-		if entry, exists := st.HuntByIncarnation(ref.Incarnation); exists && !isClosed(entry) {
+		entry, exists := st.HuntByIncarnation(ref.Incarnation)
+		if exists && !isClosed(entry) && !st.Suspended(entry.Owner) {
 			return entry.ID, nil
 		}
 	}
@@ -88,9 +89,14 @@ func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code jo
 }
 
 // recentHunts returns the MaxSearchedHunts hunts that were last created, opened or paused, and are not closed.
+// It omits those of suspended owners.
 func recentHunts(st *controller.State) (refs []fsm.HuntRef) {
+	visited := 0
 	for entry := range st.RecentHunts() {
-		if refs = append(refs, catalog.RefOf(&entry)); len(refs) == MaxSearchedHunts {
+		if !st.Suspended(entry.Owner) {
+			refs = append(refs, catalog.RefOf(&entry))
+		}
+		if visited++; visited == MaxSearchedHunts {
 			break
 		}
 	}

@@ -43,11 +43,11 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 // listedRunWork is the cost of copying a run and sorting it into its series.
 const listedRunWork admission.Work = 500 * time.Nanosecond
 
-// runsOf returns the runs of a hunt, and charges for each.
+// runsOf returns the runs of a hunt, and charges for each. Those of a suspended owner look deleted.
 func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []controller.Hunt {
 	runs := st.Runs(id)
 	admission.Spend(ctx, listedRunWork*admission.Work(len(runs)))
-	return runs
+	return slices.DeleteFunc(runs, func(run controller.Hunt) bool { return st.Suspended(run.Owner) })
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
