@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,8 +16,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -107,7 +111,9 @@ func TestPrometheus(t *testing.T) {
 	eventually(t, scrapedWithin, "every partition is led", func() error {
 		return p.is("max(cairn_partitions) - sum(cairn:partitions_led:sum)", "0")
 	})
+	stopReading := c.keepHuntBusy()
 	p.checkResponds(dir)
+	stopReading()
 	eventually(t, scrapedWithin, "nothing alerts", func() error { return p.quiet() })
 
 	victim := c.controller(false)
@@ -157,6 +163,31 @@ func (c *cluster) playForPrometheus() map[string]int {
 		c.t.Fatalf("verdicts: %v", verdicts)
 	}
 	return verdicts
+}
+
+// keepHuntBusy reads a team of an owner's hunt again and again, for the panels of the busiest hunts and owners.
+func (c *cluster) keepHuntBusy() (stop func()) {
+	doc := quiz("busy", 1)
+	teams, tokens := c.open(doc, 1)
+	phone := c.at(0, tokens[teams[0]])
+
+	creator, err := client.Call(c.t.Context(), c.admin(), rest.CreateToken, nil,
+		rest.NewToken{Role: "creator", Name: "Ada"})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.mustCLI("hunt", "transfer", string(doc.id()), creator.Owner)
+
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for delay.Sleep(ctx, 25*time.Millisecond) {
+			// A read that fails only lowers the rate.
+			_, _ = client.Call(ctx, phone, rest.GetTeam, rest.TeamParams{Hunt: doc.id(), Team: teams[0]}, nil)
+		}
+	})
+	c.t.Cleanup(reading.Wait)
+	return cancel
 }
 
 func sum(counts map[string]int) (n int) {
