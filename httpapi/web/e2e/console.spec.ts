@@ -31,7 +31,8 @@ test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
   await phone.open(`/admin#token=${first.token}`);
   await expect(page.getByRole('heading', { level: 2 })).toHaveText(['Hunt of mine']);
   expect(page.url()).toBe(`${cluster.url}/admin`);
-  await expect(sections).toHaveText(['Hunts']);
+  await expect(page.locator('.console-nav a')).toHaveText(['Hunts']);
+  await expect(sections, 'a phone shows no bar for one link').toHaveCount(0);
   await expect(page.getByText('Phones cannot reach 127.0.0.1')).toBeVisible();
   const remedy = page.getByRole('link', { name: 'How to go online' });
   await expect(remedy).toHaveAttribute('href', '/games/docs/organize/online.md');
