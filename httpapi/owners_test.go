@@ -70,7 +70,8 @@ func TestCreatorsSeeOnlyTheirOwn(t *testing.T) {
 		}
 	}
 	s.must(t, nil, "POST", ofBo+"/teams", bo.Secret, `{"name":"Owls"}`)
-	if log := s.audit(t, ada.Secret, ""); len(log.Records) != 1 || !strings.HasSuffix(ofAda, string(log.Records[0].Hunt)) {
+	log := s.audit(t, ada.Secret, "")
+	if len(log.Records) != 1 || !strings.HasSuffix(ofAda, string(log.Records[0].Hunt)) {
 		t.Errorf("the audit log has %+v", log.Records)
 	}
 

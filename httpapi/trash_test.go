@@ -116,7 +116,9 @@ func TestTrashIsEmptiedByAConfirmedClock(t *testing.T) {
 		start, began := s.cluster.Now(), time.Now()
 		expectAfter := func(d, clockAhead time.Duration, want int) {
 			t.Helper()
-			s.cluster.Clock = func() fsm.Time { return start + fsm.Time((time.Since(began) + clockAhead).Microseconds()) }
+			s.cluster.Clock = func() fsm.Time {
+				return start + fsm.Time((time.Since(began) + clockAhead).Microseconds())
+			}
 			for range d / (10 * time.Minute) {
 				time.Sleep(10 * time.Minute)
 				s.cluster.SetBack()

@@ -407,8 +407,12 @@ func TestFaultSeeds(t *testing.T) {
 			Elections: res.elections, Snapshots: res.snapshots, Caught: res.caught, Summary: res.Summary,
 		})
 		if repairs && ok && seed%5 == 0 {
-			t.Run(fmt.Sprint(seed, "-repairs"), func(t *testing.T) { runRepairs(t, seed, clustertest.Spread, accepted) })
-			t.Run(fmt.Sprint(seed, "-unloading"), func(t *testing.T) { runRepairs(t, seed, clustertest.Small, accepted) })
+			t.Run(fmt.Sprint(seed, "-repairs"), func(t *testing.T) {
+				runRepairs(t, seed, clustertest.Spread, accepted)
+			})
+			t.Run(fmt.Sprint(seed, "-unloading"), func(t *testing.T) {
+				runRepairs(t, seed, clustertest.Small, accepted)
+			})
 		}
 		if single {
 			break

@@ -229,7 +229,9 @@ func TestRetentionOfUnloadedHunt(t *testing.T) {
 		defer s.close()
 		pixels := s.keptPhoto(h)[0][1000:1100]
 		s.editHunt(1, "{", `{"privacy":{"retain":"2m"},`)
-		s.do("close", func(ctx context.Context) error { return onlyErr(s.live(0).SetHuntState(ctx, "h", "closed", "")) })
+		s.do("close", func(ctx context.Context) error {
+			return onlyErr(s.live(0).SetHuntState(ctx, "h", "closed", ""))
+		})
 		before := s.awaitUnloaded(h)
 
 		time.Sleep(2 * time.Minute)
