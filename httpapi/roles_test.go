@@ -61,7 +61,7 @@ POST   /v1/hunts/maze/pauses                            a    f     f    f    f  
 DELETE /v1/hunts/maze/pauses?from=2020-05-01T14:00:00Z&until=2020-05-01T15:00:00Z a f f f f y y    y     f
 GET    /v1/hunts/maze/starts                            a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams:shift                       a    f     f    f    f        y    y      y     f
-DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze                                   a    f     f    f    f        f    y      y     f
 GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y     y
 GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y     y
 GET    /v1/hunts/secret/leaderboard                     n    n     n    n    n        n    y      y     n
@@ -274,6 +274,7 @@ var creatorRows = map[string]map[string]string{
 	"POST /v1/hunts":              {"otherowner": "y"},
 	"POST /v1/archives":           {"otherowner": "y"},
 	"POST /v1/hunts/maze/runs":    {"owner": "y"},
+	"DELETE /v1/hunts/maze":       {"owner": "y"},
 	"POST /v1/hunts/maze/copies":  {"owner": "y"},
 	"POST /v1/invitations:attach": {"owner": "n", "otherowner": "n"},
 }
