@@ -11,9 +11,18 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 jq -f .ci/oasdiff/normalize.jq httpapi/internal/openapi/openapi.json >"$dir/current.json"
 
+event_types() { jq -r '.components.schemas.ServerEvent.discriminator.mapping // {} | keys[]' "$1"; }
+event_types httpapi/internal/openapi/openapi.json >"$dir/event-types"
+
 for released in testdata/compat/*/openapi.json; do
 	echo "==> Comparing the API with $released"
 	jq -f .ci/oasdiff/normalize.jq "$released" >"$dir/released.json"
 	"${GO:-go}" tool -modfile=.ci/oasdiff/go.mod oasdiff breaking --fail-on WARN --err-ignore .ci/oasdiff/accepted.txt \
 		--severity-levels .ci/oasdiff/severity-levels.txt "$dir/released.json" "$dir/current.json"
+
+	# To oasdiff, a response that loses one of its alternatives is compatible. But a client may wait for that event.
+	if removed=$(event_types "$released" | grep -vxFf "$dir/event-types"); then
+		echo "These types of events were removed: ${removed//$'\n'/, }" >&2
+		exit 1
+	fi
 done
