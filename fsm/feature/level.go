@@ -27,6 +27,7 @@ var levels = [...]string{
 		"the times of restores, categories, clues that break no tie, the ranking by release time, " +
 		"unloaded hunts, " +
 		"an order without rounds, quiz questions, forgiving answers, the times of joining, and the reset of all play",
+	4: "quarantined hunts, limits on the work of a hunt's rules, and one account for each owner",
 }
 
 // Latest is the highest level that this build supports.
