@@ -50,6 +50,8 @@ type Config struct {
 	RedeemSignIn func(secret string) bool
 	// Version is the program version shown in the OpenAPI document.
 	Version string
+	// Memory is the memory that the node may use, in bytes. The pools are sized from it. Default: 2 GiB.
+	Memory int64
 	// MaxRequests bounds the requests in progress, including event streams. It must be below the
 	// connection limit; see pipeline.Conns. Like the next three, it is the size of an admission.Pool.
 	// The default is MaxEventStreams plus the requests that the admission scheduler can run and queue.
@@ -103,6 +105,7 @@ func (c Config) WithDefaults() Config {
 	}
 
 	c.Version = cmp.Or(c.Version, "dev")
+	c.Memory = cmp.Or(c.Memory, 2<<30)
 	c.MaxStreams = cmp.Or(c.MaxStreams, 64)
 	c.MaxEventStreams = cmp.Or(c.MaxEventStreams, 12_288)
 	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxEventStreams+admission.MaxLimit+admission.MaxQueued)
@@ -194,6 +197,7 @@ func New(cfg Config) *Handler {
 		Logger:          cfg.Logger,
 		Registry:        cfg.Registry,
 		Tracer:          cfg.Tracer,
+		Memory:          cfg.Memory,
 		MaxRequests:     cfg.MaxRequests,
 		MaxStreams:      cfg.MaxStreams,
 		MaxEventStreams: cfg.MaxEventStreams,

@@ -161,6 +161,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		Registry: registry,
 		Rejected: metrics.Events.Rejected,
 		Tracer:   tracer,
+		Memory:   availableMemory(),
 	}
 	if err := p.publish(node, web, api, peers.Addr()); err != nil {
 		return err

@@ -90,6 +90,7 @@ type Config struct {
 	Registry prometheus.Registerer
 	Tracer   trace.TracerProvider
 
+	Memory          int64 // of the node, in bytes
 	MaxRequests     int
 	MaxStreams      int
 	MaxEventStreams int
