@@ -34,67 +34,85 @@ type Command interface {
 	apply(*tx) Result
 }
 
-// commands gives each command its number in the log. A number is never changed or reused.
-var commands = [...]Command{
-	1:  (*Bootstrap)(nil),
-	2:  (*AddMember)(nil),
-	3:  (*RemoveMember)(nil),
-	4:  (*RenewMember)(nil),
-	5:  (*NodeDown)(nil),
-	6:  (*SetTargets)(nil),
-	7:  (*MarkBootstrapped)(nil),
-	8:  (*PutChunk)(nil),
-	9:  (*CreateHunt)(nil),
-	10: (*PutHunt)(nil),
-	11: (*SetHuntState)(nil),
-	12: (*DeleteHunt)(nil),
-	13: (*ForgetDeleted)(nil),
-	14: (*CreateToken)(nil),
-	15: (*RevokeToken)(nil),
-	16: (*RegisterSnapshots)(nil),
-	17: (*SetFeatureLevel)(nil),
-	18: (*NodeUp)(nil),
-	19: (*SetAdminState)(nil),
-	20: (*Recover)(nil),
-	21: (*Resume)(nil),
-	22: (*Recreate)(nil),
-	23: (*MarkRecreated)(nil),
-	24: (*ReuseReplicas)(nil),
-	25: (*AddNotice)(nil),
-	26: (*AddWebhook)(nil),
-	27: (*RemoveWebhook)(nil),
-	28: (*SetWebhookProgress)(nil),
-	29: (*SetFreeze)(nil),
-	30: (*RecordBackup)(nil),
-	31: (*RecordBackupFailure)(nil),
-	32: (*BeginRotation)(nil),
-	33: (*SetKeys)(nil),
-	34: (*AdmitMember)(nil),
-	35: (*PublishSplit)(nil),
-	36: (*FinishSplit)(nil),
-	37: (*RestorePartition)(nil),
-	38: (*RewindHunt)(nil),
-	39: (*SetBudget)(nil),
-	40: (*CreateSession)(nil),
-	41: (*RenewSession)(nil),
-	42: (*RevokeSession)(nil),
-	43: (*RecordUpgradeWait)(nil),
-	44: (*SpreadHunt)(nil),
-	45: (*EditPauses)(nil),
-	46: (*AcceptInvitation)(nil),
-	47: (*SignIn)(nil),
-	80: (*AdvanceHunt)(nil),
-	81: (*RestoreHunt)(nil),
+// commandKind describes a type of Command.
+type commandKind struct {
+	command Command // a nil pointer of the type
 
-	110: (*SetReplicas)(nil),
-	150: (*UpdateOwner)(nil),
-	151: (*DeleteOwner)(nil),
-	152: (*TransferHunt)(nil),
-	153: (*SetDefaultQuota)(nil),
-	154: (*RecordStorage)(nil),
-	165: (*TrashHunt)(nil),
-	185: (*SetListings)(nil),
-	205: (*SetSite)(nil),
+	// retrySafe declares that applying the command a second time cannot undo a change that was made in between.
+	// For example, TrashHunt names the hunt's version, but SetBudget would bring back a budget that an admin has
+	// since replaced. TestRetryUndoesNothing checks each declaration.
+	retrySafe bool
+}
+
+// RetrySafe reports whether a node may propose c again after an attempt whose outcome is unknown.
+func RetrySafe(c Command) bool {
+	if a, ok := c.(*Audited); ok && a.Command == nil {
+		return true // an act is recorded once
+	}
+	return commands[numberOf(Unwrap(c))].retrySafe
+}
+
+// commands gives each command its number in the log. A number is never changed or reused.
+var commands = [...]commandKind{
+	1:  {command: (*Bootstrap)(nil)},
+	2:  {command: (*AddMember)(nil)},
+	3:  {command: (*RemoveMember)(nil), retrySafe: true},
+	4:  {command: (*RenewMember)(nil)},
+	5:  {command: (*NodeDown)(nil)},
+	6:  {command: (*SetTargets)(nil), retrySafe: true},
+	7:  {command: (*MarkBootstrapped)(nil), retrySafe: true},
+	8:  {command: (*PutChunk)(nil), retrySafe: true},
+	9:  {command: (*CreateHunt)(nil)},
+	10: {command: (*PutHunt)(nil), retrySafe: true},
+	11: {command: (*SetHuntState)(nil)},
+	12: {command: (*DeleteHunt)(nil), retrySafe: true},
+	13: {command: (*ForgetDeleted)(nil), retrySafe: true},
+	14: {command: (*CreateToken)(nil)},
+	15: {command: (*RevokeToken)(nil)},
+	16: {command: (*RegisterSnapshots)(nil)},
+	17: {command: (*SetFeatureLevel)(nil), retrySafe: true},
+	18: {command: (*NodeUp)(nil)},
+	19: {command: (*SetAdminState)(nil)},
+	20: {command: (*Recover)(nil), retrySafe: true},
+	21: {command: (*Resume)(nil)},
+	22: {command: (*Recreate)(nil), retrySafe: true},
+	23: {command: (*MarkRecreated)(nil), retrySafe: true},
+	24: {command: (*ReuseReplicas)(nil), retrySafe: true},
+	25: {command: (*AddNotice)(nil), retrySafe: true},
+	26: {command: (*AddWebhook)(nil)},
+	27: {command: (*RemoveWebhook)(nil)},
+	28: {command: (*SetWebhookProgress)(nil)},
+	29: {command: (*SetFreeze)(nil), retrySafe: true},
+	30: {command: (*RecordBackup)(nil), retrySafe: true},
+	31: {command: (*RecordBackupFailure)(nil)},
+	32: {command: (*BeginRotation)(nil), retrySafe: true},
+	33: {command: (*SetKeys)(nil), retrySafe: true},
+	34: {command: (*AdmitMember)(nil)},
+	35: {command: (*PublishSplit)(nil), retrySafe: true},
+	36: {command: (*FinishSplit)(nil), retrySafe: true},
+	37: {command: (*RestorePartition)(nil), retrySafe: true},
+	38: {command: (*RewindHunt)(nil), retrySafe: true},
+	39: {command: (*SetBudget)(nil)},
+	40: {command: (*CreateSession)(nil)},
+	41: {command: (*RenewSession)(nil)},
+	42: {command: (*RevokeSession)(nil), retrySafe: true},
+	43: {command: (*RecordUpgradeWait)(nil)},
+	44: {command: (*SpreadHunt)(nil), retrySafe: true},
+	45: {command: (*EditPauses)(nil)},
+	46: {command: (*AcceptInvitation)(nil), retrySafe: true},
+	47: {command: (*SignIn)(nil)},
+	80: {command: (*AdvanceHunt)(nil)},
+	81: {command: (*RestoreHunt)(nil)},
+
+	110: {command: (*SetReplicas)(nil)},
+	150: {command: (*UpdateOwner)(nil)},
+	151: {command: (*DeleteOwner)(nil)},
+	152: {command: (*TransferHunt)(nil)},
+	153: {command: (*SetDefaultQuota)(nil)},
+	154: {command: (*RecordStorage)(nil)},
+	165: {command: (*TrashHunt)(nil), retrySafe: true},
+	185: {command: (*SetListings)(nil)},
+	205: {command: (*SetSite)(nil)},
 }
 
 // logEntry is the stored form of a command.
@@ -121,7 +139,7 @@ func Encode(c Command) []byte {
 
 func numberOf(c Command) uint8 {
 	for number, known := range commands {
-		if reflect.TypeOf(known) == reflect.TypeOf(c) {
+		if reflect.TypeOf(known.command) == reflect.TypeOf(c) {
 			return uint8(number)
 		}
 	}
@@ -146,11 +164,11 @@ func Decode(entry []byte) (Command, error) {
 		return &Audited{Act: *e.Act}, nil
 	}
 
-	if int(e.Command) >= len(commands) || commands[e.Command] == nil {
+	if int(e.Command) >= len(commands) || commands[e.Command].command == nil {
 		return nil, fmt.Errorf("%w: controller command %d is unknown to this build: upgrade this node",
 			wire.ErrMalformed, e.Command)
 	}
-	c := reflect.New(reflect.TypeOf(commands[e.Command]).Elem()).Interface().(Command)
+	c := reflect.New(reflect.TypeOf(commands[e.Command].command).Elem()).Interface().(Command)
 	if err := unmarshalCanonical(e.Fields, c); err != nil {
 		return nil, fmt.Errorf("decode controller command: %w", err)
 	}

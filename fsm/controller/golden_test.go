@@ -161,8 +161,8 @@ func TestCommandsGolden(t *testing.T) {
 		seen[reflect.TypeOf(c)] = true
 		lines = append(lines, fmt.Sprintf("%s %x", strings.TrimPrefix(fmt.Sprintf("%T", c), "*controller."), entry))
 	}
-	for k, c := range commands {
-		if c != nil && (!seen[reflect.TypeOf(c)] || int(numberOf(c)) != k) {
+	for k, kind := range commands {
+		if c := kind.command; c != nil && (!seen[reflect.TypeOf(c)] || int(numberOf(c)) != k) {
 			t.Errorf("kind %d is not among the golden commands, or is another's", k)
 		}
 	}

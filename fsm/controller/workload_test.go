@@ -45,8 +45,8 @@ func TestEveryCommand(t *testing.T) {
 			}
 		}
 	}
-	for number, c := range commands {
-		if c != nil && effective[number] == 0 {
+	for number, kind := range commands {
+		if c := kind.command; c != nil && effective[number] == 0 {
 			t.Errorf("no %T had an effect; add it to anyCommand", c)
 		}
 	}

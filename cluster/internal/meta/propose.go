@@ -69,17 +69,10 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 	}
 
 	entry := controller.Encode(cmd)
-	once := false
-	switch controller.Unwrap(cmd).(type) {
-	case *controller.SetHuntState, *controller.SetAdminState, *controller.UpdateOwner,
-		*controller.TransferHunt, *controller.SetDefaultQuota: // a retry could undo a later change
-		once = true
-	}
-
 	err = g.conf.Router.Route(ctx, rpc.ControllerGroup, rpc.Call{
 		Method: proposeMethod.ID,
 		Body:   wire.Marshal(Proposal{entry}),
-		Once:   once,
+		Once:   !controller.RetrySafe(cmd),
 		Local: func(context.Context) (err error) {
 			var index uint64
 			index, res, err = g.proposeEntry(entry)

@@ -43,7 +43,7 @@ var registries = []struct {
 	use, dir, name string
 	row            *regexp.Regexp
 }{
-	{"stored", "fsm/controller", "commands", regexp.MustCompile(`(?<number>\d+): +\(\*(?<type>\w+)\)\(nil\)`)},
+	{"stored", "fsm/controller", "commands", regexp.MustCompile(`(?<number>\d+): +\{command: \(\*(?<type>\w+)\)`)},
 	{
 		"stored", "fsm/game", "commands",
 		regexp.MustCompile(`registerCommand\[(?<type>\w+)]\((?:kind\(|[^}]*number: +)(?<number>\w+)`),

@@ -1,0 +1,71 @@
+//go:build full
+
+package controller
+
+import (
+	"slices"
+	"testing"
+)
+
+// TestRetryUndoesNothing applies a command A, random other commands, and A again. If A is declared to be safe to retry,
+// the second A must change nothing.
+func TestRetryUndoesNothing(t *testing.T) {
+	const window = 40 // the number of later changes after each of which a command is repeated
+
+	var applied, changed [len(commands)]int
+	for seed := range uint64(streamLength / 20_000) {
+		r := &random{now: 1}
+		r.src.Seed(seed, 0)
+		m := New()
+		var earlier []Command
+		for range 2_000 {
+			later := r.anyCommand(m.State())
+			if res := apply(t, m, later); res.Err != nil || !res.Changed {
+				continue
+			}
+
+			earlier = slices.DeleteFunc(earlier, func(c Command) bool { return excusesRetry(c, later) })
+			for _, c := range earlier {
+				number := numberOf(c)
+				if !apply(t, newMachine(m.State(), InMemory), c).Changed {
+					continue
+				}
+				if changed[number]++; changed[number] == 1 && RetrySafe(c) {
+					t.Errorf("seed %d: a retry of %T %+[2]v has an effect after %T %+[3]v", seed, c, later)
+				}
+			}
+			applied[numberOf(later)]++
+			earlier = append(earlier[max(len(earlier)-window, 0):], later)
+		}
+	}
+
+	for number, kind := range commands {
+		if kind.retrySafe && applied[number] == 0 {
+			t.Errorf("no %T had an effect", kind.command)
+		}
+	}
+	for _, unsafe := range []Command{&EditPauses{}, &SetBudget{}, &CreateToken{}} {
+		if changed[numberOf(unsafe)] == 0 {
+			t.Errorf("the histories do not show that a retry of %T can undo a change", unsafe)
+		}
+	}
+}
+
+// excusesRetry reports whether a retry of c may have an effect after a later command.
+func excusesRetry(c, later Command) bool {
+	switch c := c.(type) {
+	case *PutChunk:
+		return true // it may upload a document again that was dropped, which changes no hunt
+	case *DeleteHunt:
+		return c.Incarnation == 0 // nodes always name the incarnation
+	case *RevokeSession:
+		// The secret of a real session is random, and is never used again.
+		switch later := later.(type) {
+		case *CreateSession:
+			return later.Session.Hash == c.Hash
+		case *SignIn:
+			return later.Session.Hash == c.Hash
+		}
+	}
+	return false
+}
