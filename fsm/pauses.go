@@ -3,6 +3,7 @@ package fsm
 import (
 	"math"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -128,4 +129,39 @@ func (ps Pauses) Between(from, to Time) Time {
 		total -= max(min(p.Until, to)-max(p.From, from), 0)
 	}
 	return total
+}
+
+// PauseIndex is a form of Pauses for many calls of Add, each of which takes logarithmic time.
+type PauseIndex []indexedPause
+
+type indexedPause struct {
+	Pause
+	unpaused Time // microseconds from time 0 to the pause
+}
+
+// Index returns the index of valid pauses. A prefix of it is the index of that prefix of ps.
+func (ps Pauses) Index() PauseIndex {
+	index := make(PauseIndex, len(ps))
+	var previous indexedPause
+	for i, p := range ps {
+		index[i] = indexedPause{p, previous.unpaused + p.From - previous.Until}
+		previous = index[i]
+	}
+	return index
+}
+
+// Add is Pauses.Add.
+func (x PauseIndex) Add(from Time, d time.Duration) Time {
+	left := Time(d.Microseconds())
+	later := x[sort.Search(len(x), func(i int) bool { return x[i].Until > from }):]
+
+	// Continue from the end of the last pause that interrupts the timer.
+	if len(later) > 0 {
+		end := later[0].unpaused - max(later[0].From-from, 0) + left // in unpaused time
+		if n := sort.Search(len(later), func(i int) bool { return later[i].unpaused >= end }); n > 0 {
+			from = later[n-1].Until
+			left = end - later[n-1].unpaused
+		}
+	}
+	return min(from, Never-left) + left
 }

@@ -44,7 +44,11 @@ func TestPauses(t *testing.T) {
 		if got := ps.Add(from, time.Duration(d)*time.Microsecond); got != due {
 			t.Fatalf("%d: Add(%d, %d) = %d, want %d", ps, from, d, got, due)
 		}
-		if ps.Add(Never, time.Hour) != Never || ps.Between(from+1, from) != 0 {
+		if got := ps.Index().Add(from, time.Duration(d)*time.Microsecond); got != due {
+			t.Fatalf("%d: with the index, Add(%d, %d) = %d, want %d", ps, from, d, got, due)
+		}
+		if ps.Add(Never, time.Hour) != Never || ps.Index().Add(Never, time.Hour) != Never ||
+			ps.Between(from+1, from) != 0 {
 			t.Fatalf("%d: a timer that never starts ends, or time runs backward", ps)
 		}
 	})

@@ -169,9 +169,11 @@ func (h *hunt) handle(
 	}
 
 	h.Visited = &h.scratch.visited
+	h.UnlockSteps = &h.scratch.steps
 	defer func() {
 		h.scratch = scratch{}
 		h.Visited = nil
+		h.UnlockSteps = nil
 	}()
 
 	cmd, malformed := h.scratch.decodeCommand(c)

@@ -212,9 +212,13 @@ func NewestRevisions(all []revision) []revision {
 
 // gateIndex holds the past and current gates of a hunt, by clue number.
 type gateIndex struct {
-	Current *revision
-	history [][]gateRef // the gates of each clue, oldest first
-	anchors []uint16    // the clues that a SinceUnlock condition names, sorted
+	Current      *revision
+	history      [][]*gateRef // the gates of each clue, oldest first
+	conds        condGraph
+	spreadRoutes map[string][]pastRoute // by round, oldest first
+
+	Cost  UnlockCost   // of all gates
+	costs []UnlockCost // of each revision, with the current one last
 
 	// Solving or skipping clue n can unlock only the clues in dependents[n] and in
 	// watchers. Both list positions in the rules, in order.
@@ -222,29 +226,54 @@ type gateIndex struct {
 	watchers   []uint16
 }
 
+// gateRef is a gate with what its evaluation needs.
 type gateRef struct {
 	*gate
+	node     nodeID   // of its condition
+	since    fsm.Time // when it replaced the clue's previous gate, or 0
 	revision *revision
-	route    *route     // nil if the clue is on none
-	pauses   fsm.Pauses // that its delays exclude
+	route    *route         // nil if the clue is on none
+	pauses   fsm.PauseIndex // that its delays exclude
+}
+
+// pastRoute is a route of a past revision.
+type pastRoute struct {
+	*route
+	until fsm.Time
 }
 
 // IndexGates indexes past revisions and the installed rules.
 func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 	clues := len(h.Durable.Dict)
-	x := gateIndex{Current: current, history: make([][]gateRef, clues), dependents: make([][]uint16, clues)}
+	x := gateIndex{
+		Current:      current,
+		history:      make([][]*gateRef, clues),
+		conds:        condGraph{anchors: map[uint16]nodeID{}},
+		spreadRoutes: map[string][]pastRoute{},
+		dependents:   make([][]uint16, clues),
+	}
+
+	for i := range past {
+		for j := range past[i].Routes {
+			if r := &past[i].Routes[j]; r.Spread {
+				x.spreadRoutes[r.Round] = append(x.spreadRoutes[r.Round], pastRoute{r, past[i].Until})
+			}
+		}
+	}
 
 	// A past revision uses the pauses as they were before the next edit of them.
-	for i := range past {
-		pauses := h.Rules.Pauses
-		if j := slices.IndexFunc(past[i:], func(rev revision) bool { return rev.Pauses != nil }); j >= 0 {
-			pauses = past[i+j].Pauses
+	pauses := make([]fsm.PauseIndex, len(past)+1)
+	pauses[len(past)] = h.Rules.Pauses.Index()
+	for i := len(past) - 1; i >= 0; i-- {
+		pauses[i] = pauses[i+1]
+		if past[i].Pauses != nil {
+			pauses[i] = past[i].Pauses.Index()
 		}
-		x.add(&past[i], pauses)
 	}
-	x.add(current, h.Rules.Pauses)
-	slices.Sort(x.anchors)
-	x.anchors = slices.Compact(x.anchors)
+	for i := range past {
+		x.add(&past[i], pauses[i])
+	}
+	x.add(current, pauses[len(past)])
 
 	// Index which clues a solve can unlock, so that it need not evaluate all.
 	for i := range current.Gates {
@@ -266,15 +295,24 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 	return x
 }
 
-func (x *gateIndex) add(rev *revision, pauses fsm.Pauses) {
+// add indexes a revision, which must follow those that x has.
+func (x *gateIndex) add(rev *revision, pauses fsm.PauseIndex) {
+	compiler := condCompiler{condGraph: &x.conds, known: map[condKey]nodeID{}}
 	for i := range rev.Gates {
-		g := &rev.Gates[i]
-		ref := gateRef{g, rev, rev.route(g.Round), pauses[:min(int(g.Pauses), len(pauses))]}
-		x.history[g.Clue] = append(x.history[g.Clue], ref)
-		g.Cond.Visit(func(c *rules.Cond) {
-			if c.Op == rules.SinceUnlock {
-				x.anchors = append(x.anchors, c.Clue)
-			}
-		})
+		g := &gateRef{gate: &rev.Gates[i], revision: rev}
+		g.route = rev.route(g.Round)
+		g.pauses = pauses[:min(int(g.Pauses), len(pauses))]
+		if earlier := x.history[g.Clue]; len(earlier) > 0 {
+			g.since = earlier[len(earlier)-1].revision.Until
+		}
+		compiler.compileGate(g)
+		x.history[g.Clue] = append(x.history[g.Clue], g)
 	}
+
+	cost := compiler.cost
+	for i := range rev.Routes {
+		cost.Routes += x.routeSteps(&rev.Routes[i])
+	}
+	x.costs = append(x.costs, cost)
+	x.Cost.add(cost)
 }

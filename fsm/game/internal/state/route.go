@@ -86,11 +86,9 @@ func (r *route) Order(h *Ruleset, t *Team) []Stop {
 
 // atRegistration returns the first spread version of r that applied to t.
 func (r *route) atRegistration(h *Ruleset, t *Team) *route {
-	for i := range h.Durable.Revisions {
-		if rev := &h.Durable.Revisions[i]; rev.Until >= max(t.Created, t.ResetAt) {
-			if past := rev.route(r.Round); past != nil && past.Spread {
-				return past
-			}
+	for _, past := range h.Gates.spreadRoutes[r.Round] {
+		if past.until >= max(t.Created, t.ResetAt) {
+			return past.route
 		}
 	}
 	return r

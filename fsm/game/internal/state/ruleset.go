@@ -28,6 +28,10 @@ type Ruleset struct {
 	usesKeys       bool
 
 	RanksReleaseTime bool
+
+	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. It is nil between commands, because queries
+	// run concurrently. A query that needs the count sets it in a copy of the Ruleset.
+	UnlockSteps *int
 }
 
 // NewClues returns the ids that are not in the dictionary, or TooLarge if they

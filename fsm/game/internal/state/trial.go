@@ -37,7 +37,11 @@ func (t *Team) FastForward(at fsm.Time, d time.Duration) {
 // Timer returns when a timer of t ends that starts at from and runs for d of unpaused time. It returns Never if
 // from is Never, or while a pause stops the timer.
 func (t *Team) Timer(pauses fsm.Pauses, from fsm.Time, d time.Duration) fsm.Time {
-	end := pauses.Add(from, d)
+	return t.fastForwarded(from, pauses.Add(from, d))
+}
+
+// fastForwarded returns the end of a timer after t's fast-forwards.
+func (t *Team) fastForwarded(from, end fsm.Time) fsm.Time {
 	if t.rare == nil || end == fsm.Never {
 		return end
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 
@@ -14,6 +15,8 @@ import (
 // unlocked at time now if that time is not later. The times are never stored: they are
 // a function of the team's state and of the hunt's past and current gates.
 //
+// Evaluating all clues takes time nearly linear in the size of the gates; see UnlockCost.
+//
 // An Unlocks memoizes, so it must not be used after the team or the rules have changed.
 type Unlocks struct {
 	H *Ruleset
@@ -21,7 +24,7 @@ type Unlocks struct {
 	// CurrentOnly ignores the past gates, as if the installed rules had always applied.
 	CurrentOnly bool
 
-	anchors  []fsm.Time // of H.Gates.anchors
+	times    []fsm.Time // of the nodes in condGraph.stored
 	released map[*route]map[uint16]fsm.Time
 	scores   map[*Scoring][]ScoreAt
 	solves   []fsm.Time // sorted; includes skips
@@ -68,35 +71,46 @@ func (u *Unlocks) firstOpen(clue uint16, priced bool) fsm.Time {
 }
 
 // firstOpenGate is firstOpen, and also returns that gate unless the time is never.
-func (u *Unlocks) firstOpenGate(clue uint16, priced bool) (fsm.Time, gateRef) {
-	if !u.H.DivisionHas(u.T, clue) {
-		return fsm.Never, gateRef{}
+func (u *Unlocks) firstOpenGate(clue uint16, priced bool) (fsm.Time, *gateRef) {
+	for _, g := range u.gates(clue) {
+		u.H.count(1)
+		if g.Priced != priced {
+			continue
+		}
+		if opens := u.opensInForce(g); opens != fsm.Never {
+			return opens, g
+		}
 	}
+	return fsm.Never, nil
+}
 
+// gates returns the gates through which the team can get a clue, oldest first.
+func (u *Unlocks) gates(clue uint16) []*gateRef {
+	if !u.H.DivisionHas(u.T, clue) {
+		return nil
+	}
 	gates := u.H.Gates.history[clue]
 	if u.CurrentOnly && len(gates) > 0 {
-		gates = gates[len(gates)-1:]
+		return gates[len(gates)-1:]
 	}
-	var from fsm.Time
-	for _, g := range gates {
-		if g.Priced == priced {
-			if opens := max(u.opens(g), from); opens <= g.revision.Until {
-				return opens, g
-			}
-		}
-		from = g.revision.Until
-	}
-	return fsm.Never, gateRef{}
+	return gates
 }
 
-// opens returns when a gate would open if it had always applied.
-func (u *Unlocks) opens(g gateRef) fsm.Time {
-	return u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
+// opensInForce returns the first time at which a gate was open while it applied, or never.
+func (u *Unlocks) opensInForce(g *gateRef) fsm.Time {
+	opens := u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
+	if !u.CurrentOnly {
+		opens = max(opens, g.since)
+	}
+	if opens > g.revision.Until {
+		return fsm.Never
+	}
+	return opens
 }
 
-// opensFrom is opens for a team that can play from the given time.
-func (u *Unlocks) opensFrom(g gateRef, from fsm.Time) fsm.Time {
-	at := max(u.holds(&g.Cond, g), from)
+// opensFrom returns when a gate would open if it had always applied, for a team that can play from the given time.
+func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
+	at := max(u.holds(g.node), from)
 	if g.route == nil || at == fsm.Never || at > g.revision.Until {
 		return at
 	}
@@ -104,34 +118,57 @@ func (u *Unlocks) opensFrom(g gateRef, from fsm.Time) fsm.Time {
 		u.released = map[*route]map[uint16]fsm.Time{}
 	}
 	if u.released[g.route] == nil {
+		u.H.count(u.H.Gates.routeSteps(g.route))
 		u.released[g.route] = g.route.releaseTimes(u.H, u.T)
 	}
 	return max(at, u.released[g.route][g.Clue])
 }
 
-func (u *Unlocks) start(g gateRef) fsm.Time {
+func (u *Unlocks) start(g *gateRef) fsm.Time {
 	return u.H.startUnder(u.T, g.revision.Starts, g.revision.TeamStart)
 }
 
-// holds returns the time from which a condition of gate g holds, or never.
-func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
-	pauses := g.pauses
+// unevaluated marks an element of Unlocks.times that is not known yet.
+const unevaluated = fsm.Time(math.MinInt64)
+
+// holds returns the time from which a condition holds, or never.
+func (u *Unlocks) holds(id nodeID) fsm.Time {
+	graph := &u.H.Gates.conds
+	node := &graph.nodes[id]
+	if node.position == notStored {
+		return u.evaluate(node)
+	}
+
+	if u.times == nil {
+		u.times = slices.Repeat([]fsm.Time{unevaluated}, len(graph.stored))
+	}
+	if u.times[node.position] == unevaluated {
+		if node.anchored {
+			u.settle()
+		} else {
+			u.times[node.position] = u.evaluate(node)
+		}
+	}
+	return u.times[node.position]
+}
+
+// evaluate computes the result of holds for a node that is not anchored.
+func (u *Unlocks) evaluate(node *condNode) fsm.Time {
+	cond := node.cond
 	switch cond.Op {
 	case rules.Solved:
 		return u.T.doneAt(uint32(cond.Clue))
 	case rules.SinceStart:
-		return u.T.Timer(pauses, u.start(g), cond.Delay)
+		return u.timer(node, u.start(node.gate))
 	case rules.SinceSolve:
-		return u.T.Timer(pauses, u.T.doneAt(uint32(cond.Clue)), cond.Delay)
-	case rules.SinceUnlock:
-		return u.T.Timer(pauses, u.anchor(cond.Clue), cond.Delay)
+		return u.timer(node, u.T.doneAt(uint32(cond.Clue)))
 	case rules.AtTime:
 		if u.T.IgnoresDates { // a test team tries the hunt days before its clues are released
 			return 0
 		}
 		return cond.At
 	case rules.MinScore:
-		return u.scored(&g.revision.Scoring, int64(cond.K))
+		return u.scored(&node.gate.revision.Scoring, int64(cond.K))
 	case rules.MinSolves:
 		return u.solvedCount(cond.K)
 	}
@@ -141,9 +178,10 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	if k == 0 {
 		return 0
 	}
+	u.H.count(node.steps())
 	times := make([]fsm.Time, 0, 16)
-	for j := range cond.Of {
-		if at := u.holds(&cond.Of[j], g); at != fsm.Never {
+	for _, operand := range node.operands {
+		if at := u.holds(operand); at != fsm.Never {
 			times = append(times, at)
 		}
 	}
@@ -154,25 +192,9 @@ func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	return times[k-1]
 }
 
-// anchor is earliest for a clue that a SinceUnlock condition names. Such conditions can
-// form cycles, also across versions, so the times are found by relaxation, as in the
-// Bellman-Ford algorithm: each pass settles at least one more clue.
-func (u *Unlocks) anchor(clue uint16) fsm.Time {
-	anchors := u.H.Gates.anchors
-	if u.anchors == nil {
-		u.anchors = slices.Repeat([]fsm.Time{fsm.Never}, len(anchors))
-		for changed := true; changed; {
-			changed = false
-			for i, n := range anchors {
-				if at := u.earliest(n); at < u.anchors[i] {
-					u.anchors[i] = at
-					changed = true
-				}
-			}
-		}
-	}
-	i, _ := slices.BinarySearch(anchors, clue)
-	return u.anchors[i]
+// timer is Team.Timer for the delay of a condition.
+func (u *Unlocks) timer(node *condNode, from fsm.Time) fsm.Time {
+	return u.T.fastForwarded(from, node.gate.pauses.Add(from, node.cond.Delay))
 }
 
 // ScoreAt is a change of a team's score.
@@ -188,6 +210,7 @@ func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
 		u.scores = map[*Scoring][]ScoreAt{}
 	}
 	if u.scores[s] == nil {
+		u.H.count(u.T.scoreHistorySteps())
 		u.scores[s] = highScores(s.scoreChanges(u.T))
 	}
 	highs := u.scores[s]

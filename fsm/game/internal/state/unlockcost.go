@@ -1,0 +1,84 @@
+package state
+
+import (
+	"cairn/fsm/game/rules"
+)
+
+// The work of evaluating unlocks is counted in steps of about 50 ns. A gate takes one step, and so does each operand
+// of a condition. From feature level 4 on, these numbers affect the results of commands, so a change needs a new level.
+const (
+	anchoredSteps = 4 // for an operand of an anchored node, which passes through a heap
+	stopSteps     = 8 // to find the position and the release time of a stop on a route
+	changeSteps   = 3 // to value and sort one change of a team's score
+
+	// scoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
+	scoringSteps = 1024
+)
+
+// UnlockCost is the most work that evaluating some gates takes for one team, by its cause.
+type UnlockCost struct {
+	Conditions int // steps of the gates and of conditions that are not anchored
+	Anchored   int // steps of the conditions that depend on the time of an unlock
+	Routes     int // steps
+	Scorings   int // the number of revisions with a MinScore condition, each of which values the team's play again
+}
+
+// Steps returns the cost for a team with an ordinary history.
+func (c UnlockCost) Steps() int {
+	return c.Conditions + c.Anchored + c.Routes + c.Scorings*scoringSteps
+}
+
+// StepsFor returns the cost for t.
+func (c UnlockCost) StepsFor(t *Team) int {
+	return c.Conditions + c.Anchored + c.Routes + c.Scorings*t.scoreHistorySteps()
+}
+
+func (t *Team) scoreHistorySteps() int {
+	return changeSteps * (t.Clues.Len() + len(t.Charges) + len(t.Wrong) + len(t.Adjustments))
+}
+
+func (c *UnlockCost) add(other UnlockCost) {
+	c.Conditions += other.Conditions
+	c.Anchored += other.Anchored
+	c.Routes += other.Routes
+	c.Scorings += other.Scorings
+}
+
+// addNode adds a node to the cost of one revision.
+func (c *UnlockCost) addNode(n *condNode) {
+	switch {
+	case n.anchored:
+		c.Anchored += n.steps()
+	case n.cond.Op == rules.MinScore:
+		c.Scorings = 1
+	default:
+		c.Conditions += n.steps()
+	}
+}
+
+func (n *condNode) steps() int {
+	if n.anchored {
+		return anchoredSteps * max(len(n.operands), 1)
+	}
+	return len(n.operands)
+}
+
+// routeSteps returns the cost of a route. A spread order also searches the past versions of the route, and visits the
+// stops of the version at the team's registration, which may have been longer.
+func (x *gateIndex) routeSteps(r *route) int {
+	const versionsPerStep = 16
+	versions := x.spreadRoutes[r.Round]
+	longest := 0
+	for _, past := range versions {
+		longest = max(longest, len(past.Stops))
+	}
+	return stopSteps*len(r.Stops) + 2*longest + len(versions)/versionsPerStep
+}
+
+// count adds to the steps of the current command, if there is one.
+func (h *Ruleset) count(steps int) {
+	CountSteps(steps)
+	if h.UnlockSteps != nil {
+		*h.UnlockSteps += steps
+	}
+}
