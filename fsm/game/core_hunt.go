@@ -3,10 +3,12 @@ package game
 import (
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -113,8 +115,8 @@ func (h *hunt) decodeState(data []byte) error {
 }
 
 // Install implements partition.Hunt. Malformed rules are Internal, and rules that
-// would overflow the dictionary are TooLarge.
-func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
+// would overflow the dictionary or take too long to rank by are TooLarge.
+func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, encoded []byte) (*fsm.Error, error) {
 	compiled, err := rules.Decode(encoded)
 	if errors.Is(err, wire.ErrUnknownField) {
 		return nil, err
@@ -123,7 +125,14 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
 
-	if rejected := h.SetRules(now, version, compiled); rejected != nil {
+	pastSteps := math.MaxInt
+	if h.Rules != nil && level >= workLevel {
+		if rejected := h.checkInstallation(compiled); rejected != nil {
+			return rejected, nil
+		}
+		pastSteps = h.pastUnlockLimit(compiled)
+	}
+	if rejected := h.ReplaceRules(now, version, compiled, pastSteps); rejected != nil {
 		return rejected, nil
 	}
 	h.encoded = wire.Marshal(&h.Durable)

@@ -103,7 +103,8 @@ func (c timeClaim) checkReset(h *hunt, t *state.Team) *fsm.Error {
 // checkTimedUnlock returns ClueLocked with a time to retry if a clue's timer has run out on the phone but not
 // on the server, because the phone's clock is ahead or it has missed a pause. The error reveals that the clue
 // exists, so it is only for phones that hold all clues.
-func (c timeClaim) checkTimedUnlock(h *hunt, t *state.Team, clue fsm.ClueID, now fsm.Time) *fsm.Error {
+func (c timeClaim) checkTimedUnlock(u *state.Unlocks, clue fsm.ClueID, now fsm.Time) *fsm.Error {
+	h := u.H
 	if !c.hasContact() || !h.Rules.OfflineAll {
 		return nil
 	}
@@ -115,7 +116,7 @@ func (c timeClaim) checkTimedUnlock(h *hunt, t *state.Team, clue fsm.ClueID, now
 	// The phone's timer has also run during the pauses since its contact.
 	since := min(max(c.contact.At, 0), now)
 	paused := now - since - h.Rules.Pauses.Between(since, now)
-	if at := h.UnlockedAt(t, i); now < at && at <= c.earliest()+paused {
+	if at := u.At(i); now < at && at <= c.earliest()+paused {
 		return state.WaitUntil(fsm.ClueLocked, "the clue is locked", at, now)
 	}
 	return nil
@@ -125,7 +126,7 @@ func (c timeClaim) checkTimedUnlock(h *hunt, t *state.Team, clue fsm.ClueID, now
 func (c timeClaim) playable(
 	h *hunt, t *state.Team, clue fsm.ClueID, generation uint32, now fsm.Time,
 ) (int, *fsm.Error) {
-	if err := c.checkTimedUnlock(h, t, clue, now); err != nil {
+	if err := c.checkTimedUnlock(&state.Unlocks{H: &h.Ruleset, T: t}, clue, now); err != nil {
 		return 0, err
 	}
 	return h.Playable(t, clue, generation, now)

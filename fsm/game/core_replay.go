@@ -33,6 +33,12 @@ func newReplay(h *hunt, t *state.Team) *replay {
 	r.team.Clues = t.Clues.Clone()
 	r.work = t.Clues.Len() + len(t.Adjustments)
 
+	// Too much work rejects a command, so all replicas must count alike, and older ones have only the estimate in
+	// evaluate. A query has no level.
+	if level := h.level(); level == 0 || level >= workLevel {
+		r.h = h.countingUnlocks(&r.work)
+	}
+
 	for i := range t.Adjustments {
 		if a := &t.Adjustments[i]; a.HasClue {
 			r.decisions[a.Clue] = r.decisions[a.Clue].after(a, uint32(i+1))
@@ -92,7 +98,7 @@ func (r *replay) evaluate() {
 		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, CurrentOnly: true}
 		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team}
 		r.evaluated = true
-		r.work += (r.h.unlockSteps() + len(r.team.Charges) + len(r.team.Wrong)) / 4
+		r.work += (len(r.h.Numbers) + len(r.h.encoded)/8 + len(r.team.Charges) + len(r.team.Wrong)) / 4
 	}
 	r.work += guessSteps
 }

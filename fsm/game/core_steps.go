@@ -17,8 +17,6 @@ const (
 	marksPerStep = 32
 	// textBytesPerStep is how much of a record's texts a step copies, encodes and hashes.
 	textBytesPerStep = 32
-	// rulesBytesPerStep is how much of the encoded unlock conditions and their history a step evaluates.
-	rulesBytesPerStep = 8
 )
 
 // Steps returns the steps that evaluating the query has taken.
@@ -32,7 +30,7 @@ func (h *hunt) commandSteps(result any) int {
 	s := &h.scratch
 	steps := s.steps + teamSteps*s.visited + entrySteps*s.records + guessSteps*s.guesses.decoded
 	if _, describesTeam := result.(*view.Team); describesTeam {
-		steps += h.unlockSteps() + teamSteps*len(h.Numbers)
+		steps += teamSteps * len(h.Numbers)
 	}
 	if s.command.Answer != "" && s.journal != nil { // see sameAnswers
 		steps += s.journal.Len() / marksPerStep
@@ -56,14 +54,20 @@ func (r Reader) count(steps int) {
 	}
 }
 
-// countUnlocks counts the evaluation of all clues for n teams.
-func (r Reader) countUnlocks(n int) { r.count(n * r.hunt.unlockSteps()) }
+// unlockSteps returns the most steps that evaluating all clues for a team takes.
+func (h *hunt) unlockSteps(t *state.Team) int { return h.Gates.Cost.StepsFor(t) }
 
-func (h *hunt) unlockSteps() int { return len(h.Numbers) + len(h.encoded)/rulesBytesPerStep }
-
-// countScore counts the computation of a team's totals from its solves and charges.
+// countScore counts the computation of a team's totals.
 func (r Reader) countScore(t *state.Team) {
-	r.count(teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections) + len(t.Wrong)/4 + len(t.Queued()))
+	r.count(scoreSteps(t))
+	if r.hunt.RanksReleaseTime {
+		r.count(r.hunt.unlockSteps(t))
+	}
+}
+
+// scoreSteps returns the steps of adding up a team's solves and charges.
+func scoreSteps(t *state.Team) int {
+	return teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections) + len(t.Wrong)/4 + len(t.Queued())
 }
 
 // countAllTeams counts a visit to each team, and the computation of its totals if scored is set.

@@ -2,11 +2,14 @@ package game
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -60,8 +63,160 @@ func TestChainedUnlocksTakeLinearWork(t *testing.T) {
 	var b batch
 	b.Add(epoch+fsm.Time(time.Hour.Microseconds()), solve)
 	charged := 0
+	predicted := m.MaxSteps(Encode(solve))
 	steps = CountSteps(func() { charged = apply(t, m, &b)[0].Steps })
-	if steps > 4*perEvaluation || charged < steps/2 {
-		t.Errorf("the guess took %d steps, and was charged %d", steps, charged)
+	if steps > 4*perEvaluation || charged < steps/2 || predicted < steps/2 {
+		t.Errorf("the guess took %d steps; %d were predicted, and %d charged", steps, predicted, charged)
+	}
+}
+
+// wideRules returns tenClues with a last clue that takes about the given steps. Rules with different salts differ.
+func wideRules(steps int, salt fsm.Time, ranking ...rules.Criterion) *rules.Hunt {
+	r := tenClues()
+	r.Ranking = append(r.Ranking, ranking...)
+	operands := slices.Repeat([]rules.Cond{{Op: rules.AtTime, At: 2*epoch + salt}}, steps-len(r.Clues))
+	r.Clues[9].Unlock = rules.Cond{Op: rules.Any, Of: operands}
+	return r
+}
+
+func TestCheckUnlockCost(t *testing.T) {
+	anchored := wideRules(MaxUnlockSteps/3, 0)
+	anchored.Clues[9].Unlock.Of[0] = rules.Cond{Op: rules.SinceUnlock, Delay: time.Second}
+
+	for name, c := range map[string]struct {
+		next, previous *rules.Hunt
+		advice         string // empty if the rules are accepted
+	}{
+		"at the limit":                    {next: wideRules(MaxUnlockSteps, 0)},
+		"a round's condition counts once": {next: chainedRules(200, 1_000)},
+		"over the limit":                  {next: wideRules(MaxUnlockSteps+1, 0), advice: "shorten"},
+		"since_unlock":                    {next: anchored, advice: "since_unlock"},
+		"an old hunt is edited":           {wideRules(MaxUnlockSteps+1, 1), wideRules(MaxUnlockSteps+1, 0), ""},
+		"an old hunt grows":               {wideRules(MaxUnlockSteps+2, 0), wideRules(MaxUnlockSteps+1, 0), "shorten"},
+	} {
+		err := CheckUnlockCost(c.next, c.previous)
+		if (err == nil) != (c.advice == "") || err != nil && !strings.Contains(err.Error(), c.advice) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestRankingLimitStopsRegistration(t *testing.T) {
+	const teams = 200
+	m := populated(t, teams-1, 0)
+	r := wideRules(MaxRankingSteps/teams, 0, rules.ByReleaseTime)
+	if err := installNext(t, m, r); err != nil {
+		t.Fatal(err)
+	}
+	register := func(id fsm.TeamID) *fsm.Error {
+		return applyOne(t, m, &CreateTeam{Envelope: to(id, "k"), Name: "A"}).Err
+	}
+
+	if err := register("last"); err != nil {
+		t.Errorf("the last team that fits: %v", err)
+	}
+	if err := register("next"); err == nil || err.Kind != fsm.BudgetExceeded {
+		t.Errorf("the next team: %v", err)
+	}
+
+	r.Budget = 64 << 20
+	if err := installNext(t, m, r); err != nil {
+		t.Fatal(err)
+	}
+	if err := register("next"); err != nil {
+		t.Errorf("with a larger budget: %v", err)
+	}
+}
+
+// TestRankingLimitStopsInstallation has the teams register after the edit was checked.
+func TestRankingLimitStopsInstallation(t *testing.T) {
+	m := populated(t, 500, 0)
+	err := installNext(t, m, wideRules(MaxRankingSteps/200, 0, rules.ByReleaseTime))
+	if err == nil || err.Kind != fsm.TooLarge || m.hunt("h", 1).Version != 1 {
+		t.Errorf("the installation returned %v", err)
+	}
+	if err := m.Check(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestOldHuntMayExceedRankingLimit builds a hunt at the level of version 1.1.0, and goes on at the latest one.
+func TestOldHuntMayExceedRankingLimit(t *testing.T) {
+	r := wideRules(MaxRankingSteps/200, 0, rules.ByReleaseTime)
+	m := newMachine()
+	old := batch{level: workLevel - 1}
+	old.Add(epoch, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+	old.Add(epoch, partition.InstallHunt("h", 1, 1, fsm.Layout{}, r.Encode()))
+	for i := range 500 {
+		old.Add(epoch, &CreateTeam{Envelope: to(benchTeam(i), "k"), Name: "A"})
+	}
+	apply(t, m, &old)
+
+	if err := applyOne(t, m, benchSubmit(0, 3)).Err; err != nil {
+		t.Errorf("a guess: %v", err)
+	}
+	r.Clues[0].Points++
+	if err := installNext(t, restored(t, m), r); err != nil {
+		t.Errorf("an edit after a restart: %v", err)
+	}
+}
+
+// TestPastUnlocksAreLimited makes edits that are each within the limits, but whose revisions add up.
+func TestPastUnlocksAreLimited(t *testing.T) {
+	const teams, steps = 400, 2_000
+	m := populated(t, teams, 0)
+	for salt := range fsm.Time(6) {
+		if err := installNext(t, m, wideRules(steps, salt, rules.ByReleaseTime)); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if got, want := len(m.hunt("h", 1).Durable.Revisions), MaxRankingSteps/teams/steps; got != want {
+		t.Errorf("%d revisions are left, want %d", got, want)
+	}
+	if err := m.Check(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestProgressQueriesAreLimited checks that no query evaluates the unlocks of many expensive teams at once.
+func TestProgressQueriesAreLimited(t *testing.T) {
+	m := populated(t, 200, 0)
+	if err := installNext(t, m, wideRules(10_000, 0)); err != nil {
+		t.Fatal(err)
+	}
+	r := NewReader(m.Machine, fsm.HuntRef{ID: "h", Incarnation: 1})
+
+	scan, err := r.ScanProgress(view.ScanProgress{Teams: 200, Limit: 200})
+	if err != nil || len(scan.Keys) > 10 || scan.Next == "" {
+		t.Errorf("a scan read %d teams: %v", len(scan.Keys), err)
+	}
+	if _, err := r.ListProgress(view.ListProgress{Teams: m.hunt("h", 1).Teams.Keys()}); err == nil {
+		t.Error("one query listed all teams")
+	}
+}
+
+// BenchmarkLongestInstallation installs the most expensive edits that a hunt with a small budget allows.
+func BenchmarkLongestInstallation(b *testing.B) {
+	for name, r := range map[string]*rules.Hunt{"teams": chainedRules(200, 150), "conditions": chainedRules(200, 1_240)} {
+		b.Run(name, func(b *testing.B) {
+			m := populated(b, MaxRankingSteps/rankingSteps(r), 4)
+			draft := tenClues()
+			draft.State = rules.Draft
+			_ = installNext(b, m, draft)
+
+			// Another start replaces every gate.
+			var versions [2][]byte
+			for i := range versions {
+				r.Starts = fsm.Time(1 + i)
+				versions[i] = r.Encode()
+			}
+			for version := uint64(3); b.Loop(); version++ {
+				cmd := partition.InstallHunt("h", 1, version, fsm.Layout{}, versions[version%2])
+				if err := applyOne(b, m, cmd).Err; err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

@@ -67,7 +67,7 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's rules are too large for offline play; play with a connection")
 	}
 
-	r.countUnlocks(4) // the rules are also copied, and evaluated twice
+	r.count(4*h.unlockSteps(t) + len(h.encoded)/2) // the rules are evaluated twice, and copied with their history
 	r.count(recordSteps * (t.Journal.Len() + len(h.Numbers)))
 
 	// The log time is that of the last write by any team, which a frozen leaderboard must not reveal. The

@@ -5,6 +5,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -41,6 +42,8 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		})
 	}
 
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	r.countScore(t) // includes its release times
 	renumber := field.Walker{ClueID: h.dictionaryID, Number: x.number}
 	for i, size := int(q.Offset), 0; i < t.Journal.Len() && size < exportBytes; i++ {
 		stored := t.Journal.At(i)
@@ -49,6 +52,9 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		for _, e := range rec.events {
 			if local, ok := e.(localEvent); ok {
 				local.detach(h, t)
+			}
+			if solve, ok := e.(*solved); ok {
+				solve.releasedAt = unlocks.ExportedRelease(solve.clue)
 			}
 			_ = walkEvent(&renumber, e) // an import reports what is out of range
 			out.Events = append(out.Events, Event{e})

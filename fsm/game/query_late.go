@@ -96,11 +96,14 @@ func (h *hunt) lateSolves(t *state.Team, restored fsm.Time, steps *int) (solves 
 		return nil
 	}
 
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	*steps += h.unlockSteps(t)
 	for _, solve := range h.delayedSolves(t, steps) {
 		possible := solve.ClaimedAt >= admitted-state.Micros(clockTolerance)
 		if possible && isLate(solve.ClaimedAt, solve.At) && t.LateDecision(solve.ID) != state.LateAccepted {
-			*steps += h.unlockSteps() + len(t.Charges)
-			solve.AfterSolutions = h.JudgedLate(t, solve.ClaimedAt, solve.At) && h.TookLateHint(t, solve.Clue, solve.At)
+			*steps += len(t.Charges)
+			solve.AfterSolutions = h.JudgedLate(t, solve.ClaimedAt, solve.At) &&
+				unlocks.TookLateHint(solve.Clue, solve.At)
 			solves = append(solves, solve)
 		}
 	}
@@ -197,7 +200,7 @@ func (h *hunt) scanClaims(scan *view.LateScan, t *state.Team, steps *int) {
 	if !h.Rules.Clock.ClaimedTimes || len(t.Queued()) == 0 {
 		return
 	}
-	*steps += h.unlockSteps() + guessSteps*t.Clues.Len()
+	*steps += h.unlockSteps(t) + guessSteps*t.Clues.Len()
 
 	var d guessDecoder
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}

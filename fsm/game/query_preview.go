@@ -70,6 +70,7 @@ func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
 	copied, t := h.copyTeam(actual, now)
 	copied.scratch.level = feature.Latest // the sender has checked the cluster's level
 	steps := entrySteps*t.Journal.Len() + teamSteps*(len(h.Durable.Dict)+len(h.Rules.Prizes))
+	copied.UnlockSteps = &steps
 	defer func() { r.count(steps + copied.scratch.steps) }()
 
 	for _, planned := range q.Commands {
@@ -81,7 +82,7 @@ func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
 			return TeamPreview{}, rejected
 		}
 
-		steps += entrySteps + 4*h.unlockSteps() + t.Clues.Len() + len(t.Charges) + t.Journal.Len()/teamSteps
+		steps += entrySteps + 4*len(h.Numbers) + t.Clues.Len() + len(t.Charges) + t.Journal.Len()/teamSteps
 		if steps+copied.scratch.steps > state.MaxWork {
 			return TeamPreview{}, fsm.Errorf(fsm.TooLarge, "too much of team %s changes for a preview", t.ID)
 		}

@@ -6,9 +6,11 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// maxScanCells bounds the pairs of a team and a clue that one call of Reader.ScanProgress
-// evaluates, and so how long it delays Apply.
-const maxScanCells = 1 << 16
+// A query delays Apply while it runs, so these limit the unlocks that it evaluates.
+const (
+	maxScanSteps = 1 << 16 // ScanProgress continues in the next query
+	maxListSteps = 1 << 20 // ListProgress of several teams is TooLarge
+)
 
 func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error) {
 	h := r.hunt
@@ -17,32 +19,44 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 	}
 
 	now := r.now()
-	left := min(q.Teams, maxScanCells/max(len(h.Numbers), 1))
+	left := q.Teams
+	steps := 0
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		if id == q.After {
 			return true
 		}
 		if q.Filter.Division == "" || t.Division == q.Filter.Division {
-			r.countUnlocks(1)
+			steps += h.unlockSteps(t)
 			state.ScanTeam(&s, &state.Unlocks{H: &h.Ruleset, T: t}, q.Filter.NotBack, now)
 		}
 
-		r.count(teamSteps)
+		steps += teamSteps
 		left--
-		if left <= 0 {
+		if left <= 0 || steps >= maxScanSteps {
 			s.Next = id
 		}
-		return left > 0
+		return s.Next == ""
 	})
+	r.count(steps)
 
 	s.Keys = view.FirstKeys(s.Keys, q.Limit)
 	return s, nil
 }
 
 func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ error) {
+	steps := 0
 	for _, id := range q.Teams {
 		if h, t, err := r.lookup(id, 0); err == nil {
-			r.countUnlocks(1)
+			steps += h.unlockSteps(t)
+		}
+	}
+	if steps > maxListSteps && len(q.Teams) > 1 {
+		return nil, fsm.Errorf(fsm.TooLarge, "the progress of so many teams takes too long to read; ask for fewer")
+	}
+	r.count(steps)
+
+	for _, id := range q.Teams {
+		if h, t, err := r.lookup(id, 0); err == nil {
 			u := &state.Unlocks{H: &h.Ruleset, T: t}
 			row := reportTeam(u, r.now())
 			if q.WithKeys {

@@ -417,7 +417,7 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 		g.work += recordSteps*(1+len(cmd.Right)) + (len(g.actual.Adjustments)+len(g.actual.Suspended()))/4
 		if rec := newRecord(now, r.events(now)...); len(rec.events) > 0 {
 			plan = append(plan, PlannedRejudge{Command: cmd, Change: *clueChange(g.h, g.actual, &rec)})
-			g.work += (g.h.unlockSteps() + len(g.actual.Charges) + len(g.actual.Wrong)) / 4
+			g.work += (len(g.h.Numbers) + len(g.actual.Charges) + len(g.actual.Wrong)) / 4
 		}
 		if g.tooMuchWork() {
 			return nil, errRejudgeTooLarge(g.actual)

@@ -161,7 +161,7 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.countUnlocks(1)
+	r.count(h.unlockSteps(t))
 	r.countScore(t)
 	return viewTeam(h, t, r.valuer(), r.logTime(), r.now()), nil
 }

@@ -54,6 +54,9 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if err != nil || len(fresh) == 0 {
 		return record{}, err
 	}
+	if err := h.checkRoomToRank(); err != nil && t == nil {
+		return record{}, err
+	}
 
 	w := &rewrite{changed: len(fresh)}
 	if w.rules, err = withClues(&h.Ruleset, cmd.Clues); err != nil {

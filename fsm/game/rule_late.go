@@ -150,7 +150,7 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		claimedAt:      claimed,
 		phone:          cmd.Contact.Phone,
 		address:        h.addressToKeep(cmd.Address, cmd.Clue),
-		afterSolutions: seesSolutions || h.TookLateHint(t, cmd.Clue, now),
+		afterSolutions: seesSolutions || (&state.Unlocks{H: &h.Ruleset, T: t}).TookLateHint(cmd.Clue, now),
 	}), nil
 }
 

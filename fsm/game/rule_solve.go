@@ -31,7 +31,7 @@ type solved struct {
 	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the receipt; see state.Queued
 	afterFinish bool `level:"2"` // the guess was received after the team's finish, which therefore moves
 
-	releasedAt fsm.Time `level:"3"` // set only by an export; see state.Ruleset.ExportedRelease
+	releasedAt fsm.Time `level:"3"` // set only by an export; see state.Unlocks.ExportedRelease
 
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool
@@ -183,10 +183,6 @@ func (e *solved) fields(f *field.Walker) {
 	f.Time("released_at", &e.releasedAt)
 	f.Clues("unlocked", &e.unlocked)
 }
-
-func (e *solved) detach(h *hunt, t *state.Team) { e.releasedAt = h.ExportedRelease(t, e.clue) }
-
-func (*solved) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
 func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 	e.age = move(at) - move(at-e.age)

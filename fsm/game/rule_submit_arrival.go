@@ -37,6 +37,7 @@ func (cmd *Submit) isArrival(rule *rules.Clue) bool {
 // station, including those that it has just unlocked by a solve.
 func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, timing state.Timing, now fsm.Time) record {
 	var clues []uint32
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	for n := range 1 + len(cmd.Others) {
 		target := cmd.target(n)
 		if target.Match != Arrived {
@@ -51,7 +52,7 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, timing state
 		rule := &h.Rules.Clues[i]
 		p := t.Progress(h.Numbers[i])
 		solve := find[*solved](&rec)
-		unlocked := h.UnlockedAt(t, i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
+		unlocked := unlocks.At(i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
 		open := h.CheckClueOpen(rule, t, p, timing) == nil
 		if unlocked && open && t.Away(rule, &p) && !slices.Contains(clues, p.Clue) {
 			clues = append(clues, p.Clue)

@@ -103,9 +103,10 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 	if cmd.Target == "" && cmd.Match == Malformed {
 		return cmd.checkJudgeable()
 	}
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	for n := range 1 + len(cmd.Others) {
 		clue := cmd.target(n).Clue
-		if err := cmd.timeClaim().checkTimedUnlock(h, t, clue, now); err != nil && cmd.mayCountFor(clue) {
+		if err := cmd.timeClaim().checkTimedUnlock(&unlocks, clue, now); err != nil && cmd.mayCountFor(clue) {
 			return err
 		}
 	}

@@ -86,7 +86,8 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 
 	// The changes must not fail halfway. Players cannot fill a journal this far; see rules.MaxHistory.
 	nearlyFull := t.Journal.Len() > partition.MaxRecords/4*3 || t.Journal.Size() > partition.MaxJournal/4*3
-	if len(changes) > 0 && nearlyFull {
+	tooSlow := h.level() >= workLevel && len(changes)*h.unlockSteps(t) > state.MaxWork // each lists what it unlocks
+	if len(changes) > 0 && nearlyFull || tooSlow {
 		return nil, errMoveTooLarge(t)
 	}
 	return changes, nil

@@ -8,17 +8,20 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // rulesOnly is a game without commands.
 type rulesOnly struct{ Hunt }
 
-func (rulesOnly) LastRewind() fsm.Rewind                               { return fsm.Rewind{} }
-func (rulesOnly) Deleted(fsm.TeamID) bool                              { return false }
-func (rulesOnly) Memory() (used, budget int64)                         { return 0, 0 }
-func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return nil, nil }
-func (rulesOnly) State() []byte                                        { return nil }
-func (rulesOnly) Verify(Hunt) error                                    { return nil }
+func (rulesOnly) LastRewind() fsm.Rewind       { return fsm.Rewind{} }
+func (rulesOnly) Deleted(fsm.TeamID) bool      { return false }
+func (rulesOnly) Memory() (used, budget int64) { return 0, 0 }
+func (rulesOnly) Install(fsm.Time, feature.Level, uint64, []byte) (*fsm.Error, error) {
+	return nil, nil
+}
+func (rulesOnly) State() []byte     { return nil }
+func (rulesOnly) Verify(Hunt) error { return nil }
 
 func newRulesOnly([]byte) (Hunt, error) { return rulesOnly{}, nil }
 

@@ -1,6 +1,9 @@
 package partition
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/feature"
+)
 
 // Game creates the state of one incarnation of a hunt. state is nil for a new
 // hunt, and the result of [Hunt.State] when a snapshot is restored; it must not
@@ -15,12 +18,16 @@ type Game func(state []byte) (Hunt, error)
 // means that this release cannot interpret its input; it stops the replica.
 type Hunt interface {
 	// Install replaces the rules with a later version. Restore calls it once,
-	// before any call of Fold.
-	Install(now fsm.Time, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
+	// before any call of Fold. level is the partition's feature level, or 0 in that call.
+	Install(now fsm.Time, level feature.Level, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
 
 	// Execute handles a command whose idempotency key is new. It changes the team's
 	// journal through tx, which it must not retain.
 	Execute(now fsm.Time, c *Command, tx *Tx) (res Result, fatal error)
+
+	// MaxSteps estimates the worst case of Execute in the unit of Result.Steps, given the team's journal, which may be
+	// empty. It takes constant time, changes nothing and affects no result.
+	MaxSteps(c *Command, j *Journal) int
 
 	// Replay returns the result of a retry: a command whose kind and idempotency key are those of rec.
 	Replay(c *Command, rec Record) (res Result, fatal error)

@@ -267,7 +267,7 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 	previousTime := h.now
 	previousRewind := h.state.LastRewind().Number
 	h.advance(m.stamp)
-	if rejected, fatal = h.state.Install(h.now, c.Version, in.Rules); rejected != nil || fatal != nil {
+	if rejected, fatal = h.state.Install(h.now, m.level, c.Version, in.Rules); rejected != nil || fatal != nil {
 		return rejected, fatal
 	}
 	h.version = c.Version
@@ -449,6 +449,24 @@ func (m *Machine) flushActs() {
 		m.audit.Add(*run.act, run.count, run.last, m.level)
 	}
 	m.acts = actRun{}
+}
+
+// MaxSteps estimates the worst case of applying c now, in the unit of Result.Steps. It takes constant time. For an
+// installation, whose rules it does not decode, it returns math.MaxInt.
+func (m *Machine) MaxSteps(c *Command) int {
+	if c.Kind == KindInstallHunt {
+		return math.MaxInt
+	}
+	h, loaded := m.hunts.Get(c.Hunt)
+	if !loaded || h.state == nil || !c.ForTeam() {
+		return 0
+	}
+
+	j, exists := h.teams[c.Team]
+	if !exists {
+		j = new(Journal)
+	}
+	return h.state.MaxSteps(c, j)
 }
 
 // Audit returns a page of the partition's audit log.

@@ -23,7 +23,7 @@ type echo struct{ rules []byte }
 
 func newEcho([]byte) (Hunt, error) { return &echo{}, nil }
 
-func (e *echo) Install(_ fsm.Time, _ uint64, rules []byte) (*fsm.Error, error) {
+func (e *echo) Install(_ fsm.Time, _ feature.Level, _ uint64, rules []byte) (*fsm.Error, error) {
 	if len(rules) == 0 {
 		return fsm.Errorf(fsm.Invalid, "no rules"), nil
 	}
@@ -42,6 +42,7 @@ func (*echo) Replay(_ *Command, rec Record) (Result, error) { return Result{Body
 func (*echo) Fold(fsm.Time, fsm.TeamID, *Journal) error     { return nil }
 func (*echo) Forget(fsm.TeamID)                             {}
 func (e *echo) Split(func(fsm.TeamID) bool) Hunt            { return &echo{e.rules} }
+func (*echo) MaxSteps(*Command, *Journal) int               { return 0 }
 func (*echo) LookupKeys() []uint64                          { return []uint64{7, 3} }
 func (*echo) Deleted(fsm.TeamID) bool                       { return false }
 func (*echo) Memory() (used, budget int64)                  { return 0, 0 }

@@ -257,7 +257,7 @@ func (h *hunt) restoreState(g Game, state []byte) (err error) {
 	if h.state, err = g(state); err != nil {
 		return err
 	}
-	rejected, err := h.state.Install(h.now, h.version, h.rules)
+	rejected, err := h.state.Install(h.now, 0, h.version, h.rules)
 	switch {
 	case err != nil:
 		return err

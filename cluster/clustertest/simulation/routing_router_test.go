@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -82,6 +83,19 @@ func TestRetryDoesNotOverwrite(t *testing.T) {
 		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.State != "paused" {
 			t.Errorf("the hunt that was paused last is %+v, %v", got, err)
 		}
+
+		propose := func(cmd controller.Command) func(context.Context, *Node) error {
+			return func(ctx context.Context, n *Node) error {
+				_, err := n.Meta.Propose(ctx, cmd)
+				return err
+			}
+		}
+		s.lostThen(rpc.ControllerGroup,
+			propose(&controller.SetBudget{Hunt: h, Bytes: 2 << 20}),
+			propose(&controller.SetBudget{Hunt: h, Bytes: 3 << 20}))
+		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.Budget != 3<<20 {
+			t.Errorf("the hunt whose budget was raised last is %+v, %v", got, err)
+		}
 	})
 }
 
@@ -114,8 +128,8 @@ func TestRetryAfterConcurrentUpdate(t *testing.T) {
 	})
 }
 
-// lostThen runs lost on a node whose responses from the group's leader are delayed for two
-// seconds, and meanwhile runs then on the third node.
+// lostThen runs lost on a node whose responses from the group's leader are delayed until its attempt has
+// timed out, and meanwhile runs then on the third node.
 func (s *sim) lostThen(group uint32, lost, then func(context.Context, *Node) error) {
 	s.t.Helper()
 	time.Sleep(20 * time.Second) // an earlier delay may have moved the leadership
@@ -134,7 +148,7 @@ func (s *sim) lostThen(group uint32, lost, then func(context.Context, *Node) err
 	if err := then(s.t.Context(), s.nodes[other].node); err != nil && fsm.KindOf(err) != fsm.OutcomeUnknown {
 		s.t.Error(err)
 	}
-	time.Sleep(2 * time.Second)
+	time.Sleep(rpc.AttemptTimeout)
 	s.net.repair()
 	all.Wait()
 }

@@ -50,6 +50,11 @@ type Catalog struct {
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
+	// tooLarge holds the latest maxTooLarge rejections of installations. Its type is an interface like that of lowBudgets.
+	tooLarge interface {
+		Get(installation) (*fsm.Error, bool)
+		Add(installation, *fsm.Error) (evicted bool)
+	}
 	// lowBudgets holds the warnings that were logged. Its type is an interface for the reason given in package ordered.
 	lowBudgets interface {
 		ContainsOrAdd(lowBudget, struct{}) (found, evicted bool)
@@ -72,6 +77,7 @@ func New(e engine.Engine, log *slog.Logger, memory cache.Memory, spread bool) *C
 		spread: spread,
 	}
 	c.lowBudgets, _ = lru.New[lowBudget, struct{}](maxLowBudgets) // the size is valid
+	c.tooLarge, _ = lru.New[installation, *fsm.Error](maxTooLarge)
 	return c
 }
 

@@ -216,11 +216,36 @@ func (c *Catalog) prepare(
 	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
 		return nil, salt, err
 	}
+	if previous != nil && game.RaisesRankingCost(compiled, previous.Compile(rules.Open)) {
+		if err := c.checkRankingCost(ctx, doc.ID, *compiled, len(stored)); err != nil {
+			return nil, salt, err
+		}
+	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
 	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
 		err = c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory)
 	}
 	return stored, salt, err
+}
+
+// checkRankingCost applies game.CheckRankingCost to each partition of a hunt. size is that of the new document.
+func (c *Catalog) checkRankingCost(ctx context.Context, id fsm.HuntID, next rules.Hunt, size int) error {
+	entry, _ := c.meta.State().Hunt(id)
+	scope := view.Scope{Hunt: fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}}
+	partitions, _, err := call.ReadAll(ctx, c.engine, scope, engine.Stale, view.GetStats{})
+	if err != nil {
+		return err
+	}
+
+	next.Budget = partitionsBudget(&entry, size+winnersMemory(&next))
+	teams := 0
+	for _, stats := range partitions {
+		teams = max(teams, stats.Registered)
+	}
+	if err := game.CheckRankingCost(&next, teams); err != nil {
+		return err
+	}
+	return nil
 }
 
 // historyTimeout bounds the wait of ruleHistory.

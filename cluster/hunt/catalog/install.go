@@ -71,11 +71,30 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 		return nil
 	}
 
+	// A version that is too large for the partition stays so until the hunt is edited. Proposing it again for each
+	// guess would hold up the partition's other hunts.
+	attempt := installation{r.ID(), h.Incarnation, h.Version}
+	if rejection, known := c.tooLarge.Get(attempt); known {
+		return rejection
+	}
 	res, err := r.Propose(ctx, h.installCommand())
+	if res.Err != nil && res.Err.Kind == fsm.TooLarge {
+		c.tooLarge.Add(attempt, res.Err)
+	}
 	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
 		return res.Err
 	}
 	return err
+}
+
+// maxTooLarge limits the rejected installations that a node remembers. One that it forgets is proposed again.
+const maxTooLarge = 1024
+
+// installation identifies a version of a hunt in a partition.
+type installation struct {
+	partition fsm.PartitionID
+	hunt      fsm.Incarnation
+	version   uint64
 }
 
 // isInstalled reports whether the replica has a later version of a hunt, or this one and its layout.

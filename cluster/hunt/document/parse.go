@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 )
 
@@ -171,12 +172,12 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 }
 
 // Stored returns the form in which a valid document is stored. It rejects a document whose rules
-// are too large to install or whose stored form would not parse. Any default that it chooses is
-// written into d and the stored form, so all readers see the same hunt.
+// are too large to install or too slow to evaluate, or whose stored form would not parse. Any default that it chooses
+// is written into d and the stored form, so all readers see the same hunt.
 //
 // before is the document being replaced, or nil.
 func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
-	if err := d.checkStorable(); err != nil {
+	if err := d.checkStorable(before); err != nil {
 		return nil, err
 	}
 	d.ChooseRanking(before)
@@ -199,10 +200,18 @@ func (d *Document) ChooseRanking(before *Document) {
 }
 
 // checkStorable applies the checks of Stored that do not depend on the stored form.
-func (d *Document) checkStorable() error {
+func (d *Document) checkStorable(before *Document) error {
 	if err := d.requireUploaded(); err != nil {
 		return err
 	}
-	_, err := d.Rules(rules.Open)
-	return err
+	compiled, err := d.Rules(rules.Open)
+	if err != nil {
+		return err
+	}
+
+	var previous *rules.Hunt
+	if before != nil {
+		previous = before.Compile(rules.Open)
+	}
+	return game.CheckUnlockCost(compiled, previous)
 }

@@ -2,6 +2,7 @@ package standings
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"cairn/cluster/engine"
@@ -141,8 +142,21 @@ func progressRows(
 		q.Teams = append(q.Teams, key.Team)
 	}
 	lists, oldest, err := call.ReadAll(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
-
 	rows = map[fsm.TeamID]*view.TeamProgress{}
+
+	// Under expensive unlock conditions, a partition evaluates only a few teams in one query.
+	if err != nil && fsm.KindOf(err) == fsm.TooLarge && len(keys) > 1 {
+		for half := range slices.Chunk(keys, (len(keys)+1)/2) {
+			part, age, err := progressRows(ctx, e, h, half, now, c)
+			if err != nil {
+				return nil, age, err
+			}
+			maps.Copy(rows, part)
+			oldest = max(oldest, age)
+		}
+		return rows, oldest, nil
+	}
+
 	for _, list := range lists {
 		for i := range list {
 			rows[list[i].Team.ID] = &list[i]

@@ -59,7 +59,8 @@ func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partitio
 //
 // Preparing a command, such as matching a guess, depends on the version of its hunt. If that changes before the
 // command is applied, the state machine rejects it as Stale, and execute prepares it again. Unless maxLookup is
-// 0, it limits the wait for the controller in each preparation, and the total wait of those retries.
+// 0, it limits the wait for the controller in each preparation, the wait of expensive commands, and the total wait of
+// those retries.
 //
 // A command for an unloaded hunt is rejected as Stale too, and repeated once execute has loaded the hunt.
 func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
@@ -126,14 +127,14 @@ func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Dur
 		return
 	}
 
-	first, slow := r.start(ctx, ps, withoutWaiting)
+	first, slow := r.start(ctx, ps, withoutWaiting, maxLookup)
 	if len(slow) > 0 {
 		lookup, cancel := limit(ctx, maxLookup)
 		defer cancel()
 		second, _ := r.start(ctx, slow, engine.Preparation{
 			Lookup:  lookup,
 			Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) }),
-		})
+		}, maxLookup)
 		second.wait()
 	}
 	first.wait()
@@ -142,12 +143,19 @@ func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Dur
 // queued is a slice of proposals in the replica's queue.
 type queued struct {
 	proposals []*proposal
+	prepared  []*partition.Command // of each proposal
 	future    *raftgroup.Future
+	expensive *sync.WaitGroup // of the calls of commitExpensive for the rest of the batch; nil if there are none
 }
 
-// start prepares commands and queues them together. It also returns those for which Prepare has failed.
-func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Preparation) (q queued, failed []*proposal) {
-	ready := make([]*partition.Command, 0, len(ps))
+// start prepares commands and queues them. It also returns those for which Prepare has failed. maxWait is that of
+// commitExpensive.
+func (r *Replica) start(
+	ctx context.Context, ps []*proposal, prep engine.Preparation, maxWait time.Duration,
+) (q queued, failed []*proposal) {
+	q.proposals = make([]*proposal, 0, len(ps))
+	q.prepared = make([]*partition.Command, 0, len(ps))
+	expensive := map[string][]expensiveCommand{} // by tenant
 	for _, p := range ps {
 		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
 		// A command that Prepare has replaced was created on this node, which must therefore check its level.
@@ -157,31 +165,54 @@ func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Prepara
 
 		p.res = partition.Result{}
 		p.err = err
-		if err == nil {
-			ready = append(ready, cmd)
-		} else {
+		if err != nil {
 			failed = append(failed, p)
+			continue
+		}
+
+		var steps int
+		r.View(func(m *partition.Machine) { steps = m.MaxSteps(cmd) })
+		if steps <= cheapSteps {
+			q.add(p, cmd)
+		} else {
+			tenant := r.meta.State().Tenant(cmd.Hunt)
+			expensive[tenant] = append(expensive[tenant], expensiveCommand{p, cmd, int64(min(steps, MaxEntrySteps))})
 		}
 	}
 
-	// The results will be matched to q.proposals by position, so the failed ones must be left out.
-	q.proposals = ps
-	if len(failed) > 0 {
-		q.proposals = slices.DeleteFunc(slices.Clone(ps), func(p *proposal) bool { return p.err != nil })
-	}
-	if len(ready) == 0 {
-		return queued{}, failed
-	}
-
-	var err error
-	if q.future, err = r.queue.Start(ctx, ready); err != nil {
-		failAll(q.proposals, err)
-		return queued{}, failed
+	q.start(ctx, r.queue)
+	if len(expensive) > 0 {
+		q.expensive = new(sync.WaitGroup)
+		for tenant, cmds := range expensive {
+			q.expensive.Go(func() { r.commitExpensive(ctx, tenant, cmds, maxWait) })
+		}
 	}
 	return q, failed
 }
 
-func (q queued) wait() {
+func (q *queued) add(p *proposal, prepared *partition.Command) {
+	q.proposals = append(q.proposals, p)
+	q.prepared = append(q.prepared, prepared)
+}
+
+// start queues the prepared commands together.
+func (q *queued) start(ctx context.Context, queue *raftgroup.Queue) {
+	if len(q.prepared) == 0 {
+		return
+	}
+	future, err := queue.Start(ctx, q.prepared)
+	if err != nil {
+		failAll(q.proposals, err)
+		return
+	}
+	q.future = future
+}
+
+// wait returns when every proposal has its outcome.
+func (q *queued) wait() {
+	if q.expensive != nil {
+		defer q.expensive.Wait()
+	}
 	if q.future == nil {
 		return
 	}

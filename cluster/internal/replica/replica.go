@@ -39,6 +39,8 @@ type Replica struct {
 	loader loader
 	loads  *atomic.Uint64 // see Set.HuntLoads
 
+	queuedSteps tenantSemaphores // see commitExpensive
+
 	files  StateFiles
 	log    *slog.Logger
 	meta   *meta.Group

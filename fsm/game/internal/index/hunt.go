@@ -4,6 +4,7 @@ package index
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"strings"
 
@@ -106,8 +107,14 @@ func New() Hunt {
 	}
 }
 
-// SetRules installs a version of the rules, and scores every team under it.
+// SetRules is ReplaceRules for a hunt that has no rules yet. It keeps all past revisions.
 func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm.Error {
+	return h.ReplaceRules(now, version, compiled, math.MaxInt)
+}
+
+// ReplaceRules installs a version of the rules, and scores every team under it. It drops the oldest revisions until the
+// others take at most pastSteps for one team.
+func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, pastSteps int) *fsm.Error {
 	added, rejected := h.NewClues(compiled)
 	if rejected != nil {
 		return rejected
@@ -133,6 +140,7 @@ func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm
 	h.Rules = compiled
 	h.IndexRules()
 	h.InstallGates(before.Rules, now)
+	h.LimitRevisions(pastSteps)
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
 	h.rescoreFrom(&before)
 	h.rebuildPending()

@@ -20,7 +20,7 @@ import (
 // The costs are a walk over a clue's past gates while it is locked, and a limit on their number. A division's rounds
 // are not part of a gate, so changing them can lock a clue again.
 
-// Limits of the replaced gates that a hunt retains. Beyond either, the oldest
+// Limits of the replaced gates that a hunt retains; LimitRevisions enforces a third. Beyond any of them, the oldest
 // revisions are dropped, and a clue that a team had only through them is locked again.
 const (
 	MaxRevisions     = 1_000

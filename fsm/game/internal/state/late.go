@@ -57,6 +57,12 @@ func (t *Team) SetLateDecision(seq uint32, d LateDecision) {
 // Deadline returns when t's play ends or has ended, without a grace period, or never. If the team has unlocked the
 // clue by now, the clue's closing counts too. The clue may be empty or unknown.
 func (h *Ruleset) Deadline(t *Team, clue fsm.ClueID, now fsm.Time) fsm.Time {
+	return (&Unlocks{H: h, T: t}).deadline(clue, now)
+}
+
+func (u *Unlocks) deadline(clue fsm.ClueID, now fsm.Time) fsm.Time {
+	h := u.H
+	t := u.T
 	deadline := cmp.Or(h.end(), fsm.Never)
 	if h.Rules.Clock.LatePer == 0 {
 		deadline = min(deadline, h.limitAt(t))
@@ -64,20 +70,20 @@ func (h *Ruleset) Deadline(t *Team, clue fsm.ClueID, now fsm.Time) fsm.Time {
 	if h.FinishedPlay(t) {
 		deadline = min(deadline, h.finishTime(&t.Clues))
 	}
-	if i, ok := h.Index[clue]; ok && h.UnlockedAt(t, i) <= now {
+	if i, ok := h.Index[clue]; ok && u.At(i) <= now {
 		deadline = min(deadline, cmp.Or(h.Rules.Clues[i].Closes, fsm.Never))
 	}
 	return deadline
 }
 
-// TookLateHint reports whether t had taken a hint of a clue by a time, and after the deadline, when hints are free. An
-// empty clue stands for any.
-func (h *Ruleset) TookLateHint(t *Team, clue fsm.ClueID, by fsm.Time) bool {
-	CountSteps(len(t.Charges))
-	deadline := h.Deadline(t, clue, by)
-	return slices.ContainsFunc(t.Charges, func(c Charge) bool {
-		isHint := c.Kind == ChargeHint && (clue == "" || h.ClueID(c.Clue) == clue)
-		return isHint && deadline <= c.playTime(t) && c.At <= by
+// TookLateHint reports whether the team had taken a hint of a clue by a time, and after the deadline, when hints are
+// free. An empty clue stands for any.
+func (u *Unlocks) TookLateHint(clue fsm.ClueID, by fsm.Time) bool {
+	CountSteps(len(u.T.Charges))
+	deadline := u.deadline(clue, by)
+	return slices.ContainsFunc(u.T.Charges, func(c Charge) bool {
+		isHint := c.Kind == ChargeHint && (clue == "" || u.H.ClueID(c.Clue) == clue)
+		return isHint && deadline <= c.playTime(u.T) && c.At <= by
 	})
 }
 

@@ -54,19 +54,19 @@ func (u *Unlocks) releasedAt(clue uint16) fsm.Time {
 	return at
 }
 
-// ExportedRelease returns the unlock that an archive must state for a solve of t, or 0 if the installed rules give it.
+// ExportedRelease returns the unlock that an archive must state for a solve, or 0 if the installed rules give it.
 // An archive has only the last version of the hunt, so a copy could not derive an unlock by an earlier gate.
-func (h *Ruleset) ExportedRelease(t *Team, clue uint32) fsm.Time {
-	if at, imported := t.importedReleases()[clue]; imported {
+func (u *Unlocks) ExportedRelease(clue uint32) fsm.Time {
+	if at, imported := u.T.importedReleases()[clue]; imported {
 		return at
 	}
-	p := t.Progress(clue)
-	if !h.RanksReleaseTime || len(h.Durable.Revisions) == 0 || !p.Solved {
+	p := u.T.Progress(clue)
+	if !u.H.RanksReleaseTime || len(u.H.Durable.Revisions) == 0 || !p.Solved {
 		return 0
 	}
 
 	const beforeAnyStart = 1 // such a clue counts from the team's start
-	if at := (&Unlocks{H: h, T: t}).releasedAt(uint16(clue)); at <= p.SolvedAt {
+	if at := u.releasedAt(uint16(clue)); at <= p.SolvedAt {
 		return max(at, beforeAnyStart)
 	}
 	return beforeAnyStart

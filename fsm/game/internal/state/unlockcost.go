@@ -1,6 +1,9 @@
 package state
 
 import (
+	"slices"
+
+	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
 
@@ -21,6 +24,31 @@ type UnlockCost struct {
 	Anchored   int // steps of the conditions that depend on the time of an unlock
 	Routes     int // steps
 	Scorings   int // the number of revisions with a MinScore condition, each of which values the team's play again
+}
+
+// UnlockCostOf returns the cost of valid rules, without past revisions.
+func UnlockCostOf(r *rules.Hunt) UnlockCost {
+	h := Ruleset{Rules: r, Numbers: make([]uint32, len(r.Clues))}
+	h.Durable.Dict = make([]fsm.ClueID, len(r.Clues))
+	for i := range h.Numbers {
+		h.Numbers[i] = uint32(i)
+	}
+	return h.IndexGates(nil, h.CompileGates()).Cost
+}
+
+// CurrentCost returns the part of Cost that the installed rules cause.
+func (x *gateIndex) CurrentCost() UnlockCost { return x.costs[len(x.costs)-1] }
+
+// LimitRevisions drops the oldest past revisions until the others cost at most the given steps.
+func (h *Ruleset) LimitRevisions(steps int) {
+	past := h.Durable.Revisions
+	for i := range slices.Backward(past) {
+		if steps -= h.Gates.costs[i].Steps(); steps < 0 {
+			h.Durable.Revisions = append([]revision(nil), past[i+1:]...) // nil if empty, as after a restore
+			h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current)
+			return
+		}
+	}
 }
 
 // Steps returns the cost for a team with an ordinary history.

@@ -1,0 +1,140 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// A partition applies one log entry at a time, so a slow entry holds up all of its hunts. The limits in this file
+// bound an entry's work, in the steps of core_steps.go. They never use a clock, because all replicas must agree.
+//
+//	work                           limit               enforced
+//	one team's unlocks             MaxUnlockSteps      when a hunt is saved
+//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions
+//	scoring all teams again        the storage budget  by every command that stores something
+//	the release times of all       rankingLimit        when a hunt is saved or installed, and when a team registers
+//	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
+//
+// A hunt from before workLevel may exceed them. It stays playable and editable, but cannot become more expensive.
+const (
+	MaxUnlockSteps     = 50_000
+	MaxPastUnlockSteps = 150_000
+
+	// MaxRankingSteps is the rankingLimit of a hunt with a small budget.
+	MaxRankingSteps    = 2_000_000
+	budgetBytesPerStep = 16
+
+	workLevel feature.Level = 4
+)
+
+// CheckUnlockCost returns TooLarge if evaluating the unlocks of valid rules for one team can take more than
+// MaxUnlockSteps, and more than under the previous rules, which may be nil. The message names the largest cause.
+func CheckUnlockCost(next, previous *rules.Hunt) error {
+	cost := state.UnlockCostOf(next)
+	if cost.Steps() <= MaxUnlockSteps || previous != nil && cost.Steps() <= state.UnlockCostOf(previous).Steps() {
+		return nil
+	}
+
+	if cost.Anchored > cost.Conditions {
+		return fsm.Errorf(fsm.TooLarge, "checking which clues a team has unlocked would take %d steps, and at most %d "+
+			"are allowed; use since_unlock in fewer conditions, or count from the start or from a solve",
+			cost.Steps(), MaxUnlockSteps)
+	}
+	return fsm.Errorf(fsm.TooLarge, "checking which clues a team has unlocked would take %d steps, and at most %d "+
+		"are allowed; shorten the longest unlock conditions, or give clues the same one by putting them in a round",
+		cost.Steps(), MaxUnlockSteps)
+}
+
+// rankingLimit returns the steps that the unlocks of all teams in one partition may take together, if the hunt ranks
+// by release time. Each new version of such a hunt evaluates them all. The limit grows with the hunt's budget, so that
+// an admin can allow a large event.
+func rankingLimit(budget int64) int { return int(max(MaxRankingSteps, budget/budgetBytesPerStep)) }
+
+// rankingSteps returns what each team counts toward the rankingLimit.
+func rankingSteps(r *rules.Hunt) int {
+	if !r.Ranks(rules.ByReleaseTime) {
+		return 0
+	}
+	return state.UnlockCostOf(r).Steps()
+}
+
+// RaisesRankingCost reports whether an edit needs CheckRankingCost.
+func RaisesRankingCost(next, previous *rules.Hunt) bool {
+	return rankingSteps(next) > rankingSteps(previous)
+}
+
+// CheckRankingCost returns TooLarge unless a partition can rank this many teams under the rules.
+func CheckRankingCost(r *rules.Hunt, teams int) *fsm.Error {
+	if teams*rankingSteps(r) <= rankingLimit(r.Budget) {
+		return nil
+	}
+	return fsm.Errorf(fsm.TooLarge, "the hunt has too many teams to rank them by release_time under these unlock "+
+		"conditions; simplify the conditions, rank by solve_time, or ask an admin to raise the storage budget")
+}
+
+// checkInstallation repeats the check that an edit has passed when it was saved, because teams may have registered
+// since. A rejection blocks the hunt until it is edited again, so it allows for twice as many teams.
+func (h *hunt) checkInstallation(next *rules.Hunt) *fsm.Error {
+	if err := CheckRankingCost(next, h.Teams.Len()/2); err != nil && RaisesRankingCost(next, h.Rules) {
+		return err
+	}
+	return nil
+}
+
+// pastUnlockLimit returns the steps that the past revisions may take for one team, once next is installed.
+func (h *hunt) pastUnlockLimit(next *rules.Hunt) int {
+	if !next.Ranks(rules.ByReleaseTime) {
+		return MaxPastUnlockSteps
+	}
+	// A revision with a condition on the score values all play again, so a long history counts as several teams.
+	teams := max(h.Teams.Len(), int(h.teamsMemory/largeTeam), 1)
+	return min(MaxPastUnlockSteps, rankingLimit(next.Budget)/teams)
+}
+
+// checkRoomToRank returns BudgetExceeded if another team would exceed the rankingLimit, under the installed rules or
+// under the past ones.
+func (h *hunt) checkRoomToRank() *fsm.Error {
+	if !h.RanksReleaseTime || h.level() < workLevel {
+		return nil
+	}
+	current := h.Gates.CurrentCost().Steps()
+	past := h.Gates.Cost.Steps() - current
+	if (h.Teams.Len()+1)*max(current, past) <= rankingLimit(h.Rules.Budget) {
+		return nil
+	}
+	return fsm.Errorf(fsm.BudgetExceeded, "the hunt cannot rank more teams by release_time; an organizer can rank by "+
+		"solve_time instead, or an admin can raise the storage budget")
+}
+
+// MaxSteps implements partition.Hunt.
+func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
+	t, _ := j.Derived.(*state.Team)
+	steps := 0
+	unlocks := 0
+	if t != nil {
+		// A solve evaluates the unlocks before and after itself, and once more for the ranking.
+		unlocks = h.unlockSteps(t)
+		steps = 3*unlocks + scoreSteps(t) + j.Len()/marksPerStep
+	}
+	if kind, err := commandByNumber(c.Kind); err != nil || kind.player {
+		return steps
+	}
+
+	// Staff can bring records, have a journal rewritten and folded again, or have the team's solves replayed.
+	const bodyByteSteps = 4
+	steps += bodyByteSteps * len(c.Body)
+	if t != nil {
+		steps += 2*entrySteps*j.Len() + unlocks*t.Clues.Len()
+	}
+	return steps
+}
+
+// countingUnlocks returns a shallow copy of h that adds the work of its unlocks to steps. It must only be read.
+func (h *hunt) countingUnlocks(steps *int) *hunt {
+	counting := *h
+	counting.UnlockSteps = steps
+	return &counting
+}
