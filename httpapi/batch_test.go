@@ -628,11 +628,11 @@ func TestBatchLimit(t *testing.T) {
 // TestBatchMemory: only a few large batches are buffered at a time, and small ones are served meanwhile.
 func TestBatchMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t)
+		s := newServer(t, func(c *httpapi.Config) { c.Memory = 512 << 20 })
 		s.withMaze(t)
 		release := make(chan struct{})
 		s.cluster.Before = func(context.Context, *game.Submit) error { <-release; return nil }
-		large := batchLine("k", "red", "gate", "x") + strings.Repeat("\n", 1<<20)
+		large := batchLine("k", "red", "gate", "x") + strings.Repeat(" ", 4<<20)
 		status := func(body string) int {
 			w := httptest.NewRecorder()
 			postBatch(s, w, strings.NewReader(body), len(body), "")
@@ -641,8 +641,8 @@ func TestBatchMemory(t *testing.T) {
 		var held sync.WaitGroup
 		for range 8 {
 			held.Go(func() { status(large) })
+			synctest.Wait()
 		}
-		synctest.Wait()
 		if status(large) != 503 || status("\n") != 200 {
 			t.Error("beside 8 large batches, want a ninth rejected and a small one served")
 		}

@@ -42,7 +42,7 @@ func photoHunt(id string) string {
 	return `{"id":"` + id + `","public":true,"registration":"open","clues":[{"id":"a","answers":[{"kind":"photo"}]}]}`
 }
 
-func newSharedNode(t *testing.T, connections int) *sharedNode {
+func newSharedNode(t *testing.T, connections int, edits ...func(*httpapi.Config)) *sharedNode {
 	conns := pipeline.NewConns(prometheus.NewRegistry(), connections)
 	s := newServer(t, func(c *httpapi.Config) {
 		c.MaxEventStreams = connections * 3 / 4
@@ -50,6 +50,9 @@ func newSharedNode(t *testing.T, connections int) *sharedNode {
 		c.HijackedClosed = conns.Closed
 		c.Limits.Proxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 		c.Pages = fstest.MapFS{"assets/large.js": {Data: []byte(unbuffered)}}
+		for _, edit := range edits {
+			edit(c)
+		}
 	})
 	ts := httptest.NewUnstartedServer(s)
 	conns.Bound(ts.Config)
@@ -173,14 +176,14 @@ func TestIdleRequestsAreDisplaced(t *testing.T) {
 	}{
 		{"PUT /v1/hunts/loud", 8, "PUT /v1/hunts/quiet", photoHunt("quiet"), 200},
 		{"POST /v1/hunts:try", 8, "PUT /v1/hunts/loud", photoHunt("loud"), 200},
-		{"POST /v1/hunts/loud/media", 16, "POST /v1/hunts/quiet/media", "a file", 201},
+		{"POST /v1/hunts/loud/media", 64, "POST /v1/hunts/quiet/media", "a file", 201},
 		{"POST /v1/archives", 4, "GET /v1/hunts/quiet/export", "", 200},
 		{"POST /v1/imports", 2, "POST /v1/imports", withheld, 100},
-		{"POST /v1/hunts/loud/teams:batch", 64, "POST /v1/hunts/quiet/teams:batch", `{"name":"T"}`, 200},
+		{"POST /v1/hunts/loud/teams:batch", 90, "POST /v1/hunts/quiet/teams:batch", `{"name":"T"}`, 200},
 		{"POST /v1/hunts/loud/state", 90, "GET /v1/cluster", "", 200},
 	} {
 		t.Run(tt.idle, func(t *testing.T) {
-			n := newSharedNode(t, 100)
+			n := newSharedNode(t, 100, func(c *httpapi.Config) { c.Memory = 512 << 20 })
 			var idle []wire
 			for range tt.size {
 				idle = append(idle, n.expect(100, school, apitest.Organizer, tt.idle, withheld))
@@ -190,6 +193,27 @@ func TestIdleRequestsAreDisplaced(t *testing.T) {
 				t.Errorf("the oldest idle request got status %d", got)
 			}
 			n.expectEnd(idle[0])
+		})
+	}
+}
+
+// TestSlowBodiesHoldNoSlots checks that requests whose bodies do not arrive leave room for a request of the same token,
+// which could not displace them.
+func TestSlowBodiesHoldNoSlots(t *testing.T) {
+	for _, tt := range []struct {
+		request, body string
+		want          int
+	}{
+		{"POST /v1/hunts/loud/media", "a file", 201},
+		{"POST /v1/hunts/loud/teams:batch", `{"name":"T"}`, 200},
+		{"POST /v1/hunts/loud/teams", `{"name":"T"}`, 201},
+	} {
+		t.Run(tt.request, func(t *testing.T) {
+			n := newSharedNode(t, 200, func(c *httpapi.Config) { c.Limits.Staff = 500 }) // which has 50 turns
+			for range 80 {
+				n.expect(100, school, apitest.Organizer, tt.request, withheld)
+			}
+			n.expect(tt.want, school, apitest.Organizer, tt.request, tt.body)
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"io"
 	"reflect"
 	"slices"
@@ -104,7 +105,17 @@ func bindBatch[Params, In, Out, Line any](
 		if err != nil {
 			return err
 		}
-		return pipeline.ServeBatch(c.Call, lines, c.stillValid())
+
+		// The body can take hours, during which the request must not keep a version of the hunt in memory.
+		c.session.Unload()
+		reload := func(ctx context.Context) error {
+			h, err := c.game.Catalog.Load(ctx, c.session.Ref())
+			if err == nil {
+				c.session.SetHunt(h)
+			}
+			return err
+		}
+		return pipeline.ServeBatch(c.Call, lines, reload, c.stillValid())
 	})
 }
 

@@ -56,8 +56,8 @@ type Config struct {
 	// connection limit; see pipeline.Conns. Like the next three, it is the size of an admission.Pool.
 	// The default is MaxEventStreams plus the requests that the admission scheduler can run and queue.
 	MaxRequests int
-	// MaxStreams bounds the batches in progress. Another one waits for up to DefaultTimeout and
-	// then fails with Overloaded. Default 64.
+	// MaxStreams bounds the batches that are running. Another one waits for up to DefaultTimeout and
+	// then fails with Overloaded. Default: 32 for each GiB of Memory.
 	MaxStreams int
 	// MaxEventStreams bounds the open event streams. It must be below MaxRequests. Default 12,288.
 	MaxEventStreams int
@@ -105,8 +105,9 @@ func (c Config) WithDefaults() Config {
 	}
 
 	c.Version = cmp.Or(c.Version, "dev")
-	c.Memory = cmp.Or(c.Memory, 2<<30)
-	c.MaxStreams = cmp.Or(c.MaxStreams, 64)
+	c.Memory = cmp.Or(c.Memory, admission.BaseMemory)
+	batchMemory := admission.Memory(c.Memory).Scale(admission.RunningBatchBytes)
+	c.MaxStreams = cmp.Or(c.MaxStreams, batchMemory/pipeline.BatchBytes)
 	c.MaxEventStreams = cmp.Or(c.MaxEventStreams, 12_288)
 	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxEventStreams+admission.MaxLimit+admission.MaxQueued)
 	c.MaxUploads = cmp.Or(c.MaxUploads, 8)

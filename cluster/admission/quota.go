@@ -66,6 +66,13 @@ func (q *Quota) AwaitTurn(ctx context.Context) bool {
 	turns := q.turns
 	q.mu.Unlock()
 
+	// A request whose body has used up its time must fail as too slow, and not at random as one of too many.
+	select {
+	case turns <- struct{}{}:
+		return true
+	default:
+	}
+
 	select {
 	case turns <- struct{}{}:
 		return true

@@ -228,7 +228,7 @@ type Hooks interface {
 // Preparation lets commands that were forwarded in one batch share their waits,
 // so that a slow command does not delay the others.
 type Preparation struct {
-	// Lookup bounds calls to Metadata.ReadIndex.
+	// Lookup bounds calls to Metadata.ReadIndex, and the wait for a lease to compile a hunt.
 	Lookup context.Context
 	// Barrier blocks until the replica has applied every acknowledged command.
 	// Prepare must return its error unchanged.

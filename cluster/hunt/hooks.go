@@ -170,7 +170,7 @@ func (k *hooks) Rules(ref fsm.HuntRef) []byte {
 		return nil
 	}
 
-	h, err := k.catalog.Compile(st, entry)
+	h, err := k.catalog.Compile(context.Background(), st, entry)
 	if err != nil {
 		return nil
 	}

@@ -4,13 +4,13 @@ import (
 	"log/slog"
 	"net/netip"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/aggregate"
-	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
@@ -77,7 +77,7 @@ func New(e engine.Engine, conf Config) *Service {
 	}
 
 	s := &Service{meta: e.Metadata()}
-	s.Catalog = catalog.New(e, conf.Logger, cache.Memory(conf.Memory), conf.SpreadHunts)
+	s.Catalog = catalog.New(e, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
 
 	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)

@@ -117,6 +117,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 // TestStrangerPaysForCompiling opens hunts on a node that has never compiled them.
 func TestStrangerPaysForCompiling(t *testing.T) {
 	first, e := newTestService()
+	e.Finalize()
 	h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
@@ -138,6 +139,41 @@ func TestStrangerPaysForCompiling(t *testing.T) {
 	judge := &access.Principal{Role: access.RoleJudge, Hunt: h.Ref()}
 	if cold, warm := charge(s, judge), charge(s, judge); cold != warm {
 		t.Errorf("the hunt's judge pays %v and then %v", cold, warm)
+	}
+}
+
+func TestStrangerCompilesOnlyVisibleHunts(t *testing.T) {
+	for _, tt := range []struct {
+		settings string
+		level    permission.Level
+		visible  bool
+	}{
+		{`"public":false`, permission.Read, false},
+		{`"public":false`, permission.Preview, false},
+		{`"public":true`, permission.Read, true},
+		{`"public":true,"state":"draft"`, permission.Preview, false},
+		{`"registration":"open"`, permission.Read, false},
+		{`"registration":"open"`, permission.Preview, true},
+		{`"registration":"visitors"`, permission.Preview, true},
+	} {
+		for _, hasListing := range []bool{false, true} {
+			first, e := newTestService()
+			if hasListing {
+				e.Finalize()
+			}
+			source := `{"id":"h",` + tt.settings + `,"clues":[{"id":"a","answers":["yes"]}]}`
+			h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(source))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			s := New(e, Config{})
+			_, err = s.Access.Authorize(t.Context(), access.Request{Level: tt.level, Hunt: "h"})
+			compiled := s.Catalog.Cached(h.Ref()) != nil
+			if (err == nil) != tt.visible || compiled != tt.visible {
+				t.Errorf("%+v, listing %t: error %v, compiled %t", tt, hasListing, err, compiled)
+			}
+		}
 	}
 }
 

@@ -306,7 +306,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
 
 	f.IntVar(&cfg.Connections, "connections", DefaultConnections,
-		"at most `N` client connections; also limited by the open file limit")
+		"at most `N` client connections; also limited by memory and the open file limit")
 	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0,
 		"keep serving for this long after SIGTERM, with /readyz failing")
 	f.Var((*prefixes)(&cfg.WebhookNetworks),

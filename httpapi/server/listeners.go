@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"syscall"
+
+	"cairn/cluster/admission"
 )
 
 // listen opens a TCP port. what names its purpose in the error.
@@ -24,8 +26,12 @@ func explainListen(err error) error {
 	return err
 }
 
-// connectionLimit caps the configured limit at three quarters of the open file limit.
+// connectionLimit caps the configured limit at three quarters of the open file limit, and at what fits into the
+// node's memory.
 func connectionLimit(configured int) int {
+	if memory := availableMemory(); memory > 0 {
+		configured = min(configured, int(memory/admission.ConnectionBytes))
+	}
 	return max(1, int(min(uint64(configured), openFileLimit()/4*3)))
 }
 

@@ -192,6 +192,17 @@ func (s *Session) CheckToken(ctx context.Context, c engine.Consistency) error {
 // AuthorizeReader implements permission.Read and Preview. A team's token is checked only for a
 // private hunt, because a public one could be read without it.
 func (s *Session) AuthorizeReader(ctx context.Context) error {
+	// A stranger must not make the node compile a hunt only to be rejected.
+	if s.hunt == nil && !s.req.Who.Can(permission.Read, s.ref.ID, "") {
+		hidden, err := s.authorizer.catalog.Hides(ctx, s.ref.ID, s.req.Level == permission.Preview)
+		if err != nil {
+			return err
+		}
+		if hidden {
+			return HiddenHunt(s.ref.ID)
+		}
+	}
+
 	if err := s.Load(ctx); err != nil {
 		return err
 	}

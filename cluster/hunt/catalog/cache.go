@@ -9,20 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/singleflight"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-)
-
-// Limits of the caches, in bytes; see cache.Memory.Scale. An evicted hunt is compiled again on its next use.
-const (
-	maxSummaryBytes    = 16 << 20
-	maxCachedHuntBytes = 128 << 20
 )
 
 // unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
@@ -42,15 +34,15 @@ const quotasPerCore = 4
 // huntCache holds the newest compiled version of recently used hunts. Every
 // submission needs one, and compiling takes milliseconds.
 type huntCache struct {
-	cipher    *atrest.Cipher
-	lru       cache.LRU[fsm.Incarnation, *Hunt]
-	compiling singleflight.Group // after an edit, all players need the new version at once
+	cipher *atrest.Cipher
+	lru    cache.LRU[fsm.Incarnation, *Hunt]
+	leases *leases
 
 	// Listing the catalog needs only summaries. They are cached separately, so that
 	// a list does not evict the hunts that are being played.
-	summaries cache.LRU[[32]byte, *Summary] // by document hash
-	parsing   chan struct{}                 // semaphore: documents are large, so lists parse one at a time
-	public    *publicIndex
+	summaries  cache.LRU[[32]byte, *Summary]             // by document hash
+	visibility cache.LRU[[32]byte, *document.Visibility] // by document hash; see Catalog.Hides
+	public     *publicIndex
 
 	compiled sync.Map               // of compilation, by fsm.Incarnation; it outlasts an eviction
 	tenants  *admission.RateLimiter // see tenantQuota
@@ -63,78 +55,108 @@ type compilation struct {
 	at      time.Time
 }
 
-func newHuntCache(cipher *atrest.Cipher, memory cache.Memory) *huntCache {
+func newHuntCache(cipher *atrest.Cipher, memory admission.Memory) *huntCache {
 	// Every value has a size, so the caches need no limit on their number.
 	const unlimited = math.MaxInt
-	huntBytes := memory.Scale(maxCachedHuntBytes)
-	if memory > 0 { // on a small node, this cache alone could otherwise fill the memory
-		huntBytes = int(min(int64(huntBytes), int64(memory)/4))
-	}
-	hunts := cache.NewLRU[fsm.Incarnation](unlimited, huntBytes, (*Hunt).Memory)
+	hunts := cache.NewLRU[fsm.Incarnation](unlimited, memory.Scale(admission.CompiledHuntBytes), (*Hunt).Memory)
+	visibilitySize := func(*document.Visibility) int { return visibilityOverhead }
 	summarySize := func(s *Summary) int { return summaryOverhead + s.memory }
 
 	return &huntCache{
-		cipher:    cipher,
-		lru:       hunts.SharedBy((*Hunt).Tenant),
-		summaries: cache.NewLRU[[32]byte](unlimited, memory.Scale(maxSummaryBytes), summarySize),
-		parsing:   make(chan struct{}, 1),
-		public:    newPublicIndex(),
+		cipher:     cipher,
+		lru:        hunts.SharedBy((*Hunt).Tenant),
+		leases:     newLeases(memory),
+		summaries:  cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.SummaryBytes), summarySize),
+		visibility: cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.VisibilityBytes), visibilitySize),
+		public:     newPublicIndex(),
 
 		tenants: admission.NewRateLimiter(tenantQuota, tenantWindow),
 		node:    admission.NewRateLimiter(tenantQuota*quotasPerCore*runtime.GOMAXPROCS(0), tenantWindow),
 	}
 }
 
-// summaryOverhead is the bytes of a cached summary beyond its texts.
-const summaryOverhead = 1 << 10
+// The bytes of an entry of a cache, beyond its texts.
+const (
+	summaryOverhead    = 1 << 10
+	visibilityOverhead = 256
+)
 
 // Memory returns the node's memory, by which the game's services size their caches.
-func (c *Catalog) Memory() cache.Memory { return c.memory }
+func (c *Catalog) Memory() admission.Memory { return c.memory }
 
 // LastOverflow returns when the node last lacked the memory for the compiled hunts in play. It is zero if it never did.
 func (c *Catalog) LastOverflow() time.Time { return c.cache.lru.LastOverflow() }
 
-// Compile returns the compiled hunt for an entry of st.
-func (c *Catalog) Compile(st *controller.State, entry controller.Hunt) (*Hunt, error) {
-	return c.cache.compile(entry, func() ([]byte, error) { return c.cache.document(st, entry) })
+// Compile returns the compiled hunt for an entry of st. If that is not cached, it waits for a lease, and returns
+// Unavailable if ctx ends first.
+func (c *Catalog) Compile(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	return c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compileStored(st, entry) })
 }
 
-// compile returns the compiled hunt for an entry, and calls document only on a cache miss.
-func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, error)) (*Hunt, error) {
-	if h := c.cached(entry); h != nil {
-		return h, nil
+// compileCommitted is Compile for the result of a change that has been committed, and its document.
+func (c *Catalog) compileCommitted(ctx context.Context, entry controller.Hunt, raw []byte) (*Hunt, error) {
+	h, err := c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compile(entry, raw) })
+	return h, afterCommit(err)
+}
+
+// afterCommit replaces errNoLease, which says that the request was not applied.
+func afterCommit(err error) error {
+	if errors.Is(err, errNoLease) {
+		return errUnconfirmed
 	}
+	return err
+}
 
-	flight := fmt.Sprint(entry.Incarnation, entry.Version, entry.Layout.Small)
-	v, err, _ := c.compiling.Do(flight, func() (any, error) {
-		if h := c.cached(entry); h != nil { // another call has just finished
-			return h, nil
-		}
+// replacedDocument returns the document that an edit replaces. It is nil if this node cannot read the document, which
+// must not prevent its replacement.
+func (c *Catalog) replacedDocument(
+	ctx context.Context, st *controller.State, entry controller.Hunt,
+) (*document.Document, error) {
+	h, err := c.Compile(ctx, st, entry)
+	switch {
+	case err == nil:
+		return h.Document, nil
+	case errors.Is(err, errNoLease):
+		return nil, err
+	}
+	return nil, nil
+}
 
-		raw, err := document()
-		if err != nil {
-			return nil, err
-		}
-		h, err := compile(entry, raw)
-		if err != nil {
-			return nil, err
-		}
-		c.put(h)
+// load returns the cached hunt for an entry, or else calls compile with a lease.
+func (c *huntCache) load(ctx context.Context, entry controller.Hunt, compile func() (*Hunt, error)) (*Hunt, error) {
+	return load(ctx, c.leases, entry.Tenant(), func() *Hunt { return c.cached(entry) }, compile)
+}
 
-		// The first compilation of a version is paid for by the request that has made the version. A later one follows
-		// an eviction, and is charged to the tenant.
-		if c.wasCompiled(entry) {
-			c.tenants.Quota(entry.Tenant()).Spend(h.work)
-			c.node.Quota("").Spend(h.work)
-		}
-		c.compiled.Store(entry.Incarnation, compilation{entry.Version, time.Now()})
-		return h, nil
-	})
+// compileStored is compile for a document in the catalog.
+func (c *huntCache) compileStored(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	raw, err := c.document(st, entry)
 	if err != nil {
-		// Not %w: a stored document that fails to parse is this node's fault, not the client's.
-		return nil, fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
+		return nil, errUnreadable(entry, err)
 	}
-	return v.(*Hunt), nil
+	return c.compile(entry, raw)
+}
+
+// compile compiles a hunt and caches it. It requires a lease.
+func (c *huntCache) compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+	h, err := compile(entry, raw)
+	if err != nil {
+		return nil, errUnreadable(entry, err)
+	}
+	c.put(h)
+
+	// The first compilation of a version is paid for by the request that has made the version. A later one follows
+	// an eviction, and is charged to the tenant.
+	if c.wasCompiled(entry) {
+		c.tenants.Quota(entry.Tenant()).Spend(h.work)
+		c.node.Quota("").Spend(h.work)
+	}
+	c.compiled.Store(entry.Incarnation, compilation{entry.Version, time.Now()})
+	return h, nil
+}
+
+// errUnreadable does not wrap err: a stored document that fails to parse is this node's fault, not the client's.
+func errUnreadable(entry controller.Hunt, err error) error {
+	return fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
 }
 
 // wasCompiled reports whether this node has recently compiled the entry's version.
@@ -205,23 +227,21 @@ func (c *huntCache) expire(st *controller.State) {
 
 // Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
 func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
-	if s, ok := c.cache.summaries.Get(entry.Hash); ok {
-		return s, nil
+	cached := func() *Summary {
+		if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+			return s
+		}
+		if h := c.cache.cached(entry); h != nil {
+			return h.Summary
+		}
+		return nil
 	}
-	if h := c.cache.cached(entry); h != nil {
-		return h.Summary, nil
-	}
+	read := func() (*Summary, error) { return c.readSummary(ctx, st, entry) }
+	return load(ctx, c.cache.leases, entry.Tenant(), cached, read)
+}
 
-	select {
-	case c.cache.parsing <- struct{}{}:
-		defer func() { <-c.cache.parsing }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	if s, ok := c.cache.summaries.Get(entry.Hash); ok { // another call has parsed it meanwhile
-		return s, nil
-	}
-
+// readSummary parses a hunt's summary and caches it. It requires a lease.
+func (c *Catalog) readSummary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
 	raw, err := c.cache.document(st, entry)
 	if err != nil {
 		return nil, err

@@ -25,9 +25,9 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // Catalog reads and changes the hunts in the controller's catalog.
@@ -41,7 +41,7 @@ type Catalog struct {
 	cipher *atrest.Cipher
 	log    *slog.Logger
 	cache  *huntCache
-	memory cache.Memory
+	memory admission.Memory
 	spread bool // see controller.CreateHunt
 
 	pressure       atomic.Int32                 // a Pressure
@@ -65,7 +65,7 @@ type Catalog struct {
 const maxLowBudgets = 10_000
 
 // New returns the catalog of a node. If spread is set, the hunts that it creates are never small.
-func New(e engine.Engine, log *slog.Logger, memory cache.Memory, spread bool) *Catalog {
+func New(e engine.Engine, log *slog.Logger, memory admission.Memory, spread bool) *Catalog {
 	cipher := e.Keyring().Cipher()
 	c := &Catalog{
 		engine: e,
@@ -97,7 +97,8 @@ func (c *Catalog) Fresh(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 }
 
 // Load returns the version of a hunt that this node's catalog has. An incarnation of 0 matches any. It is Overloaded
-// if the hunt must be compiled again and its tenant has used up tenantQuota.
+// if the hunt must be compiled again and its tenant has used up tenantQuota, and Unavailable if ctx ends during the
+// wait for a lease.
 func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	for synced := false; ; synced = true {
 		st := c.meta.State()
@@ -109,7 +110,7 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 			if err := c.cache.admit(ctx, entry); err != nil {
 				return nil, err
 			}
-			return c.Compile(st, entry)
+			return c.compileCurrent(ctx, st, entry)
 		}
 
 		// The hunt may be newer than this node's catalog, which therefore catches up once. That is pointless if the id
@@ -123,24 +124,24 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	}
 }
 
-// ChargeStranger must be called before a hunt is loaded for a caller who has no token of it. If the hunt is not in use
-// on this node, it compiles it at the caller's expense. A walk through the ids of old hunts would otherwise be free.
-// The hunt's own teams and staff do not pay, because a large hunt would use up their rate limit.
-func (c *Catalog) ChargeStranger(ctx context.Context, id fsm.HuntID) {
-	st := c.meta.State()
-	entry, exists := st.Hunt(id)
-	if !exists || c.cache.inUse(entry.Incarnation) {
-		return
+// compileCurrent is Compile for a caller that accepts a later version, and is subject to huntCache.admit.
+func (c *Catalog) compileCurrent(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	// The hunt may be edited during the wait for a lease. The cache keeps only the newest version, so each waiting
+	// caller would compile the old version again.
+	cached := func() *Hunt {
+		now := c.meta.State()
+		if current, exists := now.HuntByIncarnation(entry.Incarnation); exists {
+			st, entry = now, current
+		}
+		return c.cache.cached(entry)
 	}
 
-	compiles := false // of concurrent callers, only one does
-	h, err := c.cache.compile(entry, func() ([]byte, error) {
-		compiles = true
-		return c.cache.document(st, entry)
+	return load(ctx, c.cache.leases, entry.Tenant(), cached, func() (*Hunt, error) {
+		if err := c.cache.admit(ctx, entry); err != nil { // earlier callers may have used up the quota
+			return nil, err
+		}
+		return c.cache.compileStored(st, entry)
 	})
-	if err == nil && compiles {
-		admission.Spend(ctx, h.work)
-	}
 }
 
 // LoadVersion is like Load, but waits for the given version or a later one.

@@ -13,9 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/hunttest"
-	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -31,7 +31,10 @@ func CacheContents(c *Catalog) ([]*Summary, []*Hunt) {
 	return c.cache.summaries.Values(), c.cache.lru.Values()
 }
 
-func BlockParsing(c *Catalog) { c.cache.parsing <- struct{}{} }
+// BlockParsing takes all leases.
+func BlockParsing(c *Catalog) {
+	c.cache.leases.pool.Acquire(context.Background(), admission.Claim{Units: minLeases})
+}
 
 var Upload = (*Catalog).upload
 
@@ -115,14 +118,14 @@ func TestConcurrentRequestsCompileOnce(t *testing.T) {
 
 func TestCacheFollowsMemory(t *testing.T) {
 	for _, tt := range []struct {
-		memory     cache.Memory
+		memory     admission.Memory
 		size, want int
 	}{
 		{0, 64 << 10, 2048},
-		{cache.BaseMemory / 4, 16 << 20, 8},
-		{cache.BaseMemory / 16, 16 << 20, 2},
-		{cache.BaseMemory * 3 / 2, 16 << 20, 12},
-		{0, maxCachedHuntBytes + 1, 1},
+		{admission.BaseMemory / 2, 16 << 20, 4},
+		{admission.BaseMemory / 16, 16 << 20, 2},
+		{admission.BaseMemory * 3 / 2, 16 << 20, 12},
+		{0, admission.CompiledHuntBytes + 1, 1},
 	} {
 		c := newHuntCache(nil, tt.memory)
 		for i := range uint64(4 * tt.want) {
@@ -186,16 +189,24 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 		runtime.ReadMemStats(&s)
 		return int(s.HeapAlloc)
 	}
-	for format, count := range map[string]int{`"%d"`: 200, `{"kind":"regex","value":"%d[a-z]{50}"}`: 5} {
-		var answers, clues []string
+	list := func(format string, count int) string {
+		var elements []string
 		for i := range count {
-			answers = append(answers, fmt.Sprintf(format, i))
+			elements = append(elements, fmt.Sprintf(format, i))
 		}
-		for i := range 100 {
-			clues = append(clues, fmt.Sprintf(`{"id":"c%d","answers":[%s]}`, i, strings.Join(answers, ",")))
-		}
+		return "[" + strings.Join(elements, ",") + "]"
+	}
+
+	for name, fields := range map[string]string{
+		"short answers":     `"answers":` + list(`"%d"`, 200),
+		"repetitions":       `"answers":` + list(`{"kind":"regex","value":"%d[a-z]{50}"}`, 5),
+		"character classes": `"answers":` + list(`{"kind":"regex","value":"%d\\pL{5}"}`, 1),
+		"meta":              `"answers":["a"],"meta":` + list(`%d`, 500),
+		"prose":             `"answers":["a"],"prompt":"` + strings.Repeat("Left, right. ", 300) + `"`,
+	} {
 		c := NewForTest(hunttest.NewBareEngine())
-		h, _, err := c.Create(t.Context(), audit.Act{}, []byte(`{"id":"h","clues":[`+strings.Join(clues, ",")+`]}`))
+		source := `{"id":"h","clues":` + list(`{"id":"c%d",`+fields+`}`, 100) + `}`
+		h, _, err := c.Create(t.Context(), audit.Act{}, []byte(source))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,8 +216,8 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Maintain(t.Context())
-		if freed := before - heap(); freed > counted || freed < counted/4 {
-			t.Errorf("%s: deleting the hunt freed %d bytes, and the cache counted %d", format, freed, counted)
+		if freed := before - heap(); freed > counted || freed < counted/2 {
+			t.Errorf("%s: deleting the hunt freed %d bytes, and the cache counted %d", name, freed, counted)
 		}
 		runtime.KeepAlive(c)
 	}

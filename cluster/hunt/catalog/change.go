@@ -122,7 +122,7 @@ func (c *Catalog) create(
 		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
 		return h, false, err
 	}
-	h, err = c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	h, err = c.compileCommitted(ctx, *res.Hunt, stored)
 	return h, res.Created, err
 }
 
@@ -169,7 +169,7 @@ func (c *Catalog) Put(
 		return nil, err
 	}
 
-	h, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	h, err := c.compileCommitted(ctx, *res.Hunt, stored)
 	if err != nil {
 		return nil, err
 	}
@@ -192,8 +192,8 @@ func (c *Catalog) prepare(
 	st := c.meta.State()
 	if entry, exists := st.Hunt(doc.ID); exists {
 		salt = entry.Salt
-		if h, err := c.Compile(st, entry); err == nil { // an unreadable document can still be replaced
-			previous = h.Document
+		if previous, err = c.replacedDocument(ctx, st, entry); err != nil {
+			return nil, salt, err
 		}
 	} else {
 		rand.Read(salt[:])
@@ -282,7 +282,7 @@ func (c *Catalog) SetFreeze(ctx context.Context, act audit.Act, h *Hunt, f contr
 	if err != nil {
 		return nil, err
 	}
-	changed, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return h.JSON, nil })
+	changed, err := c.compileCommitted(ctx, *res.Hunt, h.JSON)
 	if err != nil {
 		return nil, err
 	}
@@ -305,14 +305,18 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 	if err != nil {
 		return nil, err
 	}
-	h, err := c.Compile(c.meta.State(), *res.Hunt)
+	h, err := c.Compile(ctx, c.meta.State(), *res.Hunt)
 	if err != nil { // the document has been replaced in the meantime
 		if h, err = c.Load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation}); err != nil {
-			return nil, err
+			return nil, afterCommit(err)
 		}
 	}
 	return c.Publish(ctx, h)
 }
+
+var errUnconfirmed = fsm.Errorf(fsm.OutcomeUnknown,
+	"the change is committed, but not every partition confirmed it in time; "+
+		"it completes in the background, and repeating the request waits for it")
 
 // Publish waits until the hunt's partitions have installed at least h's version; each
 // leader supplies the rules, in PrepareInstall. It returns h even if a later
@@ -321,8 +325,7 @@ func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
 	c.chargeVersion(ctx, h)
 	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
 	if call.Unconfirmed(err) {
-		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
-			"it completes in the background, and repeating the request waits for it")
+		err = errUnconfirmed
 	}
 	if err != nil {
 		return nil, err

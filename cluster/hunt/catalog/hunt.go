@@ -1,10 +1,8 @@
 package catalog
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"cairn/cluster/admission"
@@ -39,7 +37,7 @@ type Hunt struct {
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
 
-// Memory estimates the size of h in bytes.
+// Memory returns the size of h in bytes.
 func (h *Hunt) Memory() int { return h.memory }
 
 // Work estimates the work of parsing and compiling h again.
@@ -153,7 +151,6 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		rules.Prizes = nil
 	}
 
-	instructions := doc.RegexSize()
 	h := &Hunt{
 		Hunt:     entry,
 		JSON:     raw,
@@ -162,22 +159,23 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
 		Matcher:  document.NewMatcher(doc),
 		Rules:    rules.Encode(),
-		memory:   compiledMemory(doc, raw, instructions),
-		work:     document.ReadWork(raw) + document.RegexWork(instructions),
+		work:     document.ReadWork(raw) + document.RegexWork(doc.RegexSize()),
 	}
+	h.memory = compiledMemory(h)
 	h.variants = newVariants(doc.Languages, h, h.translate)
 	return h, nil
 }
 
-// compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
-func compiledMemory(doc *document.Document, raw []byte, instructions int) int {
-	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
-	values := min(bytes.Count(raw, []byte(",")), document.MaxValues)
-	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues) + perInstruction*instructions + variantsMemory(doc)
+// compiledMemory returns the bytes that h holds, and an allowance for the indexes and translations that it derives on
+// first use. h must not be shared yet.
+func compiledMemory(h *Hunt) int {
+	const perHunt, perIndexEntry = 2048, 256
+	doc := h.Document
+	entries := len(doc.Clues) + len(doc.Stations)
 	for i := range doc.Clues {
-		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {
-			n += perAnswer * (1 + len(a.Translations))
-		}
+		entries += len(doc.Clues[i].Files)
 	}
-	return n
+
+	derived := perIndexEntry*entries + variantsMemory(doc)
+	return perHunt + heapSize(h.JSON, doc, h.Matcher, h.Rules) + h.Summary.memory + derived
 }

@@ -178,7 +178,7 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
-		h, err := c.Compile(st, entry)
+		h, err := c.Compile(ctx, st, entry)
 		if err == nil {
 			err = c.Install(ctx, r, h)
 		}

@@ -189,5 +189,5 @@ func (c *Catalog) readPublic(st *controller.State, entry controller.Hunt) bool {
 		c.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
 		return false
 	}
-	return document.IsStoredPublic(raw)
+	return document.StoredVisibility(raw).Public
 }

@@ -39,7 +39,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 			next.ID, entry.Version, version)
 	}
 
-	h, err := c.Compile(st, entry)
+	h, err := c.Compile(ctx, st, entry)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -11,7 +12,11 @@ import (
 
 // BeginRestore stores a backup's entry with its document, as controller.RestoreHunt describes.
 func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry controller.Hunt, doc []byte) (*Hunt, error) {
-	if _, err := compile(entry, doc); err != nil {
+	uncached := func() *Hunt { return nil }
+	_, err := load(ctx, c.cache.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, doc) })
+	if errors.Is(err, errNoLease) {
+		return nil, err
+	} else if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
 	}
 
@@ -36,5 +41,6 @@ func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry control
 	if err != nil {
 		return nil, err
 	}
-	return c.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
+	h, err := c.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
+	return h, afterCommit(err)
 }

@@ -11,8 +11,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// codeByteWork is for decrypting, inflating and searching a byte of another run's document.
-const codeByteWork admission.Work = 40 * time.Nanosecond
+// searchByteWork is for decrypting, inflating and searching a byte of a stored document.
+const searchByteWork admission.Work = 40 * time.Nanosecond
 
 // checkSeriesCodes returns Invalid if replacing a version's document by next adds a voucher code that another run of
 // the series has. A code that was issued cannot leave its document (see fencePrizes), so no ledger needs to be read.
@@ -30,9 +30,9 @@ func (c *Catalog) checkSeriesCodes(
 
 	// Runs may already share codes, from before level 3 or after a restore. They must remain editable, so only the
 	// codes that this edit adds are compared. Most edits add none, and read no other run.
-	var before *document.Document
-	if h, err := c.Compile(st, entry); err == nil { // an unreadable document can still be replaced
-		before = h.Document
+	before, err := c.replacedDocument(ctx, st, entry)
+	if err != nil {
+		return otherRuns, err
 	}
 	added := next.PrizeCodesAddedSince(before)
 	if len(added) == 0 {
@@ -67,6 +67,6 @@ func (c *Catalog) prizeCodes(ctx context.Context, st *controller.State, run cont
 	if err != nil {
 		return nil, fmt.Errorf("read the codes of another run: %v", err) // not %w: it is not the client's fault
 	}
-	admission.Spend(ctx, codeByteWork*admission.Work(len(raw)))
+	admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
 	return document.StoredPrizeCodes(raw)
 }

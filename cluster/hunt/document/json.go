@@ -19,15 +19,21 @@ func LooksLikeJSON(data []byte) bool {
 	return isObject && (len(rest) == 0 || rest[0] == '"' || rest[0] == '}')
 }
 
-// readJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
+func readJSON(_ context.Context, data []byte) (*node, *Problem) { return buildJSON(data, false) }
+
+// readStoredJSON is readJSON for a stored document. It keeps the meta of each clue as text, which it becomes anyway. As
+// a tree, a list of digits would take fifty times as much memory.
+func readStoredJSON(_ context.Context, data []byte) (*node, *Problem) { return buildJSON(data, true) }
+
+// buildJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
 // precise errors and does not detect trailing data.
-func readJSON(_ context.Context, data []byte) (*node, *Problem) {
+func buildJSON(data []byte, stored bool) (*node, *Problem) {
 	var whole json.RawMessage
 	if err := json.Unmarshal(data, &whole); err != nil {
 		return nil, jsonProblem(data, err)
 	}
 
-	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), line: 1}
+	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), line: 1, stored: stored}
 	b.dec.UseNumber()
 	var root node
 	if p := b.value(&root, 1); p != nil {
@@ -56,6 +62,9 @@ type jsonBuilder struct {
 	off    int // offset up to which lines are counted
 	line   int
 	values int
+
+	stored  bool   // see readStoredJSON
+	section string // the field of the root that is being read
 }
 
 // value reads one value into n.
@@ -108,6 +117,15 @@ func (b *jsonBuilder) elements(n *node, depth int) *Problem {
 				return p
 			}
 			n.keys = append(n.keys, key.text)
+
+			const rootDepth, clueDepth = 1, 3
+			if depth == rootDepth {
+				b.section = key.text
+			}
+			if b.stored && b.section == "clues" && depth == clueDepth && key.text == "meta" {
+				n.elems = append(n.elems, b.verbatim())
+				continue
+			}
 		}
 		n.elems = append(n.elems, node{})
 		if p := b.value(&n.elems[len(n.elems)-1], depth+1); p != nil {
@@ -118,6 +136,16 @@ func (b *jsonBuilder) elements(n *node, depth int) *Problem {
 		return &Problem{Detail: "is not JSON: " + err.Error(), Line: b.line}
 	}
 	return nil
+}
+
+// verbatim reads one value as a literal, like the result of writeMeta.
+func (b *jsonBuilder) verbatim() node {
+	var text json.RawMessage
+	_ = b.dec.Decode(&text) // the syntax has been checked
+	if string(text) == "null" {
+		return node{}
+	}
+	return numberOf(string(text))
 }
 
 // checkTreeSize rejects a tree that is too large or too deep to traverse.

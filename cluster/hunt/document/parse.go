@@ -46,7 +46,7 @@ func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
 //
 // The error is Internal, because the request that needs the document is not at fault.
 func ParseStored(data []byte) (*Document, error) {
-	d, err := parse(context.Background(), data, readJSON, true)
+	d, err := parse(context.Background(), data, readStoredJSON, true)
 	if err != nil {
 		// Wrapping would keep the kind Invalid, and show the problems, which quote answers, to the client.
 		return nil, errors.New("parse the stored hunt: " + err.Error())
@@ -54,12 +54,20 @@ func ParseStored(data []byte) (*Document, error) {
 	return d, nil
 }
 
-// IsStoredPublic returns the field Public of a result of [Document.Stored], in a fraction of the time of parsing it.
-func IsStoredPublic(data []byte) bool {
-	var settings struct {
-		Public bool `json:"public"`
+// Visibility has the settings of a Document that decide what a caller without a token may see.
+type Visibility struct {
+	Public       bool         `json:"public"`
+	Registration Registration `json:"registration"`
+}
+
+// StoredVisibility returns the settings of a result of [Document.Stored], in a fraction of the time and memory of
+// parsing it. A malformed document is private.
+func StoredVisibility(data []byte) Visibility {
+	var v Visibility
+	if json.Unmarshal(data, &v) != nil {
+		return Visibility{}
 	}
-	return json.Unmarshal(data, &settings) == nil && settings.Public
+	return v
 }
 
 // ReadWork estimates the work of parsing and compiling a result of [Document.Stored].

@@ -31,10 +31,11 @@ func (r Registration) FeatureLevel() feature.Level {
 	}
 }
 
-// OpenRegistration reports whether players can create teams, with a name or as visitors.
-func (d *Document) OpenRegistration() bool {
-	return d.Registration == RegistrationOpen || d.HasVisitors()
-}
+// IsOpen reports whether players can create teams, with a name or as visitors.
+func (r Registration) IsOpen() bool { return r == RegistrationOpen || r == RegistrationVisitors }
+
+// OpenRegistration reports whether the hunt's Registration is open.
+func (d *Document) OpenRegistration() bool { return d.Registration.IsOpen() }
 
 // HasVisitors reports whether the hunt is a self-guided trail.
 func (d *Document) HasVisitors() bool { return d.Registration == RegistrationVisitors }

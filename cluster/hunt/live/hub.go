@@ -58,7 +58,7 @@ func NewHub(
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
-		versions: newVersions(catalog.Memory().Scale(maxVersionBytes)),
+		versions: newVersions(catalog.Memory().Scale(admission.StreamedHuntBytes)),
 		hunts:    map[fsm.HuntRef]*watchedHunt{},
 	}
 	h.sub = e.Subscribe(0, h.dispatch)
@@ -81,9 +81,8 @@ func (s *subscriber) Ready() <-chan struct{} { return s.mailbox.ready }
 
 // followHunt binds the session to this node's current version of the hunt. It returns NotFound if the hunt has been
 // deleted, or an edit has hidden it from the caller. For a hunt in the trash, see access.Session.InTrash.
-func (s *subscriber) followHunt() error {
-	st := s.hub.meta.State()
-	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
+func (s *subscriber) followHunt(ctx context.Context) error {
+	entry, ok := s.hub.meta.State().HuntByIncarnation(s.session.Ref().Incarnation)
 	switch {
 	case !ok:
 		return catalog.Deleted(s.session.Ref().ID)
@@ -93,7 +92,7 @@ func (s *subscriber) followHunt() error {
 		return nil
 	}
 
-	h, err := s.hub.catalog.Compile(st, entry)
+	h, err := s.hub.catalog.Load(ctx, s.session.Ref())
 	if err != nil {
 		return err
 	}

@@ -194,7 +194,7 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	}
 
 	// The session moves to the hunt's latest version first, so that pollState notices an edit.
-	if err := s.followHunt(); err != nil {
+	if err := s.followHunt(ctx); err != nil {
 		return err
 	}
 	if err := s.pollState(ctx, &d, sink); err != nil {

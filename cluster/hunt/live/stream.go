@@ -235,7 +235,7 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		s.reset = false
 		sink.Reset()
 	}
-	if err := s.pollHunt(sink); err != nil {
+	if err := s.pollHunt(ctx, sink); err != nil {
 		return err
 	}
 
@@ -282,8 +282,8 @@ func (s *Stream) pollBoard(sink Sink) {
 }
 
 // pollHunt reports an edit of the hunt, and the beginning or end of a freeze.
-func (s *Stream) pollHunt(sink Sink) error {
-	if err := s.followHunt(); err != nil {
+func (s *Stream) pollHunt(ctx context.Context, sink Sink) error {
+	if err := s.followHunt(ctx); err != nil {
 		return err
 	}
 	h := s.session.Hunt()

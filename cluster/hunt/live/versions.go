@@ -10,9 +10,6 @@ import (
 	"cairn/fsm"
 )
 
-// maxVersionBytes bounds the compiled hunts that streams keep in memory; see cache.Memory.Scale.
-const maxVersionBytes = 256 << 20
-
 // versions reserves the memory of the compiled hunts that streams refer to. Streams of one version share it. But a
 // stream that waits for its client or its quota keeps its version after an edit, so each could keep another one.
 // When the pool is full, the streams of the largest holder's oldest version end.

@@ -12,7 +12,7 @@ import (
 // TestOldVersionsAreDisplaced has a stream for each version of a hunt, as if none of them could catch up.
 func TestOldVersionsAreDisplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hub := &Hub{versions: newVersions(maxVersionBytes)}
+		hub := &Hub{versions: newVersions(admission.StreamedHuntBytes)}
 		hub.versions.pool = admission.NewPool(admission.PoolConfig{Size: 3}) // a hunt without memory counts as 1
 
 		ended := map[uint64]int{}

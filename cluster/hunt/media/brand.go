@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/cache"
@@ -32,11 +33,8 @@ func (s *Service) FindBrand(ctx context.Context, session *access.Session, key st
 	return nil, access.HiddenHunt(session.Ref().ID)
 }
 
-// Limits of the cache of icons. An evicted icon is drawn again.
-const (
-	maxIcons     = 1024
-	maxIconBytes = 16 << 20
-)
+// maxIcons bounds the cache of icons. An evicted icon is drawn again.
+const maxIcons = 1024
 
 type iconKey struct {
 	hash catalog.MediaHash
@@ -48,9 +46,10 @@ type iconCache struct {
 	drawing chan struct{} // semaphore: a decoded picture is large, so a node draws one at a time
 }
 
-func newIconCache() iconCache {
+func newIconCache(memory admission.Memory) iconCache {
+	size := func(png []byte) int { return len(png) }
 	return iconCache{
-		lru:     cache.NewLRU[iconKey](maxIcons, maxIconBytes, func(png []byte) int { return len(png) }),
+		lru:     cache.NewLRU[iconKey](memory.Scale(maxIcons), memory.Scale(admission.IconBytes), size),
 		drawing: make(chan struct{}, 1),
 	}
 }

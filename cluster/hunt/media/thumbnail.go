@@ -17,8 +17,7 @@ import (
 
 // Limits of thumbnails.
 const (
-	maxThumbnails     = 4096 // in a node's cache
-	maxThumbnailBytes = 32 << 20
+	maxThumbnails = 4096 // in a node's cache
 
 	// thumbnailPeriod is the longest time for which a thumbnail stays in memory, also after its photo is erased.
 	thumbnailPeriod = 15 * time.Minute
@@ -36,10 +35,11 @@ type thumbnailCache struct {
 	drawing chan struct{} // semaphore: a node draws one at a time, so they take at most one core
 }
 
-func newThumbnailCache() thumbnailCache {
+func newThumbnailCache(memory admission.Memory) thumbnailCache {
 	size := func(jpeg []byte) int { return cap(jpeg) }
+	maxBytes := memory.Scale(admission.ThumbnailBytes)
 	return thumbnailCache{
-		lru:     cache.NewLRU[thumbnailKey](maxThumbnails, maxThumbnailBytes, size),
+		lru:     cache.NewLRU[thumbnailKey](memory.Scale(maxThumbnails), maxBytes, size),
 		drawing: make(chan struct{}, 1),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -92,6 +93,9 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	}
 
 	u.Picture = u.Picture || u.Clean && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType))
+	if u.Picture && mediaType == picture.SVG {
+		body = &drawingReader{ctx: ctx, r: body}
+	}
 	if u.Picture && picture.IsMovie(mediaType) {
 		r, err := s.receiveRecording(body, mediaType)
 		if errors.Is(err, picture.ErrMalformed) {
@@ -155,6 +159,21 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 		return 0, l.exceeded
 	}
 	return n, err
+}
+
+// drawingReader reserves the memory for cleaning an SVG file, as its bytes arrive. Other files are cleaned as a stream.
+type drawingReader struct {
+	ctx  context.Context
+	r    io.Reader
+	read int
+}
+
+func (d *drawingReader) Read(p []byte) (int, error) {
+	const copies = 6 // that picture.Clean holds at most
+
+	n, err := d.r.Read(p)
+	d.read += n
+	return n, cmp.Or(admission.Reserve(d.ctx, copies*min(d.read, picture.MaxSVG)), err)
 }
 
 var errFileTooLarge = fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20)

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -17,14 +18,6 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-)
-
-// Sizes of a node's caches. They are separate, so that contents do not evict the keys of codes, which cost far more
-// CPU time per byte.
-const (
-	maxKeyBytes      = 16 << 20
-	maxIndexBytes    = 16 << 20
-	maxContentsBytes = 128 << 20
 )
 
 // Service serves packs. It is safe for concurrent use.
@@ -54,14 +47,17 @@ func New(
 ) *Service {
 	cpus := runtime.GOMAXPROCS(0)
 	s := &Service{
-		engine:    e,
-		catalog:   catalog,
-		values:    values,
-		teams:     teams,
-		derive:    seal.DeriveCode,
-		keys:      cache.NewFair[fsm.Incarnation, codeKeys](catalog.Memory().Scale(maxKeyBytes)),
-		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](catalog.Memory().Scale(maxIndexBytes)),
-		contents:  cache.NewFair[contentsKey, contents](catalog.Memory().Scale(maxContentsBytes)),
+		engine:  e,
+		catalog: catalog,
+		values:  values,
+		teams:   teams,
+		derive:  seal.DeriveCode,
+
+		// The caches are separate, so that contents do not evict the keys of codes, which cost far more CPU time
+		// per byte.
+		keys:      cache.NewFair[fsm.Incarnation, codeKeys](catalog.Memory().Scale(admission.PackKeyBytes)),
+		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](catalog.Memory().Scale(admission.PackIndexBytes)),
+		contents:  cache.NewFair[contentsKey, contents](catalog.Memory().Scale(admission.PackContentBytes)),
 		preparing: newThrottle("hunts being prepared for offline play", cpus, 3*time.Second, rejected),
 		packing:   newThrottle("packs", cpus, 100*time.Millisecond, rejected),
 		sending:   newThrottle("files of packs", cpus, 20*time.Millisecond, rejected),

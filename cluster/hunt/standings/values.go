@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -23,11 +24,8 @@ const (
 	countsWait = 200 * time.Millisecond  // if they do not, or if the previous wait has failed
 )
 
-// Limits of the cache of the last known values.
-const (
-	maxKnownValues     = 16_384
-	maxKnownValueBytes = 32 << 20
-)
+// maxKnownValues bounds the cache of the last known values.
+const maxKnownValues = 16_384
 
 // Values holds the solves of a hunt's clues in all partitions, and what they make each clue worth.
 // It is immutable.
@@ -120,7 +118,9 @@ func NewValueCache(e engine.Engine, snapshots *Snapshots) *ValueCache {
 	memory := snapshots.catalog.Memory()
 	return &ValueCache{
 		engine: e, snapshots: snapshots,
-		known: cache.NewLRU[stateKey](memory.Scale(maxKnownValues), memory.Scale(maxKnownValueBytes), knownValues.size),
+		known: cache.NewLRU[stateKey](
+			memory.Scale(maxKnownValues), memory.Scale(admission.ClueValueBytes), knownValues.size,
+		),
 	}
 }
 

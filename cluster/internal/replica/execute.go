@@ -41,7 +41,7 @@ var (
 	errWouldWait   = errors.New("the command needs a read barrier")
 )
 
-// withoutWaiting makes Hooks.Prepare fail instead of waiting for the controller or for a read barrier.
+// withoutWaiting makes Hooks.Prepare fail instead of waiting for the controller, a compilation or a read barrier.
 var withoutWaiting = func() engine.Preparation {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -26,9 +26,8 @@ const (
 	// flushBytes. A proxy built on Go's net/http reads the request body once more after it has
 	// forwarded the last byte, and aborts the response if that has begun in the meantime.
 	headerDelay = 500 * time.Millisecond
-	// bufferedShare is how many bytes of its body any batch may buffer. A larger one needs a
-	// lease of pools.batches, or is Overloaded.
-	bufferedShare = 1 << 20
+	// bufferGrowth is the factor by which the buffer of a body grows when it is full.
+	bufferGrowth = 4
 
 	// lineWork is the work of judging and committing one line. It is a fraction of the work of a request,
 	// because the lines of a round share their log entries.
@@ -50,22 +49,32 @@ type Lines[In, T any] interface {
 }
 
 // ServeBatch receives a body of lines, and then responds with one result for each, in order. A team's
-// lines run sequentially. allowed checks the request's token again, before each round of lines.
+// lines run sequentially. begin is called before the first line, and its error rejects the batch. allowed checks the
+// request's token again, before each round of lines.
 //
 // The response begins only after the request has ended, because most reverse proxies stop forwarding a
 // request once its response begins. If the error is TooLarge or Overloaded, no line has run.
 //
 // A line that is invalid or too long gets an error as its result, and the batch continues. A truncated
 // body ends the response with an error line, and its partial last line is not run.
-func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Context) error) error {
+func ServeBatch[In, T any](c *Call, lines Lines[In, T], begin, allowed func(context.Context) error) error {
 	// net/http cancels the request's context when the body is truncated, but the complete lines must
 	// still run. Each round has its own deadline, and none starts once a write has failed.
 	ctx := context.WithoutCancel(c.R.Context())
-	body, err := c.receiveBatch(ctx, allowed)
+
+	// While the client sends the body, the batch holds only the memory for what has arrived.
+	c.leases.endTurn()
+	var buffer admission.Reservation
+	buffer.Bind(c.Pools.batches, c.Holder, c.displace)
+	defer buffer.Close()
+	body, err := c.receiveBatch(&buffer, allowed)
 	if err != nil {
 		return err
 	}
 	c.Account().Spend(decodeWork * admission.Work(len(body.data)))
+	if err := c.beginBatch(ctx, begin); err != nil {
+		return err
+	}
 
 	c.W.Header().Set("Content-Type", "application/x-ndjson")
 	c.W.WriteHeader(http.StatusOK)
@@ -113,6 +122,18 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 	}
 }
 
+// beginBatch waits until a batch that has arrived may run.
+func (c *Call) beginBatch(ctx context.Context, begin func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	c.cancelOnDisplace(cancel)
+
+	if err := c.hold(ctx, c.Pools.streams, 1); err != nil {
+		return err
+	}
+	return begin(ctx)
+}
+
 func (c *Call) sendResults(out *bytes.Buffer) error {
 	// HTTP/2 enforces the deadline during the next round too. Setting it fails only without a connection.
 	_ = c.W.SetWriteDeadline(time.Now().Add(batchIdle))
@@ -130,7 +151,7 @@ var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
 	rest.MaxBatch)
 
 // receiveBatch reads the whole body. A failure to read is not its error, but the last line of the result.
-func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) error) (*batchBody, error) {
+func (c *Call) receiveBatch(buffer *admission.Reservation, allowed func(context.Context) error) (*batchBody, error) {
 	if c.R.ContentLength > rest.MaxBatch {
 		return nil, errBatchTooLarge
 	}
@@ -139,22 +160,30 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	stop := context.AfterFunc(c.pipeline.cfg.Stopping, func() { _ = c.W.SetReadDeadline(time.Now()) })
 	defer stop()
 
-	// CopyN succeeds only if it gets all the bytes that it asks for. Each call asks for one byte more than
-	// its limit, so a nil error means that the body exceeds that limit.
-	var buf bytes.Buffer
-	buf.Grow(int(min(c.R.ContentLength, bufferedShare)) + bytes.MinRead)
+	// The buffer grows with what has arrived, because announcing a large body costs a client nothing. It has room for
+	// one byte more than is expected, so that the last read finds either the end or an excess.
 	in := &batchReader{c: c, allowed: allowed, checked: time.Now()}
-	_, err := io.CopyN(&buf, in, bufferedShare+1)
-	if err == nil {
-		if err := c.hold(ctx, c.Pools.batches, 1); err != nil {
-			return nil, err
+	data := make([]byte, 0, admission.SmallBytes)
+	var err error
+	for err == nil && len(data) <= rest.MaxBatch {
+		if len(data) == cap(data) {
+			size := min(bufferGrowth*len(data), rest.MaxBatch)
+			if announced := int(c.R.ContentLength); announced >= len(data) {
+				size = min(size, announced)
+			}
+			if err := buffer.Set(size); err != nil {
+				return nil, err
+			}
+			data = append(make([]byte, 0, size+1), data...)
 		}
-		buf.Grow(max(int(c.R.ContentLength)-buf.Len(), 0) + bytes.MinRead)
-		_, err = io.CopyN(&buf, in, rest.MaxBatch-bufferedShare)
+
+		var n int
+		n, err = in.Read(data[len(data):cap(data)])
+		data = data[:len(data)+n]
 	}
 
 	switch {
-	case err == nil:
+	case len(data) > rest.MaxBatch:
 		return nil, errBatchTooLarge
 	case c.leases.wasDisplaced():
 		return nil, errDisplaced()
@@ -162,12 +191,12 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 		return nil, err
 	case errors.Is(err, io.EOF):
 		c.W.unread = false
-		return &batchBody{data: buf.Bytes()}, nil
+		return &batchBody{data: data}, nil
 	}
 
 	// The body was truncated. Its complete lines still run.
 	c.closeConnection()
-	return &batchBody{data: buf.Bytes(), err: err}, nil
+	return &batchBody{data: data, err: err}, nil
 }
 
 // batchReader allows batchIdle for each read of a body, for as long as the token is valid.

@@ -45,14 +45,20 @@ func (c *Call) readBody() ([]byte, error) {
 		defer func() { _ = control.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
 	}
 
+	// A slow client must not hold a turn that its principal's other requests need. The body is charged only once the
+	// request has its turn again, so that its own size cannot get it rejected.
+	c.leases.endTurn()
 	body, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
-	c.Account().Spend(decodeWork * admission.Work(len(body)))
+	defer c.Account().Spend(decodeWork * admission.Work(len(body)))
 	if err != nil {
 		c.unreadable = true
 		c.closeConnection() // net/http would otherwise reuse a connection whose read failed
 		return nil, bodyError(err, limit)
 	}
 	c.W.unread = false
+	if err := c.awaitEvaluation(); err != nil {
+		return nil, err
+	}
 
 	// The client decides how long the body takes, and its token may have been revoked in the meantime.
 	if err := c.handler.Reauthenticate(); err != nil {

@@ -14,22 +14,18 @@ import (
 const (
 	// maxAuthorizing bounds the requests whose token is being checked.
 	maxAuthorizing = admission.MaxLimit + admission.MaxQueued
-	// maxBatches bounds the batches larger than bufferedShare. Each holds up to
-	// rest.MaxBatch bytes.
-	maxBatches = 8
-	// A transfer of media holds an open file and about 100 KiB, for as long as the client needs.
-	maxPhotoUploads = 1024
-	maxFileUploads  = 16
-	maxDownloads    = 4096
 	// maxArchives bounds the exports of results, and the exports and imports of archives. An import holds a
 	// temporary file.
 	maxArchives = 4
 	// maxImports bounds the imports in progress. Each holds its file, attachments and response in memory.
 	maxImports = 2
 
-	// maxResponseBytes bounds the memory of large responses and messages, from before they are built until their
-	// clients have read them.
-	maxResponseBytes = 256 << 20
+	// transferBytes is what a download or a team's upload holds, for as long as its client needs. An organizer's
+	// upload holds fileBytes, because it is searched for secrets.
+	transferBytes = 128 << 10
+	fileBytes     = 1 << 20
+	// BatchBytes is what a running batch holds besides its body.
+	BatchBytes = 3 << 20
 	// streamBytes is the state that one lease of Pools.Events covers. A stream with more takes several.
 	streamBytes = 64 << 10
 )
@@ -42,8 +38,8 @@ type Pools struct {
 	requests    *admission.Pool // authorized requests
 	Events      *admission.Pool // event streams, sockets and long polls
 	documents   *admission.Pool // requests whose body is a hunt's document
-	streams     *admission.Pool // batches
-	batches     *admission.Pool // batches larger than bufferedShare
+	streams     *admission.Pool // batches that have arrived
+	batches     *admission.Pool // the bodies of batches, in bytes
 	Photos      *admission.Pool // uploads by teams
 	Files       *admission.Pool // uploads by organizers
 	Downloads   *admission.Pool // of media and of the files of a clue's page
@@ -64,19 +60,25 @@ func newPools(cfg Config) *Pools {
 		return p
 	}
 
+	// A transfer also holds an open file. A node with more memory has no more of those, so these pools only shrink.
+	memory := admission.Memory(cfg.Memory)
+	transfers := func(name string, total, each int) *admission.Pool {
+		return pool(name, min(memory.Scale(total), total)/each, each, admission.MaxWait)
+	}
+
 	// The large pools are full only when the node is overloaded, and reject at once. The
 	// small pools fill in normal use. A batch waits as long as the lines that it carries.
 	return &Pools{
 		authorizing: pool("new requests", maxAuthorizing, 32*KiB, 0),
 		requests:    pool("requests", cfg.MaxRequests, 32*KiB+admission.SmallBytes, 0),
 		Events:      pool("event streams", cfg.MaxEventStreams, streamBytes, 0),
-		responses:   pool("large responses", maxResponseBytes, 1, 0),
+		responses:   pool("large responses", memory.Scale(admission.ResponseBytes), 1, 0),
 		documents:   pool("hunt uploads", cfg.MaxUploads, 128*MiB, admission.MaxWait),
-		streams:     pool("streams", cfg.MaxStreams, 4*MiB, DefaultTimeout),
-		batches:     pool("large batches", maxBatches, rest.MaxBatch, admission.MaxWait),
-		Photos:      pool("photo uploads", maxPhotoUploads, 128*KiB, admission.MaxWait),
-		Files:       pool("file uploads", maxFileUploads, 4*MiB, admission.MaxWait),
-		Downloads:   pool("downloads", maxDownloads, 128*KiB, admission.MaxWait),
+		streams:     pool("streams", cfg.MaxStreams, BatchBytes, DefaultTimeout),
+		batches:     pool("large batches", memory.Scale(admission.BatchBodyBytes), 1, 0),
+		Photos:      transfers("photo uploads", admission.PhotoUploadBytes, transferBytes),
+		Files:       transfers("file uploads", admission.FileUploadBytes, fileBytes),
+		Downloads:   transfers("downloads", admission.DownloadBytes, transferBytes),
 		Archives:    pool("exports, printouts and imports of archives", maxArchives, 128*MiB, admission.MaxWait),
 		Imports:     pool("imports", maxImports, 256*MiB, admission.MaxWait),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
@@ -199,13 +201,17 @@ func (c *Call) hold(ctx context.Context, p *admission.Pool, units int) error {
 func (c *Call) Acquire(p *admission.Pool) error {
 	ctx, cancel := context.WithCancel(c.R.Context()) // net/http cancels the parent when the handler returns
 	c.R = c.R.WithContext(ctx)
+	c.cancelOnDisplace(cancel)
+	return c.hold(c.Ctx, p, 1)
+}
 
+// cancelOnDisplace makes a displacement of the request cancel one more context.
+func (c *Call) cancelOnDisplace(cancel context.CancelFunc) {
 	abort := c.leases.abort
 	c.leases.onDisplace(func() {
 		abort()
 		cancel()
 	})
-	return c.hold(c.Ctx, p, 1)
 }
 
 // admit takes the leases that the route of an authorized request needs.
@@ -225,9 +231,6 @@ func (c *Call) admit() error {
 
 	if c.Route.MaxBody == rest.MaxHuntBody {
 		return c.Acquire(c.Pools.documents)
-	}
-	if c.Route.Batch {
-		return c.Acquire(c.Pools.streams)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func TestReserveResponse(t *testing.T) {
 	} {
 		p := newPools(Config{})
 		unread := new(leases)
-		p.responses.Acquire(t.Context(), admission.Claim{Units: maxResponseBytes, Displace: unread.displace})
+		p.responses.Acquire(t.Context(), admission.Claim{Units: admission.ResponseBytes, Displace: unread.displace})
 		c := &Call{R: httptest.NewRequest(tt.method, "/", nil), Ctx: t.Context(), Pools: p, leases: new(leases)}
 		c.W = &Response{ResponseWriter: httptest.NewRecorder()}
 		c.Account().Memory.Bind(p.responses, admission.Holder{Tenant: tt.tenant}, c.leases.displace)

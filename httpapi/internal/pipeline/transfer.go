@@ -34,7 +34,7 @@ func (c *Call) Download() http.ResponseWriter {
 // InTurns makes the reads of a file take turns, too. It is for a response that reads more than it sends.
 func (c *Call) InTurns(file io.ReadSeeker) io.ReadSeeker { return turnReader{file, c} }
 
-// awaitTurn blocks until a download may process its next n bytes. The error is Overloaded.
+// awaitTurn blocks until a download or an upload may process its next n bytes. The error is Overloaded.
 //
 // A download to a fast client never blocks, so a thousand of them would fill the runtime's run queues, and each step
 // of a guess would wait behind them all. The pacer lets one round of turns continue after each pass over the
@@ -111,6 +111,9 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	n, err := b.call.R.Body.Read(p)
 	b.pace.bytes += int64(n)
 	b.call.Account().Spend(uploadWork * admission.Work(n))
+	if err == nil { // hashing and cleaning the uploads of fast clients would otherwise delay every request
+		err = b.call.awaitTurn(n)
+	}
 
 	if errors.Is(err, io.EOF) {
 		// An upload can take minutes. If its token was revoked meanwhile, an error in place of io.EOF keeps

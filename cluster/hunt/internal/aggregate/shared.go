@@ -14,11 +14,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Limits of the last results that a Shared keeps, so that an equal one need not be sent again.
-const (
-	maxKept      = 16_384
-	maxKeptBytes = 16 << 20
-)
+// maxKept bounds the last results that a Shared keeps, so that an equal one need not be sent again.
+const maxKept = 16_384
 
 // Shared is a read that a hunt's aggregator runs at most once in cache.MaxAge for each value of its
 // arguments, which a client must not be able to choose freely. A and V are in the tagged encoding. It is
@@ -83,8 +80,11 @@ func newSharedRead(s *Server) *sharedRead {
 		server:   s,
 		computed: cache.NewRecent[sharedKey, encoded](s.engine.Go, s.rejected),
 		fetched:  cache.NewRecent[sharedKey, any](s.engine.Go, s.rejected),
-		kept: cache.NewLRU[sharedKey](s.catalog.Memory().Scale(maxKept), s.catalog.Memory().Scale(maxKeptBytes),
-			func(e encoded) int { return len(e.body) }),
+		kept: cache.NewLRU[sharedKey](
+			s.catalog.Memory().Scale(maxKept),
+			s.catalog.Memory().Scale(admission.AggregateBytes),
+			func(e encoded) int { return len(e.body) },
+		),
 	}
 }
 

@@ -5,13 +5,13 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
-// Limits of States; see Memory.Scale. A value that is dropped starts again as the zero value.
+// Limits of States; see admission.Memory. A value that is dropped starts again as the zero value.
 const (
 	maxStates     = 16_384
-	maxStateBytes = 512 << 20
 	stateLifetime = 10 * time.Minute // without an update
 )
 
@@ -51,9 +51,10 @@ type state[K comparable, V any] struct {
 }
 
 // NewStates returns an empty set.
-func NewStates[K comparable, V any](memory Memory) States[K, V] {
+func NewStates[K comparable, V any](memory admission.Memory) States[K, V] {
 	size := func(s state[K, V]) int { return s.bytes }
-	return &states[K, V]{lru: NewLRU[stateKey[K]](memory.Scale(maxStates), memory.Scale(maxStateBytes), size)}
+	lru := NewLRU[stateKey[K]](memory.Scale(maxStates), memory.Scale(admission.LeaderboardBytes), size)
+	return &states[K, V]{lru: lru}
 }
 
 func (s *states[K, V]) Update(

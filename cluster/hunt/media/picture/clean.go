@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// maxSVG is the size limit in bytes of a drawing, which is cleaned in memory.
-const maxSVG = 16 << 20
+// MaxSVG is the size limit in bytes of a drawing, which is cleaned in memory.
+const MaxSVG = 16 << 20
 
 // ErrCannotClean means that Clean does not support a file.
 var ErrCannotClean = errors.New("its metadata, which may tell where it was taken, cannot be removed; " +
@@ -101,12 +101,12 @@ var (
 
 // cleanSVG removes a drawing's metadata elements, and cleans the photos that are embedded in it.
 func cleanSVG(w io.Writer, r io.Reader) error {
-	svg, err := io.ReadAll(io.LimitReader(r, maxSVG+1))
+	svg, err := io.ReadAll(io.LimitReader(r, MaxSVG+1))
 	if err != nil {
 		return err
 	}
-	if len(svg) > maxSVG {
-		return fmt.Errorf("the drawing exceeds %d MiB, so %w", maxSVG>>20, ErrCannotClean)
+	if len(svg) > MaxSVG {
+		return fmt.Errorf("the drawing exceeds %d MiB, so %w", MaxSVG>>20, ErrCannotClean)
 	}
 
 	svg = svgEmbedded.ReplaceAllFunc(svgMetadata.ReplaceAll(svg, nil), func(match []byte) []byte {
