@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,7 +92,7 @@ func (p pages) getConsole(c *call) error { return p.site.ServePage(c.W, c.R, web
 
 func (p pages) huntPage(entry web.Entry) func(*call) error {
 	return func(c *call) error {
-		hunt, err := p.hunt(c)
+		hunt, err := p.hunt(c, entry)
 		if err != nil {
 			return err
 		}
@@ -100,7 +101,7 @@ func (p pages) huntPage(entry web.Entry) func(*call) error {
 }
 
 func (p pages) getManifest(c *call) error {
-	hunt, err := p.hunt(c)
+	hunt, err := p.hunt(c, web.Player)
 	if err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func (p pages) getManifest(c *call) error {
 // hunt returns what the caller may know of the path's hunt. It fails only for a malformed id. If
 // the hunt is hidden or missing, the cluster is unavailable, or the lookup exceeds the address's
 // rate limit, it returns the id alone, and the page loads the rest through the API.
-func (p pages) hunt(c *call) (web.Hunt, error) {
+func (p pages) hunt(c *call, entry web.Entry) (web.Hunt, error) {
 	h := web.Hunt{ID: c.Param("hunt")}
 	if !fsm.ValidID(h.ID) {
 		return h, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", h.ID)
@@ -148,10 +149,25 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 			h.Color = view.BrandKeys.Color
 			h.Logo = p.api.restBrand(view).LogoURL
 			h.Tiles = p.api.game.Hunts.Tiles(session)
+			h.DistrustTiles = session.Hunt().Owner != "" && !acceptsOwnersTiles(entry, principals)
 			if !view.Preview { // otherwise another cookie may show more
 				break
 			}
 		}
 	}
 	return h, nil
+}
+
+// acceptsOwnersTiles reports whether a browser with the given principals may load tiles from a server that a creator
+// has chosen. The cluster's own staff open hunts to review them, often from inside a private network. A creator must
+// not learn of that, nor make their browsers send requests into that network.
+func acceptsOwnersTiles(entry web.Entry, principals []*access.Principal) bool {
+	isClusterStaff := func(who *access.Principal) bool { return who.Hunt.ID == "" && !who.IsCreator() }
+	if slices.ContainsFunc(principals, isClusterStaff) {
+		return false
+	}
+
+	// An admin may still sign in to a console that was loaded without a session.
+	isStaff := func(who *access.Principal) bool { return !who.IsTeam() && !who.IsDisplay() }
+	return entry != web.Admin || slices.ContainsFunc(principals, isStaff)
 }

@@ -201,3 +201,26 @@ func TestConsolePolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestAdminLoadsNoTilesOfCreator(t *testing.T) {
+	s := newRealServer(t, withPages)
+	creator := s.creator(t, "Ada").Secret
+	id := strings.TrimPrefix(s.ownHunt(t, creator, tiledHunt("city", "true")), "/v1/hunts/")
+
+	for name, tt := range map[string]struct {
+		cookie          string
+		console, player bool
+	}{
+		"the creator": {s.signIn(t, creator), true, true},
+		"an admin":    {s.signIn(t, apitest.Admin), false, false},
+		"a visitor":   {"", false, true},
+	} {
+		for path, want := range map[string]bool{"/admin/h/" + id + "/build": tt.console, "/h/" + id: tt.player} {
+			a := s.must(t, nil, "GET", path, "", "", "Cookie", tt.cookie)
+			policy := a.header.Get("Content-Security-Policy")
+			if strings.Contains(policy, tileOrigin) != want || strings.Contains(a.body, tileOrigin) != want {
+				t.Errorf("%s gets %s with the policy %s", name, path, policy)
+			}
+		}
+	}
+}

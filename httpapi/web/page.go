@@ -34,6 +34,8 @@ type Hunt struct {
 	ID    string
 	Title string
 	Tiles string // the URL template of the map's tiles, if any
+	// DistrustTiles keeps the page from loading Tiles, unless they are those of the default map.
+	DistrustTiles bool
 
 	Languages []string // of its texts
 	Language  string   // the one that suits the request
@@ -47,7 +49,7 @@ func (h Hunt) name() string { return cmp.Or(h.Title, "Cairn") }
 // hostSource matches the hosts that a Content-Security-Policy can name exactly.
 var hostSource = regexp.MustCompile(`^[a-z0-9.-]+(:\d+)?$`)
 
-// tileOrigin returns the origin of the hunt's tiles, or "" if there is no valid one.
+// tileOrigin returns the origin of the hunt's tiles, or "" if the page may load none.
 func (h Hunt) tileOrigin() string {
 	u, err := url.Parse(h.Tiles)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
@@ -59,7 +61,12 @@ func (h Hunt) tileOrigin() string {
 	if !hostSource.MatchString(host) {
 		return ""
 	}
-	return u.Scheme + "://" + host
+
+	origin := u.Scheme + "://" + host
+	if h.DistrustTiles && origin != defaultTileOrigin {
+		return ""
+	}
+	return origin
 }
 
 // basePolicy allows no inline script or style, and nothing from another origin.

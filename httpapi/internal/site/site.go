@@ -35,6 +35,9 @@ type Config struct {
 	// NetworkURL, if set, returns the node's base URL on the local network, or "" while it has none. Links lead there
 	// unless there is a public URL, because the organizer's own browser is at localhost.
 	NetworkURL func() string `json:"-"`
+	// AssumedProxies means that no operator has named the trusted proxies: they are where a tunnel would connect from.
+	// Their X-Forwarded-For then counts only for a tunnel that an admin has confirmed.
+	AssumedProxies bool
 }
 
 // reservedSegments are the first segments of the node's own paths. Requests are served with and without
@@ -103,19 +106,21 @@ type Site struct {
 	Confirmed  func() string
 	networkURL func() string // may be nil
 
-	corsOrigins []string
-	AnyOrigin   bool // pages of any origin may call the API with a token
-	origins     *http.CrossOriginProtection
-	proxies     []netip.Prefix
+	corsOrigins    []string
+	AnyOrigin      bool // pages of any origin may call the API with a token
+	origins        *http.CrossOriginProtection
+	proxies        []netip.Prefix
+	assumedProxies bool
 }
 
 // New returns the site of a valid Config. proxies are the peers whose headers are trusted.
 func New(conf Config, proxies []netip.Prefix) *Site {
 	s := &Site{
-		AnyOrigin:  conf.allowsAnyOrigin(),
-		networkURL: conf.NetworkURL,
-		origins:    http.NewCrossOriginProtection(),
-		proxies:    proxies,
+		AnyOrigin:      conf.allowsAnyOrigin(),
+		networkURL:     conf.NetworkURL,
+		origins:        http.NewCrossOriginProtection(),
+		proxies:        proxies,
+		assumedProxies: conf.AssumedProxies,
 	}
 	if origin, prefix, err := splitURL(conf.PublicURL); err == nil {
 		s.url = origin + prefix
@@ -179,6 +184,9 @@ func (s *Site) HuntURL(id fsm.HuntID) string {
 // Wrap adds the removal of the prefix, HSTS and CORS to h.
 func (s *Site) Wrap(h http.Handler) http.Handler {
 	h = hstsHandler{s, s.stripPrefix(h)}
+	if s.assumedProxies {
+		h = s.distrustUnconfirmed(h)
+	}
 
 	options := cors.Options{
 		AllowedOrigins:   s.corsOrigins,

@@ -62,6 +62,27 @@ func (s *Site) TunnelOrigin(r *http.Request) string {
 	return origin
 }
 
+// distrustUnconfirmed removes X-Forwarded-For from requests that have not come through the confirmed tunnel.
+//
+// A web page that is open on this computer can point its own name at loopback (DNS rebinding). It could then send any
+// X-Forwarded-For, and get a new rate limit with each. But its Host is always its own name, whereas a tunnel sends the
+// confirmed name, or replaces that by localhost.
+func (s *Site) distrustUnconfirmed(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header["X-Forwarded-For"] != nil && !s.throughConfirmed(r) {
+			r = r.Clone(r.Context())
+			r.Header.Del("X-Forwarded-For")
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (s *Site) throughConfirmed(r *http.Request) bool {
+	confirmed := s.confirmed()
+	origin, _, _ := splitURL("https://" + r.Host) // empty if the Host is malformed
+	return confirmed != "" && (origin == confirmed || LoopbackHost(r))
+}
+
 // Tunnels remembers the results of TunnelOrigin for an admin to choose from. The zero value is empty. It is safe for
 // concurrent use.
 type Tunnels struct {

@@ -40,8 +40,8 @@ const (
 
 // tunnelPeers are the addresses from which a tunnel's program connects. Unless they are trusted as proxies, all phones
 // behind it have one address: one stranger's wrong codes then keep everyone from registering, and a prize's wins per
-// address apply to all teams together. A program on this computer can therefore choose its address, which gives it no
-// rights.
+// address apply to all teams together. Once a tunnel is confirmed, a program on this computer can therefore choose its
+// address, which gives it no rights.
 var tunnelPeers = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
 // Run runs a node until ctx ends. conf has the defaults of "cairn serve", and out is the program's window. If the
@@ -103,6 +103,7 @@ func (s *session) run(ctx context.Context, conf server.Config) (err error) {
 	conf.HTTP = fmt.Sprintf(":%d", s.port)
 	conf.Cluster = "127.0.0.1:0" // no other node joins, so this port can neither be taken nor be reached from outside
 	conf.Proxies = tunnelPeers
+	conf.Site.AssumedProxies = true
 	conf.Stderr = log
 	conf.Site.NetworkURL = cachedNetworkURL(s.port)
 	conf.RedeemSignIn = s.signIn.redeem

@@ -238,9 +238,11 @@ func TestPhonesBehindTunnelHaveOwnLimits(t *testing.T) {
 
 	jar, err := cookiejar.New(nil)
 	c.must(err)
-	post := func(client *http.Client, phone, path, body string) int {
-		req, err := http.NewRequestWithContext(c.Context(), "POST", site+path, strings.NewReader(body))
+	var host string
+	send := func(client *http.Client, method, phone, path, body string) int {
+		req, err := http.NewRequestWithContext(c.Context(), method, site+path, strings.NewReader(body))
 		c.must(err)
+		req.Host = host
 		req.Header.Set("Content-Type", "application/json")
 		req.Header.Set("X-Forwarded-For", phone)
 		req.Close = true
@@ -250,21 +252,44 @@ func TestPhonesBehindTunnelHaveOwnLimits(t *testing.T) {
 		return resp.StatusCode
 	}
 	admin := &http.Client{Jar: jar}
-	post(admin, "", "/v1/session", `{"token": "`+secret+`"}`)
+	send(admin, "POST", "", "/v1/session", `{"token": "`+secret+`"}`)
 	const hunt = `{"id":"p","registration":"open","registration_code":"party","clues":[{"id":"a","answers":["x"]}]}`
-	if status := post(admin, "", "/v1/hunts", hunt); status != 201 {
+	if status := send(admin, "POST", "", "/v1/hunts", hunt); status != 201 {
 		t.Fatalf("creating the hunt got %d", status)
 	}
 
 	register := func(phone, code string) int {
-		return post(http.DefaultClient, phone, "/v1/hunts/p/teams", `{"name":"x","registration_code":"`+code+`"}`)
+		body := `{"name":"x","registration_code":"` + code + `"}`
+		return send(http.DefaultClient, "POST", phone, "/v1/hunts/p/teams", body)
 	}
-	for range 60 {
-		register("198.51.100.1", "wrong")
-	}
-	if stranger, guest := register("198.51.100.1", "party"), register("198.51.100.2", "party"); stranger != 429 ||
-		guest != 201 {
-		t.Errorf("the stranger got %d, and the guest %d", stranger, guest)
+	for i, tt := range []struct {
+		confirmed, host string
+		wantGuest       int
+	}{
+		{"", "laptop.example", 429},
+		{"", "localhost", 429},
+		{"https://laptop.example", "foreign.example", 429},
+		{"https://laptop.example", "Laptop.example", 201},
+		{"https://laptop.example", "localhost", 201},
+	} {
+		host = ""
+		if status := send(admin, "PATCH", "", "/v1/cluster/site", `{"public_url":"`+tt.confirmed+`"}`); status != 200 {
+			t.Fatalf("confirming %q got %d", tt.confirmed, status)
+		}
+
+		// A limit recovers with time, so a single attempt of the guest could succeed by chance.
+		host = tt.host
+		var stranger, guest int
+		for range 60 {
+			stranger = max(stranger, register(fmt.Sprint("198.51.100.", i), "wrong"))
+		}
+		for range 5 {
+			register(fmt.Sprint("198.51.100.", i), "wrong")
+			guest = max(guest, register(fmt.Sprint("203.0.113.", i), "party"))
+		}
+		if stranger != 429 || guest != tt.wantGuest {
+			t.Errorf("%+v: the stranger got %d, and the guest %d", tt, stranger, guest)
+		}
 	}
 }
 

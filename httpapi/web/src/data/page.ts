@@ -56,7 +56,7 @@ export function shareUrl(hunt: { id: string; url?: string }): string {
 export function allowTiles(tiles: string | undefined, mayReload: boolean): boolean {
   if (!tiles) return true;
   const { origin } = new URL(tiles);
-  if (origin === location.origin || (tileOrigin && origin === new URL(tileOrigin).origin)) return true;
+  if (tileOrigin && origin === new URL(tileOrigin).origin) return true;
   if (mayReload) reloadOnce(`${huntPath()} ${origin}`);
   return false;
 }

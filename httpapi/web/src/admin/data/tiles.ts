@@ -22,7 +22,8 @@ export function allowTiles(tiles: string | undefined, mayReload: boolean): boole
   if (!tiles) return true;
   const origin = originOf(tiles);
   if (!origin) return false;
-  const allowed = [location.origin, tileOrigin, defaultMap.tiles].map(originOf).includes(origin);
+  // The page's own origin is no exception, because such tiles would be requests with an admin's cookie.
+  const allowed = [tileOrigin, defaultMap.tiles].map(originOf).includes(origin);
   const key = `cairn console reloaded ${origin}`;
   try {
     if (allowed) {

@@ -84,7 +84,9 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const allowed = allowTiles(background.tiles, saved);
   const [failed, setFailed] = useState(false);
   useEffect(() => setFailed(false), [allowed, JSON.stringify(background)]);
-  const backgroundProblem = !allowed ? catalog.map.saveForTiles : failed ? catalog.map.noBackground : undefined;
+  // Saving does not help an admin, whose page never allows a creator's tile server.
+  const whyMissing = allowed || saved ? catalog.map.noBackground : catalog.map.saveForTiles;
+  const backgroundProblem = !allowed || failed ? whyMissing : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
   const numbers = clueNumbers(document);
