@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"reflect"
@@ -110,10 +111,11 @@ func bindBatch[Params, In, Out, Line any](
 		c.session.Unload()
 		reload := func(ctx context.Context) error {
 			h, err := c.game.Catalog.Load(ctx, c.session.Ref())
-			if err == nil {
-				c.session.SetHunt(h)
+			if err != nil {
+				return cmp.Or(c.game.Catalog.CheckRecreated(ctx, c.session.Ref()), err)
 			}
-			return err
+			c.session.SetHunt(h)
+			return nil
 		}
 		return pipeline.ServeBatch(c.Call, lines, reload, c.stillValid())
 	})

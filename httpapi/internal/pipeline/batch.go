@@ -27,7 +27,7 @@ const (
 	// forwarded the last byte, and aborts the response if that has begun in the meantime.
 	headerDelay = 500 * time.Millisecond
 	// bufferGrowth is the factor by which the buffer of a body grows when it is full.
-	bufferGrowth = 4
+	bufferGrowth = 8
 
 	// lineWork is the work of judging and committing one line. It is a fraction of the work of a request,
 	// because the lines of a round share their log entries.
@@ -163,16 +163,18 @@ func (c *Call) receiveBatch(buffer *admission.Reservation, allowed func(context.
 	// The buffer grows with what has arrived, because announcing a large body costs a client nothing. It has room for
 	// one byte more than is expected, so that the last read finds either the end or an excess.
 	in := &batchReader{c: c, allowed: allowed, checked: time.Now()}
-	data := make([]byte, 0, admission.SmallBytes)
+	var data []byte
 	var err error
 	for err == nil && len(data) <= rest.MaxBatch {
 		if len(data) == cap(data) {
-			size := min(bufferGrowth*len(data), rest.MaxBatch)
+			size := min(max(bufferGrowth*len(data), admission.SmallBytes), rest.MaxBatch)
 			if announced := int(c.R.ContentLength); announced >= len(data) {
 				size = min(size, announced)
 			}
-			if err := buffer.Set(size); err != nil {
-				return nil, err
+			if size > admission.SmallBytes {
+				if err := buffer.Set(size); err != nil {
+					return nil, err
+				}
 			}
 			data = append(make([]byte, 0, size+1), data...)
 		}
