@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -99,6 +100,20 @@ func (g *Generator) Edit(hunt Object, selected func(name string) bool) Object {
 		}
 	}
 	return hunt
+}
+
+// AbsentField returns a field that the schema allows in an object of a hunt, and that the object lacks, with a small
+// value. The hunt may be invalid with it. The key is empty if there is no such field.
+func (g *Generator) AbsentField(hunt, object Object) (key string, value any) {
+	g.hunt = hunt
+	slots := slices.DeleteFunc(slotsOf(huntSchema(), hunt), func(s slot) bool {
+		return s.isPresent() || g.chance(s.name) == 0 || !reflect.DeepEqual(s.object, object)
+	})
+	if len(slots) == 0 {
+		return "", nil
+	}
+	s := pick(g, slots...)
+	return s.key, g.draw(s.field)
 }
 
 // addClue inserts a clue with few fields at a random position, if that is valid.
