@@ -10,14 +10,15 @@ import (
 
 	"cairn/fsm/controller"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
 )
 
-// inflatingArchive returns a small archive with 100 MB of answers.
-func inflatingArchive(t *testing.T) string {
+// inflatingArchive returns a small archive with 200 kB of answers for each team.
+func inflatingArchive(t *testing.T, teams int) string {
 	const line = `{"team":"t%d","at":"2021-01-01T00:00:00Z","events":[{%s}]}` + "\n"
 	const guess = `"type":"submitted","number":%d,"clue":"gate","verdict":"nudge","answer":"%s"`
 	var events strings.Builder
-	for team := range 500 {
+	for team := range teams {
 		fmt.Fprintf(&events, line, team, `"type":"registered","name":"T","kind":"normal"`)
 		for n := range 50 {
 			fmt.Fprintf(&events, line, team, fmt.Sprintf(guess, n+1, strings.Repeat("x", 4_000)))
@@ -37,7 +38,7 @@ func TestDefaultBudgetStopsAnArchive(t *testing.T) {
 	}
 	s := newServer(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, maze)
-	archive := inflatingArchive(t)
+	archive := inflatingArchive(t, 500)
 	before := heap()
 	if a := s.do(t, "POST", "/v1/hunts/maze/results", apitest.Organizer, archive); a.code(t) != "budget_exceeded" {
 		t.Fatal(a.body)
@@ -49,4 +50,32 @@ func TestDefaultBudgetStopsAnArchive(t *testing.T) {
 	if grown > controller.DefaultBudget || !b.Low {
 		t.Errorf("the budget is %+v", b)
 	}
+}
+
+// The hunts are created while they are all empty, so each has the largest budget. Maintain never runs.
+func TestImportsIntoManyHuntsShareTheQuota(t *testing.T) {
+	s := newServer(t)
+	s.cluster.Finalize()
+	ada := s.creator(t, "Ada")
+	hunts := make([]string, 12)
+	for i := range hunts {
+		hunts[i] = s.ownHunt(t, ada.Secret, strings.Replace(maze, "maze", fmt.Sprint("maze", i), 1))
+	}
+
+	archive := inflatingArchive(t, 50)
+	var stored int64
+	var last response
+	for _, hunt := range hunts {
+		last = s.do(t, "POST", hunt+"/results", ada.Secret, archive)
+		var b rest.Budget
+		s.must(t, &b, "GET", hunt+"/budget", ada.Secret, "")
+		stored += b.UsedBytes
+	}
+
+	t.Logf("%d hunts store %d bytes", len(hunts), stored)
+	if quota := controller.DefaultQuota.StateBytes; stored < quota*9/10 || stored > quota*5/4 {
+		t.Errorf("the hunts store %d MiB under a quota of %d", stored>>20, quota>>20)
+	}
+	last.exceeds(t, "64 MiB for the teams")
+	s.must(t, nil, "POST", hunts[len(hunts)-1]+"/teams", ada.Secret, `{"name":"A class"}`)
 }

@@ -270,6 +270,9 @@ func restOwner(st *controller.State, o *controller.Owner) rest.Owner {
 			Listed:      restSwitch(o.Quota.Listed),
 			Interactive: restSwitch(o.Quota.Interactive),
 			Webhooks:    restSwitch(o.Quota.Webhooks),
+
+			Rate:          nonZero(o.Quota.Rate),
+			DocumentBytes: nonZero(o.Quota.DocumentBytes),
 		},
 		Use: restUse(st.OwnerUse(o.ID)),
 	}
@@ -279,7 +282,7 @@ func restUse(u controller.OwnerUse) rest.OwnerUse {
 	return rest.OwnerUse{
 		Hunts:         u.Hunts,
 		Tokens:        u.Tokens,
-		DocumentBytes: u.DocumentBytes,
+		DocumentBytes: u.InflatedBytes,
 		StateBytes:    u.StateBytes,
 		FileBytes:     u.FileBytes,
 	}
@@ -294,6 +297,9 @@ func restQuota(q controller.Quota) rest.Quota {
 		Listed:      q.Listed == controller.On,
 		Interactive: q.Interactive == controller.On,
 		Webhooks:    q.Webhooks == controller.On,
+
+		Rate:          q.Rate,
+		DocumentBytes: q.DocumentBytes,
 	}
 }
 
@@ -304,7 +310,8 @@ func storedQuota(in rest.QuotaPatch) (q controller.Quota, _ error) {
 	q.Webhooks = switchOf(in.Webhooks)
 
 	valid := setLimit(&q.Hunts, in.Hunts) && setLimit(&q.Tokens, in.Tokens) &&
-		setLimit(&q.StateBytes, in.StateBytes) && setLimit(&q.FileBytes, in.FileBytes)
+		setLimit(&q.StateBytes, in.StateBytes) && setLimit(&q.FileBytes, in.FileBytes) &&
+		setLimit(&q.Rate, in.Rate) && setLimit(&q.DocumentBytes, in.DocumentBytes)
 	if !valid {
 		return q, controller.ErrQuota
 	}
@@ -356,6 +363,8 @@ func describeQuota(q controller.Quota, reset bool) string {
 	add(q.Tokens != 0, "tokens", q.Tokens)
 	add(q.StateBytes != 0, "state_bytes", q.StateBytes)
 	add(q.FileBytes != 0, "file_bytes", q.FileBytes)
+	add(q.DocumentBytes != 0, "document_bytes", q.DocumentBytes)
+	add(q.Rate != 0, "rate", q.Rate)
 	add(q.Listed != controller.Unset, "listed", q.Listed == controller.On)
 	add(q.Interactive != controller.Unset, "interactive", q.Interactive == controller.On)
 	add(q.Webhooks != controller.Unset, "webhooks", q.Webhooks == controller.On)

@@ -207,6 +207,7 @@ func New(cfg Config) *Handler {
 		Rejected:        cfg.Rejected,
 		HijackedClosed:  cfg.HijackedClosed,
 		Stopping:        cfg.Stopping,
+		OwnerRate:       func(token string) (string, int) { return a.game.Metadata().State().OwnerRate(token) },
 	})
 
 	// All routes share the pipeline, and with it the limits and metrics.

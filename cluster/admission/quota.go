@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -16,6 +17,8 @@ const minTurns = 8
 // debt. This is the virtual scheduling form of the generic cell rate algorithm (ITU-T I.371).
 type Quota struct {
 	limiter *RateLimiter
+	// group is the quota that the principal shares with others, or nil; see NewGroupLimiter.
+	group *Quota
 
 	mu     sync.Mutex
 	paidAt time.Time     // when the rate will have paid for all work so far
@@ -27,6 +30,7 @@ func (q *Quota) Spend(work Work) {
 	if q == nil {
 		return
 	}
+	q.group.Spend(work)
 	q.limiter.spent.Add(int64(work))
 	timeToPay := q.limiter.refillTime(float64(work) / float64(RequestWork))
 
@@ -45,20 +49,21 @@ func (q *Quota) backlog() time.Duration {
 	return max(time.Until(q.paidAt), 0)
 }
 
-// Debt returns how long it takes until the principal is within its quota again, or 0 if it is.
+// Debt returns how long it takes until the principal and its group are within their quotas again, or 0 if they are.
 func (q *Quota) Debt() time.Duration {
 	if q == nil {
 		return 0
 	}
-	return max(q.backlog()-q.limiter.window, 0)
+	return max(q.backlog()-q.limiter.window, q.group.Debt())
 }
 
 // AwaitTurn limits how many of the principal's requests are evaluated at once. Work is charged only afterwards,
 // so a burst of expensive requests would otherwise all start before the first has been charged. The limit is what
-// the rate allows in a tenth of a second, and at least minTurns.
+// the rate allows in a tenth of a second, and at least minTurns. The principals of a group share its turns.
 //
 // It returns false if ctx ends first. Otherwise the caller must call EndTurn.
 func (q *Quota) AwaitTurn(ctx context.Context) bool {
+	q = cmp.Or(q.group, q)
 	q.mu.Lock()
 	if q.turns == nil {
 		q.turns = make(chan struct{}, max(minTurns, int(q.limiter.rate/10)))
@@ -82,4 +87,4 @@ func (q *Quota) AwaitTurn(ctx context.Context) bool {
 }
 
 // EndTurn ends a turn of AwaitTurn.
-func (q *Quota) EndTurn() { <-q.turns }
+func (q *Quota) EndTurn() { <-cmp.Or(q.group, q).turns }

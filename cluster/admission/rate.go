@@ -2,6 +2,7 @@ package admission
 
 import (
 	"hash/maphash"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,7 @@ type RateLimiter struct {
 	rate   rate.Limit
 	seed   maphash.Seed
 	spent  atomic.Int64 // Work, of all quotas
+	groups *RateLimiter // nil unless it is from NewGroupLimiter
 
 	mu sync.Mutex
 	// buckets is keyed by a hash, because a principal may be identified by its secret.
@@ -31,6 +33,7 @@ type RateLimiter struct {
 type bucket struct {
 	requests *rate.Limiter
 	work     Quota
+	group    *bucket // or nil
 }
 
 // NewRateLimiter returns a limiter that allows each principal quota requests per
@@ -44,6 +47,14 @@ func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
 		seed:    maphash.MakeSeed(),
 		buckets: buckets,
 	}
+}
+
+// NewGroupLimiter is NewRateLimiter for principals that are named GROUP/MEMBER. TakeWork also limits all members of a
+// group together, to groupQuota requests per window.
+func NewGroupLimiter(quota, groupQuota int, window time.Duration) *RateLimiter {
+	l := NewRateLimiter(quota, window)
+	l.groups = NewRateLimiter(groupQuota, window)
+	return l
 }
 
 // Decision is the result of RateLimiter.Take.
@@ -67,6 +78,16 @@ func (l *RateLimiter) TakeWork(principal string, credit time.Duration) (Decision
 		return Decision{Reset: debt - credit}, &b.work
 	}
 	d := l.take(b)
+	if d.Allowed && b.group != nil {
+		// The member's limit comes first, so that its rejected requests take nothing from the other members.
+		shared := l.groups.take(b.group)
+		if !shared.Allowed {
+			l.Refund(principal)
+		}
+		if !shared.Allowed || shared.Remaining < d.Remaining {
+			d = shared
+		}
+	}
 	if !d.Allowed {
 		return d, &b.work
 	}
@@ -88,12 +109,22 @@ func (l *RateLimiter) Quota(principal string) *Quota { return &l.bucketOf(princi
 func (l *RateLimiter) Spent() Work { return Work(l.spent.Load()) }
 
 func (l *RateLimiter) bucketOf(principal string) *bucket {
+	// The group is looked up with every use of a member, so it is not evicted before its members.
+	var group *bucket
+	if l.groups != nil {
+		name, _, _ := strings.Cut(principal, "/")
+		group = l.groups.bucketOf(name)
+	}
+
 	key := maphash.String(l.seed, principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b, ok := l.buckets.Get(key)
 	if !ok {
-		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), work: Quota{limiter: l}}
+		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), work: Quota{limiter: l}, group: group}
+		if group != nil {
+			b.work.group = &group.work
+		}
 		l.buckets.Add(key, b)
 	}
 	return b

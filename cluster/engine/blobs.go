@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -14,7 +15,7 @@ import (
 // read and partition.RemoveBlob removes; the engine deletes content that has no reference.
 type Blobs interface {
 	// Put stores a file and returns its reference once both are durable. It is idempotent. It
-	// returns the error of Upload.Write, TooLarge beyond the quota, or an error like Propose.
+	// returns the error of Upload.Write, TooLarge beyond the quota, ErrManyUploads, or an error like Propose.
 	// After Write has returned, Put ignores ctx. It has a timeout of its own, or waits for as long as an
 	// object store makes progress.
 	Put(ctx context.Context, u Upload) (partition.Blob, error)
@@ -29,6 +30,19 @@ type Blobs interface {
 	Scratch() (*os.File, error)
 }
 
+// ErrFileQuota rejects a file that does not fit into the quota of the hunt's owner, in bytes.
+func ErrFileQuota(quota int64) error {
+	return fsm.Errorf(fsm.TooLarge, "your quota allows %d MiB for the files and photos of all your hunts; "+
+		"delete some and wait 10 minutes, or ask an admin to raise it", quota>>20)
+}
+
+// ErrManyUploads rejects an upload while the other uploads to the hunts of its owner fill that owner's quota.
+var ErrManyUploads = &fsm.Error{
+	Kind:  fsm.RateLimited,
+	After: 5 * time.Second,
+	Msg:   "too much is being uploaded to this organizer's hunts at once; retry later",
+}
+
 // Upload is a file to be stored.
 type Upload struct {
 	Hunt  fsm.HuntRef
@@ -36,6 +50,8 @@ type Upload struct {
 	Type  string              // stored with the reference
 	Quota partition.BlobUsage // of the owner
 	Write func(io.Writer) error
+	// Payer is the controller.Owner whose quota limits the recent uploads on each node, or empty.
+	Payer string
 	// Expires returns that field of the reference, once Write has returned. It may be nil.
 	Expires func() fsm.Time
 	// Act returns the partition.Envelope.Act of the reference, once Write has returned. It may be nil.

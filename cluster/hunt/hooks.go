@@ -80,6 +80,9 @@ func (k *hooks) Prepare(
 	if err != nil {
 		return nil, err
 	}
+	if h, err = k.catalog.AdmitGrowth(p.Lookup, h, cmd); err != nil {
+		return nil, err
+	}
 	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) { // the common case
 		return cmd, nil
 	}

@@ -63,6 +63,8 @@ type Act struct {
 	// Target is KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams.
 	Target string `cbor:"5,keyasint,omitempty"`
 	Detail string `cbor:"6,keyasint,omitempty"`
+	// Owner is the owner of hunts whose share of a Log holds the record, if any; see pool.loser.
+	Owner string `cbor:"7,keyasint,omitempty" level:"4"`
 }
 
 // Describe returns a copy of a with the given action, target and detail.
@@ -86,7 +88,7 @@ func (a Act) FollowUp(action string) Act {
 func (a Act) truncated() Act {
 	for _, s := range [...]*string{
 		&a.ID, &a.Actor.Role, &a.Actor.Token, &a.Actor.Name, (*string)(&a.Actor.Node), &a.Action,
-		(*string)(&a.Hunt.ID), &a.Target,
+		(*string)(&a.Hunt.ID), &a.Target, &a.Owner,
 	} {
 		truncate(s, MaxField)
 	}

@@ -18,37 +18,40 @@ const (
 	// So do its invited organizers, which are the organizers that have a name and no AccountPrefix.
 	MaxStream = 5_000
 	// MaxPool limits the records of organizers, creators and judges together, and separately those of all
-	// other roles. The pool loses its oldest record if that is no longer Recent, and otherwise the
-	// oldest record of its longest stream.
+	// other roles. pool.loser chooses the record that a full pool drops.
 	MaxPool = 25_000
+	// MaxOwnerShare limits the records of one owner in a full pool. An owner may use free room beyond it.
+	MaxOwnerShare = 5_000
 	// Recent is the age up to which a record is dropped only for the length of its stream. Without it, the records
 	// of years of old hunts would fill a pool, and leave one or two records to each hunt in play.
 	Recent = fsm.Time(90 * 24 * time.Hour / time.Microsecond)
 	// recentLevel introduced Recent.
 	recentLevel feature.Level = 3
 	// MaxEncoded bounds the bytes that Log.Append writes.
-	MaxEncoded = 2 * MaxPool * (8*MaxField + MaxDetail + 128)
+	MaxEncoded = 2 * MaxPool * (9*MaxField + MaxDetail + 128)
 )
 
 // streamID identifies a stream; see MaxStream.
 type streamID struct {
 	role, token string
 	hunt        fsm.HuntRef
+	owner       string
 }
 
 func (a *Act) stream() streamID {
 	invited := a.Actor.Name != "" && !strings.HasPrefix(a.Actor.Token, AccountPrefix)
 	if a.Actor.Role == "judge" || a.Actor.Role == "organizer" && invited {
-		return streamID{role: a.Actor.Role, hunt: a.Hunt}
+		return streamID{role: a.Actor.Role, hunt: a.Hunt, owner: a.Owner}
 	}
-	return streamID{a.Actor.Role, a.Actor.Token, a.Hunt}
+	return streamID{a.Actor.Role, a.Actor.Token, a.Hunt, a.Owner}
 }
 
 func (s streamID) compare(o streamID) int {
 	if order := cmp.Compare(s.hunt.Incarnation, o.hunt.Incarnation); order != 0 {
 		return order
 	}
-	return cmp.Or(cmp.Compare(s.hunt.ID, o.hunt.ID), cmp.Compare(s.role, o.role), cmp.Compare(s.token, o.token))
+	return cmp.Or(cmp.Compare(s.hunt.ID, o.hunt.ID), cmp.Compare(s.role, o.role), cmp.Compare(s.token, o.token),
+		cmp.Compare(s.owner, o.owner))
 }
 
 // pool returns the index of the stream's pool; see MaxPool.
@@ -73,7 +76,7 @@ func (s *stream) id() streamID { return s.oldest.stream() }
 //
 // Invariants:
 //  1. records and byStream hold the same records, and streams summarizes them.
-//  2. A pool holds the streams that belong to it, and the sum of their lengths.
+//  2. A pool holds the streams that belong to it, and the sum of their lengths, in all and for each owner.
 //  3. No stream exceeds MaxStream, and no pool MaxPool.
 //  4. Records and streams are never modified, so clones can share them.
 type Log struct {
@@ -82,13 +85,6 @@ type Log struct {
 	streams  ordered.Set[*stream] // by id
 	pools    [2]pool
 	dropped  fsm.Time // like stream.dropped, for streams that lost all of their records
-}
-
-// pool orders its streams in the two ways in which one is chosen to lose a record; see MaxPool.
-type pool struct {
-	records  int
-	byAge    ordered.Set[*stream] // by oldest record
-	byLength ordered.Set[*stream] // longest first, and then like byAge
 }
 
 func (l *Log) init() {
@@ -101,10 +97,8 @@ func (l *Log) init() {
 	})
 	l.streams = ordered.NewSet(func(a, b *stream) bool { return a.id().compare(b.id()) < 0 })
 
-	older := func(a, b *stream) bool { return a.oldest.Compare(b.oldest.Key) < 0 }
-	longer := func(a, b *stream) bool { return a.len > b.len || a.len == b.len && older(a, b) }
 	for i := range l.pools {
-		l.pools[i] = pool{byAge: ordered.NewSet(older), byLength: ordered.NewSet(longer)}
+		l.pools[i] = newPool()
 	}
 }
 
@@ -119,7 +113,7 @@ func (l *Log) Clone() Log {
 	c.byStream = ordered.Clone(l.byStream)
 	c.streams = ordered.Clone(l.streams)
 	for i, p := range l.pools {
-		c.pools[i] = pool{p.records, ordered.Clone(p.byAge), ordered.Clone(p.byLength)}
+		c.pools[i] = p.clone()
 	}
 	return c
 }
@@ -155,11 +149,7 @@ func (l *Log) Add(a Act, n uint64, now fsm.Time, level feature.Level) {
 	case s.len > MaxStream:
 		l.dropOldest(s)
 	case p.records > MaxPool:
-		loser, _ := p.byAge.Min()
-		if level < recentLevel || now-loser.oldest.At <= Recent {
-			loser, _ = p.byLength.Min()
-		}
-		l.dropOldest(loser)
+		l.dropOldest(p.loser(now, level))
 	}
 }
 
@@ -191,18 +181,12 @@ func (l *Log) insert(rec *Record) *stream {
 
 func (l *Log) addStream(s *stream) {
 	l.streams.Set(s)
-	p := &l.pools[s.id().pool()]
-	p.records += s.len
-	p.byAge.Set(s)
-	p.byLength.Set(s)
+	l.pools[s.id().pool()].add(s)
 }
 
 func (l *Log) removeStream(s *stream) {
 	l.streams.Delete(s)
-	p := &l.pools[s.id().pool()]
-	p.records -= s.len
-	p.byAge.Delete(s)
-	p.byLength.Delete(s)
+	l.pools[s.id().pool()].remove(s)
 }
 
 func (l *Log) dropOldest(s *stream) {

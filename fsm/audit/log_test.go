@@ -178,6 +178,49 @@ func TestOldHuntsMakeRoomForOneInPlay(t *testing.T) {
 	}
 }
 
+// An owner creates hunt after hunt with 50 acts in each, beside two longer streams.
+func TestAnOwnersHuntsShareItsRecords(t *testing.T) {
+	const kept = 300
+	for _, tt := range []struct {
+		name           string
+		history, flood int
+		start          fsm.Time
+	}{
+		{"the owner fills the pool", 0, MaxPool + 1000, MaxPool},
+		{"the other records are old", 0, MaxPool + 1000, MaxPool + Recent},
+		{"small owners have nearly filled the pool", MaxPool - 4*kept, 2000, MaxPool},
+	} {
+		var l Log
+		at := 0
+		add := func(owner string, hunt int) {
+			at++
+			a := act(at, "creator", "k", hunt)
+			a.Owner = owner
+			l.Add(a, 1, a.At, feature.Latest)
+		}
+		for range kept {
+			add("quiet", 1)
+			add("", 2)
+		}
+		for i := range tt.history {
+			add(fmt.Sprint("small", i/10), 1000+i/10)
+		}
+
+		at = int(tt.start)
+		for i := range tt.flood {
+			if i == 500 {
+				l = restore(t, &l) // the shares are not stored
+			}
+			add("flood", 3+i/50)
+		}
+
+		got := list(&l, Query{Before: Key{At: tt.start}}).Records
+		if want := 2*kept + tt.history; len(got) != want || l.Len() != MaxPool {
+			t.Errorf("%s: the others have %d of %d records, want %d", tt.name, len(got), l.Len(), want)
+		}
+	}
+}
+
 func TestListingCostsWhatItVisits(t *testing.T) {
 	const hunts = 1000
 	var l Log
@@ -203,7 +246,7 @@ func TestLongFieldsAreTruncated(t *testing.T) {
 		Actor{long, long, long, fsm.NodeID(long)},
 		long,
 		fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63},
-		long, long,
+		long, long, long,
 	}
 	l.Add(a, 1, 1<<62, feature.Latest)
 	l.Add(Act{Action: "without an id"}, 1, 1, feature.Latest)

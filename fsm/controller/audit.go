@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"cmp"
+
 	"cairn/fsm/audit"
 	"cairn/fsm/controller/internal/sorted"
 )
@@ -8,7 +10,7 @@ import (
 // Audited applies a command, and records Act in the audit log if the command changed the state.
 // Without a command it only records the act, which is how an act that changes nothing here, such
 // as a download, is recorded before it begins. An act is recorded once, however many entries
-// carry it. Apply sets the incarnation of Act.Hunt.
+// carry it. Apply sets the incarnation of Act.Hunt, and Act.Owner.
 type Audited struct {
 	Act     audit.Act
 	Command Command // may be nil; not another Audited
@@ -25,7 +27,24 @@ func Unwrap(c Command) Command {
 // Audit returns a page of the audit log of s.
 func Audit(s *State, q *audit.Query) audit.Page { return s.audit.List(q) }
 
+// AuditOwner returns the Owner of an act: that of the actor's token, or else that of the hunt. An admin's act has no
+// owner, so that an owner cannot displace its record.
+func (s *State) AuditOwner(act *audit.Act) string {
+	if s.meta.Level < AccountLevel || act.Actor.Role == "admin" {
+		return ""
+	}
+	if k := sorted.Get(s.tokens, act.Actor.Token); k != nil {
+		return k.Owner
+	}
+	if h := sorted.Get(s.hunts, act.Hunt.ID); h != nil {
+		return h.Owner
+	}
+	return ""
+}
+
 func (a *Audited) apply(t *tx) (res Result) {
+	// The command may delete the act's token or hunt, or create it.
+	ownerBefore := t.AuditOwner(&a.Act)
 	if a.Command != nil {
 		res = t.apply(a.Command)
 		if res.Err != nil || !res.Changed {
@@ -41,6 +60,8 @@ func (a *Audited) apply(t *tx) (res Result) {
 	if h := sorted.Get(t.hunts, act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
 		act.Hunt.Incarnation = h.Incarnation
 	}
+
+	act.Owner = cmp.Or(act.Owner, ownerBefore, t.AuditOwner(&act))
 
 	// Add writes in place, and the published State shares the log.
 	t.audit = t.audit.Clone()

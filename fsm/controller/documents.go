@@ -40,6 +40,8 @@ type document struct {
 	refs    int     `cbor:"-"` // derived: the number of hunts that reference it
 	// Owner is the owner that has uploaded or released an unreferenced document; see evictUpload.
 	Owner string `cbor:"150,keyasint,omitempty" level:"3"`
+	// Inflated is that of the first PutChunk.
+	Inflated uint32 `cbor:"151,keyasint,omitempty" level:"4"`
 }
 
 func (d *document) complete() bool { return d.content != nil }
@@ -73,6 +75,16 @@ func (s *State) DocumentSize(hash [32]byte) int {
 	return 0
 }
 
+// inflatedSize returns the bytes with which a document counts toward a quota. Its cost to a node follows its text,
+// which can be a thousand times as large as what is stored. For a document from below AccountLevel, only the stored
+// size is known.
+func (s *State) inflatedSize(hash [32]byte) int {
+	if d := sorted.Get(s.documents, string(hash[:])); d != nil && d.complete() {
+		return max(d.Total, int(d.Inflated))
+	}
+	return 0
+}
+
 // Contents yields what the Keeper has returned for each complete document.
 func (s *State) Contents() iter.Seq[Content] {
 	return func(yield func(Content) bool) {
@@ -102,6 +114,8 @@ type PutChunk struct {
 	Off   int      `cbor:"3,keyasint,omitempty"`
 	Data  []byte   `cbor:"4,keyasint,omitempty"`
 	Owner string   `cbor:"150,keyasint,omitempty" level:"3"` // of the hunt that the document is for
+	// Inflated is the size of the document before it was deflated, or 0 below AccountLevel.
+	Inflated uint32 `cbor:"151,keyasint,omitempty" level:"4"`
 }
 
 func (c *PutChunk) apply(t *tx) Result {
@@ -122,7 +136,14 @@ func (c *PutChunk) apply(t *tx) Result {
 	case old == nil && c.Off > 0:
 		return rejected(errUploadAgain("the upload was evicted by newer ones: upload the document again"))
 	case old == nil:
-		d = document{Hash: c.Hash, Total: c.Total, Data: make([]byte, 0, c.Total), Idle: t.meta.Version, Owner: c.Owner}
+		d = document{
+			Hash:     c.Hash,
+			Total:    c.Total,
+			Data:     make([]byte, 0, c.Total),
+			Idle:     t.meta.Version,
+			Owner:    c.Owner,
+			Inflated: c.Inflated,
+		}
 	case old.Total != c.Total:
 		return reject(fsm.Invalid, "the document's declared size is %d bytes, not %d", old.Total, c.Total)
 	case c.Off+len(c.Data) <= old.uploaded():

@@ -71,7 +71,7 @@ func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 	o.must(&ForgetDeleted{Incarnation: h.Incarnation})
 	o.must(o.create("ada", "c"))
 
-	want := OwnerUse{Hunts: 1, Tokens: 1, DocumentBytes: len("document")}
+	want := OwnerUse{Hunts: 1, Tokens: 1, DocumentBytes: len("document"), InflatedBytes: len("document")}
 	if got := reopen(t, o.m).State().OwnerUse("ada"); got != want {
 		t.Errorf("after a restore the use is %+v, want %+v", got, want)
 	}

@@ -13,6 +13,10 @@ import (
 // What owners create counts toward their quotas, and not toward the limits that the admin's hunts and tokens share.
 // No owner can therefore use up what another owner or an admin needs.
 
+// AccountLevel introduced Quota.Rate, Quota.DocumentBytes, PutChunk.Inflated and audit.Act.Owner. The two limits do
+// not apply below it, because an admin could not raise them.
+const AccountLevel feature.Level = 4
+
 // Switch is a setting that may be left as it is. Values are persisted: append only.
 type Switch uint8
 
@@ -35,6 +39,11 @@ type Quota struct {
 	Listed      Switch `cbor:"5,keyasint,omitempty"` // its public hunts are on the home page
 	Interactive Switch `cbor:"6,keyasint,omitempty"` // its clues may have pages, which run scripts
 	Webhooks    Switch `cbor:"7,keyasint,omitempty"`
+
+	// Rate limits the requests per second of all of its tokens together, on each node.
+	Rate int `cbor:"8,keyasint,omitempty" level:"4"`
+	// DocumentBytes limits the document of one hunt, before it is deflated.
+	DocumentBytes int64 `cbor:"9,keyasint,omitempty" level:"4"`
 }
 
 // DefaultQuota suits a teacher with several classes: a hunt a week for some years, a few with about 250 teams.
@@ -47,11 +56,16 @@ var DefaultQuota = Quota{
 	Listed:      Off,
 	Interactive: Off,
 	Webhooks:    Off,
+
+	Rate:          600,
+	DocumentBytes: 1 << 20,
 }
 
 const (
 	// MaxQuota is the largest quota of hunts or tokens. It bounds what a request of one owner visits.
 	MaxQuota = 10_000
+	// MaxRate is the largest Quota.Rate.
+	MaxRate = 1_000_000
 	// MaxOwnerWebhooks limits the webhooks of all hunts of one owner.
 	MaxOwnerWebhooks = 10
 	// MaxOwnedWebhooks limits those of all owners together, because the controller's leader delivers them all.
@@ -70,6 +84,9 @@ func (q Quota) or(defaults Quota) Quota {
 		Listed:      cmp.Or(q.Listed, defaults.Listed),
 		Interactive: cmp.Or(q.Interactive, defaults.Interactive),
 		Webhooks:    cmp.Or(q.Webhooks, defaults.Webhooks),
+
+		Rate:          cmp.Or(q.Rate, defaults.Rate),
+		DocumentBytes: cmp.Or(q.DocumentBytes, defaults.DocumentBytes),
 	}
 }
 
@@ -80,16 +97,19 @@ func (q Quota) huntBytes() int64 { return max(q.StateBytes/4, MinBudget) }
 func (q Quota) check() *fsm.Error {
 	q = q.or(DefaultQuota)
 	validCounts := min(q.Hunts, q.Tokens) > 0 && max(q.Hunts, q.Tokens) <= MaxQuota
-	validSizes := min(q.StateBytes, q.FileBytes) >= MinBudget && max(q.StateBytes, q.FileBytes) <= MaxBudget
-	if !validCounts || !validSizes || max(q.Listed, q.Interactive, q.Webhooks) > On {
+	validSizes := min(q.StateBytes, q.FileBytes, q.DocumentBytes) >= MinBudget &&
+		max(q.StateBytes, q.FileBytes, q.DocumentBytes) <= MaxBudget
+	validRate := q.Rate > 0 && q.Rate <= MaxRate
+	if !validCounts || !validSizes || !validRate || max(q.Listed, q.Interactive, q.Webhooks) > On {
 		return ErrQuota
 	}
 	return nil
 }
 
 // ErrQuota rejects a quota with a value that is out of range.
-var ErrQuota = fsm.Errorf(fsm.Invalid, "a quota allows 1 to %d hunts or tokens, and sizes from %d MiB to %d GiB",
-	MaxQuota, MinBudget>>20, MaxBudget>>30)
+var ErrQuota = fsm.Errorf(fsm.Invalid,
+	"a quota allows 1 to %d hunts or tokens, 1 to %d requests per second, and sizes from %d MiB to %d GiB",
+	MaxQuota, MaxRate, MinBudget>>20, MaxBudget>>30)
 
 // DefaultQuota returns the quota of an owner without overrides. No field is zero.
 func (s *State) DefaultQuota() Quota { return s.meta.Quota.or(DefaultQuota) }
@@ -98,6 +118,16 @@ func (s *State) DefaultQuota() Quota { return s.meta.Quota.or(DefaultQuota) }
 func (s *State) Quota(owner string) Quota {
 	o, _ := s.Owner(owner)
 	return o.Quota.or(s.DefaultQuota())
+}
+
+// OwnerRate returns the owner that pays for the requests of a token, and its Quota.Rate. The owner is empty if there
+// is no such limit.
+func (s *State) OwnerRate(token string) (owner string, rate int) {
+	k := sorted.Get(s.tokens, token)
+	if k == nil || k.Owner == "" || s.meta.Level < AccountLevel {
+		return "", 0
+	}
+	return k.Owner, s.Quota(k.Owner).Rate
 }
 
 // MayList reports whether a public hunt of an owner is on the home page. The admin's id is empty.
@@ -145,6 +175,7 @@ func (c *SetDefaultQuota) apply(t *tx) Result {
 type OwnerUse struct {
 	Hunts, Tokens int
 	DocumentBytes int // deflated
+	InflatedBytes int // of the same documents; see State.inflatedSize
 	NoticeBytes   int
 	Deleting      int // deleted hunts that not every partition has confirmed
 
@@ -152,13 +183,14 @@ type OwnerUse struct {
 }
 
 // textBytes returns the size of the documents and notices.
-func (u OwnerUse) textBytes() int { return u.DocumentBytes + u.NoticeBytes }
+func (u OwnerUse) textBytes() int { return u.InflatedBytes + u.NoticeBytes }
 
 func (u OwnerUse) plus(n int, v OwnerUse) OwnerUse {
 	return OwnerUse{
 		Hunts:         u.Hunts + n*v.Hunts,
 		Tokens:        u.Tokens + n*v.Tokens,
 		DocumentBytes: u.DocumentBytes + n*v.DocumentBytes,
+		InflatedBytes: u.InflatedBytes + n*v.InflatedBytes,
 		NoticeBytes:   u.NoticeBytes + n*v.NoticeBytes,
 		Deleting:      u.Deleting + n*v.Deleting,
 		StateBytes:    u.StateBytes + int64(n)*v.StateBytes,
@@ -193,6 +225,7 @@ func (s *State) countHunt(h *Hunt, n int) {
 		s.addUse(h.Owner, n, OwnerUse{
 			Hunts:         1,
 			DocumentBytes: s.DocumentSize(h.Hash),
+			InflatedBytes: s.inflatedSize(h.Hash),
 			NoticeBytes:   notices.size,
 			StateBytes:    h.stateBytes(),
 			FileBytes:     h.fileBytes(),
@@ -228,6 +261,7 @@ func (s *State) sharedUse() OwnerUse {
 		Hunts:         sorted.Len(s.hunts),
 		Tokens:        sorted.Len(s.tokens),
 		DocumentBytes: s.documentBytes,
+		InflatedBytes: s.owned.InflatedBytes, // no shared limit counts them
 		NoticeBytes:   s.noticeBytes,
 		Deleting:      sorted.Len(s.deleted),
 	}

@@ -10,8 +10,8 @@ import (
 
 // An owner's teams and files are spread over partitions, which cannot consult each other while they apply a command.
 // The partitions' leaders therefore report what each hunt of an owner stores, and the controller adds that up. The sums
-// lag by a few seconds. Each hunt is then limited to what the owner's other hunts leave: its teams by its Budget, which
-// its partitions enforce, and its files by the node that receives them.
+// lag by a few seconds, or less if the hunts grow fast. Each hunt is then limited to what the owner's other hunts
+// leave: its teams by its Budget, which its partitions enforce, and its files by the node that receives them.
 
 // stateStepKiB is the precision of Storage.StateKiB.
 const stateStepKiB = 128

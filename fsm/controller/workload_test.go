@@ -231,6 +231,7 @@ func (r *random) ownerCommand(s *State) Command {
 	owner := fmt.Sprint("o", r.n(3))
 	h, _ := s.Hunt(r.hunt())
 	quota := Quota{Hunts: r.n(6), Tokens: r.n(6), Webhooks: Switch(r.n(3))}
+	quota.Rate = 100 * quota.Tokens
 	switch r.n(8) {
 	case 7:
 		return &RecordStorage{[]HuntStorage{{h.Incarnation, NewStorage(int64(r.n(70))<<20, int64(r.n(3))<<20, 0)}}}

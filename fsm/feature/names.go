@@ -89,6 +89,13 @@ var gated = map[string][]string{
 		"partition.Kind", "partition.loadBody", "partition.unloadBody", "partition.stubHeader",
 		"partition.snapshotHeader.Stubs", "view.GetExpiries.Until",
 	},
+
+	// Level 4.
+	"a quota of requests": {"controller.Quota.Rate"},
+	"a quota for the size of a hunt file": {
+		"controller.Quota.DocumentBytes", "controller.PutChunk.Inflated", "controller.document.Inflated",
+	},
+	"an owner's share of the audit log": {"audit.Act.Owner"},
 }
 
 // nameOf returns the feature that has added a type, such as "game.ResetTeam", or a field of it. The field may be

@@ -104,7 +104,7 @@ type Owners struct {
 type OwnerUse struct {
 	Hunts         int `json:"hunts"`          // each run counts
 	Tokens        int `json:"tokens"`         // its own, and those of its hunts' colleagues and displays
-	DocumentBytes int `json:"document_bytes"` // of all its hunts' documents, compressed
+	DocumentBytes int `json:"document_bytes"` // of all its hunts' documents
 	// StateBytes is the memory of its hunts' teams and rules. Each hunt's is rounded down to 128 KiB.
 	StateBytes int64 `json:"state_bytes"`
 	// FileBytes is the size of its hunts' files and photos. Each hunt's are rounded down to 1 MiB.
@@ -122,18 +122,24 @@ type Quota struct {
 	Listed      bool  `json:"listed"`      // its public hunts are on the home page
 	Interactive bool  `json:"interactive"` // its clues may have interactive pages
 	Webhooks    bool  `json:"webhooks"`    // its hunts may have 10 webhooks together
+	// Rate is the requests per second of all its tokens on each node. Organizers share one half, and judges and
+	// displays the other.
+	Rate          int   `json:"rate"`
+	DocumentBytes int64 `json:"document_bytes"` // of one hunt's document, as JSON
 }
 
 // QuotaPatch changes the fields of a Quota that are present.
 type QuotaPatch struct {
-	Hunts       *int   `json:"hunts,omitempty"`       // from 1 to 10,000
-	Tokens      *int   `json:"tokens,omitempty"`      // from 1 to 10,000
-	StateBytes  *int64 `json:"state_bytes,omitempty"` // from 1 MiB to 1 TiB
-	FileBytes   *int64 `json:"file_bytes,omitempty"`  // from 1 MiB to 1 TiB
-	Listed      *bool  `json:"listed,omitempty"`      // as in Quota
-	Interactive *bool  `json:"interactive,omitempty"` // as in Quota
-	Webhooks    *bool  `json:"webhooks,omitempty"`    // as in Quota
-	Reset       bool   `json:"reset,omitempty"`       // the fields that are absent return to their defaults
+	Hunts         *int   `json:"hunts,omitempty"`          // from 1 to 10,000
+	Tokens        *int   `json:"tokens,omitempty"`         // from 1 to 10,000
+	StateBytes    *int64 `json:"state_bytes,omitempty"`    // from 1 MiB to 1 TiB
+	FileBytes     *int64 `json:"file_bytes,omitempty"`     // from 1 MiB to 1 TiB
+	DocumentBytes *int64 `json:"document_bytes,omitempty"` // at least 1 MiB; no document can exceed 16 MiB
+	Rate          *int   `json:"rate,omitempty"`           // from 1 to 1,000,000
+	Listed        *bool  `json:"listed,omitempty"`         // as in Quota
+	Interactive   *bool  `json:"interactive,omitempty"`    // as in Quota
+	Webhooks      *bool  `json:"webhooks,omitempty"`       // as in Quota
+	Reset         bool   `json:"reset,omitempty"`          // the fields that are absent return to their defaults
 }
 
 // OwnerPatch changes the fields of an Owner that are present.

@@ -45,11 +45,13 @@ func (s *Session) Act() audit.Act {
 	if !s.IsStaff() {
 		return audit.Act{}
 	}
-	return audit.Act{
+	act := audit.Act{
 		Key:   audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()},
 		Actor: s.req.Who.actor(),
 		Hunt:  s.ref,
 	}
+	act.Owner = s.authorizer.meta.State().AuditOwner(&act)
+	return act
 }
 
 func (p *Principal) actor() audit.Actor {

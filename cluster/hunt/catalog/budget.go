@@ -33,6 +33,23 @@ func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int,
 	return nil
 }
 
+// checkDocumentSize enforces controller.Quota.DocumentBytes. previous is the size of the version that an edit replaces.
+func checkDocumentSize(st *controller.State, owner string, size, previous int) error {
+	if owner == "" || st.Level() < controller.AccountLevel {
+		return nil
+	}
+
+	// A hunt may be older than its limit, and must still take a correction during play. Its document may therefore
+	// grow to the next whole MiB.
+	const mib = 1 << 20
+	limit := st.Quota(owner).DocumentBytes
+	if int64(size) <= limit || size <= (previous+mib-1)/mib*mib {
+		return nil
+	}
+	return fsm.Errorf(fsm.BudgetExceeded,
+		"your quota allows %d MiB for the texts of one hunt; shorten them, or ask an admin to raise it", limit/mib)
+}
+
 // logLowBudget warns once for each tenth of its budget that a hunt uses, from game.WarnPercent on.
 func (c *Catalog) logLowBudget(r engine.Replica, entry *controller.Hunt) {
 	ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}

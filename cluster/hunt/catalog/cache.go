@@ -107,19 +107,19 @@ func afterCommit(err error) error {
 	return err
 }
 
-// replacedDocument returns the document that an edit replaces. It is nil if this node cannot read the document, which
-// must not prevent its replacement.
+// replacedDocument returns the document that an edit replaces, and its size as JSON. It is nil if this node cannot read
+// the document, which must not prevent its replacement.
 func (c *Catalog) replacedDocument(
 	ctx context.Context, st *controller.State, entry controller.Hunt,
-) (*document.Document, error) {
+) (_ *document.Document, size int, _ error) {
 	h, err := c.Compile(ctx, st, entry)
 	switch {
 	case err == nil:
-		return h.Document, nil
+		return h.Document, len(h.JSON), nil
 	case errors.Is(err, errNoLease):
-		return nil, err
+		return nil, 0, err
 	}
-	return nil, nil
+	return nil, 0, nil
 }
 
 // load returns the cached hunt for an entry, or else calls compile with a lease.

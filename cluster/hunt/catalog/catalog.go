@@ -44,8 +44,10 @@ type Catalog struct {
 	memory admission.Memory
 	spread bool // see controller.CreateHunt
 
-	pressure       atomic.Int32                 // a Pressure
-	storageSamples map[storageKey]storageSample // only Maintain uses it
+	pressure       atomic.Int32 // a Pressure
+	storageSamples sync.Map     // of storageSample, by storageKey
+	growth         sync.Map     // of *ownerGrowth, by owner
+	recordFailed   atomic.Bool  // the last attempt to record storage has failed; see AdmitGrowth
 
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.

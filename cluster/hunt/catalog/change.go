@@ -189,10 +189,11 @@ func (c *Catalog) prepare(
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
 	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
 	var previous *document.Document
+	var previousSize int
 	st := c.meta.State()
 	if entry, exists := st.Hunt(doc.ID); exists {
 		salt = entry.Salt
-		if previous, err = c.replacedDocument(ctx, st, entry); err != nil {
+		if previous, previousSize, err = c.replacedDocument(ctx, st, entry); err != nil {
 			return nil, salt, err
 		}
 	} else {
@@ -223,7 +224,10 @@ func (c *Catalog) prepare(
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
 	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
-		err = c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory)
+		err = cmp.Or(
+			checkDocumentSize(st, owner, len(stored), previousSize),
+			c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory),
+		)
 	}
 	return stored, salt, err
 }
@@ -430,6 +434,9 @@ func (c *Catalog) upload(ctx context.Context, owner string, raw []byte) ([32]byt
 	for off := 0; off < len(stored); off += controller.MaxChunk {
 		data := stored[off:min(off+controller.MaxChunk, len(stored))]
 		chunk := &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data, Owner: owner}
+		if c.meta.State().Level() >= controller.AccountLevel {
+			chunk.Inflated = uint32(len(raw))
+		}
 		if _, err := c.meta.Propose(ctx, chunk); err != nil {
 			return hash, err
 		}

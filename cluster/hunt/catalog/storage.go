@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"slices"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
@@ -34,13 +35,13 @@ type storageSample struct {
 	recorded controller.Storage
 }
 
-// localStorage returns what one partition holds of a hunt, unless it has not loaded it.
-func localStorage(m *partition.Machine, ref fsm.HuntRef) (_ controller.Storage, loaded bool) {
+// localStorage returns what one partition holds of a hunt, times a factor, unless it has not loaded the hunt.
+func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ controller.Storage, loaded bool) {
 	if m.Hunt(ref.ID, ref.Incarnation) == nil {
 		return controller.Storage{}, false
 	}
 	s, _ := game.NewReader(m, ref).GetStorage(view.GetStorage{}) // it cannot fail
-	return controller.NewStorage(s.State, s.Files, s.Photos), true
+	return controller.NewStorage(factor*s.State, factor*s.Files, factor*s.Photos), true
 }
 
 // StorageUnrecorded reports whether Maintain has yet to record what a small hunt stores in m.
@@ -48,7 +49,7 @@ func StorageUnrecorded(m *partition.Machine, entry *controller.Hunt) bool {
 	if entry.Owner == "" {
 		return false
 	}
-	local, loaded := localStorage(m, RefOf(entry))
+	local, loaded := localStorage(m, RefOf(entry), 1)
 	return loaded && local != entry.Storage
 }
 
@@ -59,44 +60,95 @@ func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
 
-	round := storageRound{catalog: c, samples: map[storageKey]storageSample{}}
-	var cmd controller.RecordStorage
+	c.growth.Clear()
+	round := c.newStorageRound(st, maxSpreadReads)
 	for _, r := range c.engine.Replicas() {
-		if !r.Leads() {
-			continue
-		}
-		for _, entry := range LoadedHunts(r, st) {
-			if entry.Owner == "" || entry.Restoring || len(cmd.Hunts) == maxRecordedHunts {
-				continue
-			}
-			total := round.measure(ctx, r, &entry)
-			if total != entry.Storage || st.BudgetFor(&entry) > entry.Budget {
-				cmd.Hunts = append(cmd.Hunts, controller.HuntStorage{Hunt: entry.Incarnation, Storage: total})
+		if r.Leads() {
+			for _, entry := range LoadedHunts(r, st) {
+				round.visit(ctx, r, &entry)
 			}
 		}
+	}
+	if round.commit(ctx) != nil {
+		return // with the old samples, the next call measures again
 	}
 
-	if len(cmd.Hunts) > 0 {
-		if _, err := c.meta.Propose(ctx, &cmd); err != nil {
-			return // with the old samples, the next call measures again
+	for key := range c.storageSamples.Range {
+		if _, visited := round.samples[key.(storageKey)]; !visited {
+			c.storageSamples.Delete(key)
 		}
 	}
-	c.storageSamples = round.samples
 }
 
-// storageRound is the state of one call of recordStorage.
+// storageRound collects the measurements for one RecordStorage.
 type storageRound struct {
-	catalog *Catalog
-	samples map[storageKey]storageSample
-	reads   int
+	catalog   *Catalog
+	state     *controller.State
+	cmd       controller.RecordStorage
+	samples   map[storageKey]storageSample
+	readsLeft int
+	// precision multiplies a partition's part of a spread hunt before it is rounded. A hunt could otherwise keep just
+	// less than one step of rounding in each of hundreds of partitions, and never be added up.
+	precision int64
+}
+
+func (c *Catalog) newStorageRound(st *controller.State, reads int) *storageRound {
+	return &storageRound{
+		catalog:   c,
+		state:     st,
+		samples:   map[storageKey]storageSample{},
+		readsLeft: reads,
+		precision: int64(max(len(st.Partitions())/8, 1)),
+	}
+}
+
+// visit adds a hunt to the command if its storage has changed, or it is due a larger budget.
+func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *controller.Hunt) {
+	if entry.Owner == "" || entry.Restoring || len(s.cmd.Hunts) >= maxRecordedHunts {
+		return
+	}
+	if total := s.measure(ctx, r, entry); total != entry.Storage || s.state.BudgetFor(entry) > entry.Budget {
+		s.add(entry, total)
+	}
+}
+
+// add puts a hunt into the command. Several partitions may add the same hunt, and a measured change takes precedence.
+func (s *storageRound) add(entry *controller.Hunt, total controller.Storage) {
+	i := slices.IndexFunc(s.cmd.Hunts, func(h controller.HuntStorage) bool { return h.Hunt == entry.Incarnation })
+	if i < 0 {
+		s.cmd.Hunts = append(s.cmd.Hunts, controller.HuntStorage{Hunt: entry.Incarnation, Storage: total})
+	} else if total != entry.Storage {
+		s.cmd.Hunts[i].Storage = total
+	}
+}
+
+// commit proposes the command unless it is empty, and then keeps the samples.
+func (s *storageRound) commit(ctx context.Context) (err error) {
+	if len(s.cmd.Hunts) > 0 {
+		_, err = s.catalog.meta.Propose(ctx, &s.cmd)
+	}
+	s.catalog.recordFailed.Store(err != nil || ctx.Err() != nil)
+	if err != nil {
+		return err
+	}
+
+	for key, sample := range s.samples {
+		s.catalog.storageSamples.Store(key, sample)
+	}
+	return nil
 }
 
 // measure returns what all partitions hold of a hunt, or else the recorded value.
 func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *controller.Hunt) controller.Storage {
+	factor := s.precision
+	if entry.Layout.Small {
+		factor = 1
+	}
+
 	var sample storageSample
 	var loaded, home bool
 	r.View(func(m *partition.Machine) {
-		sample.local, loaded = localStorage(m, RefOf(entry))
+		sample.local, loaded = localStorage(m, RefOf(entry), factor)
 		home = m.Info().Range.Contains(entry.Layout.Home)
 	})
 	switch {
@@ -109,12 +161,13 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *con
 	}
 
 	key := storageKey{r.ID(), entry.Incarnation}
-	s.samples[key] = s.catalog.storageSamples[key]
-	if sample == s.samples[key] || s.reads == maxSpreadReads {
+	last, _ := s.catalog.storageSamples.Load(key)
+	s.samples[key], _ = last.(storageSample)
+	if sample == s.samples[key] || s.readsLeft == 0 {
 		return entry.Storage
 	}
 
-	s.reads++
+	s.readsLeft--
 	scope := view.Scope{Hunt: RefOf(entry)}
 	parts, _, err := call.ReadAll(ctx, s.catalog.engine, scope, engine.Default, view.GetStorage{})
 	if err != nil {

@@ -30,7 +30,7 @@ func (c *Catalog) checkSeriesCodes(
 
 	// Runs may already share codes, from before level 3 or after a restore. They must remain editable, so only the
 	// codes that this edit adds are compared. Most edits add none, and read no other run.
-	before, err := c.replacedDocument(ctx, st, entry)
+	before, _, err := c.replacedDocument(ctx, st, entry)
 	if err != nil {
 		return otherRuns, err
 	}

@@ -21,8 +21,10 @@ import (
 // MaxTeamUploads bounds one team's uploads in progress on a node. More are RateLimited.
 const MaxTeamUploads = 4
 
-// uploadPhoto stores a team's photo or video without its metadata.
-func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Upload) (b partition.Blob, err error) {
+// uploadPhoto stores a team's photo or video without its metadata. payer is the hunt's owner, if any.
+func (s *Service) uploadPhoto(
+	ctx context.Context, session *access.Session, payer string, u Upload,
+) (b partition.Blob, err error) {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return b, err
 	}
@@ -73,6 +75,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 		Owner:   session.Team(),
 		Type:    mediaType,
 		Quota:   quota,
+		Payer:   payer,
 		Act:     uploadAct(session, u),
 		Expires: func() fsm.Time { return s.photoExpiry(session) },
 	})

@@ -2,8 +2,8 @@ package media
 
 import (
 	"io"
-	"time"
 
+	"cairn/cluster/engine"
 	"cairn/fsm"
 )
 
@@ -21,23 +21,11 @@ func (s *Service) byteLimits(hunt fsm.HuntRef) (files, photos int64) {
 func (s *Service) CheckNewHuntFiles(owner string, bytes int64) error {
 	switch quota := s.meta.State().Quota(owner).FileBytes; {
 	case owner != "" && bytes > quota:
-		return errFileQuota(quota)
+		return engine.ErrFileQuota(quota)
 	case owner == "" && bytes > fileQuota.Bytes:
 		return fsm.Errorf(fsm.TooLarge, "the files of a hunt may have at most %d MiB", fileQuota.Bytes>>20)
 	}
 	return nil
-}
-
-func errFileQuota(quota int64) error {
-	return fsm.Errorf(fsm.TooLarge,
-		"your quota allows %d MiB for the files and photos of all your hunts; delete some, or ask an admin to raise it",
-		quota>>20)
-}
-
-var errManyUploads = &fsm.Error{
-	Kind:  fsm.RateLimited,
-	After: 5 * time.Second,
-	Msg:   "too much is being uploaded to this organizer's hunts at once; retry later",
 }
 
 // ownerBody is the body of an upload to an owner's hunt. A file counts toward the quota only once it is stored, so
@@ -57,9 +45,9 @@ func (b *ownerBody) Read(p []byte) (int, error) {
 	receiving := b.service.addReceiving(b.owner, int64(n))
 	switch {
 	case b.read > b.quota:
-		return 0, errFileQuota(b.quota)
+		return 0, engine.ErrFileQuota(b.quota)
 	case receiving > b.quota:
-		return 0, errManyUploads
+		return 0, engine.ErrManyUploads
 	}
 	return n, err
 }

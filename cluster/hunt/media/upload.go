@@ -76,7 +76,11 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	}
 
 	st := s.meta.State()
-	entry, _ := st.HuntByIncarnation(session.Ref().Incarnation)
+	entry, exists := st.HuntByIncarnation(session.Ref().Incarnation)
+	if !exists && session.IsStaff() { // deleted since the request was authorized, so no quota would apply
+		return partition.Blob{}, access.HiddenHunt(session.Ref().ID)
+	}
+
 	ownerQuota := st.Quota(entry.Owner).FileBytes
 	if entry.Owner != "" {
 		body := &ownerBody{Reader: u.Body, service: s, owner: entry.Owner, quota: ownerQuota}
@@ -84,7 +88,7 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		u.Body = body
 	}
 	if team := cmp.Or(u.Team, session.Who().Team); team != "" {
-		return s.uploadPhoto(ctx, session.ForTeam(team), u)
+		return s.uploadPhoto(ctx, session.ForTeam(team), entry.Owner, u)
 	}
 
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
@@ -117,6 +121,7 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		Hunt:  session.Ref(),
 		Type:  mediaType,
 		Quota: partition.BlobUsage{Files: fileQuota.Files, Bytes: limit},
+		Payer: entry.Owner,
 		Act:   uploadAct(session, u),
 		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
 	})
@@ -124,7 +129,7 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	// The partition's message names only what the owner's other files have left of the quota.
 	sharesQuota := entry.Owner != "" && limit < ownerQuota
 	if sharesQuota && fsm.KindOf(err) == fsm.TooLarge && !errors.Is(err, errFileTooLarge) {
-		err = errFileQuota(ownerQuota)
+		err = engine.ErrFileQuota(ownerQuota)
 	}
 	return b, err
 }

@@ -116,6 +116,8 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 		Action: "hunt.expire",
 		Detail: h.Document.Privacy.Retain.AuditDetail(),
 	}
+	act.Owner = s.meta.State().AuditOwner(act)
+
 	typed := h.Document.CluesWithPositions()
 	var cmds []game.Command
 	for _, team := range due {

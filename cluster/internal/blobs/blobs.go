@@ -59,6 +59,11 @@ type Service struct {
 	uploads recentUploads
 	purged  sync.Map // blob.Hash to the time.Time of its purge; see purgeAgain
 
+	accounts diskAccounts
+	// receiving is held for reading while an upload is in the cache but not yet open, so that dropReceived does not
+	// delete it for another upload with the same content.
+	receiving sync.RWMutex
+
 	// These are used only with an object store.
 	smallPuts, largePuts *putQueue
 	uploadLocks          sync.Map // uploadID to a channel that is closed when the upload ends; see lockUpload

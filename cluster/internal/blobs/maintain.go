@@ -131,6 +131,7 @@ func (s *Service) repairUnloaded(ctx context.Context, r *replica.Replica, pass r
 func (s *Service) collect(context.Context) {
 	s.cache.Collect(nil, nil, gracePeriod)
 	s.uploads.expire()
+	s.accounts.expire()
 
 	referenced := map[blob.Hash]bool{}
 	var (

@@ -85,6 +85,7 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 		owners[b.Hash] = append(owners[b.Hash], partition.BlobOwner{Hunt: req.Hunt, Team: b.Owner})
 	}
 
+	hunt, _ := s.conf.Meta.State().HuntByIncarnation(req.Hunt.Incarnation)
 	for hash, removed := range owners {
 		// An upload waits only for a majority, so its transfer to this node may still be running, and
 		// would store the file again.
@@ -93,6 +94,7 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 			s.purged.Store(hash, time.Now())
 		}
 		err = errors.Join(err, s.cache.Remove(hash), s.removeDurable(hash, removed))
+		s.refundIfGone(hunt.Owner, hash)
 	}
 
 	if err != nil {

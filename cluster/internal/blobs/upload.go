@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"sync"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 	"cairn/store"
+	"cairn/store/blob"
 )
 
 // An upload that has been received has minCommitTime, plus a second for each minCommitRate bytes,
@@ -34,18 +36,15 @@ func commitTimeout(size int64) time.Duration {
 }
 
 // Put implements engine.Blobs. It writes the file to the cache, from which the replicas fetch it.
-func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, error) {
-	b, err := s.receive(u)
+func (s *Service) Put(ctx context.Context, u engine.Upload) (_ partition.Blob, err error) {
+	b, pinned, err := s.receive(u)
 	if err != nil {
 		return b, s.explainFullDisk(err)
 	}
-
-	// An open file is not evicted from the cache, where the replicas must find it.
-	pinned, err := s.cache.Open(b.Hash, b.Size)
-	if err != nil {
-		return b, err
-	}
-	defer pinned.Close()
+	defer func(received partition.Blob) {
+		pinned.Close()
+		s.dropReceived(u.Payer, received, err)
+	}(b)
 
 	// The copies count against a quota only once the reference is committed. A client that could cancel
 	// before that could fill the disks, so only a failure or a shutdown ends the rest.
@@ -53,7 +52,7 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
 
-	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}
+	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName(), Payer: u.Payer}
 	if u.Act != nil {
 		req.Act = u.Act(b)
 	}
@@ -84,15 +83,16 @@ func (s *Service) explainFullDisk(err error) error {
 	}
 }
 
-// receive writes an upload to the cache, and returns its reference.
-func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
+// receive writes an upload to the cache, and returns its reference and the open file. An open file is not evicted from
+// the cache, where the replicas must find it.
+func (s *Service) receive(u engine.Upload) (b partition.Blob, pinned *blob.Reader, _ error) {
 	w, err := s.cache.CreateWith(s.conf.Dir.CheckUploadSpace)
 	if err != nil {
-		return b, err
+		return b, nil, err
 	}
 	defer w.Close()
 	if err := u.Write(w); err != nil {
-		return b, err
+		return b, nil, err
 	}
 
 	b = partition.Blob{Owner: u.Owner, Type: u.Type}
@@ -100,7 +100,17 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
 	if u.Expires != nil {
 		b.Expires = u.Expires()
 	}
-	return b, w.Commit()
+
+	s.receiving.RLock()
+	defer s.receiving.RUnlock()
+	if err := s.chargeUpload(u.Payer, b); err != nil {
+		return b, nil, err
+	}
+	if err := w.Commit(); err != nil {
+		return b, nil, err
+	}
+	pinned, err = s.cache.Open(b.Hash, b.Size)
+	return b, pinned, err
 }
 
 // commitRequest asks a partition's leader to store a file that the caller has.
@@ -110,6 +120,7 @@ type commitRequest struct {
 	Quota partition.BlobUsage `cbor:"3,keyasint,omitempty"`
 	Store string              `cbor:"4,keyasint,omitempty"` // the caller's storeName
 	Act   *audit.Act          `cbor:"5,keyasint,omitempty"`
+	Payer string              `cbor:"6,keyasint,omitempty"` // see engine.Upload
 }
 
 // commitResponse has either the reference, or the reason why the content could not be stored. The
@@ -221,6 +232,9 @@ func (s *Service) serveCommit(
 			err = m.CheckBlob(req.Hunt, b, req.Quota)
 		}
 	})
+	if err == nil && !exists {
+		err = s.chargeUpload(req.Payer, b)
+	}
 	if err != nil {
 		return resp, err
 	}
@@ -247,7 +261,14 @@ func (s *Service) serveCommit(
 	// A caller with an object store has set no deadline, but the reference must arrive within gracePeriod.
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout(b.Size))
 	defer cancel()
-	copies := &replication{service: s, replica: r, hunt: req.Hunt, origin: from, holders: map[fsm.NodeID]bool{}}
+	copies := &replication{
+		service: s,
+		replica: r,
+		hunt:    req.Hunt,
+		payer:   req.Payer,
+		origin:  from,
+		holders: map[fsm.NodeID]bool{},
+	}
 	if !inObjectStore {
 		err = copies.ensure(ctx, b)
 	}
@@ -289,6 +310,7 @@ type replication struct {
 	service *Service
 	replica *replica.Replica
 	hunt    fsm.HuntRef
+	payer   string
 	origin  fsm.NodeID
 	holders map[fsm.NodeID]bool
 }
@@ -338,7 +360,7 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 	defer cancel()
 
 	// The node that received the upload is the first source, and the members are the others.
-	req := storeRequest{Hunt: c.hunt, Blob: b, Sources: []fsm.NodeID{c.origin}}
+	req := storeRequest{Hunt: c.hunt, Blob: b, Sources: []fsm.NodeID{c.origin}, Payer: c.payer}
 	for _, server := range conf.Servers {
 		req.Sources = append(req.Sources, server.Replica.Node)
 	}
@@ -385,6 +407,7 @@ type storeRequest struct {
 	Hunt    fsm.HuntRef    `cbor:"1,keyasint,omitempty"`
 	Blob    partition.Blob `cbor:"2,keyasint,omitzero"`
 	Sources []fsm.NodeID   `cbor:"3,keyasint,omitempty"`
+	Payer   string         `cbor:"4,keyasint,omitempty"` // see engine.Upload
 }
 
 var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore}
@@ -396,6 +419,12 @@ func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req st
 	if s.durable.Verify(req.Blob.Hash, req.Blob.Size) == nil {
 		return none, nil
 	}
+
+	// The leader has admitted the file. It counts here too, for the uploads that this node will receive or lead.
+	if req.Payer != "" {
+		s.accounts.charge(req.Payer, req.Blob, math.MaxInt64)
+	}
+
 	sources := s.fetcher.peers(req.Blob, req.Sources)
 	if err := s.fetcher.fetch(ctx, s.transferHolder(req.Hunt.ID, req.Blob), s.durable, req.Blob, sources); err != nil {
 		return none, fsm.Errorf(fsm.Unavailable, "cannot store the file: %v", err)

@@ -84,7 +84,7 @@ type Localizer interface {
 	Localize(*rest.Problem)
 }
 
-// Config configures a Pipeline. The fields are described in httpapi.Config. Only Tracer may be zero.
+// Config configures a Pipeline. The fields are described in httpapi.Config. Only Tracer and OwnerRate may be zero.
 type Config struct {
 	Logger   *slog.Logger
 	Registry prometheus.Registerer
@@ -100,6 +100,9 @@ type Config struct {
 	Rejected       func(reason string)
 	HijackedClosed func(net.Conn)
 	Stopping       context.Context
+
+	// OwnerRate is controller.State.OwnerRate of the current state.
+	OwnerRate func(token string) (owner string, rate int)
 }
 
 // Pipeline holds what the requests of a node share.
@@ -128,7 +131,9 @@ func New(cfg Config) *Pipeline {
 // SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
 func (p *Pipeline) SetLimits(l Limits) {
 	if old := p.limits.Load(); old == nil || !reflect.DeepEqual(old.conf, l) {
-		p.limits.Store(newRateLimits(l, p.cfg.Rejected))
+		limits := newRateLimits(l, p.cfg.Rejected)
+		limits.ownerRate = p.cfg.OwnerRate
+		p.limits.Store(limits)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"cairn/cluster/admission"
@@ -23,7 +24,8 @@ import (
 type Limits struct {
 	// Team is the requests per second for each team, averaged over RateWindow.
 	Team int
-	// Staff is the same for each organizer or admin token.
+	// Staff is the same for each organizer or admin token. The tokens of an owner also share the rate of its quota,
+	// unless Staff is zero; see ofStaff.
 	Staff int
 	// Address is the same for each IPv4 address or IPv6 /64. It applies to requests without
 	// a valid token, and to registrations with a team token. Other requests are not limited
@@ -75,6 +77,10 @@ type rateLimits struct {
 	registrations *ratePolicy
 	joins         *admission.RateLimiter
 
+	// owners has the *ratePolicy for each staffGroup. Only an admin can add a rate, by setting a quota.
+	owners    sync.Map
+	ownerRate func(token string) (owner string, rate int) // see Config; may be nil
+
 	conf     Limits
 	rejected func(reason string)
 }
@@ -116,6 +122,9 @@ func (l *rateLimits) spent() (work admission.Work) {
 			work += p.limiter.Spent()
 		}
 	}
+	for _, p := range l.owners.Range {
+		work += p.(*ratePolicy).limiter.Spent()
+	}
 	return work
 }
 
@@ -156,7 +165,7 @@ func creditOf(p *access.Principal, usual time.Duration) time.Duration {
 func (l *rateLimits) ofToken(p *access.Principal) (*ratePolicy, string) {
 	switch {
 	case p.Role != access.RoleTeam:
-		return l.staff, p.Token // a token's sessions share its quota
+		return l.ofStaff(p)
 	case l.team == nil:
 		return nil, ""
 	}
@@ -166,6 +175,52 @@ func (l *rateLimits) ofToken(p *access.Principal) (*ratePolicy, string) {
 	key = binary.AppendUvarint(key, uint64(p.Hunt.Incarnation))
 	key = binary.AppendUvarint(key, uint64(p.Generation))
 	return l.team, string(append(key, p.Team...))
+}
+
+// staffGroup is one half of the staff of the owners that have a rate.
+type staffGroup struct {
+	ownerRate  int
+	organizers bool // or else judges and displays
+}
+
+// ofStaff is ofToken for a token of the staff. A token's sessions share its quota.
+//
+// An owner can create tokens, so all of its tokens share one rate. Its organizers get one half, and its judges and
+// displays get the other half: a large export during an event must not stop the judging or the big screen.
+func (l *rateLimits) ofStaff(p *access.Principal) (*ratePolicy, string) {
+	if l.staff == nil || l.ownerRate == nil {
+		return l.staff, p.Token
+	}
+	owner, rate := l.ownerRate(p.Token)
+	if owner == "" {
+		return l.staff, p.Token
+	}
+
+	group := staffGroup{ownerRate: rate, organizers: p.Role != access.RoleJudge && p.Role != access.RoleDisplay}
+	policy, ok := l.owners.Load(group)
+	if !ok {
+		policy, _ = l.owners.LoadOrStore(group, group.newPolicy(l.conf.Staff))
+	}
+	return policy.(*ratePolicy), owner + "/" + p.Token
+}
+
+// newPolicy returns the policy of the group, in which no token exceeds tokenRate.
+func (g staffGroup) newPolicy(tokenRate int) *ratePolicy {
+	const seconds = int(RateWindow / time.Second)
+	groupQuota := g.ownerRate * seconds / 2
+
+	// Any pupil may copy the link from a big screen. One such token must leave room for the other screens and judges.
+	quota := groupQuota
+	if !g.organizers {
+		quota /= 2
+	}
+	quota = min(quota, tokenRate*seconds)
+
+	const message = "rate limit exceeded: an organizer shares one limit with its colleagues and screens, " +
+		"which an admin can raise; the request was not applied"
+	policy := newRatePolicy("staff", quota, RateWindow, message)
+	policy.limiter = admission.NewGroupLimiter(quota, groupQuota, RateWindow)
+	return policy
 }
 
 // takeWork is take, and directs the request's further work to the same principal.

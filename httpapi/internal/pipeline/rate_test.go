@@ -5,9 +5,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"strconv"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -47,6 +51,48 @@ func TestRateUnknownSender(t *testing.T) {
 	if err := team.Charge(nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)
 	}
+}
+
+func TestStaffShareTheirOwnersRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// A token is named OWNER-NAME. Each half of an owner's staff has 100 requests in a window.
+		l := newRateLimits(Limits{Staff: 1000}, func(string) {})
+		l.ownerRate = func(token string) (string, int) { return strings.Split(token, "-")[0], 40 }
+		expect := func(role, token string, work admission.Work, want int) {
+			t.Helper()
+			allowed := 0
+			for range 200 {
+				policy, key := l.ofToken(&access.Principal{Role: role, Token: token})
+				if d, quota := policy.limiter.TakeWork(key, readCredit); d.Allowed {
+					quota.Spend(work)
+					allowed++
+				}
+			}
+			if allowed != want {
+				t.Errorf("%s has made %d requests, want %d", token, allowed, want)
+			}
+		}
+
+		// An invitation brings no new requests.
+		expect(access.RoleCreator, "ada-own", 0, 100)
+		for i := range 3 {
+			expect(access.RoleOrganizer, "ada-colleague"+strconv.Itoa(i), 0, 0)
+		}
+		expect(access.RoleCreator, "bo-own", 0, 100)
+		expect(access.RoleOrganizer, "-unowned", 0, 200)
+
+		// Neither the organizers nor one screen can stop a judge, but further judges bring nothing either.
+		expect(access.RoleDisplay, "ada-hall", 0, 50)
+		expect(access.RoleJudge, "ada-judge", 0, 50)
+		expect(access.RoleJudge, "ada-another", 0, 0)
+
+		// The debt for a large request is shared in the same way.
+		time.Sleep(RateWindow)
+		expect(access.RoleCreator, "ada-own", time.Second, 1)
+		expect(access.RoleOrganizer, "ada-new", 0, 0)
+		expect(access.RoleDisplay, "ada-hall", 10*time.Millisecond, 10)
+		expect(access.RoleJudge, "ada-judge", 0, 50)
+	})
 }
 
 // TestRegistrationRate checks that an address may register a window's quota at once, and that

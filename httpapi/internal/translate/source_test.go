@@ -19,6 +19,7 @@ import (
 
 // sourceFiles have the messages that an organizer can meet in the console. The paths are relative to the module.
 var sourceFiles = []string{
+	"cluster/engine/blobs.go",
 	"cluster/hunt/document/*.go",
 	"cluster/hunt/document/*/*.go",
 	"cluster/hunt/rehearsal/*.go",

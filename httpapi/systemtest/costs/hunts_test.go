@@ -62,7 +62,8 @@ func (n *node) giveToCreator(h *hunt) {
 	h.tokens["creator"] = n.field(creator, "token")
 	h.values["hunt_owner"] = owner
 
-	n.must("PATCH", "/v1/owners/"+owner, apitest.Admin, `{"quota":{"interactive":true,"webhooks":true}}`)
+	n.must("PATCH", "/v1/owners/"+owner, apitest.Admin,
+		`{"quota":{"interactive":true,"webhooks":true,"rate":1000000,"document_bytes":16777216}}`)
 	n.must("POST", h.path("/transfer"), apitest.Admin, `{"owner":"`+owner+`"}`)
 	for i := range 90 {
 		n.must("POST", "/v1/hunts", h.tokens["creator"], fmt.Sprintf(`{"id":"o%d","clues":[{"id":"a","answers":["a"]}]}`, i))

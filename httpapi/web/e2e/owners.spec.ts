@@ -47,9 +47,11 @@ test('two teachers have their own hunts, and one is suspended', async ({ cluster
   await page.getByRole('link', { name: 'Ada' }).click();
   await button(page, 'Change limits').click();
   await page.getByRole('spinbutton', { name: 'Hunts', exact: true }).fill('2');
+  await page.getByRole('spinbutton', { name: 'Requests per second' }).fill('900');
   await admin.audit('owner-limits');
   await inDialog('Save').click();
   await expect(page.getByText('1 of 2', { exact: true })).toBeVisible();
+  await expect(page.getByText('900', { exact: true })).toBeVisible();
   await button(ada.page, 'Actions for Fractions').click();
   await ada.page.getByRole('menuitem', { name: 'Duplicate' }).click();
   await button(ada.page, 'Duplicate').click();

@@ -55,9 +55,10 @@ func ownerTable(owners ...rest.Owner) *term.Table {
 }
 
 func quotaTable(q rest.Quota) *term.Table {
-	t := term.NewTable(">HUNTS", ">TOKENS", ">STATE", ">FILES", "LISTED", "INTERACTIVE", "WEBHOOKS")
-	t.Add(q.Hunts, q.Tokens, term.ByteSize(q.StateBytes), term.ByteSize(q.FileBytes),
-		term.YesNo(q.Listed), term.YesNo(q.Interactive), term.YesNo(q.Webhooks))
+	t := term.NewTable(">HUNTS", ">TOKENS", ">STATE", ">FILES", ">HUNT FILE", ">RATE",
+		"LISTED", "INTERACTIVE", "WEBHOOKS")
+	t.Add(q.Hunts, q.Tokens, term.ByteSize(q.StateBytes), term.ByteSize(q.FileBytes), term.ByteSize(q.DocumentBytes),
+		q.Rate, term.YesNo(q.Listed), term.YesNo(q.Interactive), term.YesNo(q.Webhooks))
 	return t
 }
 
@@ -146,6 +147,8 @@ func quotaFlags(cmd *cobra.Command) func() (rest.QuotaPatch, error) {
 	tokens := f.Int("tokens", 0, "allow `N` sign-ins, colleagues and displays")
 	state := f.String("state", "", "storage that all hunts of an owner share, a `SIZE` in MiB or GiB")
 	files := f.String("files", "", "`SIZE` of the files and photos of all hunts of an owner")
+	document := f.String("hunt-file", "", "`SIZE` of the texts and rules of one hunt")
+	rate := f.Int("rate", 0, "allow `N` requests per second for an owner with its colleagues and displays")
 	listed := f.Bool("listed", false, "list public hunts on the home page")
 	interactive := f.Bool("interactive", false, "allow interactive pages")
 	webhooks := f.Bool("webhooks", false, "allow webhooks")
@@ -162,12 +165,16 @@ func quotaFlags(cmd *cobra.Command) func() (rest.QuotaPatch, error) {
 		in = rest.QuotaPatch{
 			Hunts:       onlyIf(f.Changed("hunts"), hunts),
 			Tokens:      onlyIf(f.Changed("tokens"), tokens),
+			Rate:        onlyIf(f.Changed("rate"), rate),
 			Listed:      onlyIf(f.Changed("listed"), listed),
 			Interactive: onlyIf(f.Changed("interactive"), interactive),
 			Webhooks:    onlyIf(f.Changed("webhooks"), webhooks),
 			Reset:       *reset,
 		}
 		if in.StateBytes, err = size("state", *state); err != nil {
+			return in, err
+		}
+		if in.DocumentBytes, err = size("hunt-file", *document); err != nil {
 			return in, err
 		}
 		in.FileBytes, err = size("files", *files)

@@ -1,5 +1,6 @@
 import { Ban, CirclePlay, KeyRound, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { format } from '../../i18n';
 import { frame, hunts, owners as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
@@ -108,6 +109,8 @@ function Limits({ owner: { id, name, quota, use, overrides } }: { owner: Details
       text.quota[key],
       text.used({ n: Math.round(use[key] / MEGABYTE), limit: Math.round(quota[key] / MEGABYTE) }),
     ]),
+    [text.quota.document_bytes, format.number(Math.round(quota.document_bytes / MEGABYTE))],
+    [text.quota.rate, format.number(quota.rate)],
     ...PERMISSIONS.map((key) => [text.quota[key], quota[key] ? text.quota.allowed : text.quota.denied]),
   ];
   return (

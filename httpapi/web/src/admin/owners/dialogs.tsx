@@ -19,6 +19,8 @@ const AMOUNTS = [
   ['tokens', 1],
   ['state_bytes', MEGABYTE],
   ['file_bytes', MEGABYTE],
+  ['document_bytes', MEGABYTE],
+  ['rate', 1],
 ] as const;
 
 /** Returns the first owners that match a search. A page of the API can be short although more follow. */

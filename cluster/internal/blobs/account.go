@@ -1,0 +1,125 @@
+package blobs
+
+import (
+	"sync"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/store/blob"
+)
+
+// The quota of a hunt's owner counts references, but content stays on disk for minutes after its reference is gone. An
+// owner that uploads and deletes in a loop could thus fill the disks. So each node also counts the files that it has
+// recently stored for an owner, whether or not they still have a reference, and limits them to the same quota.
+
+const (
+	// chargePeriod is how long an upload counts. If it was deleted at once, it has been collected by then.
+	chargePeriod = gracePeriod + 2*collectInterval
+	// minCharge is the least number of bytes that a file counts, which bounds the number of files.
+	minCharge = 16 << 10
+)
+
+// diskAccounts holds the recent uploads of each owner of hunts. The zero value is ready for concurrent use.
+type diskAccounts struct {
+	mu     sync.Mutex
+	owners map[string]*diskAccount
+}
+
+type diskAccount struct {
+	bytes int64 // of all files
+	files map[blob.Hash]fileCharge
+}
+
+type fileCharge struct {
+	bytes int64
+	at    time.Time
+}
+
+// charge counts a file, unless it is new and the owner's files would exceed limit bytes.
+func (d *diskAccounts) charge(owner string, b partition.Blob, limit int64) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.owners == nil {
+		d.owners = map[string]*diskAccount{}
+	}
+	account := d.owners[owner]
+	if account == nil {
+		account = &diskAccount{files: map[blob.Hash]fileCharge{}}
+		d.owners[owner] = account
+	}
+
+	bytes := max(b.Size, minCharge)
+	added := bytes - account.files[b.Hash].bytes
+	if added > 0 && account.bytes+added > limit {
+		return false
+	}
+	account.bytes += added
+	account.files[b.Hash] = fileCharge{bytes, time.Now()}
+	return true
+}
+
+// refund stops counting a file.
+func (d *diskAccounts) refund(owner string, hash blob.Hash) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if account := d.owners[owner]; account != nil {
+		account.remove(hash)
+	}
+}
+
+// expire refunds the files that are older than chargePeriod.
+func (d *diskAccounts) expire() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for owner, account := range d.owners {
+		for hash, file := range account.files {
+			if time.Since(file.at) >= chargePeriod {
+				account.remove(hash)
+			}
+		}
+		if len(account.files) == 0 {
+			delete(d.owners, owner)
+		}
+	}
+}
+
+func (a *diskAccount) remove(hash blob.Hash) {
+	a.bytes -= a.files[hash].bytes
+	delete(a.files, hash)
+}
+
+// chargeUpload counts a file that is about to be stored. Beyond the payer's quota, the error is TooLarge. For a team's
+// file it is RateLimited, so that the phone keeps the photo and sends it again.
+func (s *Service) chargeUpload(payer string, b partition.Blob) error {
+	quota := s.conf.Meta.State().Quota(payer).FileBytes
+	switch {
+	case payer == "" || s.accounts.charge(payer, b, quota):
+		return nil
+	case b.Owner != "":
+		return engine.ErrManyUploads
+	}
+	return engine.ErrFileQuota(quota)
+}
+
+// refundIfGone stops counting a file of which this node has no copy left.
+func (s *Service) refundIfGone(payer string, hash blob.Hash) {
+	if !s.cache.Contains(hash) && !s.durable.Contains(hash) {
+		s.accounts.refund(payer, hash)
+	}
+}
+
+// dropReceived deletes the cached copy of an upload that has ended with err, if the upload was rejected or this node
+// has a durable copy. Any team could otherwise use up the payer's account with photos that are rejected.
+func (s *Service) dropReceived(payer string, b partition.Blob, err error) {
+	rejected := err != nil && fsm.KindOf(err) != fsm.OutcomeUnknown
+	if payer == "" || !rejected && !s.durable.Has(b.Hash, b.Size) {
+		return
+	}
+
+	s.receiving.Lock()
+	defer s.receiving.Unlock()
+	_ = s.cache.Remove(b.Hash) // if the file is open, it stays charged until it is collected
+	s.refundIfGone(payer, b.Hash)
+}
