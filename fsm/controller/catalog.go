@@ -349,9 +349,9 @@ func (c *DeleteHunt) apply(t *tx) Result {
 		})
 	}
 
+	t.setHunt(old.ID, nil) // first, because it needs the document's size to lower the owner's use
 	t.releaseDocument(old.Hash, old.Owner)
 	t.eraseDocuments(old.Owner)
-	t.setHunt(old.ID, nil)
 	t.dropNotices(old.Incarnation)
 	for id, w := range sorted.All(t.webhooks) {
 		if w.Hunt == old.Incarnation {

@@ -192,6 +192,9 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 	if want := []string{"another owner's upload", "document"}; !slices.Equal(left, want) {
 		t.Errorf("the state holds %q, want %q", left, want)
 	}
+	if use := o.m.State().OwnerUse("ada"); use.DocumentBytes != len("document") {
+		t.Errorf("an erased document still counts toward the quota: %+v", use)
+	}
 }
 
 func TestWebhooksOfOwnersLeaveTheAdminsLimit(t *testing.T) {
