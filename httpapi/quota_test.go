@@ -119,7 +119,7 @@ func TestTeamsPlayWhileStorageCannotBeRecorded(t *testing.T) {
 	s := newServer(t)
 	ada := s.creator(t, "Ada")
 	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"state_bytes":16777216}`)
-	hunt := s.ownHunt(t, ada.Secret, `{"id":"a","clues":[{"id":"c0","answers":["a"],"cooldown":"0s"}]}`)
+	hunt := s.ownHunt(t, ada.Secret, `{"id":"a","clues":[{"id":"c0","answers":["a"],"attempts":{"cooldown":"none"}}]}`)
 	var team rest.TeamCreated
 	s.must(t, &team, "POST", hunt+"/teams", ada.Secret, `{"id":"red","name":"Red"}`)
 
