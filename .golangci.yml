@@ -82,6 +82,7 @@ linters:
             - cairn/cluster/internal/atrest
           deny:
             - {pkg: cairn/, desc: the game imports the engine only through its interface}
+            - {pkg: golang.org/x/sync/errgroup, desc: "a panic in its goroutines stops the node: use engine.Group"}
 
         # Every replica must compute the same state from the same log, also with another release of Go.
         pure:

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"cairn/cluster/admission"
@@ -49,6 +50,7 @@ type nodeEngine struct {
 	blobs     engine.Blobs
 	hooks     engine.Hooks
 	tasks     *engine.Tasks
+	log       *slog.Logger
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
@@ -112,19 +114,28 @@ func (e *nodeEngine) Scatter(
 		req.Partition = st.PartitionOf(layout.Home)
 	}
 
-	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, each) })
+	contained := func(slots fsm.Range, read engine.ReadFunc) error {
+		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, read) })
+	}
+	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, contained) })
 }
 
 func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
 	return e.client.Aggregate(ctx, hunt, request)
 }
 
-func (e *nodeEngine) Go(ctx context.Context, task func(context.Context)) { e.tasks.Go(ctx, task) }
+func (e *nodeEngine) Go(ctx context.Context, task func(context.Context)) {
+	e.tasks.Go(ctx, func(ctx context.Context) {
+		engine.Completes(e.log, "", func() { task(ctx) })
+	})
+}
 
 func (e *nodeEngine) Subscribe(
 	only partition.Tags, handle func(context.Context, engine.Changes) error,
 ) engine.Subscription {
-	return e.client.Subscribe(only, handle)
+	return e.client.Subscribe(only, func(ctx context.Context, c engine.Changes) error {
+		return engine.Contain(e.log, "", func() error { return handle(ctx, c) })
+	})
 }
 
 func readClass(c engine.Consistency) admission.Class {

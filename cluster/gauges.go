@@ -28,6 +28,7 @@ type Gauges struct {
 	ClockOffset       time.Duration  // how far this node's clock is ahead of the controller leader's
 	HuntsAhead        int            // hunts whose log time in a local replica is ahead of the clock
 	HuntsLoaded       int            // hunts that a local replica has in memory
+	HuntsQuarantined  []string       // the first few hunts that a local replica has quarantined, by MetricLabel
 	HuntLoads         uint64         // hunts that this node has loaded as a leader since startup
 	Messages, Bytes   uint64         // sent to other nodes since startup
 	Writes            uint64         // socket writes since startup
@@ -83,6 +84,10 @@ func (n *Node) Gauges() Gauges {
 		g.StoreFailing[s.Use] = s.Error != ""
 	}
 	g.ForeignPeers = len(n.foreign.Warnings()) > 0
+
+	for _, id := range n.replicas.QuarantinedHunts() {
+		g.HuntsQuarantined = append(g.HuntsQuarantined, n.MetricLabel(string(id)))
+	}
 
 	busiest := n.busiest()
 	g.HuntRates = n.ratesByLabel(busiest.Hunts)

@@ -207,6 +207,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 // startLoops starts the node's background work, which runs until n.ctx ends.
 func (n *Node) startLoops() {
 	reconciler := replica.NewReconciler(n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard)
+	rebuilder := replica.NewRebuilder(n.client, n.backups.FetchState)
 	unloadIdle := func(ctx context.Context) { n.replicas.UnloadIdle(ctx, n.conf.UnloadAfter) }
 	loops := []func(context.Context){
 		n.meta.Run,                     // sends the controller's commit index to its followers without delay
@@ -228,6 +229,7 @@ func (n *Node) startLoops() {
 		n.backups.LogWarnings,          // logs problems with backups
 		n.replicas.RecordSpreads,       // records hunts that have outgrown their home slot
 		unloadIdle,                     // unloads idle hunts, and loads those that have work to do
+		rebuilder.Run,                  // rebuilds followers that have quarantined a hunt
 	}
 	for _, loop := range loops {
 		n.running.Go(func() { loop(n.ctx) })

@@ -66,6 +66,7 @@ func (n *Node) build() error {
 		keyring: n.auth,
 		blobs:   n.blobs,
 		tasks:   n.tasks,
+		log:     n.log,
 	}
 
 	// The application needs the engine to create its hooks, and the engine needs the hooks to serve requests.
@@ -266,6 +267,14 @@ func (n *Node) warnings() []heartbeat.Warning {
 	warnings := append(n.logTimes.warnings(), n.foreign.Warnings()...)
 	warnings = append(warnings, n.backups.Warnings()...)
 	warnings = append(warnings, n.replicas.Warnings()...)
+	for _, id := range n.replicas.QuarantinedHunts() {
+		warnings = append(warnings, heartbeat.Warning{
+			Code: "hunt_quarantined",
+			Hunt: id,
+			Message: fmt.Sprintf("Hunt %s (%s in metrics) is quarantined, because it has met a bug in Cairn. Its data "+
+				"is kept. If this lasts, run a corrected version, or delete the hunt.", id, n.MetricLabel(string(id))),
+		})
+	}
 	if n.blobs.StoreSlow() {
 		warnings = append(warnings, heartbeat.Warning{
 			Code: "store_slow",

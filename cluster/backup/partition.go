@@ -20,11 +20,16 @@ const maxTransfers = 5
 // partitionHeader, one or more of referencePage, and the snapshot.
 type partitionRequest struct {
 	First fsm.Slot `cbor:"1,keyasint,omitempty"` // at which the caller expects the partition to begin
+	// Exact asks for the state with any outgoing part of a split, and for partitionHeader.Exact.
+	Exact bool `cbor:"2,keyasint,omitempty"`
 }
 
 type partitionHeader struct {
 	Position controller.BackupPartition `cbor:"1,keyasint,omitempty"`
 	Slots    fsm.Range                  `cbor:"2,keyasint,omitempty"`
+	// Exact is the index of the snapshot's last entry, of which Position has only a lower bound. It is 0 from a
+	// release that does not know partitionRequest.Exact.
+	Exact uint64 `cbor:"3,keyasint,omitempty"`
 }
 
 // addPartitions adds snapshots that cover every slot once, whatever splits occur meanwhile. A
@@ -75,7 +80,7 @@ func (j *job) addPartition(ctx context.Context, row controller.Partition) (_ fsm
 }
 
 func (j *job) transferPartition(ctx context.Context, row controller.Partition, header *partitionHeader) error {
-	req := streamRequest{Partition: partitionRequest{row.Range.First}, ToStore: j.toStore}
+	req := streamRequest{Partition: partitionRequest{First: row.Range.First}, ToStore: j.toStore}
 	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), req, header)
 	if err != nil {
 		return err
@@ -115,6 +120,27 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 	return nil
 }
 
+// FetchState implements replica.FetchFunc, with the stream that a backup uses.
+func (s *Service) FetchState(
+	ctx context.Context, row controller.Partition, read func(io.Reader) error,
+) (index uint64, _ error) {
+	var header partitionHeader
+	req := streamRequest{Partition: partitionRequest{First: row.Range.First, Exact: true}}
+	in, err := s.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), req, &header)
+	if err != nil {
+		return 0, err
+	}
+	defer in.close()
+
+	if header.Exact == 0 {
+		return 0, errors.New("the leader runs an older release")
+	}
+	if _, err := receiveReferences(in); err != nil {
+		return 0, err
+	}
+	return header.Exact, in.receiveWith(read)
+}
+
 func (s *Service) servePartition(ctx context.Context, out *sender, group uint32, req partitionRequest) error {
 	r, err := s.conf.Replicas.ServingGroup(group)
 	if err != nil {
@@ -132,20 +158,23 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 		return err
 	}
 	position.Index = r.Raft().Applied()
+	state, lastCommand := r.Machine().FrozenAt()
 	if r.Raft().Term() != position.Term {
 		return r.Raft().NotLeader()
 	}
 
 	// During a split, the parent also holds an outgoing copy of the child's slots. As omits it, because it may lack
 	// writes that the child has acknowledged since. Those slots come from the child's own snapshot.
-	state := r.Machine().Frozen().As(r.ID())
+	if !req.Exact {
+		state = state.As(r.ID())
+	}
 	info := state.Info()
 	if !info.Initialized || info.Range.First != req.First {
 		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table",
 			info.Range.First, info.Range.Last)
 	}
 
-	if err := out.send(partitionHeader{position, info.Range}); err != nil {
+	if err := out.send(partitionHeader{position, info.Range, max(position.Index, lastCommand)}); err != nil {
 		return err
 	}
 	if err := sendReferences(out, state); err != nil {

@@ -85,7 +85,8 @@ type ReadFunc func(query []byte) ([]byte, Staleness, error)
 // the partition has lost the slots of the query. f must not block or retain the machine.
 type ViewFunc func(f func(*partition.Machine) error) error
 
-// Engine is the application's view of the cluster. It is safe for concurrent use.
+// Engine is the application's view of the cluster. It is safe for concurrent use. It calls the functions that are
+// given to Scatter, Subscribe and Go through Contain.
 type Engine interface {
 	// Propose commits a command on the partition that owns its team. A rejection
 	// by the state machine is returned as the error.
@@ -191,7 +192,8 @@ type Replica interface {
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
 }
 
-// Hooks are the engine's calls into the application. They run concurrently.
+// Hooks are the engine's calls into the application. They run concurrently, on the goroutines of the engine, so a
+// hook that works on a hunt must use Contain.
 type Hooks interface {
 	// NewHunt is the partition.Game that the replicas run.
 	NewHunt(state []byte) (partition.Hunt, error)

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"context"
+	"log/slog"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -21,6 +22,7 @@ type hooks struct {
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
 	maintenance []func(context.Context)
+	log         *slog.Logger
 }
 
 // Hooks returns the hooks that the engine must be given.
@@ -30,6 +32,7 @@ func (s *Service) Hooks() engine.Hooks {
 		catalog:    s.Catalog,
 		aggregates: s.aggregates,
 		snapshots:  s.snapshots,
+		log:        s.log,
 		maintenance: []func(context.Context){
 			s.Webhooks.Maintain,
 			s.Catalog.Maintain,
@@ -48,7 +51,12 @@ func (s *Service) Hooks() engine.Hooks {
 func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return game.NewHunt(state) }
 
 // Contents implements engine.Hooks.
-func (*hooks) Contents(cmd *partition.Command) (any, error) { return game.Contents(cmd) }
+func (k *hooks) Contents(cmd *partition.Command) (contents any, err error) {
+	if !engine.Completes(k.log, cmd.Hunt, func() { contents, err = game.Contents(cmd) }) {
+		return nil, engine.ErrPanicked
+	}
+	return contents, err
+}
 
 // AddsData implements engine.Hooks.
 func (*hooks) AddsData(cmd *partition.Command) bool { return game.AddsData(cmd.Kind) }
@@ -62,6 +70,15 @@ var kindSubmit = game.Encode(&game.Submit{}).Kind
 // that version. If an edit is installed between Prepare and the command, the state machine rejects the command as
 // Stale, and the engine calls Prepare again.
 func (k *hooks) Prepare(
+	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
+) (prepared *partition.Command, err error) {
+	if !engine.Completes(k.log, cmd.Hunt, func() { prepared, err = k.prepare(ctx, r, cmd, p) }) {
+		return nil, engine.ErrPanicked
+	}
+	return prepared, err
+}
+
+func (k *hooks) prepare(
 	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
 ) (*partition.Command, error) {
 	// The broadcast of an edit names only the version, and each leader adds the rules.
@@ -166,18 +183,19 @@ func rejectRepeat(r engine.Replica, c *game.Submit, barrier func() error) (err e
 }
 
 // Rules implements engine.Hooks.
-func (k *hooks) Rules(ref fsm.HuntRef) []byte {
+func (k *hooks) Rules(ref fsm.HuntRef) (rules []byte) {
 	st := k.meta.State()
 	entry, ok := st.Hunt(ref.ID)
 	if !ok || entry.Incarnation != ref.Incarnation {
 		return nil
 	}
 
-	h, err := k.catalog.Compile(context.Background(), st, entry)
-	if err != nil {
-		return nil
-	}
-	return h.Rules
+	engine.Completes(k.log, ref.ID, func() {
+		if h, err := k.catalog.Compile(context.Background(), st, entry); err == nil {
+			rules = h.Rules
+		}
+	})
+	return rules
 }
 
 // NextWork implements engine.Hooks. Periodic work that reads local replicas does not see an unloaded hunt, so each
@@ -191,16 +209,20 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 	if !ok || entry.Restoring || catalog.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
 		return now
 	}
-	if catalog.StorageUnrecorded(m, &entry) {
-		return now
-	}
-	return game.NewReader(m, ref).NextWork(now, st.Backups().Origin.Restored)
+
+	next := now // after a panic, the hunt stays loaded
+	engine.Completes(k.log, ref.ID, func() {
+		if !catalog.StorageUnrecorded(m, &entry) {
+			next = game.NewReader(m, ref).NextWork(now, st.Backups().Origin.Restored)
+		}
+	})
+	return next
 }
 
 // Maintain implements engine.Hooks.
 func (k *hooks) Maintain(ctx context.Context) {
 	for _, maintain := range k.maintenance {
-		maintain(ctx)
+		engine.Completes(k.log, "", func() { maintain(ctx) })
 	}
 }
 
@@ -212,6 +234,14 @@ func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (
 	}
 	defer func() { admission.Spend(ctx, call.Work(q.Steps(), resp)) }()
 
+	// A query modifies nothing, so the hunt is intact after a panic.
+	if !engine.Completes(k.log, q.Scope.Hunt.ID, func() { resp, err = k.evaluate(ctx, view, q) }) {
+		return nil, engine.ErrPanicked
+	}
+	return resp, err
+}
+
+func (k *hooks) evaluate(ctx context.Context, view engine.ViewFunc, q *game.Query) (resp []byte, err error) {
 	// Package standings evaluates the query for a leaderboard's rows, because it keeps state between calls.
 	if q.Number == uint16(standings.RowsQuery{}.Number()) {
 		return k.snapshots.Evaluate(ctx, view, q)
@@ -224,6 +254,9 @@ func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (
 }
 
 // Aggregate implements engine.Hooks.
-func (k *hooks) Aggregate(ctx context.Context, request []byte) ([]byte, error) {
-	return k.aggregates.Serve(ctx, request)
+func (k *hooks) Aggregate(ctx context.Context, request []byte) (resp []byte, err error) {
+	if !engine.Completes(k.log, "", func() { resp, err = k.aggregates.Serve(ctx, request) }) {
+		return nil, engine.ErrPanicked
+	}
+	return resp, err
 }

@@ -62,6 +62,7 @@ type Service struct {
 	Webhooks   *webhook.Service
 
 	meta       engine.Metadata
+	log        *slog.Logger
 	aggregates *aggregate.Server
 	snapshots  *standings.Snapshots
 }
@@ -76,7 +77,7 @@ func New(e engine.Engine, conf Config) *Service {
 		conf.Rejected = func(string) {}
 	}
 
-	s := &Service{meta: e.Metadata()}
+	s := &Service{meta: e.Metadata(), log: conf.Logger}
 	s.Catalog = catalog.New(e, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
 
@@ -90,7 +91,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
 	s.Notices = notices.New(e, s.Teams)
-	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
+	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts, conf.Logger)
 
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
 	s.Pages = media.NewPages(e, s.Teams, s.Media)

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"io"
 	"math"
 	"time"
@@ -66,6 +67,9 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 
 // stateOf returns a partition's state of Source.hunt, which is in a file if the hunt was unloaded.
 func (c *contents) stateOf(ctx context.Context, p archivedPartition, h partition.HuntContents) (partition.Hunt, error) {
+	if h.State == nil && p.hunt == nil {
+		return nil, errQuarantined
+	}
 	if h.State == nil {
 		return p.hunt, nil
 	}
@@ -84,5 +88,13 @@ func (c *contents) stateOf(ctx context.Context, p archivedPartition, h partition
 		return nil, fsm.Errorf(fsm.NotFound,
 			"the state of hunt %s was already lost when this backup was taken; use an earlier one", h.Hunt.ID)
 	}
-	return partition.ReadStateFile(c.source.Game, h.Hunt, content)
+
+	state, err := c.machineConfig().ReadStateFile(h.Hunt, content)
+	if errors.Is(err, partition.ErrQuarantined) {
+		err = errQuarantined
+	}
+	return state, err
 }
+
+var errQuarantined = fsm.Errorf(fsm.Conflict,
+	"this version of Cairn has a fault that stops the hunt; use a corrected version, or an earlier backup")

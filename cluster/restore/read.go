@@ -199,13 +199,19 @@ func (c *contents) decode(s backup.Section, r io.Reader) (record func(), err err
 	return func() { c.missing[s.Hash] = true }, nil
 }
 
+// machineConfig keeps a hunt whose rules panic from making the whole backup unreadable. A restored cluster
+// quarantines that hunt again, and reports the cause.
+func (c *contents) machineConfig() partition.Config {
+	return partition.Config{Game: c.source.Game, OnPanic: func(fsm.HuntID, any) {}}
+}
+
 func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Reader) (archivedPartition, error) {
 	p := archivedPartition{id: id, slots: slots}
 	if slices.ContainsFunc(c.partitions, func(other archivedPartition) bool { return other.slots == slots }) {
 		return p, errors.New("an earlier section has the same slots")
 	}
 
-	m, err := partition.Restore(c.source.Game, r)
+	m, err := c.machineConfig().Restore(r)
 	if err != nil {
 		return p, err
 	}

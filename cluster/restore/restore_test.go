@@ -178,7 +178,7 @@ func requireRestored(t *testing.T, path string) *controller.State {
 	replay(meta.Name, id.Replica(), catalog)
 	var blobs []partition.Blob
 	for _, row := range catalog.State().Partitions() {
-		m := replica.NewMachine(game.NewHunt)
+		m := replica.NewMachine(partition.Config{Game: game.NewHunt})
 		replay(replica.Name(row.ID), row.Target[0].Replica, m)
 		blobs = slices.AppendSeq(blobs, m.Blobs())
 	}

@@ -110,6 +110,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 
 	// Some commands change state outside the journal, with or without events.
 	if u, ok := cmd.(unjournaled); ok {
+		tx.SaveState()
 		if tags := u.apply(h, t, now); tags != 0 {
 			tx.Notify(tags)
 		}

@@ -78,7 +78,7 @@ func (q *Query) Evaluate(m *partition.Machine) ([]byte, error) {
 
 // Reader returns a reader with the query's scope. It returns NotFound for a deleted incarnation: the
 // caller's catalog is behind, and an empty result would be wrong. So it would be for an unloaded hunt, for which
-// the error is a partition.UnloadedError.
+// the error is a partition.UnloadedError, and for a quarantined hunt.
 func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	ref := q.Scope.Hunt
 	in, ok := m.Installed(ref.ID)
@@ -88,6 +88,9 @@ func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	}
 	r := NewReader(m, ref)
 	if r.hunt == nil && !outlivesHunt {
+		if m.IsQuarantined(ref) {
+			return Reader{}, partition.ErrQuarantined
+		}
 		if stub := m.Stub(ref); stub != nil && !q.isEmptyFor(stub) {
 			return Reader{}, &partition.UnloadedError{Hunt: ref}
 		}

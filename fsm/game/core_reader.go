@@ -15,7 +15,7 @@ import (
 type Reader struct {
 	m     *partition.Machine
 	scope view.Scope
-	hunt  *hunt // nil if the incarnation is not installed, or is unloaded
+	hunt  *hunt // nil if the incarnation is not installed, is unloaded or is quarantined
 	steps *int  // of the query, if any; see count
 }
 

@@ -57,10 +57,14 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 			return err
 		}
 		// The positions that identify the team's items will be used again.
-		h.Claims = slices.DeleteFunc(h.Claims, func(held index.Claim) bool { return held.Team == c.Team })
+		if isOwn := func(held index.Claim) bool { return held.Team == c.Team }; slices.ContainsFunc(h.Claims, isOwn) {
+			tx.SaveState()
+			h.Claims = slices.DeleteFunc(h.Claims, isOwn)
+		}
 	}
 
 	if w.rules != nil {
+		tx.SaveState()
 		h.Ruleset = *w.rules
 		h.encoded = wire.Marshal(&h.Durable)
 		h.Rescore()

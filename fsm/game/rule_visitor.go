@@ -49,6 +49,7 @@ func (h *hunt) evict(tx *partition.Tx, except fsm.TeamID, now fsm.Time) {
 
 // deleteVisitor leaves only t's counts, and returns the references to its photos.
 func (h *hunt) deleteVisitor(tx *partition.Tx, t *state.Team) []partition.Blob {
+	tx.SaveState()
 	h.CountVisit(&h.PastVisits, t)
 	h.Claims = slices.DeleteFunc(h.Claims, func(held index.Claim) bool { return held.Team == t.ID })
 	return tx.Remove(t.ID, TagProgress|TagRewritten)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/ordered"
 )
 
 // HuntContents summarizes what a partition holds of one hunt.
@@ -34,6 +35,9 @@ func (m *Machine) Contents() (all []HuntContents) {
 
 func (h *hunt) contents(id fsm.HuntID) HuntContents {
 	c := HuntContents{Hunt: fsm.HuntRef{ID: id, Incarnation: h.incarnation}, Blobs: h.blobs.refs.Items()}
+	if h.quarantine != nil {
+		c.Teams = len(h.quarantine.base.teams) // only the game could tell which are deleted
+	}
 	for id, j := range h.teams {
 		if !h.state.Deleted(id) {
 			c.Teams++
@@ -52,13 +56,11 @@ func (f *Frozen) ForNewCluster(keep func(fsm.HuntRef) bool) *Frozen {
 		return h.incarnation == 0 || !keep(fsm.HuntRef{ID: h.id, Incarnation: h.incarnation})
 	})
 	for i := range out.hunts {
-		local := newBlobs().refs
-		out.hunts[i].blobs.Scan(func(b Blob) bool {
-			b.Location = ""
-			local.Load(b)
-			return true
-		})
-		out.hunts[i].blobs = local
+		h := &out.hunts[i]
+		h.blobs = withoutLocations(h.blobs)
+		if h.quarantine != nil {
+			h.quarantine = h.quarantine.withoutLocations()
+		}
 	}
 
 	out.stubs = newStubs().byID
@@ -74,4 +76,14 @@ func (f *Frozen) ForNewCluster(keep func(fsm.HuntRef) bool) *Frozen {
 		return true
 	})
 	return &out
+}
+
+func withoutLocations(refs ordered.Set[Blob]) ordered.Set[Blob] {
+	local := newBlobs().refs
+	refs.Scan(func(b Blob) bool {
+		b.Location = ""
+		local.Load(b)
+		return true
+	})
+	return local
 }

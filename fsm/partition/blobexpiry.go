@@ -124,4 +124,9 @@ func (tx *Tx) Blob(hash [sha256.Size]byte) (Blob, bool) {
 }
 
 // KeepBlob makes a result of Blob permanent. It ignores the zero Blob.
-func (tx *Tx) KeepBlob(b Blob) { tx.hunt.blobs.renew(b, 0) }
+func (tx *Tx) KeepBlob(b Blob) {
+	if b.Expires != 0 {
+		tx.m.undo.saveBlobs()
+		tx.hunt.blobs.renew(b, 0)
+	}
+}

@@ -8,13 +8,18 @@ import (
 )
 
 // Check verifies the invariants by restoring a second machine from a snapshot and
-// comparing the two. It takes time proportional to the size of the state.
+// comparing the two. It takes time proportional to the size of the state. It cannot check a machine that has
+// quarantined a hunt, because the game may panic for only one of the two.
 func (m *Machine) Check() error {
+	if all := m.Quarantines(); len(all) > 0 {
+		return fmt.Errorf("hunt %s is quarantined", all[0].Hunt.ID)
+	}
+
 	var buf bytes.Buffer
 	if _, err := m.view().WriteTo(&buf); err != nil {
 		return err
 	}
-	restored, err := Restore(m.game, &buf)
+	restored, err := Restore(m.conf.Game, &buf)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@
 // are append-only, so [Machine.Freeze] takes a snapshot without copying them.
 //
 // An idle hunt can leave the state for a file, and come back; see [Unload].
+// A hunt whose game panics is quarantined; see [Config].
 //
 // The invariants are listed on [Machine]. fsm/DESIGN.md explains the decisions.
 package partition

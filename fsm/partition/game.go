@@ -16,6 +16,7 @@ type Game func(state []byte) (Hunt, error)
 //
 // A rejection is an *fsm.Error and leaves the state unchanged. A fatal error
 // means that this release cannot interpret its input; it stops the replica.
+// After a panic the machine discards the Hunt, and quarantines that hunt; see Config.
 type Hunt interface {
 	// Install replaces the rules with a later version. Restore calls it once,
 	// before any call of Fold. level is the partition's feature level, or 0 in that call.
@@ -60,7 +61,8 @@ type Hunt interface {
 
 	// State returns what a snapshot must hold besides the rules and the
 	// journals, at most MaxState bytes. A change of the result must not modify a
-	// slice that was returned earlier.
+	// slice that was returned earlier. Execute must call Tx.SaveState before it
+	// changes the result. State is the only method whose panic cannot be contained.
 	State() []byte
 
 	// LastRewind returns the rewind that the installed rules carry. When a version brings a new one,

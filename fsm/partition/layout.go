@@ -64,11 +64,11 @@ func (m *Machine) Layout(ref fsm.HuntRef) (fsm.Layout, bool) {
 	return h.layout, true
 }
 
-// Layouts yields the layouts of the loaded hunts.
+// Layouts yields the layouts of the loaded hunts, without those that are quarantined.
 func (m *Machine) Layouts() iter.Seq2[fsm.HuntRef, fsm.Layout] {
 	return func(yield func(fsm.HuntRef, fsm.Layout) bool) {
 		m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-			return h.incarnation == 0 || yield(fsm.HuntRef{ID: id, Incarnation: h.incarnation}, h.layout)
+			return h.state == nil || yield(fsm.HuntRef{ID: id, Incarnation: h.incarnation}, h.layout)
 		})
 	}
 }

@@ -29,7 +29,7 @@ import (
 //  7. A small hunt is installed only if its home slot is in the range.
 //  8. An id is in at most one of hunts and stubs, and only a small hunt has a stub.
 type Machine struct {
-	game  Game
+	conf  Config
 	info  Info
 	level feature.Level // the highest of all entries since Init; 0 before it
 	hunts ordered.Map[fsm.HuntID, *hunt]
@@ -45,9 +45,12 @@ type Machine struct {
 	spreads   int      // see Spreads
 	acts      actRun   // of the current entry
 
+	quarantineChanges int // see QuarantineChanges
+
 	// These are reused to save allocations.
 	cmds []Timed // of the current entry
 	tx   Tx      // of the current command
+	undo undoLog // likewise
 }
 
 // Info identifies a partition.
@@ -72,12 +75,24 @@ type hunt struct {
 	shareOffset int64                   // added to the slots' share of the budget; 0 in sum over all partitions
 	state       Hunt
 	blobs       *blobs
-	stub        *Stub // set only in a result of Machine.hunt
+	stub        *Stub       // set only in a result of Machine.hunt
+	quarantine  *quarantine // if it is set, the hunt has no state and no teams
 }
 
+// Config is what a machine needs besides its log.
+type Config struct {
+	Game Game
+	// OnPanic, if set, makes a panic of the game quarantine its hunt; see quarantine.go. It is called before the stack
+	// is unwound, and must not use the machine. Without it the panic propagates, as tests and rehearsals need.
+	OnPanic func(hunt fsm.HuntID, cause any)
+}
+
+// New is Config.New for a machine that quarantines nothing.
+func New(g Game) *Machine { return Config{Game: g}.New() }
+
 // New returns the state that precedes the first entry of a log.
-func New(g Game) *Machine {
-	return &Machine{game: g, hunts: ordered.NewMap[fsm.HuntID, *hunt](), stubs: newStubs()}
+func (c Config) New() *Machine {
+	return &Machine{conf: c, hunts: ordered.NewMap[fsm.HuntID, *hunt](), stubs: newStubs()}
 }
 
 // Apply applies a log entry and returns one Result per command, in order. It
@@ -99,7 +114,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	results := make([]Result, len(cmds))
 	for i := range cmds {
 		m.stamp = cmds[i].Now
-		if results[i], err = m.apply(&cmds[i].Command); err != nil {
+		if results[i], err = m.applyOrQuarantine(&cmds[i].Command); err != nil {
 			return nil, fmt.Errorf("applying command %d of %d: %w", i+1, len(cmds), err)
 		}
 
@@ -111,7 +126,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	}
 	m.flushActs()
 
-	if invariants {
+	if invariants && m.quarantineChanges == 0 {
 		if err := m.Check(); err != nil {
 			panic(fmt.Sprintf("partition: invariant violated: %v", err))
 		}
@@ -134,6 +149,8 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		return applyBody(c, func(info Info) Result { return Result{Err: m.init(info, c.Level)} })
 	case !m.info.Initialized:
 		res.Err = errUninitialized()
+	case c.Kind != KindDeleteHunt && m.IsQuarantined(c.Ref()):
+		return m.postpone(c)
 	case c.Kind == KindInstallHunt:
 		res, fatal = m.applyInstall(c)
 		res.Slots = m.info.Range
@@ -246,9 +263,6 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 			teams:       map[fsm.TeamID]*Journal{},
 			blobs:       newBlobs(),
 		}
-		if h.state, fatal = m.game(nil); fatal != nil {
-			return nil, fatal
-		}
 
 	case c.Version < h.version:
 		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d",
@@ -261,6 +275,14 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 		// A hunt keeps its version when it spreads, so a repetition may still bring a new layout.
 		m.hunt(c.Hunt).layout = m.mergeLayouts(h.layout, in.Layout)
 		return nil, nil
+	}
+
+	m.undo.begin(new(h))
+	m.undo.saveState()
+	if h.state == nil {
+		if h.state, fatal = m.conf.Game(nil); fatal != nil {
+			return nil, fatal
+		}
 	}
 
 	h.layout = m.mergeLayouts(h.layout, in.Layout)
@@ -281,10 +303,11 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 		}
 	}
 
+	m.undo.end()
 	m.releaseStub(c.Hunt) // of an earlier incarnation
 
 	// The id shares memory with the whole entry, so the state keeps a copy.
-	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
+	m.setHunt(fsm.HuntID(strings.Clone(string(c.Hunt))), &h)
 	return rejected, nil
 }
 
@@ -309,7 +332,7 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 		m.discarded = m.discarded || h.incarnation != 0
 		h = &hunt{deleted: h.deleted, deletion: m.nextDeletion()}
 	}
-	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
+	m.setHunt(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
 	return nil
 }
 
@@ -375,12 +398,11 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: ErrMoved}, nil
 	case len(c.Key) > MaxKey:
 		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil
-	case c.Kind == KindAddBlob && h.state.Deleted(c.Team): // during its upload
-		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
 		return m.executeBlob(h, c)
 	}
 
+	m.undo.begin(h)
 	h.advance(m.stamp)
 
 	// The journal of an unknown team is stored only if the game appends a record to it.
@@ -404,24 +426,35 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		}, nil
 	}
 
+	m.undo.saveTeam(j)
 	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
 	res, fatal := h.state.Execute(h.now, c, &m.tx)
-	m.recordAct(c, m.tx.changed)
 	if !exists && m.tx.changed {
 		m.pin(h, c)
 	}
+	m.undo.end()
+
+	m.recordAct(c, m.tx.changed)
 	m.tx = Tx{}
 	return res, fatal
 }
 
 // executeBlob applies a command that adds, removes or expires references to files.
 func (m *Machine) executeBlob(h *hunt, c *Command) (Result, error) {
+	m.undo.begin(h)
+	if c.Kind == KindAddBlob && h.state.Deleted(c.Team) { // during its upload
+		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
+	}
+
+	m.undo.saveBlobs()
 	before := h.blobs.refs.Len()
 	res, fatal := h.blobs.apply(c, h.slotOf(c.Hunt, c.Team), h.usage(m.info.Range))
-	m.recordAct(c, h.blobs.refs.Len() != before)
 	if h.blobs.refs.Len() > before {
 		m.pin(h, c)
 	}
+	m.undo.end()
+
+	m.recordAct(c, h.blobs.refs.Len() != before)
 	return res, fatal
 }
 
@@ -473,7 +506,7 @@ func (m *Machine) MaxSteps(c *Command) int {
 func (m *Machine) Audit(q *audit.Query) audit.Page { return m.audit.List(q) }
 
 // Game returns the game that the machine runs.
-func (m *Machine) Game() Game { return m.game }
+func (m *Machine) Game() Game { return m.conf.Game }
 
 // Info returns the partition's identity.
 func (m *Machine) Info() Info { return m.info }
@@ -481,7 +514,7 @@ func (m *Machine) Info() Info { return m.info }
 // Installed describes the latest known incarnation of a hunt.
 type Installed struct {
 	Incarnation fsm.Incarnation
-	Version     uint64 // 0 if Deleted
+	Version     uint64 // 0 if Deleted, or if the first installation is in a backlog
 	Deleted     bool
 }
 
@@ -501,7 +534,7 @@ func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
 }
 
 // Hunt returns the game's state for queries, or nil if that incarnation is not
-// installed or is unloaded; see Stub. The state must not be used concurrently with Apply.
+// installed, is unloaded or is quarantined. The state must not be used concurrently with Apply.
 func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
 	if h, ok := m.hunts.Get(id); ok && h.incarnation == inc {
 		return h.state

@@ -16,11 +16,14 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Restore reads a snapshot to its end and folds its journals. It returns an error
+// Restore is Config.Restore for a machine that quarantines nothing.
+func Restore(g Game, r io.Reader) (*Machine, error) { return Config{Game: g}.Restore(r) }
+
+// Restore reads a snapshot to its end, folds its journals and applies its backlogs. It returns an error
 // for input that WriteTo would not have written, and for rules or records that
 // the game does not accept.
-func Restore(g Game, r io.Reader) (*Machine, error) {
-	s := &snapshotReader{in: bufio.NewReaderSize(r, 64<<10), m: New(g)}
+func (c Config) Restore(r io.Reader) (*Machine, error) {
+	s := &snapshotReader{in: bufio.NewReaderSize(r, 64<<10), m: c.New()}
 	if err := s.restore(); err != nil {
 		return nil, fmt.Errorf("restoring a snapshot: %w", err)
 	}
@@ -35,6 +38,14 @@ type snapshotReader struct {
 	splitting bool   // an outgoing state follows
 	stubs     uint64 // that follow the hunts
 	lastTeam  fsm.TeamID
+	backlogs  []storedBacklog
+}
+
+// storedBacklog holds the arguments of Machine.applyBacklog.
+type storedBacklog struct {
+	hunt     fsm.HuntID
+	past     *Machine
+	commands []Timed
 }
 
 func (s *snapshotReader) restore() error {
@@ -72,7 +83,7 @@ func (s *snapshotReader) outgoing() error {
 		return err
 	}
 
-	child := &snapshotReader{in: s.in, m: New(s.m.game)}
+	child := &snapshotReader{in: s.in, m: s.m.conf.New()}
 	if err := child.state(); err != nil {
 		return err
 	}
@@ -106,6 +117,13 @@ func (s *snapshotReader) state() error {
 	}
 	if err := s.audit(); err != nil {
 		return fmt.Errorf("audit log: %w", err)
+	}
+
+	// A backlog can unload its hunt, which would have upset the check of the stubs' order.
+	for _, b := range s.backlogs {
+		if err := s.m.applyBacklog(b.hunt, b.past, b.commands); err != nil {
+			return fmt.Errorf("backlog of hunt %s: %w", b.hunt, err)
+		}
 	}
 	return nil
 }
@@ -189,7 +207,55 @@ func (s *snapshotReader) hunt() error {
 		header.Teams > MaxTeams || header.Blobs > MaxBlobs {
 		r.Fail("hunt %.64q exceeds a limit", id)
 	}
+	if header.Backlog > 0 && s.m.level < QuarantineLevel || header.Backlog == 0 && header.Slots != (fsm.Range{}) {
+		r.Fail("hunt %.64q has an invalid backlog", id)
+	}
+	if err := r.Done(); err != nil {
+		return err
+	}
 
+	if header.Backlog > 0 {
+		return s.huntWithBacklog(r, header)
+	}
+	return s.huntContents(r, header)
+}
+
+// huntWithBacklog reads the base of a quarantined hunt into a machine of its own, and then its backlog.
+func (s *snapshotReader) huntWithBacklog(r *wire.Reader, header huntHeader) error {
+	id := header.ID
+	s.m.hunts.Set(id, &hunt{}) // it reserves the id
+
+	past := s.m.conf.New()
+	past.level = s.m.level
+	past.info = s.m.info
+	past.info.Range = header.Slots
+	if header.Version != 0 {
+		if err := (&snapshotReader{in: s.in, m: past}).huntContents(r, header); err != nil {
+			return err
+		}
+	} else if header.Deleted != 0 {
+		past.hunts.Set(id, &hunt{deleted: header.Deleted})
+	}
+
+	var backlog []Timed
+	for range header.Backlog {
+		frame, err := s.frame(MaxEntry)
+		if err != nil {
+			return err
+		}
+		cmds, err := decode(bytes.Clone(frame.B), nil)
+		if err != nil {
+			return err
+		}
+		backlog = append(backlog, cmds...)
+	}
+	s.backlogs = append(s.backlogs, storedBacklog{id, past, backlog})
+	return nil
+}
+
+// huntContents checks a header, which r has read, and reads the hunt's teams and blobs.
+func (s *snapshotReader) huntContents(r *wire.Reader, header huntHeader) error {
+	id := header.ID
 	h := &hunt{deleted: header.Deleted, deletion: header.Deletion, incarnation: header.Incarnation}
 	s.m.hunts.Set(id, h)
 	if h.incarnation == 0 {
@@ -217,7 +283,7 @@ func (s *snapshotReader) hunt() error {
 	}
 
 	// The rules come first, because the teams' records are folded under them.
-	if err := h.restoreState(s.m.game, header.State); err != nil {
+	if err := s.runGame(id, h, func() error { return h.restoreState(s.m.conf.Game, header.State) }); err != nil {
 		return fmt.Errorf("rules of %s: %w", id, err)
 	}
 	for i := range header.Teams {
@@ -232,7 +298,21 @@ func (s *snapshotReader) hunt() error {
 			return fmt.Errorf("blob %d of %d: %w", i+1, header.Blobs, err)
 		}
 	}
+
+	if h.state == nil {
+		base := h.viewWithoutState(id)
+		base.state = header.State
+		s.m.setHunt(id, quarantined(base))
+	}
 	return nil
+}
+
+// runGame calls f. If the game panics, h loses its state, and the rest of the hunt is read without being folded.
+func (s *snapshotReader) runGame(id fsm.HuntID, h *hunt, f func() error) (err error) {
+	if s.m.conf.panics(id, func() { err = f() }) {
+		h.state = nil
+	}
+	return err
 }
 
 func (s *snapshotReader) blob(id fsm.HuntID, h *hunt) error {
@@ -301,7 +381,13 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 		return err
 	}
 
-	if err := j.refold(log, records, func() error { return h.state.Fold(h.now, j.team, j) }); err != nil {
+	fold := func() error {
+		if h.state == nil {
+			return nil
+		}
+		return s.runGame(id, h, func() error { return h.state.Fold(h.now, j.team, j) })
+	}
+	if err := j.refold(log, records, fold); err != nil {
 		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
 	}
 	h.bytes += j.bytes()

@@ -23,6 +23,7 @@ import (
 //	hunt    tagged huntHeader
 //	team    id string, journal bytes, a tagged Cell for each of its cells
 //	blob    tagged Blob
+//	entry   a log entry of one command; only in the backlog of a quarantined hunt
 //	stub    tagged stubHeader
 //	audit   see audit.Log.Append
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
@@ -30,7 +31,8 @@ import (
 // Hunts are ordered by id, and each is followed by its teams in the order of
 // their ids and by its blobs in the order of hash and owner, so equal states have
 // equal snapshots. The stubs follow all hunts, likewise in order and each with its
-// blobs. Checksums are the store's job.
+// blobs. A quarantined hunt is written as its base, followed by its backlog.
+// Checksums are the store's job.
 const snapshotMagic = "cairn partition 1\n"
 
 type snapshotHeader struct {
@@ -54,6 +56,9 @@ type huntHeader struct {
 	Teams       uint32          `cbor:"10,keyasint,omitempty"` // frames that follow
 	Blobs       uint32          `cbor:"11,keyasint,omitempty"` // likewise
 	Layout      fsm.Layout      `cbor:"12,keyasint,omitempty"`
+
+	Backlog uint32    `cbor:"13,keyasint,omitempty" level:"4"` // frames that follow the blobs
+	Slots   fsm.Range `cbor:"14,keyasint,omitempty" level:"4"` // of the partition before the backlog
 }
 
 // Size limits of frames.
@@ -88,6 +93,7 @@ type frozenHunt struct {
 	rules, state         []byte
 	teams                []frozenTeam      // in any order; WriteTo sorts them, which need not delay Apply
 	blobs                ordered.Set[Blob] // nil if incarnation is 0
+	quarantine           *quarantine       // if it is set, it is written instead
 }
 
 type frozenTeam struct {
@@ -127,13 +133,25 @@ func (m *Machine) view() *Frozen {
 
 // view returns the durable state of a hunt, which is valid until the next Apply.
 func (h *hunt) view(id fsm.HuntID) frozenHunt {
+	fh := h.viewWithoutState(id)
+	if h.state != nil {
+		fh.state = h.state.State()
+	}
+	if h.quarantine != nil {
+		fh.quarantine = new(*h.quarantine)
+		fh.quarantine.base.deleted = h.deleted // deletions are never postponed
+	}
+	return fh
+}
+
+// viewWithoutState is the part of view that needs no game.
+func (h *hunt) viewWithoutState(id fsm.HuntID) frozenHunt {
 	fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
 	fh.deletion = h.deletion
 	fh.shareOffset = h.shareOffset
 	fh.layout = h.layout
-	if h.state != nil {
+	if h.incarnation != 0 {
 		fh.now = h.now
-		fh.state = h.state.State()
 		fh.blobs = h.blobs.refs
 		fh.teams = make([]frozenTeam, 0, len(h.teams))
 		for id, j := range h.teams {
@@ -170,7 +188,7 @@ func (m *Machine) Hash() [sha256.Size]byte { return m.view().Hash() }
 // Hash returns the SHA-256 of what WriteTo writes.
 func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 	h := sha256.New()
-	if _, err := f.WriteTo(h); err != nil {
+	if _, err := f.write(h); err != nil {
 		panic("partition: writing to a hash: " + err.Error())
 	}
 	h.Sum(sum[:0])
@@ -178,8 +196,15 @@ func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 }
 
 // WriteTo streams the snapshot to w. It returns the number of bytes written and
-// w's first error.
+// w's first error. It is a Conflict if a hunt has a backlog below QuarantineLevel.
 func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
+	if err := f.checkBacklogs(); err != nil {
+		return 0, err
+	}
+	return f.write(w)
+}
+
+func (f *Frozen) write(w io.Writer) (int64, error) {
 	s := &snapshotWriter{out: bufio.NewWriterSize(w, 64<<10)}
 	s.write([]byte(snapshotMagic))
 	s.state(f)
@@ -231,6 +256,12 @@ func (s *snapshotWriter) state(f *Frozen) {
 }
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {
+	var q quarantine
+	if h.quarantine != nil {
+		q = *h.quarantine
+		h = &q.base
+	}
+
 	header := huntHeader{
 		ID:          h.id,
 		Deleted:     h.deleted,
@@ -243,6 +274,8 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 		ShareOffset: h.shareOffset,
 		Teams:       uint32(len(h.teams)),
 		Layout:      h.layout,
+		Backlog:     uint32(len(q.backlog)),
+		Slots:       q.slots,
 	}
 	if h.incarnation != 0 {
 		header.Blobs = uint32(h.blobs.Len())
@@ -265,6 +298,9 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 		s.frame(nil)
 		return s.err == nil
 	})
+	for _, entry := range q.backlog {
+		s.frame(entry)
+	}
 }
 
 func (s *snapshotWriter) team(t frozenTeam) {

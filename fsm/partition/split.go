@@ -65,7 +65,7 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 	}
 
 	// The child has the parent's id for now. The controller assigns its own later; see Child.
-	child := New(m.game)
+	child := m.conf.New()
 	child.info = m.info
 	child.level = m.level
 	child.info.Range.First = at
@@ -76,13 +76,26 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 	all := m.hunts
 	m.hunts = ordered.NewMap[fsm.HuntID, *hunt]()
 	all.Scan(func(id fsm.HuntID, h *hunt) bool {
+		if h.quarantine != nil {
+			m.splitQuarantined(child, id, h, body)
+			return true
+		}
 		if h.layout.Small {
 			m.keepSmall(id, h)
 			child.keepSmall(id, h)
 			return true
 		}
-		moved := h.split(func(team fsm.TeamID) bool { return h.slotOf(id, team) >= at })
-		h.splitShare(moved, m.info.Range, child.info.Range)
+
+		before := h.view(id)
+		var moved *hunt
+		divide := func() {
+			moved = h.split(func(team fsm.TeamID) bool { return h.slotOf(id, team) >= at })
+			h.splitShare(moved, m.info.Range, child.info.Range)
+		}
+		if m.conf.panics(id, divide) {
+			m.splitQuarantined(child, id, quarantined(before), body)
+			return true
+		}
 		m.hunts.Load(id, h)
 		child.hunts.Load(id, moved)
 		return true

@@ -60,7 +60,7 @@ func (m *Machine) rewind(h *hunt, r fsm.Rewind) error {
 	next := *h
 	next.now = max(r.Apply(h.now), m.stamp)
 	next.teams = make(map[fsm.TeamID]*Journal, len(h.teams))
-	if err := next.restoreState(m.game, h.state.RetimeState(move)); err != nil {
+	if err := next.restoreState(m.conf.Game, h.state.RetimeState(move)); err != nil {
 		return err
 	}
 

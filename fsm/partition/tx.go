@@ -87,17 +87,23 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 // remains, so its id and its idempotency keys are unknown again. The audit log does not record it.
 func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
 	h := tx.hunt
+	tx.m.undo.saveTeam(h.teams[team])
 	h.state.Forget(team)
 	h.bytes -= h.teams[team].bytes()
 	delete(h.teams, team)
 	owned := h.blobs.ownedBy(team)
 	for _, b := range owned {
+		tx.m.undo.saveBlobs()
 		h.blobs.remove(b)
 	}
 	tx.Discard()
 	tx.m.changes = append(tx.m.changes, Change{Hunt: tx.cmd.Ref(), Team: team, Tags: tags})
 	return owned
 }
+
+// SaveState must precede any change of what Hunt.State returns, so that the change can be undone after a panic. The
+// first call of a command encodes that state.
+func (tx *Tx) SaveState() { tx.m.undo.saveState() }
 
 // Discard reports that the command removes data of the team; see Machine.Discarded.
 func (tx *Tx) Discard() { tx.m.discarded = true }
@@ -106,6 +112,7 @@ func (tx *Tx) Discard() { tx.m.discarded = true }
 func (tx *Tx) RemoveBlobs() []Blob {
 	owned := tx.hunt.blobs.ownedBy(tx.journal.team)
 	for _, b := range owned {
+		tx.m.undo.saveBlobs()
 		tx.hunt.blobs.remove(b)
 		tx.changed = true
 	}

@@ -102,8 +102,11 @@ func (m *Machine) unload(ref fsm.HuntRef, body unloadBody) *fsm.Error {
 	}
 
 	h := m.hunt(ref.ID)
+	m.undo.begin(h)
 	contents := h.contents(ref.ID)
 	keys := h.state.LookupKeys()
+	m.undo.end()
+
 	slices.Sort(keys)
 	ref.ID = fsm.HuntID(strings.Clone(string(ref.ID))) // it shares memory with the whole entry
 	m.hunts.Delete(ref.ID)
@@ -178,18 +181,18 @@ func (m *Machine) load(ref fsm.HuntRef, body loadBody) (rejected *fsm.Error, fat
 
 	// The content is what Unload has encoded. If this release cannot read it, another may, so a rejection would make
 	// the replicas diverge.
-	h, err := stub.decode(m.game, content)
+	h, err := stub.decode(m.conf, content)
 	if err != nil {
 		return nil, err
 	}
 	m.releaseStub(ref.ID)
-	m.hunts.Set(stub.Hunt.ID, h)
+	m.setHunt(stub.Hunt.ID, h)
 	return nil, nil
 }
 
 // decode builds the hunt from its state file, as Restore would from a snapshot.
-func (s *Stub) decode(g Game, content []byte) (*hunt, error) {
-	h, err := decodeStateFile(g, s.Hunt, content)
+func (s *Stub) decode(c Config, content []byte) (*hunt, error) {
+	h, err := decodeStateFile(c, s.Hunt, content)
 	if err != nil {
 		return nil, err
 	}
@@ -197,26 +200,33 @@ func (s *Stub) decode(g Game, content []byte) (*hunt, error) {
 	for _, b := range s.uploads {
 		h.blobs.add(b)
 	}
+	if h.quarantine != nil {
+		h.quarantine.base.blobs = ordered.Clone(h.blobs.refs)
+	}
 	return h, nil
 }
 
-// ReadStateFile returns the game's state in a hunt's state file, without changing any machine.
-func ReadStateFile(g Game, ref fsm.HuntRef, content []byte) (Hunt, error) {
-	h, err := decodeStateFile(g, ref, content)
+// ReadStateFile returns the game's state in a hunt's state file, without changing any machine. The error is
+// ErrQuarantined if loading the file would quarantine the hunt.
+func (c Config) ReadStateFile(ref fsm.HuntRef, content []byte) (Hunt, error) {
+	h, err := decodeStateFile(c, ref, content)
 	if err != nil {
 		return nil, err
+	}
+	if h.quarantine != nil {
+		return nil, ErrQuarantined
 	}
 	return h.state, nil
 }
 
-func decodeStateFile(g Game, ref fsm.HuntRef, content []byte) (*hunt, error) {
+func decodeStateFile(c Config, ref fsm.HuntRef, content []byte) (*hunt, error) {
 	frames, ok := bytes.CutPrefix(content, []byte(stateMagic))
 	if !ok {
 		return nil, fmt.Errorf("%w: not a state file of a hunt", wire.ErrMalformed)
 	}
 
 	// A small hunt has one slot, so it is valid in any partition that has the stub.
-	scratch := New(g)
+	scratch := c.New()
 	scratch.level = feature.Latest
 	scratch.info.Range.Last = fsm.Slots - 1
 	r := &snapshotReader{in: bufio.NewReader(bytes.NewReader(frames)), m: scratch}
@@ -225,7 +235,7 @@ func decodeStateFile(g Game, ref fsm.HuntRef, content []byte) (*hunt, error) {
 	}
 
 	h := scratch.hunt(ref.ID)
-	if _, err := r.in.ReadByte(); err == nil || h.state == nil || h.incarnation != ref.Incarnation {
+	if _, err := r.in.ReadByte(); err == nil || h.incarnation == 0 || h.incarnation != ref.Incarnation {
 		return nil, fmt.Errorf("%w: not the state file of hunt %s", wire.ErrMalformed, ref.ID)
 	}
 	return h, nil

@@ -182,7 +182,7 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := replica.NewMachine(game.NewHunt)
+	m := replica.NewMachine(partition.Config{Game: game.NewHunt})
 	if _, err := raftgroup.Replay(raftgroup.Config{Name: replica.Name(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}

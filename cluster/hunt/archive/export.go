@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -159,7 +157,7 @@ func (s *Service) exportTeams(
 
 		// Most teams fit in one page, so the first pages are read concurrently. The archive is written in order.
 		pages := make([]*game.Export, len(list))
-		var reads errgroup.Group
+		var reads engine.Group
 		reads.SetLimit(teamWorkers)
 		for i := range list {
 			reads.Go(func() (err error) {

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -164,7 +162,7 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 	}
 
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
-	workers, ctx := errgroup.WithContext(ctx)
+	workers, ctx := engine.NewGroup(ctx)
 	workers.SetLimit(teamWorkers)
 
 	err := a.Events(func(b *Batch) error {
@@ -228,7 +226,7 @@ func (s *Service) uploadAll(ctx context.Context, session *access.Session, a *Arc
 
 // forEach calls do for up to limit items at a time, until one fails.
 func forEach[T any](ctx context.Context, limit int, items []T, do func(context.Context, T) error) error {
-	workers, ctx := errgroup.WithContext(ctx)
+	workers, ctx := engine.NewGroup(ctx)
 	workers.SetLimit(limit)
 	for _, item := range items {
 		workers.Go(func() error {

@@ -178,10 +178,13 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
-		h, err := c.Compile(ctx, st, entry)
-		if err == nil {
-			err = c.Install(ctx, r, h)
-		}
+		err := engine.Contain(c.log, entry.ID, func() error {
+			h, err := c.Compile(ctx, st, entry)
+			if err != nil {
+				return err
+			}
+			return c.Install(ctx, r, h)
+		})
 		if err != nil && !errors.Is(err, context.Canceled) {
 			c.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
 				"partition", r.ID(), "err", err)

@@ -65,7 +65,7 @@ func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
 	for _, r := range c.engine.Replicas() {
 		if r.Leads() {
 			for _, entry := range LoadedHunts(r, st) {
-				round.visit(ctx, r, &entry)
+				engine.Completes(c.log, entry.ID, func() { round.visit(ctx, r, &entry) })
 			}
 		}
 	}

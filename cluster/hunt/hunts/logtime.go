@@ -182,7 +182,9 @@ func (s *Service) Maintain(ctx context.Context) {
 		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
 		for _, h := range ahead {
 			// A hunt that is known to await RepairTime is not surveyed again.
-			surveyed[h] = surveyed[h] || s.surveyed[h] || s.repairUnrecordedTime(ctx, r, h)
+			engine.Completes(s.log, h.ID, func() {
+				surveyed[h] = surveyed[h] || s.surveyed[h] || s.repairUnrecordedTime(ctx, r, h)
+			})
 		}
 	}
 	s.surveyed = surveyed

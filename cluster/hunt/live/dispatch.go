@@ -2,8 +2,7 @@ package live
 
 import (
 	"context"
-
-	"golang.org/x/sync/errgroup"
+	"errors"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
@@ -11,6 +10,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
@@ -23,25 +23,43 @@ const maxTailReads = 16
 // first plans which entries the streams need, and then reads them, with one query for up to view.MaxTails teams of a
 // hunt, however many streams they have.
 func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
-	var requests map[*watchedHunt][]view.TailRange
-	h.mu.Lock()
-	if len(c.Gaps) > 0 {
-		requests = h.planResync(c)
-	} else {
-		requests = h.planChanges(c)
-	}
-	h.mu.Unlock()
-
-	var reads errgroup.Group
+	var reads engine.Group
 	reads.SetLimit(maxTailReads)
-	for w, list := range requests {
+	for w, list := range h.plan(c) {
 		for len(list) > 0 {
 			part := list[:min(len(list), view.MaxTails)]
 			list = list[len(part):]
-			reads.Go(func() error { return h.deliver(ctx, w, part, c) })
+			reads.Go(func() error { return h.deliverOrEnd(ctx, w, part, c) })
 		}
 	}
 	return reads.Wait()
+}
+
+func (h *Hub) plan(c engine.Changes) map[*watchedHunt][]view.TailRange {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(c.Gaps) > 0 {
+		return h.planResync(c)
+	}
+	return h.planChanges(c)
+}
+
+// deliverOrEnd is deliver, except that a lasting failure of one hunt ends the streams of that hunt. As an error of
+// dispatch, it would interrupt the streams of all hunts in the partition, and again at each new subscription.
+func (h *Hub) deliverOrEnd(ctx context.Context, w *watchedHunt, requests []view.TailRange, c engine.Changes) error {
+	err := engine.Contain(h.log, w.ref.ID, func() error { return h.deliver(ctx, w, requests, c) })
+	failure, known := errors.AsType[*fsm.Error](err)
+	lasts := known && (failure.Kind == fsm.Internal || failure.After >= partition.ErrQuarantined.After)
+	if !lasts {
+		return err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for s := range w.all {
+		s.mailbox.fail(err)
+	}
+	return nil
 }
 
 // planChanges returns the ranges of the timelines that streams need. Changes that need no read go to the mailboxes

@@ -2,10 +2,12 @@ package live
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
@@ -35,6 +37,7 @@ type Hub struct {
 	teamReads *admission.Pool // see maxTeamReads
 	versions  *versions
 	sub       engine.Subscription // reports to dispatch
+	log       *slog.Logger
 
 	mu    sync.Mutex
 	hunts map[fsm.HuntRef]*watchedHunt
@@ -44,7 +47,7 @@ type Hub struct {
 // NewHub returns a hub without streams.
 func NewHub(
 	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, values *standings.ValueCache,
-	standings *standings.Service, teams *teams.Service, views *hunts.Service,
+	standings *standings.Service, teams *teams.Service, views *hunts.Service, log *slog.Logger,
 ) *Hub {
 	h := &Hub{
 		engine:    e,
@@ -55,6 +58,7 @@ func NewHub(
 		standings: standings,
 		teams:     teams,
 		views:     views,
+		log:       log,
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
@@ -168,7 +172,11 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 			interrupt:    func() {},
 		}
 		h.hunts[w.ref] = w
-		h.engine.Go(ctx, func(ctx context.Context) { h.followBoard(ctx, w) })
+		h.engine.Go(ctx, func(ctx context.Context) {
+			for !engine.Completes(h.log, w.ref.ID, func() { h.followBoard(ctx, w) }) {
+				delay.Sleep(ctx, outdatedAfter)
+			}
+		})
 	}
 	s.hunt = w
 	w.all[s] = struct{}{}

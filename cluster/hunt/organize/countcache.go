@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 )
@@ -74,9 +75,9 @@ func (c *countCache[T]) Get(
 			c.cached[key] = result
 		}
 		c.start(countCtx, func(ctx context.Context) {
+			defer close(result.done)
+			defer release()
 			c.run(ctx, s, key, result)
-			release()
-			close(result.done)
 		})
 	}
 	c.mu.Unlock()
@@ -98,7 +99,6 @@ func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result 
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	began := time.Now()
-	result.answers, result.err = c.compute(s, ctx, key.clue)
 
 	expire := func() {
 		c.mu.Lock()
@@ -107,9 +107,14 @@ func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result 
 			delete(c.cached, key)
 		}
 	}
-	if result.err != nil {
-		expire()
-	} else {
-		time.AfterFunc(max(minReuse, reuseFactor*time.Since(began)), expire)
-	}
+	defer func() {
+		if result.err != nil {
+			expire()
+		} else {
+			time.AfterFunc(max(minReuse, reuseFactor*time.Since(began)), expire)
+		}
+	}()
+
+	result.err = engine.ErrPanicked // unless compute returns
+	result.answers, result.err = c.compute(s, ctx, key.clue)
 }

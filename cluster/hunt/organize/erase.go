@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -171,7 +169,7 @@ func (s *Privacy) nextToErase(ctx context.Context, session *access.Session, e *E
 func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (total view.Rewritten, _ error) {
 	var (
 		mu      sync.Mutex
-		workers errgroup.Group
+		workers engine.Group
 	)
 	workers.SetLimit(eraseWorkers)
 	for _, cmd := range cmds {

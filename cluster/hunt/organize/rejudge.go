@@ -7,8 +7,6 @@ import (
 	"errors"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
@@ -322,7 +320,7 @@ func (s source) askPartition(
 
 // commit replaces the predicted changes of each plan with those that were made.
 func (s source) commit(ctx context.Context, plans []*teamPlan) error {
-	var group errgroup.Group
+	var group engine.Group
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
 		// The team may have played since the preview, and a command may fail, so only results are reported.

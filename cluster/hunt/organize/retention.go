@@ -80,7 +80,12 @@ func (s *Privacy) Maintain(ctx context.Context) {
 				continue
 			}
 
-			more, err := s.expire(ctx, r, scope.hunt, s.clock.now(period))
+			// A panic for one hunt must not keep the following hunts from being erased.
+			var more bool
+			err := engine.Contain(s.log, ref.ID, func() (err error) {
+				more, err = s.expire(ctx, r, scope.hunt, s.clock.now(period))
+				return err
+			})
 			if err != nil {
 				s.log.Warn("failed to erase expired personal data; will retry", "hunt", ref.ID, "err", err)
 			}

@@ -5,9 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
@@ -150,7 +149,7 @@ func (im *Import) command(l *ImportedSubmission) game.Submit {
 
 // checkLines sets the error of each line that must not be proposed, and clears that of the others.
 func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
-	var reads errgroup.Group
+	var reads engine.Group
 	reads.SetLimit(maxImportReads)
 	for _, l := range lines {
 		l.Err = nil

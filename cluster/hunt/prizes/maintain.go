@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
@@ -35,7 +33,7 @@ const (
 // Maintain finishes the prize work that requests have left in the partitions that this node leads. It finds that
 // work in its local replicas, so it sends nothing unless there is some. The next call retries what fails.
 func (s *Service) Maintain(ctx context.Context) {
-	var jobs errgroup.Group
+	var jobs engine.Group
 	jobs.SetLimit(maxJobs)
 	now := s.engine.Metadata().Now()
 
@@ -53,7 +51,9 @@ func (s *Service) Maintain(ctx context.Context) {
 		for ref, entry := range catalog.LoadedHunts(r, s.engine.Metadata().State()) {
 			var list []game.PrizeWork
 			if entry.HasPrizes {
-				r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now) })
+				engine.Completes(s.log, ref.ID, func() {
+					r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now) })
+				})
 			}
 
 			for _, work := range list {
@@ -65,7 +65,11 @@ func (s *Service) Maintain(ctx context.Context) {
 				}
 
 				jobs.Go(func() error {
-					mayWait, err := s.finish(ctx, r, ref, work)
+					var mayWait bool
+					err := engine.Contain(s.log, ref.ID, func() (err error) {
+						mayWait, err = s.finish(ctx, r, ref, work)
+						return err
+					})
 					if mayWait && err == nil {
 						s.setStall(key, last.next(work, now))
 					}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
@@ -190,7 +191,11 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 
 	o := s.owner(key.hunt, key.prize)
 	cmd := newClaim(key.version, b.claims, 0)
-	l, err := o.propose(ctx, cmd)
+	var l *view.Ledger
+	err := engine.Contain(s.log, key.hunt.ID, func() (err error) { // the next batch is waiting
+		l, err = o.propose(ctx, cmd)
+		return err
+	})
 
 	// The next batch may go to the owner while this one is recorded in the teams' partitions.
 	s.mu.Lock()

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -77,7 +75,7 @@ func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args history
 	rows = rows[:min(len(rows), MaxHistoryTeams)]
 	out := &History{AsOf: board.AsOf, Frozen: board.Frozen, Teams: make([]TeamHistory, len(rows))}
 	scope := current.Value.values.Scope(h.Ref())
-	var reads errgroup.Group
+	var reads engine.Group
 	for i, row := range rows {
 		reads.Go(func() error {
 			points, err := readScores(ctx, s.engine, scope, row.Team)

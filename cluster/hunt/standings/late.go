@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -43,7 +41,7 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 		return nil, err
 	}
 
-	var reads errgroup.Group
+	var reads engine.Group
 	reads.SetLimit(scanReaders)
 	for i := range report.Teams {
 		t := &report.Teams[i]

@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -115,7 +113,7 @@ func (s *Service) previewTeams(
 	ctx context.Context, scope view.Scope, teams []game.PreviewTeam,
 ) ([]game.TeamPreview, error) {
 	previews := make([]game.TeamPreview, len(teams))
-	reads, ctx := errgroup.WithContext(ctx)
+	reads, ctx := engine.NewGroup(ctx)
 	reads.SetLimit(previewReaders)
 	for i, q := range teams {
 		reads.Go(func() (err error) {

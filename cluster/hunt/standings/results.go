@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -220,7 +218,7 @@ func (s *Service) readPlays(
 		return nil, err
 	}
 
-	var reads errgroup.Group
+	var reads engine.Group
 	reads.SetLimit(scanReaders)
 	for i := range teams {
 		row := rows[teams[i].Team]

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
@@ -74,7 +72,7 @@ var errUnknownCode = fsm.Errorf(fsm.NotFound,
 func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code joincode.Code) (fsm.HuntID, error) {
 	admission.Spend(ctx, searchedHuntWork*admission.Work(len(hunts)))
 	found := make([]bool, len(hunts))
-	var reads errgroup.Group
+	var reads engine.Group
 	for i, hunt := range hunts {
 		reads.Go(func() error {
 			_, err := ByJoinCode(ctx, s.engine, hunt, code)

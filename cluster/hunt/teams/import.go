@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -75,7 +73,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		cmds[i] = call.Encode(admission.Bulk, t.cmd)
 	}
 
-	var reads errgroup.Group
+	var reads engine.Group
 	reads.SetLimit(maxImportReads)
 	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
 		t := teams[i]

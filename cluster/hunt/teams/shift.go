@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -45,7 +43,7 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 			return 0, shiftError(err, moved.Load())
 		}
 
-		var group errgroup.Group
+		var group engine.Group
 		group.SetLimit(maxShifts)
 		for _, t := range page {
 			if t.StartsAt == 0 { // it has no start of its own

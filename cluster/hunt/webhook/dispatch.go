@@ -7,9 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"cairn/cluster/delay"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
@@ -49,7 +48,8 @@ func (s *Service) Maintain(ctx context.Context) {
 			if w, err := Decode(s.cipher, stored); err != nil {
 				s.log.Error("cannot deliver a webhook", "err", err)
 			} else {
-				s.run(ctx, w)
+				h, _ := s.hunt(w)
+				engine.Completes(s.log, h.ID, func() { s.run(ctx, w) }) // after a panic, Maintain starts it again
 			}
 		})
 	}
@@ -137,7 +137,7 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 
 	// The ranges are independent, so a failure in one does not cancel the others.
 	results := make([]pageResult, len(pages))
-	var g errgroup.Group
+	var g engine.Group
 	g.SetLimit(maxParallel)
 	for i := range pages {
 		g.Go(func() error {

@@ -5,6 +5,7 @@
 //	Set         the node's replicas and their storage: open, create, drop, adopt, salvage
 //	Manager     makes the Set match the partition table
 //	Reconciler  moves the configuration of each group led here toward its target, and completes splits
+//	Rebuilder   copies the leader's state to a follower that has quarantined a hunt
 //	Leadership  transfers leadership away, and speeds up elections after a failure
 //
 // Commands and queries are opaque; the application takes part through [engine.Hooks].
@@ -16,6 +17,7 @@
 //	split.go                  splitting a partition
 //	recover.go, salvage.go    unsafe recovery of a partition without a quorum, and corrupt replicas
 //	unload.go, load.go        idle hunts, which leave memory; see unloading.md
+//	quarantine.go, rebuild.go hunts whose rules have panicked; see quarantine.md
 //	feed.go, subscription.go  subscriptions to changes, on the leader and on the subscriber
 //
 // Terms:

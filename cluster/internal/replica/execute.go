@@ -157,6 +157,12 @@ func (r *Replica) start(
 	q.prepared = make([]*partition.Command, 0, len(ps))
 	expensive := map[string][]expensiveCommand{} // by tenant
 	for _, p := range ps {
+		if r.machine.quarantine.refuses(p.cmd) {
+			failAll([]*proposal{p}, partition.ErrQuarantined)
+			failed = append(failed, p)
+			continue
+		}
+
 		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
 		// A command that Prepare has replaced was created on this node, which must therefore check its level.
 		if err == nil && cmd != p.cmd {

@@ -33,8 +33,8 @@ const (
 	// lostRetry is how long requests for a hunt fail at once after its state file could not be found or decoded.
 	// Each search asks every member.
 	lostRetry = 5 * time.Second
-	// maxLostWarnings limits the hunts that a replica names in the status.
-	maxLostWarnings = 10
+	// maxHuntWarnings limits the hunts that a node names in the status, for each kind of warning.
+	maxHuntWarnings = 10
 )
 
 var (
@@ -202,9 +202,12 @@ func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, 
 
 	// A file that this release cannot decode would stop every replica if it reached the log.
 	if err == nil {
-		_, err = partition.ReadStateFile(r.machine.game, stub.Hunt, content)
+		_, err = r.machine.conf.ReadStateFile(stub.Hunt, content)
 	}
-	if err == nil {
+
+	// A file on which the game panics is loaded all the same, so that the hunt is quarantined, or served by another
+	// replica. But it would stop the nodes of a release without quarantines.
+	if err == nil || errors.Is(err, partition.ErrQuarantined) && r.meta.State().Level() >= partition.QuarantineLevel {
 		return content, nil
 	}
 
@@ -241,7 +244,7 @@ func (s *Set) Warnings() (all []heartbeat.Warning) {
 			all = append(all, heartbeat.Warning{Code: "hunt_state_lost", Message: message, Hunt: id})
 		}
 	}
-	return all[:min(len(all), maxLostWarnings)]
+	return all[:min(len(all), maxHuntWarnings)]
 }
 
 func (r *Replica) lostHunts() (ids []fsm.HuntID) {

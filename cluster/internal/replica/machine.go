@@ -17,7 +17,7 @@ import (
 
 // Machine adapts a partition's state machine to a Raft group, and lets readers run between entries.
 type Machine struct {
-	game partition.Game
+	conf partition.Config
 
 	mu     sync.RWMutex
 	m      *partition.Machine
@@ -34,6 +34,10 @@ type Machine struct {
 	releasedObjects []string // see TakeReleasedObjects
 	objectsOmitted  bool
 
+	index      uint64 // of the last entry that Apply was given since any Restore, or 0
+	discards   bool   // see discarded
+	quarantine quarantineState
+
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
 	split    chan<- struct{}    // signaled when the state gets an outgoing part; may be nil
 	spread   chan<- struct{}    // signaled when a hunt's home slot is full; may be nil
@@ -42,7 +46,7 @@ type Machine struct {
 }
 
 // NewMachine returns an empty machine.
-func NewMachine(game partition.Game) *Machine { return &Machine{game: game, m: partition.New(game)} }
+func NewMachine(conf partition.Config) *Machine { return &Machine{conf: conf, m: conf.New()} }
 
 // Apply applies a batch of commands and returns their []partition.Result. It also passes what the entry has
 // caused to the parts of the node that react to it. None of that is replicated state.
@@ -53,7 +57,15 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	defer p.observeSplit(p.m.Outgoing()) // the arguments are evaluated now, before the entry
 	slots := p.m.Info().Range
 	spreads := p.m.Spreads()
+	quarantineChanges := p.m.QuarantineChanges()
 	results, err := p.m.Apply(entry)
+
+	p.index = index
+	p.discards = p.quarantine.needsPurge.Swap(false) || p.m.Discarded()
+	p.quarantine.tail.add(index, entry)
+	if p.m.QuarantineChanges() != quarantineChanges {
+		p.quarantine.update(p.m)
+	}
 
 	for b := range p.m.Released() {
 		p.releaseAll = p.releaseAll || len(p.released) == maxReleased
@@ -99,7 +111,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 }
 
 // discarded implements raftgroup.Config.Discarded. It needs no lock, because it runs between entries.
-func (p *Machine) discarded() bool { return p.m.Discarded() }
+func (p *Machine) discarded() bool { return p.discards }
 
 // observeSplit reacts to a change of the outgoing state, given the previous one. It requires p.mu.
 func (p *Machine) observeSplit(before partition.Outgoing, had bool) {
@@ -164,6 +176,13 @@ func (p *Machine) Frozen() *partition.Frozen {
 	return p.m.Freeze()
 }
 
+// FrozenAt also returns the index of the last entry with commands, or 0 if none has followed a snapshot.
+func (p *Machine) FrozenAt() (*partition.Frozen, uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Freeze(), p.index
+}
+
 // Blobs returns the current blob references. Iterating does not block Apply.
 func (p *Machine) Blobs() iter.Seq[partition.Blob] {
 	p.mu.Lock()
@@ -225,19 +244,27 @@ func (p *Machine) Restore(r io.Reader) (err error) {
 	m := p.restored
 	p.restored = nil
 	if m == nil {
-		if m, err = partition.Restore(p.game, r); err != nil {
+		if m, err = p.conf.Restore(r); err != nil {
 			return err
 		}
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.index = 0
+	p.replace(m)
+	return nil
+}
+
+// replace switches to another state. It requires p.mu.
+func (p *Machine) replace(m *partition.Machine) {
 	defer p.observeSplit(p.m.Outgoing())
 	p.m = m
+	p.quarantine.update(m)
+	p.quarantine.tail = nil
 	p.releaseAll = true
 	p.saved.Store(m.Size().Bytes)
 	p.feed.reset()
-	return nil
 }
 
 // View calls f while no entry is being applied. f must not retain the machine.

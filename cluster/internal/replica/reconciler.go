@@ -107,7 +107,8 @@ func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row co
 	for i, t := range row.Target {
 		desired[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}
 	}
-	for rc.step(ctx, r.group, desired, row.Preferred) {
+	preferred := rc.set.bestLeader(ctx, r, row.Preferred)
+	for rc.step(ctx, r.group, desired, preferred) {
 	}
 }
 

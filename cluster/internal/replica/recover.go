@@ -71,7 +71,7 @@ func (s *Set) adopt(row controller.Partition) error {
 	err = s.startHistory(row, raftgroup.Config{
 		Name:      Name(p),
 		Replica:   old,
-		Machine:   NewMachine(s.hooks.NewHunt),
+		Machine:   s.newMachine(p),
 		Logs:      log,
 		Snapshots: snaps,
 		Fatal:     s.conf.Fatal,
@@ -135,7 +135,7 @@ func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
 		if _, err := r.machine.Frozen().WriteTo(&snapshot); err != nil {
 			return nil, err
 		}
-		parent, err := partition.Restore(s.hooks.NewHunt, &snapshot)
+		parent, err := r.machine.conf.Restore(&snapshot)
 		if err != nil {
 			return nil, err
 		}
@@ -241,7 +241,7 @@ func (s *Set) compact(p fsm.PartitionID, name fsm.Replica) error {
 		return err
 	}
 	conf := raftgroup.Config{
-		Name: Name(p), Replica: name, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps,
+		Name: Name(p), Replica: name, Machine: s.newMachine(p), Logs: log, Snapshots: snaps,
 	}
 	have, err := raftgroup.Replay(conf)
 	if err != nil || have.Index == 0 {
@@ -300,7 +300,7 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 	if err != nil {
 		return err
 	}
-	machine := NewMachine(s.hooks.NewHunt)
+	machine := s.newMachine(p)
 	if _, err := raftgroup.Replay(raftgroup.Config{Name: Name(p), Machine: machine, Snapshots: snaps}); err != nil {
 		return err
 	}

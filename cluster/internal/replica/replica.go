@@ -34,10 +34,11 @@ type Replica struct {
 	// a caller can give up waiting.
 	reconfiguring chan struct{}
 
-	idle   idleTracker
-	scan   editScan // only Set.UnloadIdle uses it
-	loader loader
-	loads  *atomic.Uint64 // see Set.HuntLoads
+	idle     idleTracker
+	scan     editScan       // only Set.UnloadIdle uses it
+	rebuilds rebuildBackoff // only the Rebuilder uses it
+	loader   loader
+	loads    *atomic.Uint64 // see Set.HuntLoads
 
 	queuedSteps tenantSemaphores // see commitExpensive
 
@@ -81,6 +82,10 @@ func (r *Replica) Propose(ctx context.Context, cmd *partition.Command) (partitio
 }
 
 func (r *Replica) proposeOnce(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	if r.machine.quarantine.refuses(cmd) {
+		return partition.Result{}, partition.ErrQuarantined
+	}
+
 	own := *cmd // the caller may propose it to other replicas
 	if err := SetLevel(ctx, r.meta, r.hooks, &own); err != nil {
 		return partition.Result{}, err

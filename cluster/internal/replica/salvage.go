@@ -105,7 +105,7 @@ func (s *Set) salvage(row controller.Partition) error {
 
 	// Replay what is readable into memory.
 	m := &salvageMachine{
-		Machine: NewMachine(s.hooks.NewHunt),
+		Machine: s.newMachine(p),
 		rules:   s.hooks.Rules,
 		catalog: s.conf.Meta.State(),
 

@@ -18,7 +18,7 @@ import (
 func TestSalvageLoadsAfterGap(t *testing.T) {
 	ref := fsm.HuntRef{ID: "h", Incarnation: 1}
 	for _, gap := range []bool{false, true} {
-		m := &salvageMachine{Machine: NewMachine(game.NewHunt)}
+		m := &salvageMachine{Machine: NewMachine(partition.Config{Game: game.NewHunt})}
 		apply := func(c *partition.Command) {
 			var b partition.Batch
 			c.Level = partition.UnloadLevel
@@ -48,7 +48,7 @@ func TestSalvageLoadsAfterGap(t *testing.T) {
 // TestSalvageAdoptsLaterStateFile skips entries of a hunt that is unloaded twice. The first file has been collected.
 func TestSalvageAdoptsLaterStateFile(t *testing.T) {
 	ref := fsm.HuntRef{ID: "h", Incarnation: 1}
-	original := NewMachine(game.NewHunt)
+	original := NewMachine(partition.Config{Game: game.NewHunt})
 	var log [][]byte
 	commit := func(c *partition.Command) {
 		var b partition.Batch
@@ -78,7 +78,7 @@ func TestSalvageAdoptsLaterStateFile(t *testing.T) {
 		"the later Load has the content":  {firstLoad, secondUnload},
 	} {
 		m := &salvageMachine{
-			Machine:    NewMachine(game.NewHunt),
+			Machine:    NewMachine(partition.Config{Game: game.NewHunt}),
 			rules:      func(fsm.HuntRef) []byte { return nil },
 			readState:  func(*partition.Stub) ([]byte, error) { return nil, fs.ErrNotExist },
 			unreadable: map[[sha256.Size]byte]bool{},
@@ -108,7 +108,7 @@ func TestSalvageInstallsMissingRules(t *testing.T) {
 		"hunt was deleted": {nil, 2},
 	} {
 		m := &salvageMachine{
-			Machine: NewMachine(game.NewHunt), catalog: controller.New().State(),
+			Machine: NewMachine(partition.Config{Game: game.NewHunt}), catalog: controller.New().State(),
 			rules: func(fsm.HuntRef) []byte { return test.rules },
 		}
 		var b partition.Batch

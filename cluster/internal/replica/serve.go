@@ -35,6 +35,7 @@ func (s *Set) register() {
 	interestMethod.Handle(router, s.serveInterest)
 	pollMethod.Handle(router, s.servePoll)
 	configMethod.Handle(router, s.serveConfig)
+	quarantinesMethod.Handle(router, s.serveQuarantines)
 	splitMethod.Handle(router, s.serveSplit)
 }
 

@@ -217,7 +217,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		return err
 	}
 
-	m := NewMachine(s.hooks.NewHunt)
+	m := s.newMachine(p)
 	m.opened = s.conf.Clock.Time()
 	m.hashes = newHasher(s.Limits.Hashes)
 	m.restored = up.restored

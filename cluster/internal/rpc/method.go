@@ -52,6 +52,7 @@ const (
 	IDSubscribe        ID = 46 // open a session for the changes of a partition
 	IDInterest         ID = 47 // add or remove the topics of a session
 	IDAggregate        ID = 48 // call a hunt's aggregator
+	IDQuarantines      ID = 49 // list the hunts that a replica has quarantined
 
 	IDBackupStateFiles ID = 175 // list the state files of a partition's unloaded hunts
 )

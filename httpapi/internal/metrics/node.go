@@ -184,6 +184,9 @@ var (
 		"1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
 	descAhead = desc("cairn_hunts_time_ahead",
 		"Hunts whose log time is more than a minute ahead of this node's clock.")
+	descQuarantined = desc("cairn_hunt_quarantined",
+		"1 for each of the first ten hunts that this node has quarantined. The status gives the hunt for a label.",
+		"hunt")
 	descLoaded = desc("cairn_hunts_loaded",
 		"Hunts whose teams this node has in memory. An idle hunt leaves after --unload-after.")
 	descLoads = desc("cairn_hunt_loads_total", "Idle hunts that this node has brought back into memory as a leader.")
@@ -223,7 +226,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact,
 		descPartitions, descDesired, descTable, descNodes, descClock, descAhead, descLoaded, descLoads,
-		descSent, descWrites, descBytes, descHeartbeats,
+		descQuarantined, descSent, descWrites, descBytes, descHeartbeats,
 		descLimit, descInFlight, descWaiting, descBreakersOpen, descFree, descCertificate,
 		descHuntRate, descOwnerRate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
@@ -279,6 +282,9 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 		gauge(descStore, boolValue(g.StoreFailing[use]), use)
 	}
 
+	for _, label := range g.HuntsQuarantined {
+		gauge(descQuarantined, 1, label)
+	}
 	for label, rate := range g.HuntRates {
 		gauge(descHuntRate, rate, label)
 	}

@@ -59,7 +59,8 @@ func (c *fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V
 	case <-ctx.Done():
 		return value, admission.Reject("the hunt is being prepared; try again")
 	}
-	err := f(&e.value)
+	var err error
+	resetOnPanic(&e.value, func() { err = f(&e.value) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[key] == e {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 )
 
@@ -170,9 +171,10 @@ func (r *recent[K, V]) join(
 		r.latest[key] = f
 		begun := f // the caller's variable is overwritten if its wait fails
 		r.start(fetchCtx, func(ctx context.Context) {
+			defer close(begun.done)
+			defer release()
+			begun.err = engine.ErrPanicked // unless fetch returns
 			r.run(ctx, key, begun, fetch)
-			release()
-			close(begun.done)
 		})
 	}
 	r.mu.Unlock()

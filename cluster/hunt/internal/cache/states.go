@@ -76,7 +76,7 @@ func (s *states[K, V]) Update(
 		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 	}
 
-	st.bytes, err = f(st.value)
+	resetOnPanic(st.value, func() { st.bytes, err = f(st.value) })
 	st.used = time.Now()
 
 	// Store the new size, unless another call has meanwhile replaced the value, for example for a new cutoff.
@@ -94,4 +94,16 @@ func (s *states[K, V]) Expire(exists func(fsm.Incarnation) bool) {
 	if len(expired) > 0 {
 		s.lru.RemoveFunc(func(key stateKey[K]) bool { return expired[key] })
 	}
+}
+
+// resetOnPanic calls update. A panic may leave the value half changed, so the next update then starts from zero.
+func resetOnPanic[V any](value *V, update func()) {
+	returned := false
+	defer func() {
+		if !returned {
+			*value = *new(V)
+		}
+	}()
+	update()
+	returned = true
 }

@@ -1,0 +1,209 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// A follower that has quarantined a hunt is rebuilt: it replaces its state in memory by a copy of the leader's. It
+// keeps its log and its vote, and goes on acknowledging entries, so any number of followers can do this at once.
+// Dropping the replicas, as for corruption, could cost the partition its quorum. See quarantine.md.
+
+const (
+	rebuildInterval = time.Second // between two rounds of the Rebuilder
+	// maxRebuildDelay limits the pause between two rebuilds of a replica that keeps panicking, and so its backlog.
+	maxRebuildDelay = time.Minute
+	// rebuildTimeout limits one rebuild, and so its logTail.
+	rebuildTimeout = 2 * time.Minute
+)
+
+// FetchFunc passes a snapshot of a partition's leader to read, and returns the index of its last entry. That entry was
+// committed after the call began.
+type FetchFunc func(ctx context.Context, row controller.Partition, read func(io.Reader) error) (index uint64, _ error)
+
+// Rebuilder rebuilds this node's followers after a quarantine. It takes one at a time, because a replica's state is in
+// memory twice meanwhile.
+type Rebuilder struct {
+	set    *Set
+	client *Client
+	fetch  FetchFunc
+}
+
+// NewRebuilder returns a rebuilder for the replicas of the client's node.
+func NewRebuilder(c *Client, fetch FetchFunc) *Rebuilder {
+	return &Rebuilder{set: c.set, client: c, fetch: fetch}
+}
+
+// Run works until ctx ends. It sends nothing unless a hunt has been quarantined.
+func (b *Rebuilder) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-b.set.conf.Clock.Tick(rebuildInterval):
+		}
+
+		for _, r := range b.set.All() {
+			if b.set.Serving(r.id) != nil {
+				b.rebuildIfDue(ctx, r)
+				b.commitIfNeeded(ctx, r)
+			}
+		}
+	}
+}
+
+func (b *Rebuilder) rebuildIfDue(ctx context.Context, r *Replica) {
+	if time.Now().Before(r.rebuilds.next) || !b.needsRebuild(ctx, r) {
+		return
+	}
+
+	began := time.Now()
+	err := b.rebuild(ctx, r)
+	r.rebuilds.record(began)
+	if err == nil {
+		r.log.Info("rebuilt a replica from its leader", "partition", r.id, "took", time.Since(began))
+	} else if ctx.Err() == nil {
+		r.log.Warn("cannot rebuild a replica from its leader; will retry", "partition", r.id, "err", err)
+	}
+}
+
+// needsRebuild reports whether r is a follower whose quarantines have ended, or whose leader has applied a command
+// that is in a backlog here.
+func (b *Rebuilder) needsRebuild(ctx context.Context, r *Replica) bool {
+	if !r.machine.quarantine.unconfirmed.Load() || r.Leads() || r.group.Leader().IsZero() {
+		return false
+	}
+	own := r.quarantines()
+	if len(own) == 0 {
+		return true
+	}
+
+	leaders, err := b.set.quarantinesOn(ctx, r.group.Leader().Node, r, r.group.Applied())
+	isBehind := func(q partition.Quarantine) bool {
+		i := slices.IndexFunc(leaders, func(other partition.Quarantine) bool { return other.Hunt == q.Hunt })
+		return i < 0 || leaders[i].Backlog < q.Backlog
+	}
+	return err == nil && slices.ContainsFunc(own, isBehind)
+}
+
+var errSuperseded = errors.New("the replica has been fenced, or has installed a snapshot")
+
+func (b *Rebuilder) rebuild(ctx context.Context, r *Replica) error {
+	ctx, cancel := context.WithTimeout(ctx, rebuildTimeout)
+	defer cancel()
+
+	// The replica goes on applying entries during the transfer, and the copy will have to catch up with them.
+	r.machine.setTail(new(logTail))
+	defer r.machine.setTail(nil)
+
+	var copied *partition.Machine
+	row, _ := r.meta.State().Partition(r.id)
+	index, err := b.fetch(ctx, row, func(snapshot io.Reader) (err error) {
+		copied, err = r.machine.conf.Restore(snapshot)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	// After an unsafe recovery, the copy may be of another history, in which the index means something else.
+	if err := r.meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	if row, _ = r.meta.State().Partition(r.id); row.Fenced(r.group.Replica()) {
+		return errSuperseded
+	}
+
+	if err := r.group.Wait(ctx, index); err != nil {
+		return err
+	}
+	return r.machine.adoptCopy(copied, index)
+}
+
+// commitIfNeeded commits an entry without an effect, which an idle partition may need for two reasons. A purge begins
+// with an entry. And a partition learns only from an entry that its snapshots may now hold a backlog.
+func (b *Rebuilder) commitIfNeeded(ctx context.Context, r *Replica) {
+	needed := r.machine.quarantine.needsPurge.Load()
+	if len(r.machine.quarantine.hunts()) > 0 {
+		r.View(func(m *partition.Machine) { needed = needed || m.Level() < r.meta.State().Level() })
+	}
+	if !needed {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+	cmd := partition.ConsistencyCheck()
+	cmd.Level = r.meta.State().Level()
+	_, _ = b.client.Propose(ctx, r.id, cmd) // the next round retries
+}
+
+// rebuildBackoff spaces the rebuilds of one replica. The zero value is ready.
+type rebuildBackoff struct {
+	next  time.Time
+	delay time.Duration
+}
+
+// record doubles the delay after a rebuild, unless a long pause has preceded that.
+func (b *rebuildBackoff) record(began time.Time) {
+	if began.Sub(b.next) > maxRebuildDelay {
+		b.delay = 0
+	}
+	b.delay = min(max(2*b.delay, rebuildInterval), maxRebuildDelay)
+	b.next = time.Now().Add(b.delay)
+}
+
+// logTail holds the entries that a replica has applied since its rebuild began.
+type logTail struct{ entries []indexedEntry }
+
+type indexedEntry struct {
+	index uint64
+	data  []byte
+}
+
+// add does nothing if t is nil.
+func (t *logTail) add(index uint64, entry []byte) {
+	if t != nil {
+		t.entries = append(t.entries, indexedEntry{index, bytes.Clone(entry)})
+	}
+}
+
+func (p *Machine) setTail(t *logTail) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.quarantine.tail = t
+}
+
+// adoptCopy replaces the state by m, which is that of another replica at an index that this replica has applied.
+func (p *Machine) adoptCopy(m *partition.Machine, index uint64) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	// The tail began before the copy's last entry was committed, so it has all later entries.
+	tail := p.quarantine.tail
+	if tail == nil {
+		return errSuperseded
+	}
+	for _, e := range tail.entries {
+		if e.index <= index {
+			continue
+		}
+		if _, err := m.Apply(e.data); err != nil {
+			return err
+		}
+	}
+
+	p.replace(m)
+	p.objectsOmitted = true // the replica may have become the leader meanwhile
+	p.quarantine.unconfirmed.Store(len(p.quarantine.hunts()) > 0)
+	p.quarantine.needsPurge.Store(true)
+	return nil
+}

@@ -1,0 +1,277 @@
+package partition
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/wire"
+)
+
+// If the game panics, this replica cannot compute the hunt's next state. Another replica may have computed it, and
+// may have acknowledged the command, so the command must not be rejected. The machine quarantines the hunt instead: it
+// keeps the durable state from before that command, the base, and appends the hunt's commands to a backlog without
+// applying them. A snapshot has both, and Restore applies the backlog as far as its game can.
+//
+// The whole protocol is described in cluster/internal/replica/quarantine.md.
+
+const (
+	// QuarantineLevel is the feature level from which a snapshot may have a backlog.
+	QuarantineLevel feature.Level = 4
+	// MaxBacklog limits the bytes of a backlog. Beyond it Apply fails. A leader proposes nothing for a hunt that it
+	// has quarantined, and a follower is rebuilt from a leader that has not, so this takes a long failure of rebuilds.
+	MaxBacklog = 256 << 20
+)
+
+// ErrQuarantined fails a query of a quarantined hunt, and a command that has not been proposed.
+var ErrQuarantined = &fsm.Error{
+	Kind: fsm.Unavailable, After: time.Minute,
+	Msg: `the hunt is stopped because of a fault in the server; an admin must check "cairn status"`,
+}
+
+// errInBacklog is the result of a command that was added to a backlog.
+var errInBacklog = fsm.Errorf(fsm.OutcomeUnknown,
+	"the hunt is stopped because of a fault in the server; the request may take effect when it resumes")
+
+// quarantine stands for the state that results from applying backlog to base. A snapshot shares its memory.
+type quarantine struct {
+	base    frozenHunt // its version is 0 if the backlog begins with the first installation
+	slots   fsm.Range  // of the partition before the backlog, which may include splits
+	backlog [][]byte   // log entries of one command each
+	bytes   int        // of the backlog
+}
+
+// quarantined returns a hunt that has base and an empty backlog. It has no teams and no game, but it has the references
+// of base, which keep their files from being collected.
+func quarantined(base frozenHunt) *hunt {
+	h := &hunt{
+		deleted:     base.deleted,
+		incarnation: base.incarnation,
+		version:     base.version,
+		layout:      base.layout,
+		blobs:       newBlobs(),
+		quarantine:  &quarantine{base: base},
+	}
+	base.blobs.Scan(func(b Blob) bool {
+		h.blobs.add(b)
+		return true
+	})
+	return h
+}
+
+// panics calls f, which runs the game of one hunt, and reports whether it has panicked.
+func (c Config) panics(id fsm.HuntID, f func()) (panicked bool) {
+	if c.OnPanic != nil {
+		defer func() {
+			if cause := recover(); cause != nil {
+				c.OnPanic(id, cause)
+				panicked = true
+			}
+		}()
+	}
+	f()
+	return false
+}
+
+// applyOrQuarantine is apply, except that a panic of the game quarantines the command's hunt.
+func (m *Machine) applyOrQuarantine(c *Command) (res Result, fatal error) {
+	changes := len(m.changes)
+	defer func() {
+		// A panic outside the game is not recovered: the state that all hunts share may be half changed.
+		if m.undo.hunt == nil {
+			return
+		}
+		defer m.undo.end()
+		if m.conf.OnPanic == nil {
+			return
+		}
+
+		if cause := recover(); cause != nil {
+			id := fsm.HuntID(strings.Clone(string(c.Hunt))) // it shares memory with the whole entry
+			m.conf.OnPanic(id, cause)
+			m.tx = Tx{}
+			m.changes = m.changes[:changes]
+			m.releaseStub(id) // of an earlier incarnation
+			m.setHunt(id, quarantined(m.undo.before(id)))
+			res, fatal = m.postpone(c)
+		}
+	}()
+	return m.apply(c)
+}
+
+// setHunt stores a hunt that is quarantined, or that may replace a quarantined hunt.
+func (m *Machine) setHunt(id fsm.HuntID, h *hunt) {
+	if old, found := m.hunts.Set(id, h); h.quarantine != nil || found && old.quarantine != nil {
+		m.quarantineChanges++
+	}
+}
+
+// postpone adds a command to the backlog of its hunt, and assumes that it succeeds wherever that concerns others.
+func (m *Machine) postpone(c *Command) (Result, error) {
+	h := m.hunt(c.Hunt)
+	if h.quarantine.bytes > MaxBacklog {
+		return Result{}, fmt.Errorf("the backlog of the quarantined hunt %s exceeds %d MiB", c.Hunt, MaxBacklog>>20)
+	}
+	m.appendBacklog(h.quarantine, *c, m.info.Range)
+
+	// All hunts share the audit log, so an act cannot wait for the backlog to be applied.
+	m.recordAct(c, c.NeedsHunt())
+
+	var (
+		install Installation
+		add     addBlobBody
+		unload  unloadBody
+	)
+	switch {
+	case c.Kind == KindInstallHunt && wire.Unmarshal(c.Body, &install) == nil && install.Layout.Valid():
+		h.layout = m.mergeLayouts(h.layout, install.Layout) // if the hunt spreads, both sides of a split need it
+	case c.Kind == KindAddBlob && wire.Unmarshal(c.Body, &add) == nil:
+		h.blobs.addIfAbsent(add.Blob)
+	case c.Kind == KindUnload && wire.Unmarshal(c.Body, &unload) == nil:
+		h.blobs.addIfAbsent(stateFile(unload.Hash, unload.Size))
+	}
+	return Result{Err: errInBacklog}, nil
+}
+
+func (s *blobs) addIfAbsent(b Blob) {
+	if _, found := s.refs.Get(b); !found {
+		s.add(b)
+	}
+}
+
+// appendBacklog stores the current command with its timestamp and level. slots is the partition's range before it.
+func (m *Machine) appendBacklog(q *quarantine, c Command, slots fsm.Range) {
+	if len(q.backlog) == 0 {
+		q.slots = slots
+	}
+	c.Level = m.level
+	c.Act = nil
+	entry := entryOf(m.stamp, &c)
+	q.backlog = append(q.backlog, entry)
+	q.bytes += len(entry)
+}
+
+// entryOf encodes a command that has been part of an entry, and therefore fits into an entry of its own.
+func entryOf(now fsm.Time, c *Command) []byte {
+	var b Batch
+	if !b.Add(now, c) {
+		panic("partition: a committed command does not fit into an entry")
+	}
+	return b.Bytes()
+}
+
+// splitQuarantined postpones the split of a hunt, because only the game can divide it. Each side that may get teams
+// keeps the whole base and backlog, and discards the other side's part when it applies the backlog.
+func (m *Machine) splitQuarantined(child *Machine, id fsm.HuntID, h *hunt, body splitBody) {
+	m.appendBacklog(h.quarantine, *Split(body.ID, body.Slots, body.At), body.Slots)
+
+	for _, side := range []*Machine{m, child} {
+		q := *h.quarantine
+		q.backlog = slices.Clip(q.backlog)
+		own := quarantined(h.viewWithoutState(id))
+		own.quarantine = &q
+
+		side.quarantineChanges++
+		if h.layout.Small {
+			side.keepSmall(id, own)
+		} else {
+			side.hunts.Load(id, own)
+		}
+	}
+}
+
+// applyBacklog adds a hunt of a snapshot to m. past is a machine that has only the hunt's base, and the slots of that
+// time. If the game still panics, past quarantines the hunt again, possibly at a later command.
+func (m *Machine) applyBacklog(id fsm.HuntID, past *Machine, backlog []Timed) error {
+	past.level = firstLevel // each command has the level at which it was committed
+	for i := range backlog {
+		past.stamp = backlog[i].Now
+		past.changes = past.changes[:0]
+		if _, err := past.applyOrQuarantine(&backlog[i].Command); err != nil {
+			return fmt.Errorf("command %d of %d: %w", i+1, len(backlog), err)
+		}
+
+		// After a split, continue with the side from which m descends.
+		if out := past.outgoing; out != nil {
+			past.outgoing = nil
+			if out.live.info.Range.Contains(m.info.Range.First) {
+				past = out.live
+			}
+		}
+	}
+	if past.info.Range != m.info.Range {
+		return fmt.Errorf("%w: it does not lead to the partition's slots", wire.ErrMalformed)
+	}
+
+	m.quarantineChanges++
+	m.hunts.Delete(id)
+	if h, ok := past.hunts.Get(id); ok {
+		m.hunts.Set(id, h)
+	} else if stub := past.stubs.get(id); stub != nil {
+		m.stubs.set(stub)
+	}
+	return nil
+}
+
+// withoutLocations returns q for Frozen.ForNewCluster.
+func (q *quarantine) withoutLocations() *quarantine {
+	local := *q
+	local.base.blobs = withoutLocations(q.base.blobs)
+	local.backlog = slices.Clone(q.backlog)
+	for i, entry := range q.backlog {
+		cmds, _ := Decode(entry) // entryOf has encoded it
+		var add addBlobBody
+		if c := &cmds[0].Command; c.Kind == KindAddBlob && wire.Unmarshal(c.Body, &add) == nil {
+			add.Blob.Location = ""
+			c.Body = wire.Marshal(add)
+			local.backlog[i] = entryOf(cmds[0].Now, c)
+		}
+	}
+	return &local
+}
+
+// checkBacklogs returns an error if a snapshot would have a backlog, which some nodes may be too old to read.
+func (f *Frozen) checkBacklogs() error {
+	if f == nil {
+		return nil
+	}
+	for i := range f.hunts {
+		if q := f.hunts[i].quarantine; q != nil && len(q.backlog) > 0 && f.level < QuarantineLevel {
+			return fsm.Errorf(fsm.Conflict, "hunt %s is quarantined, which a snapshot can hold only from feature "+
+				"level %d: run a version without the fault, or delete the hunt", f.hunts[i].id, QuarantineLevel)
+		}
+	}
+	return f.outgoing.checkBacklogs()
+}
+
+// Quarantine describes a quarantined hunt.
+type Quarantine struct {
+	Hunt    fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Backlog int         `cbor:"2,keyasint,omitempty"` // commands that the replica has not applied
+}
+
+// Quarantines returns the quarantined hunts, ordered by id. It visits all loaded hunts.
+func (m *Machine) Quarantines() (all []Quarantine) {
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		if h.quarantine != nil {
+			all = append(all, Quarantine{fsm.HuntRef{ID: id, Incarnation: h.incarnation}, len(h.quarantine.backlog)})
+		}
+		return true
+	})
+	return all
+}
+
+// IsQuarantined reports whether an incarnation is quarantined. Machine.Hunt is then nil, and a query must fail.
+func (m *Machine) IsQuarantined(ref fsm.HuntRef) bool {
+	if m.quarantineChanges == 0 { // this saves a lookup for every command
+		return false
+	}
+	h, ok := m.hunts.Get(ref.ID)
+	return ok && h.quarantine != nil && h.incarnation == ref.Incarnation
+}
+
+// QuarantineChanges grows whenever a quarantine begins or ends, also during Restore. It is not part of the state.
+func (m *Machine) QuarantineChanges() int { return m.quarantineChanges }
