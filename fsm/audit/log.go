@@ -153,6 +153,23 @@ func (l *Log) Add(a Act, n uint64, now fsm.Time, level feature.Level) {
 	}
 }
 
+// Count returns the count of an act's record, or 0.
+func (l *Log) Count(a Act) uint64 {
+	if rec := l.get(a.truncated().Key); rec != nil {
+		return rec.Count
+	}
+	return 0
+}
+
+// Set is like Add, but replaces the count and the time of an existing record.
+func (l *Log) Set(a Act, n uint64, now fsm.Time, level feature.Level) {
+	if old := l.get(a.truncated().Key); old != nil {
+		l.update(&Record{Act: old.Act, Count: n, Last: max(a.At, now)})
+	} else {
+		l.Add(a, n, now, level)
+	}
+}
+
 // update replaces the record of the same act. A stream may keep the former record, because it needs only the act.
 func (l *Log) update(rec *Record) {
 	l.records.Set(rec)

@@ -49,6 +49,7 @@ func TestEveryCommand(t *testing.T) {
 	t.Logf("%d evictions; by kind: %v", evictions, effective)
 	effective[partition.KindUnload]++ // TestUnloadingChangesNothing adds these two to the same histories
 	effective[partition.KindLoad]++
+	effective[partition.KindSettleAct]++ // see TestQuarantineLosesNothing
 	for number := range commands {
 		if kind := partition.Kind(number); isCommand(kind) && effective[kind] == 0 {
 			t.Errorf("no command of kind %d had an effect; add it to history.nextOfAnyKind", kind)

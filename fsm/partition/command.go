@@ -39,6 +39,7 @@ const (
 	KindExpireBlobs
 	KindUnload
 	KindLoad
+	KindSettleAct
 
 	// These are not kinds. In the place of one, they announce an Envelope.Act.
 	prefixAct     Kind = FirstGameKind - 1 // the act follows
@@ -53,6 +54,8 @@ func (k Kind) FeatureLevel() feature.Level {
 	switch k {
 	case KindUnload, KindLoad:
 		return 3
+	case KindSettleAct:
+		return 4
 	}
 	return 1
 }
@@ -196,7 +199,7 @@ func (r *reader) command() Command {
 		c.Act = r.readAct(c.Kind)
 		c.Kind = Kind(r.U8())
 	}
-	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindLoad) {
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindSettleAct) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
 

@@ -36,7 +36,8 @@ type Machine struct {
 	stubs stubs     // the unloaded hunts
 	audit audit.Log // outlives hunts and teams
 
-	outgoing *outgoing // nil unless a split is unfinished
+	unsettled []audit.Record // see settle.go
+	outgoing  *outgoing      // nil unless a split is unfinished
 
 	stamp     fsm.Time // of the last command; not part of the state
 	changes   []Change // of the last entry; not part of the state
@@ -165,6 +166,8 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		return applyBody(c, func(body unloadBody) Result { return Result{Err: m.unload(c.Ref(), body)} })
 	case c.Kind == KindLoad:
 		return m.applyLoad(c)
+	case c.Kind == KindSettleAct:
+		return applyBody(c, m.settleAct)
 	case c.Kind == KindConsistencyCheck:
 		res.ConsistencyCheck = true
 	default:
@@ -536,10 +539,16 @@ func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
 // Hunt returns the game's state for queries, or nil if that incarnation is not
 // installed, is unloaded or is quarantined. The state must not be used concurrently with Apply.
 func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
-	if h, ok := m.hunts.Get(id); ok && h.incarnation == inc {
-		return h.state
+	h, ok := m.hunts.Get(id)
+	if !ok || h.incarnation != inc {
+		return nil
 	}
-	return nil
+
+	// Tests wrap a game to make it panic, and its queries need the game's own type.
+	if wrapper, ok := h.state.(interface{ Unwrap() Hunt }); ok {
+		return wrapper.Unwrap()
+	}
+	return h.state
 }
 
 // Level returns the partition's feature level.

@@ -104,12 +104,17 @@ func (m *Machine) applyOrQuarantine(c *Command) (res Result, fatal error) {
 
 // setHunt stores a hunt that is quarantined, or that may replace a quarantined hunt.
 func (m *Machine) setHunt(id fsm.HuntID, h *hunt) {
-	if old, found := m.hunts.Set(id, h); h.quarantine != nil || found && old.quarantine != nil {
+	old, found := m.hunts.Set(id, h)
+	ends := found && old != h && old.quarantine != nil
+	if ends {
+		m.abandon(old.quarantine)
+	}
+	if ends || h.quarantine != nil {
 		m.quarantineChanges++
 	}
 }
 
-// postpone adds a command to the backlog of its hunt, and assumes that it succeeds wherever that concerns others.
+// postpone adds a command to the backlog of its hunt.
 func (m *Machine) postpone(c *Command) (Result, error) {
 	h := m.hunt(c.Hunt)
 	if h.quarantine.bytes > MaxBacklog {
@@ -117,9 +122,7 @@ func (m *Machine) postpone(c *Command) (Result, error) {
 	}
 	m.appendBacklog(h.quarantine, *c, m.info.Range)
 
-	// All hunts share the audit log, so an act cannot wait for the backlog to be applied.
-	m.recordAct(c, c.NeedsHunt())
-
+	// The command may succeed, so the hunt must keep what it would then need.
 	var (
 		install Installation
 		add     addBlobBody
@@ -148,7 +151,6 @@ func (m *Machine) appendBacklog(q *quarantine, c Command, slots fsm.Range) {
 		q.slots = slots
 	}
 	c.Level = m.level
-	c.Act = nil
 	entry := entryOf(m.stamp, &c)
 	q.backlog = append(q.backlog, entry)
 	q.bytes += len(entry)
@@ -163,23 +165,32 @@ func entryOf(now fsm.Time, c *Command) []byte {
 	return b.Bytes()
 }
 
+// commandOf is the inverse of entryOf.
+func commandOf(entry []byte) Timed {
+	cmds, _ := decode(entry, nil) // every entry of a Batch decodes
+	return cmds[0]
+}
+
 // splitQuarantined postpones the split of a hunt, because only the game can divide it. Each side that may get teams
 // keeps the whole base and backlog, and discards the other side's part when it applies the backlog.
 func (m *Machine) splitQuarantined(child *Machine, id fsm.HuntID, h *hunt, body splitBody) {
 	m.appendBacklog(h.quarantine, *Split(body.ID, body.Slots, body.At), body.Slots)
 
-	for _, side := range []*Machine{m, child} {
-		q := *h.quarantine
-		q.backlog = slices.Clip(q.backlog)
-		own := quarantined(h.viewWithoutState(id))
-		own.quarantine = &q
+	moved := quarantined(h.viewWithoutState(id))
+	moved.quarantine = new(*h.quarantine)
+	moved.quarantine.editBacklog(func(c *Command) { c.Act = nil }) // the parent keeps the audit log
+	m.quarantineChanges++
+	child.quarantineChanges++
 
-		side.quarantineChanges++
-		if h.layout.Small {
-			side.keepSmall(id, own)
-		} else {
-			side.hunts.Load(id, own)
-		}
+	if !h.layout.Small {
+		m.hunts.Load(id, h)
+		child.hunts.Load(id, moved)
+		return
+	}
+	m.keepSmall(id, h)
+	child.keepSmall(id, moved)
+	if child.info.Range.Contains(h.layout.Home) {
+		m.abandon(h.quarantine)
 	}
 }
 
@@ -188,11 +199,14 @@ func (m *Machine) splitQuarantined(child *Machine, id fsm.HuntID, h *hunt, body 
 func (m *Machine) applyBacklog(id fsm.HuntID, past *Machine, backlog []Timed) error {
 	past.level = firstLevel // each command has the level at which it was committed
 	for i := range backlog {
+		past.audit = m.audit
 		past.stamp = backlog[i].Now
 		past.changes = past.changes[:0]
 		if _, err := past.applyOrQuarantine(&backlog[i].Command); err != nil {
 			return fmt.Errorf("command %d of %d: %w", i+1, len(backlog), err)
 		}
+		past.flushActs()
+		m.audit = past.audit
 
 		// After a split, continue with the side from which m descends.
 		if out := past.outgoing; out != nil {
@@ -220,17 +234,24 @@ func (m *Machine) applyBacklog(id fsm.HuntID, past *Machine, backlog []Timed) er
 func (q *quarantine) withoutLocations() *quarantine {
 	local := *q
 	local.base.blobs = withoutLocations(q.base.blobs)
-	local.backlog = slices.Clone(q.backlog)
-	for i, entry := range q.backlog {
-		cmds, _ := Decode(entry) // entryOf has encoded it
+	local.editBacklog(func(c *Command) {
 		var add addBlobBody
-		if c := &cmds[0].Command; c.Kind == KindAddBlob && wire.Unmarshal(c.Body, &add) == nil {
+		if c.Kind == KindAddBlob && wire.Unmarshal(c.Body, &add) == nil {
 			add.Blob.Location = ""
 			c.Body = wire.Marshal(add)
-			local.backlog[i] = entryOf(cmds[0].Now, c)
 		}
-	}
+	})
 	return &local
+}
+
+// editBacklog replaces the backlog by an edited copy.
+func (q *quarantine) editBacklog(edit func(*Command)) {
+	q.backlog = slices.Clone(q.backlog)
+	for i, entry := range q.backlog {
+		c := commandOf(entry)
+		edit(&c.Command)
+		q.backlog[i] = entryOf(c.Now, &c.Command)
+	}
 }
 
 // checkBacklogs returns an error if a snapshot would have a backlog, which some nodes may be too old to read.

@@ -37,6 +37,7 @@ type snapshotReader struct {
 
 	splitting bool   // an outgoing state follows
 	stubs     uint64 // that follow the hunts
+	unsettled uint32 // acts that follow the audit log
 	lastTeam  fsm.TeamID
 	backlogs  []storedBacklog
 }
@@ -118,8 +119,11 @@ func (s *snapshotReader) state() error {
 	if err := s.audit(); err != nil {
 		return fmt.Errorf("audit log: %w", err)
 	}
+	if err := s.unsettledActs(); err != nil {
+		return err
+	}
 
-	// A backlog can unload its hunt, which would have upset the check of the stubs' order.
+	// The backlogs come last, because they can add stubs and audit records.
 	for _, b := range s.backlogs {
 		if err := s.m.applyBacklog(b.hunt, b.past, b.commands); err != nil {
 			return fmt.Errorf("backlog of hunt %s: %w", b.hunt, err)
@@ -170,6 +174,7 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	hunts = header.Hunts
 	s.splitting = header.Splitting
 	s.stubs = header.Stubs
+	s.unsettled = header.Unsettled
 	if s.stubs > 0 && s.m.level < UnloadLevel {
 		r.Fail("unloaded hunts at feature level %d", s.m.level)
 	}
@@ -247,7 +252,10 @@ func (s *snapshotReader) huntWithBacklog(r *wire.Reader, header huntHeader) erro
 		if err != nil {
 			return err
 		}
-		backlog = append(backlog, cmds...)
+		if len(cmds) != 1 {
+			return fmt.Errorf("%w: an entry of a backlog has %d commands", wire.ErrMalformed, len(cmds))
+		}
+		backlog = append(backlog, cmds[0])
 	}
 	s.backlogs = append(s.backlogs, storedBacklog{id, past, backlog})
 	return nil

@@ -26,6 +26,7 @@ import (
 //	entry   a log entry of one command; only in the backlog of a quarantined hunt
 //	stub    tagged stubHeader
 //	audit   see audit.Log.Append
+//	act     tagged audit.Record; one for each unsettled act
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
@@ -40,6 +41,7 @@ type snapshotHeader struct {
 	Hunts     uint64 `cbor:"2,keyasint,omitempty"`
 	Splitting bool   `cbor:"3,keyasint,omitempty"`
 	Stubs     uint64 `cbor:"4,keyasint,omitempty" level:"3"`
+	Unsettled uint32 `cbor:"5,keyasint,omitempty" level:"4"`
 }
 
 // huntHeader has the fields of a hunt. Without an Incarnation, those that follow it are zero.
@@ -77,6 +79,8 @@ type Frozen struct {
 	hunts []frozenHunt
 	stubs ordered.Set[stubByID]
 	audit audit.Log
+
+	unsettled []audit.Record
 
 	split    uint64
 	outgoing *Frozen // nil unless a split is unfinished
@@ -119,6 +123,7 @@ func (m *Machine) Freeze() *Frozen {
 func (m *Machine) view() *Frozen {
 	f := &Frozen{info: m.info, level: m.level, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	f.stubs = m.stubs.byID
+	f.unsettled = m.unsettled
 	if m.outgoing != nil {
 		f.split = m.outgoing.split
 		f.outgoing = m.outgoing.frozen
@@ -245,7 +250,13 @@ func (s *snapshotWriter) frame(tail []byte) {
 
 func (s *snapshotWriter) state(f *Frozen) {
 	s.w.U8(uint8(f.level))
-	s.w.Tagged(snapshotHeader{f.info, uint64(len(f.hunts)), f.outgoing != nil, uint64(f.stubs.Len())})
+	s.w.Tagged(snapshotHeader{
+		Info:      f.info,
+		Hunts:     uint64(len(f.hunts)),
+		Splitting: f.outgoing != nil,
+		Stubs:     uint64(f.stubs.Len()),
+		Unsettled: uint32(len(f.unsettled)),
+	})
 	s.frame(nil)
 	for i := range f.hunts {
 		s.hunt(&f.hunts[i])
@@ -253,6 +264,10 @@ func (s *snapshotWriter) state(f *Frozen) {
 	s.stubs(f.stubs)
 	f.audit.Append(&s.w)
 	s.frame(nil)
+	for _, rec := range f.unsettled {
+		s.w.Tagged(rec)
+		s.frame(nil)
+	}
 }
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {

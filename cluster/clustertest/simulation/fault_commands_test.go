@@ -45,6 +45,7 @@ var (
 		"controller.RewindHunt":          tooRare + "TestOneGuessUnderWrongClock",
 		"controller.ReuseReplicas":       tooRare + "TestReplicaIsReused",
 		"controller.RecordBackupFailure": tooRare + "backup_test.go",
+		"partition.SettleAct":            tooRare + "TestErasureMeetsQuarantine",
 	}
 )
 
@@ -60,7 +61,7 @@ var partitionCommands = map[partition.Kind]string{
 	partition.KindAddBlob: "AddBlob", partition.KindRemoveBlob: "RemoveBlob", partition.KindExpireBlobs: "ExpireBlobs",
 	partition.KindSplit: "Split", partition.KindFinishSplit: "FinishSplit",
 	partition.KindConsistencyCheck: "ConsistencyCheck",
-	partition.KindUnload:           "Unload", partition.KindLoad: "Load",
+	partition.KindUnload:           "Unload", partition.KindLoad: "Load", partition.KindSettleAct: "SettleAct",
 }
 
 // commandNames has every command that the decoders know, by its partition.Kind or, for the controller, its type.

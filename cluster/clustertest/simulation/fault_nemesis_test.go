@@ -39,6 +39,7 @@ var nemeses = map[string][]nemesis{
 	"delay":   {{"delay", (*faultWorld).delayLinks}},
 	"disk":    {{"slow disk", (*faultWorld).slowDisks}},
 	"clock":   {{"clock", (*faultWorld).skewClocks}},
+	"panic":   {{"panic", (*faultWorld).plantPanics}},
 	"backup":  {{"backup", (*faultWorld).backup}},
 	"keys":    {{"rotate keys", (*faultWorld).rotateKeys}},
 	"restore": {{"restore", (*faultWorld).backUpForRestore}},

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -22,6 +23,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
+	"cairn/fsm/partition/planted"
 	"cairn/store"
 	"cairn/store/storetest/crashfs"
 )
@@ -76,6 +78,7 @@ type machine struct {
 	used atomic.Bool  // a process was started on it
 	dead *atomic.Bool // the latest process was killed, so its errors are ignored
 
+	bug    planted.Bug                                             // see plantPanics
 	onDisk atomic.Pointer[func(path string, allocates bool) error] // see watchedFS
 }
 
@@ -215,6 +218,7 @@ func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	if w.layout != clustertest.Spread {
 		c.Attach = attachDefault
 	}
+	plant(c, &sn.bug)
 	w.useSecret(sn, c)
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }
 	if w.accepted != nil {
@@ -561,6 +565,12 @@ func (l *nodeLogs) Write(line []byte) (int, error) {
 	defer l.mu.Unlock()
 	l.text = append(l.text, line...)
 	return len(line), nil
+}
+
+func (l *nodeLogs) contains(text string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return bytes.Contains(l.text, []byte(text))
 }
 
 func (l *nodeLogs) save(path string) error {

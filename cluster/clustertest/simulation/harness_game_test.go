@@ -7,6 +7,10 @@ import (
 	"compress/flate"
 	"context"
 	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
 	"testing"
 
 	"cairn/cluster/admission"
@@ -24,6 +28,7 @@ import (
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/partition/planted"
 )
 
 // The tests of this package use the game as their workload. This file pairs
@@ -61,8 +66,24 @@ func attachGame(e engine.Engine) engine.Hooks { return attachWith(e, hunt.Config
 func attachDefault(e engine.Engine) engine.Hooks { return attachWith(e, hunt.Config{}) }
 
 func attachWith(e engine.Engine, conf hunt.Config) engine.Hooks {
+	conf.Logger = slog.New(realPanics{})
 	s := hunt.New(e, conf)
 	return gameHooks{s.Hooks(), e, s}
+}
+
+// realPanics is a log that ends the test at a panic that a node has contained, unless a test has planted it.
+type realPanics struct{}
+
+func (realPanics) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelError }
+func (h realPanics) WithAttrs([]slog.Attr) slog.Handler             { return h }
+func (h realPanics) WithGroup(string) slog.Handler                  { return h }
+
+func (realPanics) Handle(_ context.Context, r slog.Record) error {
+	text := fmt.Sprint(slices.Collect(r.Attrs))
+	if strings.HasPrefix(r.Message, "panic in ") && !strings.Contains(text, planted.Message) {
+		panic(text)
+	}
+	return nil
 }
 
 func (n *Node) game() *hunt.Service { return n.Hooks.(gameHooks).service }

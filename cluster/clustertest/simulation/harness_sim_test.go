@@ -155,6 +155,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 	if s.tune != nil {
 		s.tune(sn, &conf)
 	}
+	conf.Logger = slog.New(slog.NewMultiHandler(conf.Logger.Handler(), realPanics{}))
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	node, err := openNode(ctx, conf, func(f membership.InitialTokens) error { s.tokens = f; return nil })

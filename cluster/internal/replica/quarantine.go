@@ -32,9 +32,8 @@ func (s *Set) newMachine(p fsm.PartitionID) *Machine {
 type quarantineState struct {
 	current atomic.Pointer[[]partition.Quarantine] // the lengths of the backlogs are not kept up to date
 
-	// unconfirmed is set from a quarantine until the next rebuild. The state may then have an audit record of a
-	// command that other replicas have rejected.
-	unconfirmed atomic.Bool
+	// affected is set from a quarantine until a rebuild has left nothing of it.
+	affected atomic.Bool
 	// needsPurge makes the next entry count as an erasure. A backlog that has been applied, or the state of another
 	// replica, may have erased data that this replica's snapshot and log still hold.
 	needsPurge atomic.Bool
@@ -46,7 +45,7 @@ type quarantineState struct {
 func (q *quarantineState) update(m *partition.Machine) {
 	q.current.Store(new(m.Quarantines()))
 	affected := m.QuarantineChanges() > 0
-	q.unconfirmed.Store(affected)
+	q.affected.Store(affected)
 	q.needsPurge.Store(affected)
 }
 

@@ -20,7 +20,7 @@ import (
 const (
 	rebuildInterval = time.Second // between two rounds of the Rebuilder
 	// maxRebuildDelay limits the pause between two rebuilds of a replica that keeps panicking, and so its backlog.
-	maxRebuildDelay = time.Minute
+	maxRebuildDelay = 30 * time.Second
 	// rebuildTimeout limits one rebuild, and so its logTail.
 	rebuildTimeout = 2 * time.Minute
 )
@@ -78,11 +78,12 @@ func (b *Rebuilder) rebuildIfDue(ctx context.Context, r *Replica) {
 // needsRebuild reports whether r is a follower whose quarantines have ended, or whose leader has applied a command
 // that is in a backlog here.
 func (b *Rebuilder) needsRebuild(ctx context.Context, r *Replica) bool {
-	if !r.machine.quarantine.unconfirmed.Load() || r.Leads() || r.group.Leader().IsZero() {
+	if !r.machine.quarantine.affected.Load() || r.Leads() || r.group.Leader().IsZero() {
 		return false
 	}
 	own := r.quarantines()
 	if len(own) == 0 {
+		// A backlog adds its audit records late, so a full audit log may have dropped other records than the leader's.
 		return true
 	}
 
@@ -128,22 +129,30 @@ func (b *Rebuilder) rebuild(ctx context.Context, r *Replica) error {
 	return r.machine.adoptCopy(copied, index)
 }
 
-// commitIfNeeded commits an entry without an effect, which an idle partition may need for two reasons. A purge begins
-// with an entry. And a partition learns only from an entry that its snapshots may now hold a backlog.
+// commitIfNeeded commits the entries that r needs after a quarantine. The next round retries what fails.
 func (b *Rebuilder) commitIfNeeded(ctx context.Context, r *Replica) {
-	needed := r.machine.quarantine.needsPurge.Load()
-	if len(r.machine.quarantine.hunts()) > 0 {
-		r.View(func(m *partition.Machine) { needed = needed || m.Level() < r.meta.State().Level() })
+	q := &r.machine.quarantine
+	if !q.affected.Load() && !q.needsPurge.Load() {
+		return
 	}
-	if !needed {
+
+	// A partition learns only from an entry that its snapshots may now hold a backlog, and a purge begins with an
+	// entry too. An idle partition therefore gets one without an effect.
+	var cmd *partition.Command
+	level := r.meta.State().Level()
+	r.View(func(m *partition.Machine) {
+		if cmd = m.SettleAct(); cmd == nil && (q.needsPurge.Load() || m.Level() < level) {
+			cmd = partition.ConsistencyCheck()
+		}
+	})
+	if cmd == nil {
 		return
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
-	cmd := partition.ConsistencyCheck()
-	cmd.Level = r.meta.State().Level()
-	_, _ = b.client.Propose(ctx, r.id, cmd) // the next round retries
+	cmd.Level = level
+	_, _ = b.client.Propose(ctx, r.id, cmd)
 }
 
 // rebuildBackoff spaces the rebuilds of one replica. The zero value is ready.
@@ -203,7 +212,7 @@ func (p *Machine) adoptCopy(m *partition.Machine, index uint64) error {
 
 	p.replace(m)
 	p.objectsOmitted = true // the replica may have become the leader meanwhile
-	p.quarantine.unconfirmed.Store(len(p.quarantine.hunts()) > 0)
+	p.quarantine.affected.Store(len(p.quarantine.hunts()) > 0 || m.SettleAct() != nil)
 	p.quarantine.needsPurge.Store(true)
 	return nil
 }

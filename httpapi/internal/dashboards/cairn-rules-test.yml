@@ -684,6 +684,18 @@ tests:
       - {expr: *firing, eval_time: 16m}
       - {expr: *firing, eval_time: 17m}
 
+  - name: CairnHuntQuarantined
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_hunt_quarantined{job="cairn",instance="a",hunt="5f0c11aa"}', values: _x10 1x5 stale}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: [{labels: '{alertname="CairnHuntQuarantined",severity="critical"}', value: 1}]
+      - {expr: *firing, eval_time: 25m}
+
   - name: CairnHuntTimeAhead
     interval: 1m
     input_series:

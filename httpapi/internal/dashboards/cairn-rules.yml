@@ -348,6 +348,16 @@ groups:
             The leader of a partition timestamps its submissions, so clock skew makes tie-breaks unfair. Beyond 250 ms the
             node cannot lead. Check its time synchronization (chronyc tracking, timedatectl). If all nodes but one show the
             same offset, that one node is wrong.
+      - alert: CairnHuntQuarantined
+        # A replica that panics alone is rebuilt within seconds, and may then panic again.
+        expr: max by (job, hunt) (max_over_time(cairn_hunt_quarantined[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Hunt {{ $labels.hunt }} on {{ $labels.job }} is quarantined"
+          description: >-
+            The hunt has met a bug in Cairn, and cannot be played if that affects all of its replicas. Its data is kept,
+            and other hunts work. "cairn status" gives the hunt's id for this label, and the nodes' logs have the stack.
+            Run a corrected version, or delete the hunt.
       - alert: CairnHuntTimeAhead
         expr: max by (job) (cairn_hunts_time_ahead) > 0
         for: 1m

@@ -30,6 +30,7 @@ func (gauged) Gauges() cluster.Gauges {
 	}
 	g.HuntRates = map[string]float64{"0a1b2c3d": 5}
 	g.OwnerRates = g.HuntRates
+	g.HuntsQuarantined = []string{"0a1b2c3d"}
 	return g
 }
 

@@ -36,7 +36,7 @@ var builds programs
 // make builds the binaries that every run needs, in dir.
 func (p *programs) make(dir string) error {
 	p.dir, p.current = dir, filepath.Join(dir, "cairn")
-	p.always = []clustertest.Change{clustertest.FrequentSnapshots}
+	p.always = append([]clustertest.Change{clustertest.FrequentSnapshots}, bugChanges...)
 	if os.Getenv("MUTANT") != "" {
 		p.always = append(p.always, clustertest.MutantChanges()...)
 	}

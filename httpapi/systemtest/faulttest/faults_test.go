@@ -263,6 +263,8 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	if err := r.poll(healWithin, r.healthy); err != nil {
 		timeout = 10 * callTimeout // the run has already failed
 		report("heals", "the cluster is not healthy %v after the last fault: %v", healWithin, err)
+	} else if err := r.poll(healWithin, r.noQuarantines); err != nil {
+		report("heals", "%v", err)
 	}
 	row.Healed = time.Since(begun).Round(100 * time.Millisecond).String()
 	r.logf("healthy after %s", row.Healed)
@@ -288,6 +290,7 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	if err != nil {
 		report("history", "%v", err)
 	}
+	r.checkPanics(report)
 	r.finish(p, row, report)
 	checks := clustertest.Check(ops, r.dir)
 	for _, v := range checks {

@@ -74,7 +74,7 @@ func (r *rig) name(list []int) string {
 // nemeses returns all nemeses in the order of "make jepsen". The last ones combine the others.
 func nemeses() []nemesis {
 	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, keyNemeses, memberNemeses,
-		backupNemeses, restoreNemeses, splitNemeses)
+		backupNemeses, restoreNemeses, splitNemeses, panicNemeses)
 	return append(list,
 		anyOf("short", list, "kill-one", "kill-leader", "kill-controller", "pause-leader", "pause-one",
 			"halves", "isolate-leader", "block-outbound", "powercut-one", "split"),

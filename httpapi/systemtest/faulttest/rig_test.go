@@ -168,7 +168,7 @@ func (r *rig) setUpNetwork(most int, p *plan) {
 	}
 	r.links.network, r.clusterInfo.URLs = r.network, r.clusterInfo.URLs[:most]
 	for i := range r.places {
-		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i),
+		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), bugVariable+"="+r.bugFile(i),
 			clustertest.MutantVariable+"="+p.mutant, "CAIRN_SECRET="+secret,
 			"CAIRN_UNLOAD_AFTER="+unloadAfter.String())
 		if i > 0 { // they join by the secret, which outlasts a rotation
