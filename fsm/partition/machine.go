@@ -502,7 +502,11 @@ func (m *Machine) MaxSteps(c *Command) int {
 	if !exists {
 		j = new(Journal)
 	}
-	return h.state.MaxSteps(c, j)
+
+	// After a panic the command counts as expensive. The estimate changes nothing, so it needs no quarantine.
+	steps := math.MaxInt
+	m.conf.panics(c.Hunt, func() { steps = h.state.MaxSteps(c, j) })
+	return steps
 }
 
 // Audit returns a page of the partition's audit log.
