@@ -59,6 +59,11 @@ linters:
           deny:
             - {pkg: github.com/hashicorp/raft, desc: Raft stays inside cluster and store}
 
+        planted:
+          files: [$all, "!$test"]
+          deny:
+            - {pkg: cairn/fsm/partition/planted, desc: the program must have no way to trigger a panic}
+
         # The game is fsm/game and cluster/hunt, and the engine is the rest of fsm, store and cluster. Tests and
         # their harness combine the two.
         engine:
