@@ -99,7 +99,7 @@ test: test-inputs ## the fast tier: "go test ./..." and the checks and unit test
 test-full: web ## the full tier: simulations, mutants, long histories, and process, fault and browser tests
 	@.ci/test.sh full
 
-test-upgrade: web ## upgrade from 1.0.0, roll back and finalize, with open pages and under faults (needs a full clone)
+test-upgrade: web ## upgrade from the last release, roll back and finalize, with open pages and under faults (needs a full clone)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestBaseline' ./httpapi/systemtest/e2e
 	$(MAKE) jepsen NEMESIS=upgrade
 

@@ -6,20 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-
-	"cairn/fsm/feature"
 )
 
-// The baseline is the release whose program the upgrade tests start from, and the benchmarks compare with. It is the
-// last one: version 1.0.0.
-const (
-	// BaselineCommit is the baseline's commit.
-	BaselineCommit = "71bab820b37b2b5a7e2e268f00f346329f564cff"
-
-	// BaselineLevel is the baseline's feature level. Of the workloads of this package, only the Gala
-	// uses more, so a run with the baseline must leave it out.
-	BaselineLevel feature.Level = 2
-)
+// BaselineCommit is the commit of the baseline: the release whose program the upgrade tests start from, and the
+// benchmarks compare with. It is the last release, version 1.1.0. The tests ask the program for its feature level, so
+// that they can also start from an earlier release.
+const BaselineCommit = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
 
 // BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute. It
 // builds the program there, and returns its path.

@@ -14,7 +14,7 @@ import (
 )
 
 // GalaID is the hunt whose prizes staff decide: by judging, by awarding them by rank, and by giving them to a team.
-// It needs feature level 3, so a run with the baseline leaves it out.
+// It needs feature level 3, so a run that starts from version 1.0.0 leaves it out.
 const GalaID fsm.HuntID = "gala"
 
 // galaTeams are in the order of their ranks. Each solves the clue with its own id.

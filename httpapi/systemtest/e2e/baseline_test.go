@@ -25,6 +25,7 @@ import (
 type baselineRun struct {
 	*cluster
 	old   string            // the baseline's program
+	level int               // its feature level
 	files map[string]string // of testdata/baseline.txtar
 }
 
@@ -38,7 +39,8 @@ func TestBaseline(t *testing.T) {
 	old := noError(clustertest.BuildBaseline(moduleRoot, oldTree))(t)
 	flags := append(exactly(3), "--spread-hunts", "--staff-rate=0", "--address-rate=0")
 	c := launchWith(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
-	b := &baselineRun{c, old, map[string]string{}}
+	b := &baselineRun{cluster: c, old: old, files: map[string]string{}}
+	b.level = int(b.object(0, "GET", "/v1/cluster", "")["feature_level"].(float64))
 	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
 		b.files[file.Name] = strings.TrimSpace(string(file.Data))
 	}
@@ -63,7 +65,7 @@ func TestBaseline(t *testing.T) {
 	u.replace(binary, 1, 2)
 	before.compare(c, everyPath)
 	b.wantPagesServed()
-	c.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, clustertest.BaselineLevel))
+	c.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, b.level))
 	erased.restore("among-new")
 	b.wantFeaturesNamed()
 	b.upgradeSingleNode(before)
@@ -190,10 +192,10 @@ func (b *baselineRun) compareVerdict(paths [2]string, guess string) map[string]a
 	want := b.object(1, "POST", paths[1], guess)
 	ignored := []string{"key", "at", "instance", "request_id"}
 
-	// The baseline checks a position before it checks whether the clue can judge the guess at all, so it gives
+	// Version 1.0.0 checks a position before it checks whether the clue can judge the guess at all, so it gives
 	// another reason for rejecting a guess that has both faults. The changelog has this change.
 	const unjudgeable = "this clue takes only an answer"
-	if got["detail"] == unjudgeable && want["code"] != nil && strings.Contains(guess, `"position"`) {
+	if b.level < 3 && got["detail"] == unjudgeable && want["code"] != nil && strings.Contains(guess, `"position"`) {
 		return got
 	}
 

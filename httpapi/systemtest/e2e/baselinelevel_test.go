@@ -14,7 +14,6 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/cli/demo/local"
 )
 
@@ -34,7 +33,7 @@ func TestBaselinePages(t *testing.T) {
 
 // erasedHunts are hunts that the baseline has backed up, and then partly erased and deleted.
 type erasedHunts struct {
-	*cluster
+	*baselineRun
 	backup string
 }
 
@@ -56,7 +55,7 @@ func (b *baselineRun) eraseAfterBackup() erasedHunts {
 		b.mustSend("DELETE", hunt+"/teams/t3", "")
 		b.mustSend("DELETE", hunt, "")
 	}
-	return erasedHunts{b.cluster, backup}
+	return erasedHunts{b, backup}
 }
 
 // restore brings a hunt back through the first node, which must leave the feature level as it is.
@@ -66,7 +65,7 @@ func (e erasedHunts) restore(id string) {
 	if !strings.Contains(out, "1 team erased, 1 team deleted") || strings.Contains(out, "MAY BE BACK") {
 		e.t.Errorf("the restore printed:\n%s", out)
 	}
-	e.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, clustertest.BaselineLevel))
+	e.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, e.level))
 	e.check(id)
 }
 
@@ -89,7 +88,11 @@ func (e erasedHunts) check(id string) {
 // wantFeaturesNamed asks for what needs a node's own services, and so is not in TestLevelErrorsNameTheFeatureOfARequest
 // of package httpapi.
 func (b *baselineRun) wantFeaturesNamed() {
-	needs := fmt.Sprintf(" needs feature level %d, but", feature.Latest)
+	if b.level >= 3 {
+		return
+	}
+
+	const needs = " needs feature level 3, but"
 	for _, tt := range []struct{ method, path, body, feature string }{
 		{"POST", "/v1/owners:invite", `{"name": "Ada"}`, "an owner of hunts"},
 		{"POST", "/v1/tokens", `{"role": "creator", "name": "Ada"}`, "an owner of hunts"},
@@ -133,9 +136,12 @@ func (b *baselineRun) restoreFromFinalized() {
 		c.settle()
 	}
 
+	const needs = "the field order needs"
 	replace(binary)
 	c.mustCLI("backup", "restore-hunt", backup, "later")
-	if r := c.cli("backup", "restore-hunt", backup, "ordered"); !strings.Contains(r.stderr, "the field order needs") {
+	if b.level >= 3 {
+		c.mustCLI("backup", "restore-hunt", backup, "ordered")
+	} else if r := c.cli("backup", "restore-hunt", backup, "ordered"); !strings.Contains(r.stderr, needs) {
 		t.Errorf("a hunt with a newer feature: %+v", r)
 	}
 

@@ -148,8 +148,9 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.eventually(startWithin, "the initial teams are placed", func() error {
 		return r.checkPlacement(len(r.clusterInfo.Tokens), w.Layout != clustertest.Spread)
 	})
+	r.readFirstLevel()
 	r.openGiveaway(w)
-	r.openGala(p, w)
+	r.openGala(w)
 	r.idle = r.startIdleHunts(p)
 	r.logf("starting %s", w)
 	r.meter.begin()

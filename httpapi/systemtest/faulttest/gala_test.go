@@ -13,9 +13,9 @@ import (
 
 var galaPath = rest.HuntPath{Hunt: clustertest.GalaID}
 
-// openGala does nothing in a run with the older binary, whose feature level is too low.
-func (r *rig) openGala(p *plan, w clustertest.Workload) {
-	if p.needs&older != 0 {
+// openGala does nothing in a run that starts at too low a feature level.
+func (r *rig) openGala(w clustertest.Workload) {
+	if r.firstLevel < 3 {
 		return
 	}
 

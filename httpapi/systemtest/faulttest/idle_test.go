@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// unloadAfter is the nodes' --unload-after. It is set in the environment, because the baseline lacks the flag.
+	// unloadAfter is the nodes' --unload-after. It is set in the environment, because version 1.0.0 lacks the flag.
 	unloadAfter = 500 * time.Millisecond
 	// Of idleHuntCount hunts, the first busyHunts are played throughout a run. The others get one guess, and then stay
 	// unloaded until the audit. They are so many that almost every partition has some.
@@ -239,7 +239,7 @@ func (w *idleHunts) finish(p *plan, within time.Duration, report reportFunc) {
 
 	r := w.rig
 	needed := []string{"idle erasures"}
-	if !p.staysMixed() { // at the baseline's feature level, no hunt is unloaded
+	if !r.staysAtLevel2(p) { // at that level, no hunt is unloaded
 		needed = append(needed, "backups of unloaded hunts", huntLoads)
 	}
 	if p.name == "short" {

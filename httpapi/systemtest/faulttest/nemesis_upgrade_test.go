@@ -65,3 +65,17 @@ func upgrade(r *rig, rng *rand.Rand, end time.Duration) error {
 	}
 	return nil
 }
+
+// readFirstLevel sets r.firstLevel, which depends on the release that the run starts from.
+func (r *rig) readFirstLevel() {
+	r.eventually(startWithin, "the cluster reports its feature level", func() error {
+		cluster, err := client.Call(r.ctx, r.admin(1, 0), rest.GetCluster, rest.Read{}, nil)
+		if err == nil {
+			r.firstLevel = cluster.FeatureLevel
+		}
+		return err
+	})
+}
+
+// staysAtLevel2 reports whether the run has nodes of version 1.0.0 until its end.
+func (r *rig) staysAtLevel2(p *plan) bool { return p.staysMixed() && r.firstLevel == 2 }

@@ -91,7 +91,7 @@ type device struct {
 	state client.State // the last complete one
 	rows  []rest.Row
 
-	staysMixed bool // see plan.staysMixed
+	atLevel2 bool // see rig.staysAtLevel2
 }
 
 func (d *device) watches() bool { return d.Hunt == clustertest.TrailID && !d.polls }
@@ -185,8 +185,8 @@ func (d *device) Fresh(ctx context.Context, node int) (*clustertest.Screen, erro
 
 func (d *device) screenOf(state client.State, rows []rest.Row) *clustertest.Screen {
 	state.Version = "" // a fresh read has none
-	if d.staysMixed {
-		// The baseline does not send these fields, and the fresh read may come from another version than the copy.
+	if d.atLevel2 {
+		// Version 1.0.0 does not send these fields, and the fresh read may come from another version than the copy.
 		state.Hunt.UsesCamera, state.Hunt.UsesLocation = false, false
 	}
 
@@ -230,7 +230,7 @@ func (r *rig) startPhones(p *plan, w clustertest.Workload) *phones {
 	r.all.Go(func() { ps.played <- clustertest.PlayForest(ctx, teams, callTimeout, w.Duration()*3/4) })
 	add := func(trail *clustertest.Trail, path rest.TeamPath) {
 		d := &device{
-			remote: teams, counts: &r.count, TeamPath: path, polls: len(ps.list)%4 >= 2, staysMixed: p.staysMixed(),
+			remote: teams, counts: &r.count, TeamPath: path, polls: len(ps.list)%4 >= 2, atLevel2: r.staysAtLevel2(p),
 		}
 		stay := maxConnection * time.Duration(len(ps.list)%2)
 		phone := &clustertest.Phone{

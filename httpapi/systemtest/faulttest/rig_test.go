@@ -78,7 +78,8 @@ type rig struct {
 	streams     *streams
 	phones      *phones
 	giveaway    *clustertest.Giveaway // nil in TestGrowth
-	gala        *clustertest.Gala     // nil also in a run with the older binary
+	gala        *clustertest.Gala     // nil also in a run that starts below feature level 3
+	firstLevel  uint32                // the feature level at which the run has started
 	archives    archives
 	disks       []*disk // empty without disk faults
 

@@ -179,6 +179,8 @@ async function expectTeamsPage(desk: Device, page: Page): Promise<void> {
 // This test comes first, because the other one finalizes the cluster.
 test('until an upgrade is finalized, the console works or says what to do', async ({ cluster, organizer }) => {
   test.slow();
+  const { feature_level } = await cluster.api<Schemas['Cluster']>('GET', '/cluster');
+  test.skip(feature_level >= 3, 'the baseline has all settings that these pages use');
   await cluster.replace(binary, 0, 1, 2);
   const { page } = await organizer();
   const notice = page.getByText('made without the newest settings');
