@@ -93,7 +93,7 @@ func (k *hooks) prepare(
 		return cmd, nil
 	}
 
-	h, err := k.catalog.Load(p.Lookup, ref)
+	h, err := k.catalog.LoadForCommand(p.Lookup, ref)
 	if err != nil {
 		return nil, err
 	}

@@ -45,9 +45,10 @@ type Catalog struct {
 	spread bool // see controller.CreateHunt
 
 	pressure       atomic.Int32 // a Pressure
-	storageSamples sync.Map     // of storageSample, by storageKey
-	growth         sync.Map     // of *ownerGrowth, by owner
-	recordFailed   atomic.Bool  // the last attempt to record storage has failed; see AdmitGrowth
+	warmups        warmups
+	storageSamples sync.Map    // of storageSample, by storageKey
+	growth         sync.Map    // of *ownerGrowth, by owner
+	recordFailed   atomic.Bool // the last attempt to record storage has failed; see AdmitGrowth
 
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
@@ -78,6 +79,7 @@ func New(e engine.Engine, log *slog.Logger, memory admission.Memory, spread bool
 		memory: memory,
 		spread: spread,
 	}
+	c.warmups.tenants = map[string]*warmup{}
 	c.lowBudgets, _ = lru.New[lowBudget, struct{}](maxLowBudgets) // the size is valid
 	c.tooLarge, _ = lru.New[installation, *fsm.Error](maxTooLarge)
 	return c
@@ -102,6 +104,14 @@ func (c *Catalog) Fresh(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 // if the hunt must be compiled again and its tenant has used up tenantQuota, and Unavailable if ctx ends during the
 // wait for a lease.
 func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
+	return c.loadWith(ctx, ref, c.compileCurrent)
+}
+
+// loadWith is Load, and calls compile if the hunt is not cached.
+func (c *Catalog) loadWith(
+	ctx context.Context, ref fsm.HuntRef,
+	compile func(context.Context, *controller.State, controller.Hunt) (*Hunt, error),
+) (*Hunt, error) {
 	for synced := false; ; synced = true {
 		st := c.meta.State()
 		entry, ok := st.Hunt(ref.ID)
@@ -112,7 +122,7 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 			if err := c.cache.admit(ctx, entry); err != nil {
 				return nil, err
 			}
-			return c.compileCurrent(ctx, st, entry)
+			return compile(ctx, st, entry)
 		}
 
 		// The hunt may be newer than this node's catalog, which therefore catches up once. That is pointless if the id

@@ -88,6 +88,7 @@ func (e erasedHunts) check(id string) {
 // wantFeaturesNamed asks for what needs a node's own services, and so is not in TestLevelErrorsNameTheFeatureOfARequest
 // of package httpapi.
 func (b *baselineRun) wantFeaturesNamed() {
+	b.wantResponse(0, "PATCH", "/v1/cluster/quota", `{"rate": 5}`, http.StatusConflict, "a quota")
 	if b.level >= 3 {
 		return
 	}
