@@ -84,6 +84,7 @@ linters:
             - cairn/cluster/engine
             - cairn/cluster/admission
             - cairn/cluster/delay
+            - cairn/cluster/worker
             - cairn/cluster/internal/atrest
           deny:
             - {pkg: cairn/, desc: the game imports the engine only through its interface}

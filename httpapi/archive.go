@@ -3,14 +3,11 @@ package httpapi
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"io"
-	"os"
-	"slices"
 	"time"
 
 	"cairn/cluster/hunt/archive"
-	"cairn/fsm"
+	"cairn/cluster/worker"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
@@ -29,21 +26,18 @@ func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
 		name += "-results"
 	}
 	return c.serveZip(name, func(out io.Writer) error {
-		return c.game.Archives.Export(c.R.Context(), c.session, out, p.Results)
+		return c.game.Archives.Export(c.whileAllowed(c.R.Context()), c.session, out, p.Results)
 	})
 }
 
 // serveZip responds with the archive that write generates.
 func (c *call) serveZip(name string, write func(io.Writer) error) error {
-	if err := c.Acquire(c.Pools.Archives); err != nil {
+	if err := c.BeginTransfer(); err != nil {
 		return err
 	}
 
 	// The buffer delays the headers, so that an early failure still gets an error response.
-	file := &attachment{call: c, media: "application/zip", name: name + ".zip"}
-	if c.Principal.Token != "" { // a key token expires within minutes, which must not end an export
-		file.checkAccess = c.tokenCheck()
-	}
+	file := &attachment{call: c, media: "application/zip", name: name + ".zip", checkAccess: c.accessCheck()}
 	out := bufio.NewWriterSize(file, 64<<10)
 	c.Extend(archiveTimeout)
 	if err := write(out); err != nil {
@@ -68,9 +62,7 @@ const accessInterval = time.Second
 
 func (a *attachment) Write(p []byte) (int, error) {
 	if a.checkAccess != nil && time.Since(a.checked) >= accessInterval {
-		// An election in the controller says nothing about the caller, and does not end the download.
-		err := a.checkAccess(a.call.R.Context())
-		if kind := fsm.KindOf(err); err != nil && (kind == fsm.Unauthenticated || kind == fsm.Forbidden) {
+		if err := a.checkAccess(a.call.R.Context()); err != nil {
 			return 0, err
 		}
 		a.checked = time.Now()
@@ -90,15 +82,15 @@ func (a *attachment) Write(p []byte) (int, error) {
 const archiveTimeout = 2 * time.Hour
 
 func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.ArchiveImport, error) {
-	return c.withArchive(in, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
-		created, err := c.game.Archives.CreateHunt(ctx, c.session, a, p.ID)
+	parts := archive.Parts{Hunt: true, ID: p.ID, Results: p.Results}
+	return c.withArchive(in, parts, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
+		created, err := c.game.Archives.CreateHunt(ctx, c.session, a)
 		if err != nil {
 			return nil, err
 		}
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
-		files := slices.Collect(a.Document.Media())
-		for _, w := range c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, files) {
+		for _, w := range c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, a.References) {
 			out.Warnings = append(out.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 		}
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)
@@ -106,7 +98,8 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 }
 
 func importResults(c *call, _ rest.HuntPath, in io.Reader) (*rest.ArchiveImport, error) {
-	return c.withArchive(in, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
+	parts := archive.Parts{Results: true}
+	return c.withArchive(in, parts, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
 		return c.finishImport(ctx, a, rest.ArchiveImport{}, true)
 	})
 }
@@ -136,22 +129,21 @@ func (c *call) finishImport(
 
 // withArchive receives a hunt's archive, and passes it to use.
 func (c *call) withArchive(
-	body io.Reader, use func(context.Context, *archive.Archive) (*rest.ArchiveImport, error),
+	body io.Reader, parts archive.Parts, use func(context.Context, *archive.Archive) (*rest.ArchiveImport, error),
 ) (*rest.ArchiveImport, error) {
-	return withZip(c, body, func(ctx context.Context, file *io.SectionReader) (*rest.ArchiveImport, error) {
-		openCtx, cancel := context.WithTimeout(ctx, pipeline.MaxTimeout)
-		defer cancel()
-		a, err := archive.Open(openCtx, file, file.Size())
+	return withZip(c, body, func(ctx context.Context, file *worker.File) (*rest.ArchiveImport, error) {
+		a, err := c.game.Archives.Open(ctx, c.session, file, parts)
 		if err != nil {
 			return nil, err
 		}
+		defer a.Close()
 		return use(ctx, a)
 	})
 }
 
 func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error) {
-	return withZip(c, in, func(ctx context.Context, file *io.SectionReader) (*rest.RestoredHunt, error) {
-		r, err := c.game.Archives.Restore(ctx, c.session, file)
+	return withZip(c, in, func(ctx context.Context, file *worker.File) (*rest.RestoredHunt, error) {
+		r, err := c.game.Archives.Restore(ctx, c.session, file.Reader())
 		if err != nil {
 			return nil, err
 		}
@@ -168,54 +160,16 @@ func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error)
 	})
 }
 
-// archiveLimit returns the size of the largest archive that the caller may send, and the error for a larger one. An
-// owner and its colleagues cannot make a node hold more than the owner's quota could take in.
-func (c *call) archiveLimit() (limit int64, tooLarge error) {
-	st := c.game.Metadata().State()
-	who := c.session.Who()
-	owner := who.Owner
-	if h, exists := st.Hunt(who.Hunt.ID); exists {
-		owner = h.Owner
-	}
-
-	quota := st.Quota(owner)
-	if limit = quota.FileBytes + quota.StateBytes; owner != "" && limit < archive.MaxSize {
-		return limit, fsm.Errorf(fsm.TooLarge, "your quota allows an archive of %d MiB; ask an admin to raise it",
-			limit>>20)
-	}
-	return archive.MaxSize, fsm.Errorf(fsm.TooLarge, "an archive may have at most %d GiB", archive.MaxSize>>30)
-}
-
-// withZip receives the request's body into a temporary file, because the directory of a zip
-// archive is at its end. The file has no name, so it does not survive the process.
-func withZip[T any](c *call, body io.Reader, use func(context.Context, *io.SectionReader) (*T, error)) (*T, error) {
-	limit, tooLarge := c.archiveLimit()
-	if c.R.ContentLength > limit {
-		return nil, tooLarge
-	}
-	if err := c.Acquire(c.Pools.Archives); err != nil {
-		return nil, err
-	}
-
-	file, err := os.CreateTemp("", "cairn-archive-")
+// withZip receives the whole body before it calls use, because the directory of a zip archive is at its end.
+func withZip[T any](c *call, body io.Reader, use func(context.Context, *worker.File) (*T, error)) (*T, error) {
+	limit, tooLarge := c.game.Archives.Limit(c.session)
+	file, err := c.receive(body, limit, tooLarge)
 	if err != nil {
-		return nil, fmt.Errorf("create a file for the archive; set TMPDIR to a writable directory: %w", err)
-	}
-	if os.Remove(file.Name()) != nil { // some systems cannot remove an open file
-		defer os.Remove(file.Name())
+		return nil, err
 	}
 	defer file.Close()
 
-	size, err := io.Copy(file, io.LimitReader(body, limit+1))
-	if err != nil {
-		return nil, err
-	} else if size > limit {
-		return nil, tooLarge
-	}
-
-	// The upload may have taken far longer than c.Ctx allows, so the import gets a deadline of its own.
-	c.Extend(archiveTimeout + pipeline.TransferIdle)
-	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
+	ctx, cancel := c.afterUpload(archiveTimeout)
 	defer cancel()
-	return use(ctx, io.NewSectionReader(file, 0, size))
+	return use(ctx, file)
 }

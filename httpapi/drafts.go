@@ -15,7 +15,10 @@ import (
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/rehearsal"
 	"cairn/cluster/hunt/show"
+	"cairn/cluster/worker"
+	"cairn/fsm"
 	"cairn/httpapi/internal/geocoder"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
@@ -23,11 +26,11 @@ import (
 
 var draftRoutes = []route{
 	bind(rest.ListTemplates, listTemplates),
-	bind(rest.ValidateHunt, validateHunt),
-	bind(rest.RehearseHunt, rehearseHunt),
+	bindDraft(rest.ValidateHunt, validateHunt),
+	bindDraft(rest.RehearseHunt, rehearseHunt),
 	bind(rest.SearchAddresses, searchAddresses),
-	bind(rest.TryGuess, tryGuess),
-	bind(rest.PreviewClue, previewClue),
+	bindDraft(rest.TryGuess, tryGuess),
+	bindDraft(rest.PreviewClue, previewClue),
 }
 
 func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
@@ -35,21 +38,52 @@ func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
 	return &out, err
 }
 
-func validateHunt(c *call, _ rest.None, in rest.Document) (*rest.Validation, error) {
-	isYAML, err := c.hasYAML(in)
-	if err != nil {
+// draftRequest is a request whose body has a hunt's document. It is the input of the tasks below.
+type draftRequest struct {
+	IsYAML     bool
+	LacksHTTPS bool
+	Now        fsm.Time
+	Body       []byte // last, because a field after it would double the encoder's buffer
+}
+
+var (
+	validateTask = worker.Define("validate", validate)
+	rehearseTask = worker.Define("rehearse", rehearseDraft)
+	tryTask      = worker.Define("try", tryDraft)
+	previewTask  = worker.Define("preview", previewDraft)
+)
+
+// bindDraft is bind for a draftRequest. The handler's task decodes the body, because even that can take many times its
+// size in memory.
+func bindDraft[In, Out any](
+	e rest.Endpoint[rest.None, In, Out], handle func(*call, *draftRequest) (*Out, error),
+) route {
+	undecoded := rest.Endpoint[rest.None, rest.Document, Out]{Operation: e.Operation}
+	return bind(undecoded, func(c *call, _ rest.None, body rest.Document) (*Out, error) {
+		c.Ctx = c.whileAllowed(c.Ctx)
+		return handle(c, &draftRequest{
+			Body:       body,
+			LacksHTTPS: c.api.site.LacksHTTPS(c.R),
+			Now:        c.game.Metadata().Now(),
+		})
+	})
+}
+
+func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
+	if r.IsYAML, err = c.hasYAML(r.Body); err != nil {
 		return nil, err
 	}
-	return validate(c.Ctx, in, isYAML, c.api.site.LacksHTTPS(c.R))
+	return validateTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
 }
 
 // validate checks a hunt's document. The document's problems are part of the result, and are not an error.
-func validate(ctx context.Context, body []byte, isYAML, lacksHTTPS bool) (*rest.Validation, error) {
+func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Validation, error) {
+	isYAML, lacksHTTPS := r.IsYAML, r.LacksHTTPS // so that the body is garbage once it has been parsed
 	parse := document.ParseDraft
 	if isYAML {
 		parse = document.ParseDraftYAML
 	}
-	draft, err := parse(ctx, body)
+	draft, err := parse(ctx, r.Body)
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		return &rest.Validation{
 			Errors:   show.List(bad.Problems, restDocumentProblem),
@@ -96,37 +130,63 @@ func restTranslationIssue(i *document.TranslationIssue) rest.TranslationIssue {
 	return rest.TranslationIssue(*i)
 }
 
-func rehearseHunt(c *call, _ rest.None, in rest.NewRehearsal) (*rest.Rehearsal, error) {
+func rehearseHunt(c *call, r *draftRequest) (*rest.Rehearsal, error) {
+	out, err := rehearseTask.Run(c.Ctx, c.game.Workers, r, worker.Options{}) // even a small hunt can take a second
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(out.Hunt), out.Hunt, out.Files) {
+		out.Findings = append(out.Findings, rest.Finding(rehearsal.PositionFinding(w.Path)))
+	}
+	return &out.Rehearsal, nil
+}
+
+// rehearsed is a rehearsal without the findings about uploads, which only the node can read.
+type rehearsed struct {
+	rest.Rehearsal
+	Hunt  fsm.HuntID
+	Files []document.MediaRef
+}
+
+func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rehearsed, error) {
+	var in rest.NewRehearsal
+	if err := pipeline.DecodeStrict(r.Body, &in); err != nil {
+		return nil, err
+	}
 	if len(in.Document) == 0 {
 		return nil, problem.Invalid("document", "is missing; send the hunt to rehearse")
 	}
-	doc, err := document.ParseContext(c.Ctx, in.Document)
+	doc, err := document.ParseContext(ctx, in.Document)
 	if err != nil {
 		return nil, err
 	}
 
-	out, err := rehearse.Run(c.Ctx, doc, in.Teams)
+	out, err := rehearse.Run(ctx, doc, in.Teams)
 	if err != nil {
 		return nil, err
 	}
-	if c.api.site.LacksHTTPS(c.R) {
+	if r.LacksHTTPS {
 		for _, f := range rehearsal.WithoutHTTPS(doc) {
 			out.Findings = append(out.Findings, rest.Finding(f))
 		}
 	}
-	who := c.session.WhoIn(doc.ID)
-	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, who, doc.ID, slices.Collect(doc.Media())) {
-		out.Findings = append(out.Findings, rest.Finding(rehearsal.PositionFinding(w.Path)))
-	}
-	return out, nil
+	return &rehearsed{Rehearsal: *out, Hunt: doc.ID, Files: slices.Collect(doc.Media())}, nil
 }
 
-func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
-	draft, err := document.ParseDraft(c.Ctx, in.Document)
+func tryGuess(c *call, r *draftRequest) (*rest.Trial, error) {
+	return tryTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
+}
+
+func tryDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Trial, error) {
+	var in rest.NewTrial
+	if err := pipeline.DecodeStrict(r.Body, &in); err != nil {
+		return nil, err
+	}
+	draft, err := document.ParseDraft(ctx, in.Document)
 	if err != nil {
 		return nil, err
 	}
-	doc, err := draft.Clue(c.Ctx, in.Clue)
+	doc, err := draft.Clue(ctx, in.Clue)
 	if err != nil {
 		return nil, err
 	}
@@ -138,12 +198,20 @@ func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	return &trial, nil
 }
 
-func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
-	draft, err := document.ParseDraft(c.Ctx, in.Document)
+func previewClue(c *call, r *draftRequest) (*rest.Clue, error) {
+	return previewTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
+}
+
+func previewDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Clue, error) {
+	var in rest.NewPreview
+	if err := pipeline.DecodeStrict(r.Body, &in); err != nil {
+		return nil, err
+	}
+	draft, err := document.ParseDraft(ctx, in.Document)
 	if err != nil {
 		return nil, err
 	}
-	return c.game.Play.Preview(draft, in.Clue, in.Away)
+	return play.Preview(draft, in.Clue, in.Away, r.Now)
 }
 
 func searchAddresses(c *call, p rest.AddressQuery, _ rest.None) (*rest.Addresses, error) {

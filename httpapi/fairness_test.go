@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cairn/cluster/worker"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/pipeline"
@@ -174,11 +175,9 @@ func TestIdleRequestsAreDisplaced(t *testing.T) {
 		admin, body string
 		want        int
 	}{
-		{"PUT /v1/hunts/loud", 8, "PUT /v1/hunts/quiet", photoHunt("quiet"), 200},
-		{"POST /v1/hunts:try", 8, "PUT /v1/hunts/loud", photoHunt("loud"), 200},
+		{"PUT /v1/hunts/loud", 90, "PUT /v1/hunts/quiet", photoHunt("quiet"), 200},
+		{"POST /v1/hunts:try", 90, "PUT /v1/hunts/loud", photoHunt("loud"), 200},
 		{"POST /v1/hunts/loud/media", 64, "POST /v1/hunts/quiet/media", "a file", 201},
-		{"POST /v1/archives", 4, "GET /v1/hunts/quiet/export", "", 200},
-		{"POST /v1/imports", 2, "POST /v1/imports", withheld, 100},
 		{"POST /v1/hunts/loud/teams:batch", 90, "POST /v1/hunts/quiet/teams:batch", `{"name":"T"}`, 200},
 		{"POST /v1/hunts/loud/state", 90, "GET /v1/cluster", "", 200},
 	} {
@@ -194,6 +193,28 @@ func TestIdleRequestsAreDisplaced(t *testing.T) {
 			}
 			n.expectEnd(idle[0])
 		})
+	}
+}
+
+func TestUnfinishedDraftsAreDisplaced(t *testing.T) {
+	const memory = 24 << 20
+	size := int(worker.SizesFor(memory).Buffers)
+	n := newSharedNode(t, 100, func(c *httpapi.Config) { c.Memory = memory })
+
+	w := dialWire(t, n.addr)
+	fmt.Fprintf(w, "POST /v1/hunts HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
+		apitest.Organizer, 3*size, unbuffered[:2*size])
+	w.Flush()
+	for deadline := time.Now().Add(time.Minute); n.Handler.(*httpapi.Handler).Usage().Reserved < 2*size; {
+		if time.Now().After(deadline) {
+			t.Fatal("the draft's bytes are not reserved")
+		}
+		time.Sleep(time.Millisecond)
+	}
+
+	n.expect(200, school, apitest.Admin, "PUT /v1/hunts/quiet", photoHunt("quiet")+strings.Repeat(" ", size/8))
+	if got := w.status(); got != 503 && got != 0 { // the error is sent only if that is quick
+		t.Errorf("the unfinished draft got status %d", got)
 	}
 }
 

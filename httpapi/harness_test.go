@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"cairn/cluster/worker"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -24,7 +25,12 @@ var (
 	long   = flag.Bool("long", false, "run the long tests: the largest batch")
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == worker.Flag { // for the tests with hunt.Config.WorkerProcesses
+		os.Exit(worker.Main(os.Args[2:]))
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // server is a handler in front of a cluster in memory.
 type server struct {

@@ -51,11 +51,7 @@ func (c *call) documentJSON(body []byte) ([]byte, error) {
 	if err != nil || !isYAML {
 		return body, err
 	}
-	doc, err := document.ParseYAMLContext(c.Ctx, body)
-	if err != nil {
-		return nil, err
-	}
-	return doc.JSON(), nil
+	return c.game.Catalog.Canonical(c.Ctx, body, true)
 }
 
 // presentHunt sets the headers for a hunt and returns its body. That varies with the token, because
@@ -77,6 +73,7 @@ func (c *call) changedHunt(v *hunts.View, err error) (*rest.Hunt, error) {
 }
 
 func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
+	c.Ctx = c.whileAllowed(c.Ctx)
 	doc, err := c.documentJSON(in)
 	if err != nil {
 		return nil, err
@@ -113,6 +110,7 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 	if err != nil {
 		return nil, err
 	}
+	c.Ctx = c.whileAllowed(c.Ctx)
 	doc, err := c.documentJSON(in)
 	if err != nil {
 		return nil, err

@@ -1,14 +1,12 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -18,52 +16,52 @@ var importRoutes = []route{
 	bindUpload(rest.ImportHunt, importHunt),
 }
 
-const (
-	// maxImport bounds the bytes of an imported file, and those of its attachments.
-	maxImport = 64 << 20
-	// importWork is for converting a byte of a file, or for producing one of a hunt.
-	importWork admission.Work = 200 * time.Nanosecond
-)
-
-// readImport takes a lease for an import, and reads its file of at most limit bytes.
-func (c *call) readImport(in io.Reader, limit int64) ([]byte, error) {
-	if c.R.ContentLength > limit {
-		return nil, pipeline.TooLarge(limit)
-	}
-	if err := c.Acquire(c.Pools.Imports); err != nil {
-		return nil, err
-	}
-
-	data, err := io.ReadAll(io.LimitReader(in, limit+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) > limit {
-		return nil, pipeline.TooLarge(limit)
-	}
-	return data, nil
-}
+// maxImport bounds the bytes of an imported file, and those of its attachments.
+const maxImport = 64 << 20
 
 func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
 	columns, err := importer.ParseColumns(p.Columns)
 	if err != nil {
 		return nil, err
 	}
-	data, err := c.readImport(in, maxImport)
+	file, err := c.receive(in, maxImport, pipeline.TooLarge(maxImport))
 	if err != nil {
 		return nil, err
 	}
+	defer file.Close()
 
-	// The request's timeout starts again, because the upload may have taken all of it.
-	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
+	ctx, cancel := c.afterUpload(c.Timeout)
 	defer cancel()
-	c.Account().Spend(importWork * admission.Work(len(data)))
-	options := importer.Options{Name: p.Name, Course: p.Course, Columns: columns}
-	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), options)
-	if errors.Is(err, context.DeadlineExceeded) {
+	options := &importer.Options{Name: p.Name, Course: p.Course, Columns: columns}
+	attachments := worker.NewBuffer(ctx, maxImport)
+	out, err := importTask.Run(ctx, c.game.Workers, options, worker.Options{File: file, Output: attachments})
+	if errors.Is(err, worker.ErrTimeout) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fsm.Errorf(fsm.TooLarge,
 			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.Timeout)
 	} else if err != nil {
+		return nil, err
+	}
+
+	for i, size := range out.Sizes {
+		out.Files[i].Data = make([]byte, size)
+		if _, err := io.ReadFull(attachments, out.Files[i].Data); err != nil {
+			return nil, err
+		}
+	}
+	return &out.Import, nil
+}
+
+// imported is the result of importTask. The content of the files is its output, so that a worker need not copy that.
+type imported struct {
+	rest.Import
+	Sizes []int // of the files
+}
+
+var importTask = worker.Define("import", convertImport)
+
+func convertImport(ctx context.Context, options *importer.Options, s worker.Streams) (*imported, error) {
+	r, err := importer.Read(ctx, s.File, s.File.Size(), *options)
+	if err != nil {
 		return nil, err
 	}
 	uploads, err := r.Load(maxImport)
@@ -71,17 +69,20 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 		return nil, err
 	}
 
-	out := rest.Import{
-		Format:   r.Format,
-		Document: r.Document.JSON(),
-		YAML:     string(r.Document.YAML()),
-		Courses:  r.Courses,
-		Notes:    []rest.ImportNote{},
-	}
-	c.Account().Spend(importWork * admission.Work(len(out.Document))) // the file may have been compressed
+	var out imported
 	for _, u := range uploads {
-		out.Files = append(out.Files, rest.ImportFile(u))
+		if _, err := s.Output.Write(u.Data); err != nil {
+			return nil, err
+		}
+		out.Files = append(out.Files, rest.ImportFile{Path: u.Path, ID: u.ID})
+		out.Sizes = append(out.Sizes, len(u.Data))
 	}
+
+	out.Format = r.Format
+	out.Document = r.Document.JSON()
+	out.YAML = string(r.Document.YAML())
+	out.Courses = r.Courses
+	out.Notes = []rest.ImportNote{}
 	for _, column := range r.Columns {
 		out.Columns = append(out.Columns, rest.ImportColumn(column))
 	}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/media/zipfs"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi/internal/pipeline"
@@ -42,7 +42,11 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 	case c.Principal.Role == access.RoleTeam:
 		err = c.Acquire(c.Pools.Photos)
 	case p.Page && p.Team == "":
-		in, err = c.cleanPage(in)
+		var page *worker.File
+		if page, err = c.cleanPage(in); err == nil {
+			defer page.Close()
+			in = page.Reader()
+		}
 	default:
 		err = c.Acquire(c.Pools.Files)
 	}
@@ -66,28 +70,41 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 	return &rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size, HEVC: hevc}, nil
 }
 
-const (
-	// maxPageUpload leaves room for the directory of a bundle whose files are not compressed.
-	maxPageUpload = zipfs.MaxBundleBytes + 4<<20
-	// cleanPageWork is for unpacking and copying a byte of a bundle.
-	cleanPageWork admission.Work = 10 * time.Nanosecond
-)
+// maxPageUpload leaves room for the directory of a bundle whose files are not compressed.
+const maxPageUpload = zipfs.MaxBundleBytes + 4<<20
 
-// cleanPage returns an uploaded bundle without metadata. It is cleaned in memory, and so counts as an import.
-func (c *call) cleanPage(in io.Reader) (io.Reader, error) {
+// cleanPage returns an uploaded bundle without metadata. The caller must close it.
+func (c *call) cleanPage(in io.Reader) (*worker.File, error) {
 	if err := c.session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	data, err := c.readImport(in, maxPageUpload)
+	tooLarge := pipeline.TooLarge(maxPageUpload)
+	original, err := c.receive(in, maxPageUpload, tooLarge)
 	if err != nil {
 		return nil, err
 	}
+	defer original.Close()
 
-	c.Account().Spend(cleanPageWork * admission.Work(max(len(data), zipfs.UnpackedSize(data))))
-	if data, err = zipfs.CleanBundle(data); err != nil {
+	ctx := c.whileAllowed(c.R.Context())
+	cleaned, err := c.game.Workers.NewFile(ctx, maxPageUpload, tooLarge)
+	if err != nil {
+		return nil, err
+	}
+	files := worker.Options{File: original, Output: cleaned}
+	if _, err := cleanPageTask.Run(ctx, c.game.Workers, nil, files); err != nil {
+		cleaned.Close()
+		return nil, err
+	}
+	return cleaned, nil
+}
+
+var cleanPageTask = worker.Define("clean-page", cleanBundle)
+
+func cleanBundle(_ context.Context, _ *rest.None, s worker.Streams) (*rest.None, error) {
+	if err := zipfs.CleanBundle(s.Output, s.File); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "the page %v", err)
 	}
-	return bytes.NewReader(data), nil
+	return nil, nil
 }
 
 // unloadingReader is the body of an upload, whose session does not keep its hunt while the client sends it.

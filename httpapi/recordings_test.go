@@ -13,8 +13,10 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -171,7 +173,7 @@ func TestUnpackingIsCharged(t *testing.T) {
 	z := zip.NewWriter(&zipped)
 	for _, name := range []string{"index.html", "doc.kml"} {
 		w, _ := z.Create(name)
-		w.Write([]byte("<kml>" + strings.Repeat(" ", 5<<20) + "</kml>"))
+		w.Write([]byte("<kml>" + strings.Repeat(" ", 10<<20) + "</kml>"))
 	}
 	z.Close()
 
@@ -180,9 +182,12 @@ func TestUnpackingIsCharged(t *testing.T) {
 		{"POST", "/v1/hunts/g/media?page=true", zipped.String()},
 		{"POST", "/v1/imports", zipped.String()},
 	} {
-		s := newServer(t, func(c *httpapi.Config) { c.Limits.Staff = 5 })
+		c := apitest.NewWith(hunt.Config{WorkerProcesses: true})
+		api := httpapi.New(httpapi.Config{Cluster: c})
+		s := &server{api, c}
 		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
 		s.must(t, nil, "POST", "/v1/hunts/g/media", s.team(t, "g", "red"), photo.String())
+		api.SetLimits(pipeline.Limits{Staff: 1})
 
 		if a := s.do(t, tt.method, tt.path, apitest.Organizer, tt.body); a.status == 429 {
 			t.Fatalf("%s: the limit was reached too early", tt.path)

@@ -27,7 +27,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 		return problem.Invalid("format", "must be csv, clues or iof")
 	}
 
-	if err := c.Acquire(c.Pools.Archives); err != nil {
+	if err := c.BeginTransfer(); err != nil {
 		return err
 	}
 	c.Extend(archiveTimeout)

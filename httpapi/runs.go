@@ -41,11 +41,11 @@ func createCopy(c *call, _ rest.HuntPath, in rest.NewCopy) (*rest.Hunt, error) {
 // createFromHunt responds to a request for a run or a copy. create binds the session to the new hunt.
 func (c *call) createFromHunt(create func(context.Context) (created bool, _ error)) (*rest.Hunt, error) {
 	// Copying the files costs as much as importing them.
-	if err := c.Acquire(c.Pools.Archives); err != nil {
+	if err := c.BeginTransfer(); err != nil {
 		return nil, err
 	}
 	c.Extend(archiveTimeout + pipeline.TransferIdle)
-	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
+	ctx, cancel := context.WithTimeout(c.whileAllowed(c.R.Context()), archiveTimeout)
 	defer cancel()
 	created, err := create(ctx)
 	if err != nil {

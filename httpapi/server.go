@@ -53,7 +53,7 @@ type Config struct {
 	// Memory is the memory that the node may use, in bytes. The pools are sized from it. Default: 2 GiB.
 	Memory int64
 	// MaxRequests bounds the requests in progress, including event streams. It must be below the
-	// connection limit; see pipeline.Conns. Like the next three, it is the size of an admission.Pool.
+	// connection limit; see pipeline.Conns. Like the next two, it is the size of an admission.Pool.
 	// The default is MaxEventStreams plus the requests that the admission scheduler can run and queue.
 	MaxRequests int
 	// MaxStreams bounds the batches that are running. Another one waits for up to DefaultTimeout and
@@ -61,9 +61,6 @@ type Config struct {
 	MaxStreams int
 	// MaxEventStreams bounds the open event streams. It must be below MaxRequests. Default 12,288.
 	MaxEventStreams int
-	// MaxUploads bounds the hunt documents being uploaded, each of which may take rest.MaxHuntBody
-	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
-	MaxUploads int
 	// Window is how many lines of a batch may be awaiting their results. Default 1,024.
 	Window int
 	// Limits are the rate limits. Default: unlimited.
@@ -110,7 +107,6 @@ func (c Config) WithDefaults() Config {
 	c.MaxStreams = cmp.Or(c.MaxStreams, batchMemory/pipeline.BatchBytes)
 	c.MaxEventStreams = cmp.Or(c.MaxEventStreams, 12_288)
 	c.MaxRequests = cmp.Or(c.MaxRequests, c.MaxEventStreams+admission.MaxLimit+admission.MaxQueued)
-	c.MaxUploads = cmp.Or(c.MaxUploads, 8)
 	c.Window = cmp.Or(c.Window, 1024)
 
 	if c.Stopping == nil {
@@ -130,8 +126,8 @@ func (c Config) Validate() error {
 	switch {
 	case c.Cluster == nil:
 		return errors.New("httpapi: a Cluster is required")
-	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxEventStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
-		return errors.New("httpapi: MaxRequests, MaxStreams, MaxEventStreams, MaxUploads and Window must be positive")
+	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxEventStreams < 1 || c.Window < 1:
+		return errors.New("httpapi: MaxRequests, MaxStreams, MaxEventStreams and Window must be positive")
 	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > pipeline.MaxRate:
 		return fmt.Errorf("httpapi: a limit is at most %d requests a second", pipeline.MaxRate)
 	}
@@ -202,7 +198,6 @@ func New(cfg Config) *Handler {
 		MaxRequests:     cfg.MaxRequests,
 		MaxStreams:      cfg.MaxStreams,
 		MaxEventStreams: cfg.MaxEventStreams,
-		MaxUploads:      cfg.MaxUploads,
 		Window:          cfg.Window,
 		Rejected:        cfg.Rejected,
 		HijackedClosed:  cfg.HijackedClosed,

@@ -1,15 +1,19 @@
 package httpapi
 
 import (
-	"bytes"
+	"context"
+	"io"
 	"slices"
 	"time"
 	_ "time/tzdata" // a container may have no time zone database
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/show"
+	"cairn/cluster/worker"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
@@ -23,26 +27,20 @@ var sheetRoutes = []route{
 // maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.
 const maxCards = 300
 
-// sheetByteWork is the work for a byte of a page, most of which is QR codes.
-const sheetByteWork admission.Work = 300 * time.Nanosecond
+// MaxSheets bounds the station sheets of one response. That is one for each clue and each station of the largest hunt.
+const MaxSheets = 2 * rules.MaxClues
 
 func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
-	set, err := c.api.newSheets(c, nil, time.UTC, p.Lang)
-	if err != nil {
-		return err
-	}
-	if !c.session.Hunt().Document.HasVisitors() || p.Clue != "" { // a trail has no cards to print it with
-		set.Poster = nil
-	}
-	if clue := string(p.Clue); clue != "" {
-		set.Stations = slices.DeleteFunc(set.Stations, func(s sheets.Station) bool { return !s.Matches(clue) })
-	}
-	return writeSheets(c, set)
+	return c.print(&printout{
+		Language: p.Lang,
+		Stations: true,
+		Clue:     string(p.Clue),
+		Poster:   c.session.Hunt().Document.HasVisitors() && p.Clue == "", // a trail has no cards to print it with
+	})
 }
 
 func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
-	zone, err := time.LoadLocation(p.TimeZone)
-	if err != nil {
+	if _, err := time.LoadLocation(p.TimeZone); err != nil {
 		return problem.Invalid("time_zone", "must be an IANA time zone, such as Europe/Zurich")
 	}
 	teams, next, err := cardTeams(c, p)
@@ -50,21 +48,18 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 		return err
 	}
 
-	set, err := c.api.newSheets(c, teams, zone, p.Lang)
-	if err != nil {
-		return err
+	page := &printout{
+		Language: p.Lang,
+		Teams:    teams,
+		TimeZone: p.TimeZone,
+		Poster:   p.Team == "" && p.Search == "" && p.PageToken == "",
 	}
-	set.Stations = nil
-	if p.Team != "" || p.Search != "" || p.PageToken != "" {
-		set.Poster = nil
-	}
-
 	if next != "" {
 		query := c.R.URL.Query()
 		query.Set("page_token", next)
-		set.Next = "?" + query.Encode()
+		page.Next = "?" + query.Encode()
 	}
-	return writeSheets(c, set)
+	return c.print(page)
 }
 
 // cardTeams returns the teams that a request for cards selects, and the token of the next page.
@@ -95,30 +90,80 @@ func cardTeams(c *call, p rest.PrintCardsParams) (teams []rest.Team, next string
 	return show.List(page, c.profile), next, err
 }
 
-func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location, language string) (*sheets.Set, error) {
-	// A page is built in one piece, from a copy of the document and with the brand's pictures.
-	if err := c.Acquire(c.Pools.Archives); err != nil {
-		return nil, err
-	}
-	c.Account().Spend(c.session.Hunt().Work())
-	h := a.restHunt(c.game.Hunts.Get(c.session))
-	return sheets.New(&h, teams, a.site.BaseURL(c.R)+"/h/"+string(h.ID), zone, language)
+// printout describes a page of sheets.
+type printout struct {
+	Language string
+	Poster   bool // if teams register themselves
+	Stations bool
+	Clue     string // selects the sheets of one clue or station, unless it is empty
+	Teams    []rest.Team
+	TimeZone string // empty for UTC
+	Next     string // see sheets.Set
+
+	// call.print sets the rest.
+	Hunt     rest.Hunt
+	App      string // the URL of the player app
+	Pictures sheets.Pictures
 }
 
-func writeSheets(c *call, set *sheets.Set) error {
-	if err := set.LoadPictures(c.copyFile); err != nil {
+var printTask = worker.Define("print", renderPrintout)
+
+func renderPrintout(_ context.Context, p *printout, s worker.Streams) (*rest.None, error) {
+	zone, err := time.LoadLocation(p.TimeZone)
+	if err != nil {
+		return nil, err
+	}
+	set, err := sheets.New(&p.Hunt, p.Teams, p.App, zone, p.Language)
+	if err != nil {
+		return nil, err
+	}
+	set.Pictures = p.Pictures
+	set.Next = p.Next
+
+	if !p.Poster {
+		set.Poster = nil
+	}
+	set.Stations = slices.DeleteFunc(set.Stations, func(sheet sheets.Station) bool {
+		return !p.Stations || p.Clue != "" && !sheet.Matches(p.Clue)
+	})
+	if len(set.Stations) > MaxSheets {
+		return nil, fsm.Errorf(fsm.TooLarge,
+			"at most %d sheets can be printed at once; print one clue at a time, or use cairn hunt print", MaxSheets)
+	}
+	return nil, set.Write(s.Output)
+}
+
+// print responds with a page of sheets of the session's hunt.
+func (c *call) print(p *printout) (err error) {
+	if err := c.BeginTransfer(); err != nil {
 		return err
 	}
-	var page bytes.Buffer
-	if err := set.Write(&page); err != nil {
+	ctx := c.whileAllowed(c.R.Context()) // a browser cannot ask for a longer timeout, which many sheets need
+	c.Extend(worker.DefaultTimeout + pipeline.TransferIdle)
+
+	p.Hunt = c.api.restHunt(c.game.Hunts.Get(c.session))
+	p.App = c.api.site.BaseURL(c.R) + "/h/" + string(p.Hunt.ID)
+	hasPoster := p.Poster && p.Hunt.Registration != "closed"
+	if p.Pictures, err = sheets.LoadPictures(p.Hunt.Brand, hasPoster, c.copyFile); err != nil {
 		return err
 	}
-	c.Account().Spend(sheetByteWork * admission.Work(page.Len()))
+	if err := admission.Hold(ctx, len(p.Pictures.Logo)+len(p.Pictures.Cover)); err != nil {
+		return err
+	}
+
+	page := worker.NewBuffer(ctx, worker.MaxResult)
+	if _, err := printTask.Run(ctx, c.game.Workers, p, worker.Options{Output: page}); err != nil {
+		return err
+	}
+	c.unload()
+	if err := c.ReserveResponse(page.Size()); err != nil {
+		return err
+	}
 
 	h := c.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", sheets.Policy+"; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
-	_, err := page.WriteTo(c.W)
+	_, err = io.Copy(c.W, page)
 	return err
 }

@@ -1,11 +1,11 @@
 package httpapi
 
 import (
-	"context"
 	"io"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -15,26 +15,28 @@ var textRoutes = []route{
 }
 
 func exportTexts(c *call, p rest.HuntPath, _ rest.None) error {
-	if err := c.Acquire(c.Pools.Archives); err != nil {
-		return err
-	}
-	texts, err := c.game.Hunts.ExportTexts(c.Ctx, c.session)
+	texts, err := c.game.Hunts.ExportTexts(c.whileAllowed(c.Ctx), c.session)
 	if err != nil {
 		return err
 	}
+	c.unload()
+	if err := c.ReserveResponse(cap(texts)); err != nil {
+		return err
+	}
+
 	file := attachment{call: c, media: csvMedia, name: string(p.Hunt) + "-texts.csv"}
 	_, err = file.Write(texts)
 	return err
 }
 
 func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, error) {
-	file, err := c.readImport(in, rest.MaxHuntBody)
+	file, err := c.receive(in, rest.MaxHuntBody, pipeline.TooLarge(rest.MaxHuntBody))
 	if err != nil {
 		return nil, err
 	}
+	defer file.Close()
 
-	// The request's timeout starts again, because the upload may have taken all of it.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), c.Timeout)
+	ctx, cancel := c.afterUpload(c.Timeout)
 	defer cancel()
 	result, version, err := c.game.Hunts.ImportTexts(ctx, c.session, file)
 	if err != nil {

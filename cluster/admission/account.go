@@ -12,7 +12,7 @@ import (
 
 // Work is an estimate of CPU time on one core of a small server. It is computed from sizes, such as the bytes
 // encoded or the records visited, and never read from a clock: on a busy machine a clock would charge a client
-// for the load of the others.
+// for the load of the others. A worker process is the exception, because the system counts its CPU time separately.
 type Work = time.Duration
 
 // RequestWork is the work of an ordinary request, and the unit of every rate limit.
@@ -30,11 +30,14 @@ const includedWork = RequestWork / 3
 type Account struct {
 	// Memory holds what is being built or sent. Its pool is nil until the caller is known.
 	Memory Reservation
+	// Buffers holds the inputs and results of conversions; see Hold.
+	Buffers Reservation
 
 	mu      sync.Mutex
 	quota   *Quota // nil if the caller has no rate limit
 	credit  time.Duration
 	spent   Work
+	held    int     // bytes; see Hold
 	yielder Yielder // nil if Yield does not wait
 }
 
@@ -96,12 +99,17 @@ func SpendEvenIfShared(ctx context.Context, work Work) {
 func Pay(ctx context.Context, work Work) error {
 	if work > RequestWork {
 		if debt := Debt(ctx); debt > 0 {
-			const msg = "rate limit exceeded: large requests count as several; retry later"
-			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: debt}
+			return ErrDebt(debt)
 		}
 	}
 	Spend(ctx, work)
 	return nil
+}
+
+// ErrDebt returns the RateLimited error for a caller with that result of Debt.
+func ErrDebt(debt time.Duration) error {
+	const msg = "rate limit exceeded: large requests count as several; retry later"
+	return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: debt}
 }
 
 // UnlimitedCredit is the credit of an operator, who must be able to act whatever has been spent.
@@ -123,6 +131,36 @@ func Displacer(ctx context.Context) func() {
 		}
 	}
 	return func() {}
+}
+
+// HolderOf returns the holder of the leases of the request of ctx. It is zero without a request.
+func HolderOf(ctx context.Context) Holder {
+	a := accountOf(ctx)
+	if a == nil {
+		return Holder{}
+	}
+	a.Memory.mu.Lock()
+	defer a.Memory.mu.Unlock()
+	return a.Memory.claim.Holder
+}
+
+// Hold adds to the memory that the request of ctx holds for conversions, such as the part of a draft that has arrived,
+// or a worker's result. Unlike with Reserve, the amounts add up. They are released when the response begins. The error
+// is Overloaded.
+func Hold(ctx context.Context, bytes int) error {
+	a := accountOf(ctx)
+	if a == nil {
+		return nil
+	}
+
+	a.mu.Lock()
+	a.held += bytes
+	held := a.held
+	a.mu.Unlock()
+	if held < SmallBytes {
+		return nil
+	}
+	return a.Buffers.Set(held)
 }
 
 // Reserve must be called before something large is built for the caller. The reservation replaces the

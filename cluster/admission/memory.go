@@ -16,7 +16,8 @@ const (
 )
 
 // The sizes of a node's pools and caches, in bytes, on a node of BaseMemory. Memory.Scale gives the size on any other
-// node. Each is a ceiling, and nothing is set aside for a pool or a cache that is not in use.
+// node. Each is a ceiling, and nothing is set aside for a pool or a cache that is not in use. Conversions take
+// another quarter of the memory; see worker.SizesFor.
 const (
 	// Pools. A full pool displaces its largest holder, or makes a claim wait; see Pool.
 

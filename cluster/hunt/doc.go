@@ -43,6 +43,7 @@
 //     partition's leader, in the [engine.Hooks] of this package.
 //   - What players need from all partitions, such as the leaderboard, is merged on one node for each hunt: the
 //     hunt's aggregator.
+//   - Files and large drafts that users supply are converted in a process of their own (package worker).
 //   - Everything else runs on the node that received the request: authorization, validation, matching and
 //     visibility. The leader matches an answer only if that node has not used the leader's version of the hunt.
 //

@@ -21,6 +21,7 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/hunt/webhook"
+	"cairn/cluster/worker"
 )
 
 // Config configures a Service. The zero value is valid.
@@ -35,6 +36,8 @@ type Config struct {
 	WebhookNetworks []netip.Prefix
 	// Memory is the bytes that the node may use, from which the sizes of its caches follow. Zero means unknown.
 	Memory int64
+	// WorkerProcesses is worker.Config.Processes. Only tests leave it unset.
+	WorkerProcesses bool
 	// SpreadHunts spreads the hunts that this node creates from their first team; see fsm.Layout. It lets
 	// tests cross partitions with few teams.
 	SpreadHunts bool
@@ -42,6 +45,7 @@ type Config struct {
 
 // Service holds the game's services on one node. Each depends only on those above it. It is safe for concurrent use.
 type Service struct {
+	Workers    *worker.Pool
 	Catalog    *catalog.Catalog // authorizes nothing, so adapters use Hunts
 	Access     *access.Authorizer
 	Standings  *standings.Service
@@ -78,7 +82,13 @@ func New(e engine.Engine, conf Config) *Service {
 	}
 
 	s := &Service{meta: e.Metadata(), log: conf.Logger}
-	s.Catalog = catalog.New(e, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
+	s.Workers = worker.NewPool(worker.Config{
+		Processes: conf.WorkerProcesses,
+		Memory:    conf.Memory,
+		Logger:    conf.Logger,
+		Rejected:  conf.Rejected,
+	})
+	s.Catalog = catalog.New(e, s.Workers, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
 
 	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)

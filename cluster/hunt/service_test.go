@@ -76,7 +76,7 @@ func TestOperationsCheckRoles(t *testing.T) {
 		"Resume":       errOf(s.Prizes.Resume(ctx, session, "p", 0)),
 		"Erase":        s.Privacy.Erase(ctx, session, nil),
 		"ResetHunt":    s.Privacy.Reset(ctx, session, "k", nil),
-		"ImportHunt":   errOf(s.Archives.CreateHunt(ctx, session, nil, "")),
+		"ImportHunt":   errOf(s.Archives.CreateHunt(ctx, session, nil)),
 		"Stats":        errOf(s.Standings.Stats(ctx, session, engine.Default)),
 		"PutHunt":      errOf(s.Hunts.Put(ctx, session, 1, []byte(testHunt))),
 		"SetHuntState": errOf(s.Hunts.SetState(ctx, session, "closed", "")),

@@ -35,7 +35,7 @@ USER 65532:65532
 # The node restricts the permissions of its data directory, so it must own it. The root of a
 # mounted volume often belongs to another user.
 ENV PATH=/usr/local/bin CAIRN_DATA=/var/lib/cairn/data
-# Nothing else is written, so the root file system can be read-only. /tmp holds imported archives.
+# Nothing else is written, so the root file system can be read-only. /tmp holds imported files.
 VOLUME ["/var/lib/cairn", "/tmp"]
 EXPOSE 7400 8080
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["cairn", "ready", "--addr", "http://127.0.0.1:8080"]

@@ -25,6 +25,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/worker"
 	"cairn/httpapi/cli/demo"
 	"cairn/httpapi/cli/internal/api"
 	"cairn/httpapi/cli/internal/command"
@@ -85,6 +86,9 @@ func New(cfg Config) *CLI {
 // Run executes one command line (without the program's name) and returns the
 // exit code. It prints the error, if any, on stderr.
 func (c *CLI) Run(ctx context.Context, args []string) int {
+	if len(args) > 0 && args[0] == worker.Flag {
+		return worker.Main(args[1:])
+	}
 	if c.wantsDesktop(args) {
 		return c.runDesktop(ctx, args)
 	}

@@ -19,6 +19,7 @@ var (
 			"join codes. Teams are read one after another, so pause or close the hunt to get the results of one " +
 			"instant.",
 		Media: "application/zip", Fresh: true,
+		Errors: []fsm.Kind{fsm.TooLarge},
 	})
 	ImportArchive = declare[ImportArchiveParams, *io.SectionReader, ArchiveImport](Operation{
 		ID: "importArchive", Method: "POST", Path: "/v1/archives", Access: permission.Create,

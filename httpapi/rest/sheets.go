@@ -12,6 +12,7 @@ var (
 		Summary: "Get a page to print, with a checklist and a sheet for each station code",
 		Doc:     sheetsDoc,
 		Media:   "text/html", Fresh: true,
+		Errors: []fsm.Kind{fsm.TooLarge},
 	})
 	PrintCards = declare[PrintCardsParams, None, Raw](Operation{
 		ID: "printCards", Method: "GET", Path: huntPath + "/sheets/cards", Access: permission.Organize,
@@ -20,6 +21,7 @@ var (
 			" It has at most 300 cards, and a link to the next ones. If teams register themselves, the first page " +
 			"without a filter also has a poster.",
 		Media: "text/html", Fresh: true,
+		Errors: []fsm.Kind{fsm.TooLarge},
 	})
 )
 

@@ -14,7 +14,7 @@ var (
 		Summary: "Get a hunt's texts and text answers as CSV, with a column for each language",
 		Doc: "If translations are outdated or answers lack a language, a last column `status` marks them. " +
 			"A hunt without `languages` is a conflict.",
-		Errors: []fsm.Kind{fsm.Conflict},
+		Errors: []fsm.Kind{fsm.TooLarge, fsm.Conflict},
 		Media:  "text/csv", Fresh: true,
 	})
 	ImportTexts = declare[HuntPath, *io.SectionReader, ImportedTexts](Operation{

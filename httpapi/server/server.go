@@ -127,6 +127,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 			PhotoQuota:      int64(conf.PhotoQuota) << 30,
 			WebhookNetworks: conf.WebhookNetworks,
 			Memory:          availableMemory(),
+			WorkerProcesses: true,
 			SpreadHunts:     conf.SpreadHunts,
 		})
 		return service.Hooks()

@@ -260,23 +260,36 @@ func (c *serialClient) decide(huntID fsm.HuntID, item string, d game.Decide) {
 }
 
 // copyHunt exports a hunt with its results, and imports it under another id.
-func (c *serialClient) copyHunt(from, to fsm.HuntID) *archive.Archive {
+func (c *serialClient) copyHunt(from, to fsm.HuntID) archive.Contents {
 	var zip bytes.Buffer
 	c.must("export", asOrganizer(from, ""), func(ctx context.Context, s *gameSession) error {
 		zip.Reset()
 		return s.game.Archives.Export(ctx, s.Session, &zip, true)
 	})
-	a, err := archive.Open(context.Background(), bytes.NewReader(zip.Bytes()), int64(zip.Len()))
-	if err != nil {
-		c.fatalf("the archive of %s: %v", from, err)
-	}
+
+	var contents archive.Contents
 	creator := asOrganizer("", "")
 	creator.Level = permission.Create
 	c.must("import "+string(to), creator, func(ctx context.Context, s *gameSession) error {
-		if _, err := s.game.Archives.CreateHunt(ctx, s.Session, a, to); err != nil {
+		file, err := s.game.Workers.NewFile(ctx, archive.MaxSize, nil)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		if _, err := file.Write(zip.Bytes()); err != nil {
+			return err
+		}
+		a, err := s.game.Archives.Open(ctx, s.Session, file, archive.Parts{Hunt: true, ID: to, Results: true})
+		if err != nil {
+			return err
+		}
+		defer a.Close()
+		contents = a.Contents
+
+		if _, err := s.game.Archives.CreateHunt(ctx, s.Session, a); err != nil {
 			return err
 		}
 		return onlyErr(s.game.Archives.ImportResults(ctx, s.Session, a))
 	})
-	return a
+	return contents
 }

@@ -7,14 +7,15 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/teams"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -66,14 +67,15 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 
-	origin := Origin{ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level()}
-	// The loaded document is shared with other requests, so the codes are removed from a copy.
-	doc, err := document.ParseStored(session.Hunt().JSON)
+	hunt, err := huntFileTask.Run(ctx, s.workers, &session.Hunt().JSON, worker.Options{})
 	if err != nil {
 		return err
 	}
-	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
-	w, err := NewWriter(out, origin, doc, schedule)
+	if err := reserveExport(ctx, session, len(hunt.Text)+fileBytes*len(files)); err != nil {
+		return err
+	}
+	origin := Origin{ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level()}
+	w, err := newWriter(out, origin, hunt, schedule)
 	if err != nil {
 		return err
 	}
@@ -86,12 +88,27 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		files = append(files, photos...)
 	}
 
+	if err := reserveExport(ctx, session, fileBytes*len(files)); err != nil {
+		return err
+	}
 	for _, b := range files {
 		if err := s.exportFile(ctx, session, w, b); err != nil {
 			return err
 		}
 	}
 	return w.Close()
+}
+
+// The memory of an export, which it holds for as long as its client takes to read.
+const (
+	writerBytes = 2 << 20   // the compressor and the buffers
+	fileBytes   = 512       // an entry of the archive's directory
+	pageBytes   = 512 << 10 // a page of a team's events, decoded
+)
+
+// reserveExport reserves what every export holds, and further bytes. The error is Overloaded.
+func reserveExport(ctx context.Context, session *access.Session, bytes int) error {
+	return admission.Reserve(ctx, session.Hunt().Memory()+writerBytes+bytes)
 }
 
 // auditExport records an export of personal data, before any of it is sent.
@@ -139,7 +156,7 @@ func (s *Service) exportFile(ctx context.Context, session *access.Session, w *Wr
 	return w.File(b, content)
 }
 
-// exportPageSize is the number of teams whose first pages an export holds in memory.
+// exportPageSize is the number of teams or photos that an export lists at a time.
 const exportPageSize = 256
 
 // exportTeams writes the events of all teams, in the order of their ids, and returns their photos.
@@ -155,31 +172,47 @@ func (s *Service) exportTeams(
 			return photos, err
 		}
 
-		// Most teams fit in one page, so the first pages are read concurrently. The archive is written in order.
-		pages := make([]*game.Export, len(list))
-		var reads engine.Group
-		reads.SetLimit(teamWorkers)
-		for i := range list {
-			reads.Go(func() (err error) {
-				pages[i], err = s.readExport(ctx, session, list[i].ID, 0)
-				return call.IgnoreNotFound(err)
-			})
-		}
-		if err := reads.Wait(); err != nil {
-			return nil, err
-		}
-
-		for i, first := range pages {
-			after = list[i].ID
-			if first == nil { // the team was deleted after it was listed
-				continue
-			}
-			if err := s.exportTeam(ctx, session, w, after, first); err != nil {
+		after = list[len(list)-1].ID
+		for group := range slices.Chunk(list, teamWorkers) {
+			if err := reserveExport(ctx, session, pageBytes*len(group)+fileBytes*len(photos)); err != nil {
 				return nil, err
 			}
-			photos = append(photos, first.Files...)
+			more, err := s.exportGroup(ctx, session, w, group)
+			if err != nil {
+				return nil, err
+			}
+			photos = append(photos, more...)
 		}
 	}
+}
+
+// exportGroup writes the events of up to teamWorkers teams, and returns their photos.
+func (s *Service) exportGroup(
+	ctx context.Context, session *access.Session, w *Writer, group []view.Team,
+) (photos []partition.Blob, _ error) {
+	// Most teams fit in one page, so the first pages are read concurrently. The archive is written in order.
+	pages := make([]*game.Export, len(group))
+	var reads engine.Group
+	for i := range group {
+		reads.Go(func() (err error) {
+			pages[i], err = s.readExport(ctx, session, group[i].ID, 0)
+			return call.IgnoreNotFound(err)
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return nil, err
+	}
+
+	for i, first := range pages {
+		if first == nil { // the team was deleted after it was listed
+			continue
+		}
+		if err := s.exportTeam(ctx, session, w, group[i].ID, first); err != nil {
+			return nil, err
+		}
+		photos = append(photos, first.Files...)
+	}
+	return photos, nil
 }
 
 // exportTeam writes the records that a team had when its first page was read.

@@ -1,12 +1,10 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
-	"io/fs"
 	"slices"
 	"sync/atomic"
 
@@ -16,7 +14,6 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -32,22 +29,15 @@ type Restored struct {
 	Replayed              int // events that the hunt had already
 }
 
-// CreateHunt creates the hunt of an archive, under id unless that is empty, and uploads its files.
+// CreateHunt creates the hunt of an archive that was opened with Parts.Hunt, and uploads its files.
 // Repeating it returns created false. It needs permission.Create, and binds the session to the hunt.
-func (s *Service) CreateHunt(
-	ctx context.Context, session *access.Session, a *Archive, id fsm.HuntID,
-) (created bool, _ error) {
+func (s *Service) CreateHunt(ctx context.Context, session *access.Session, a *Archive) (created bool, _ error) {
 	if err := session.Require(permission.Create); err != nil {
 		return false, err
 	}
 
-	a.Document.ID = cmp.Or(id, a.Document.ID)
-	if err := s.cleanShown(ctx, a, session.Who().Owner); err != nil {
-		return false, err
-	}
-
 	if err := retry(ctx, func(ctx context.Context) error {
-		stored, isNew, err := s.hunts.Create(ctx, session, a.Document.JSON())
+		stored, isNew, err := s.hunts.Create(ctx, session, a.Document)
 		if err != nil {
 			return err
 		}
@@ -62,7 +52,8 @@ func (s *Service) CreateHunt(
 }
 
 // ImportResults adds the teams of an archive to the hunt, with their events and photos. Repeating it
-// adds what is missing. It is a Conflict if a team exists with other events. It needs permission.Organize.
+// adds what is missing. It is a Conflict if a team exists with other events. It needs permission.Organize, and an
+// archive that was opened with Parts.Results.
 func (s *Service) ImportResults(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
@@ -165,7 +156,7 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 	workers, ctx := engine.NewGroup(ctx)
 	workers.SetLimit(teamWorkers)
 
-	err := a.Events(func(b *Batch) error {
+	err := a.readBatches(func(b *Batch) error {
 		if downgrade != nil {
 			b.Downgrade(downgrade)
 		}
@@ -246,10 +237,7 @@ func (s *Service) upload(ctx context.Context, session *access.Session, a *Archiv
 		return err
 	}
 
-	content, err := a.Open(f.Path)
-	if err != nil {
-		return err
-	}
+	content := entry{f.Extent.Open(a.file.Reader()), f.Path}
 	defer content.Close()
 
 	b, err := s.media.Upload(ctx, session, media.Upload{
@@ -264,63 +252,4 @@ func (s *Service) upload(ctx context.Context, session *access.Session, a *Archiv
 		return fsm.Errorf(fsm.Invalid, "the file has been changed: its id is now %s", hex.EncodeToString(b.Hash[:]))
 	}
 	return err
-}
-
-// cleanShown makes an archive's document and files refer to its pictures and played recordings
-// without their metadata. An original remains only if it is also a download.
-//
-// A small archive can unpack to gigabytes, and the hunt, whose quota would stop that, does not exist yet. The files
-// are therefore compared with the quota of its owner, which may be empty, before they are read.
-func (s *Service) cleanShown(ctx context.Context, a *Archive, owner string) error {
-	files := map[string]File{}
-	for _, f := range a.Media {
-		files[f.ID] = f
-	}
-
-	var unpacked int64
-	cleaned := map[string]string{} // by the original's id
-	err := a.Document.ReplaceShown(ctx, func(id string, _ document.Use) (string, error) {
-		f, found := files[id]
-		if !found || ctx.Err() != nil {
-			return id, ctx.Err()
-		}
-		if cleaned[id] != "" {
-			return cleaned[id], nil
-		}
-
-		info, err := fs.Stat(a.files, f.Path)
-		if err != nil {
-			return "", invalid("cannot read %s: %v", f.Path, err)
-		}
-		unpacked += info.Size()
-		if err := s.media.CheckNewHuntFiles(owner, unpacked); err != nil {
-			return "", err
-		}
-
-		newID, err := s.cleanedID(a, f)
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", f.Path, err)
-		}
-		cleaned[id] = newID
-		if newID != id {
-			a.Media = append(a.Media, File{ID: newID, Path: f.Path, Clean: true})
-		}
-		return newID, nil
-	})
-
-	// Drop the originals that the document no longer refers to.
-	for ref := range a.Document.Media() {
-		delete(cleaned, ref.ID)
-	}
-	a.Media = slices.DeleteFunc(a.Media, func(f File) bool { return cleaned[f.ID] != "" })
-	return err
-}
-
-func (s *Service) cleanedID(a *Archive, f File) (string, error) {
-	content, err := a.Open(f.Path)
-	if err != nil {
-		return "", err
-	}
-	defer content.Close()
-	return s.media.CleanedID(f.ID, content)
 }

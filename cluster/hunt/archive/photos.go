@@ -37,6 +37,9 @@ func (s *Service) ExportPhotos(
 	names := fileNames{}
 	q.Limit = exportPageSize
 	for {
+		if err := reserveExport(ctx, session, fileBytes*(len(names)+q.Limit)); err != nil {
+			return err
+		}
 		var items []view.Item
 		if err := retry(ctx, func(ctx context.Context) (err error) {
 			items, err = organize.ReadGallery(ctx, s.engine, session.Scope(), q)

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"archive/zip"
 	"bufio"
 	"bytes"
 	"cmp"
@@ -8,65 +9,100 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media/zipfs"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 )
 
-// Archive is an archive that is open for reading.
-type Archive struct {
-	Document *document.Document
-	Schedule *Schedule // nil if the archive has no results
-	Media    []File    // of the hunt
-	Photos   []File    // of the teams
-
-	files   fs.FS
+// reader parses an archive. It runs in a worker; see Service.Open.
+type reader struct {
+	Contents
+	doc     *document.Document
+	files   map[string]*zip.File            // by path
 	removed map[fsm.ClueID]game.ExcerptClue // the clues that have events, but are no longer in the document
-}
-
-// File is a media file in an archive.
-type File struct {
-	Team fsm.TeamID // empty for a file of the hunt
-	ID   string     // what its name claims to be the SHA-256 of its content
-	Path string
-	// Clean is set by an import for a picture or a recording that loses its metadata. ID is then that of the result.
-	Clean bool
 }
 
 func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
 
-// Open reads an archive's manifest, hunt file and directory. ctx bounds only the call.
-func Open(ctx context.Context, r io.ReaderAt, size int64) (*Archive, error) {
-	files, err := zipfs.Open(r, size, limits)
-	if err != nil {
+// readRequest is the input of readTask.
+type readRequest struct {
+	Parts
+	FileLimit int64      // bytes of the hunt's files
+	TooLarge  *fsm.Error // the error beyond that
+}
+
+// readTask checks an archive. Its output is the teams' events, as Archive.readBatches expects them.
+var readTask = worker.Define("read-archive", read)
+
+func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, err error) {
+	a := &reader{files: map[string]*zip.File{}}
+	if err := a.readDirectory(s.File); err != nil {
 		return nil, err
 	}
-
-	a := &Archive{files: files}
 	if err := a.readManifest(); err != nil {
 		return nil, err
 	}
-	if a.Document, err = a.readDocument(ctx); err != nil {
+	if a.doc, err = a.readDocument(ctx); err != nil {
 		return nil, err
 	}
-	if err := fs.WalkDir(files, ".", a.addFile); err != nil {
-		return nil, invalid("cannot list the archive's files: %v", err)
+
+	if in.Hunt {
+		a.doc.ID = cmp.Or(in.ID, a.doc.ID)
+		if err := a.cleanShown(ctx, in.FileLimit, in.TooLarge); err != nil {
+			return nil, err
+		}
+		a.Document = a.doc.JSON()
+		a.References = slices.Collect(a.doc.Media())
 	}
-	return a, nil
+	if in.Results && a.Schedule != nil {
+		if err := a.readEvents(func(b *Batch) error { return writeBatch(s.Output, b) }); err != nil {
+			return nil, err
+		}
+	}
+	return new(a.Contents), nil // a copy, so that the directory is garbage while the result is encoded
 }
 
-func (a *Archive) readDocument(ctx context.Context) (*document.Document, error) {
+// readDirectory finds the archive's files.
+func (a *reader) readDirectory(file *io.SectionReader) error {
+	z, err := zipfs.Open(file, file.Size(), limits)
+	if err != nil {
+		return err
+	}
+
+	// The node reads the media files. If they could share their bytes, it would read those again for each.
+	left := uint64(file.Size())
+	for _, f := range z.File {
+		if f.CompressedSize64 > left {
+			return invalid("cannot read %s: %v", f.Name, zip.ErrFormat)
+		}
+		left -= f.CompressedSize64
+		if !f.Mode().IsDir() {
+			a.files[zipfs.Path(f)] = f
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(a.files)) {
+		if err := a.addFile(name); err != nil {
+			return invalid("cannot read %s: %v", name, err)
+		}
+	}
+	return nil
+}
+
+func (a *reader) readDocument(ctx context.Context) (*document.Document, error) {
 	name := yamlName
 	limit := int64(document.MaxRemoteYAML)
 	parse := document.ParseYAMLContext
-	if _, err := fs.Stat(a.files, jsonName); err == nil {
-		if _, err := fs.Stat(a.files, yamlName); err == nil {
+	if a.files[jsonName] != nil {
+		if a.files[yamlName] != nil {
 			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
 		}
 		name = jsonName
@@ -81,8 +117,8 @@ func (a *Archive) readDocument(ctx context.Context) (*document.Document, error) 
 	return parse(ctx, text)
 }
 
-func (a *Archive) readFile(name string, limit int64) ([]byte, error) {
-	f, err := a.Open(name)
+func (a *reader) readFile(name string, limit int64) ([]byte, error) {
+	f, err := a.open(name)
 	if err != nil {
 		return nil, err
 	}
@@ -94,14 +130,15 @@ func (a *Archive) readFile(name string, limit int64) ([]byte, error) {
 	return content, err
 }
 
-// Open opens a file by its path. A corrupt file fails with Invalid when it is read.
-func (a *Archive) Open(name string) (io.ReadCloser, error) {
-	f, err := a.files.Open(name)
-	if errors.Is(err, fs.ErrNotExist) {
+// open opens a file by its path. A corrupt file fails with Invalid when it is read.
+func (a *reader) open(name string) (io.ReadCloser, error) {
+	if a.files[name] == nil {
 		return nil, invalid(
 			"the archive has no %s, so it is not an export of a hunt; for another format, use the import", name,
 		)
-	} else if err != nil {
+	}
+	f, err := a.files[name].Open()
+	if err != nil {
 		return nil, invalid("cannot read %s: %v", name, err)
 	}
 	return entry{f, name}, nil
@@ -109,19 +146,19 @@ func (a *Archive) Open(name string) (io.ReadCloser, error) {
 
 // entry is an open file whose read errors are Invalid, because they mean that the archive is corrupt.
 type entry struct {
-	fs.File
+	io.ReadCloser
 	name string
 }
 
 func (e entry) Read(p []byte) (int, error) {
-	n, err := e.File.Read(p)
+	n, err := e.ReadCloser.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // io.Reader returns it unwrapped
 		err = invalid("cannot read %s: %v", e.name, err)
 	}
 	return n, err
 }
 
-func (a *Archive) readManifest() error {
+func (a *reader) readManifest() error {
 	text, err := a.readFile(manifestName, maxManifest)
 	if err != nil {
 		return err
@@ -169,18 +206,24 @@ func (a *Archive) readManifest() error {
 }
 
 // addFile ignores what is not named like a media file, such as the metadata that some programs add.
-func (a *Archive) addFile(name string, entry fs.DirEntry, err error) error {
-	if err != nil || entry.IsDir() {
+func (a *reader) addFile(name string) (err error) {
+	dir := path.Dir(name)
+	team, isPhoto := strings.CutPrefix(dir, photosDir+"/")
+	isPhoto = isPhoto && fsm.ValidID(team)
+	id, _, _ := strings.Cut(path.Base(name), ".")
+	if !document.IsMediaID(id) || dir != mediaDir && !isPhoto {
+		return nil
+	}
+
+	f := File{ID: id, Path: name}
+	if f.Extent, err = zipfs.ExtentOf(a.files[name]); err != nil {
 		return err
 	}
-	dir := path.Dir(name)
-	id, _, _ := strings.Cut(entry.Name(), ".")
-	switch team, isPhoto := strings.CutPrefix(dir, photosDir+"/"); {
-	case !document.IsMediaID(id):
-	case dir == mediaDir:
-		a.Media = append(a.Media, File{ID: id, Path: name})
-	case isPhoto && fsm.ValidID(team):
-		a.Photos = append(a.Photos, File{Team: fsm.TeamID(team), ID: id, Path: name})
+	if isPhoto {
+		f.Team = fsm.TeamID(team)
+		a.Photos = append(a.Photos, f)
+	} else {
+		a.Media = append(a.Media, f)
 	}
 	return nil
 }
@@ -198,10 +241,9 @@ type Batch struct {
 	size int
 }
 
-// Events passes the teams' events to handle, in the order of the file, until it returns an error.
-// handle may retain the batch.
-func (a *Archive) Events(handle func(*Batch) error) error {
-	f, err := a.Open(eventsName)
+// readEvents passes the teams' events to handle, in the order of the file, until it returns an error.
+func (a *reader) readEvents(handle func(*Batch) error) error {
+	f, err := a.open(eventsName)
 	if err != nil {
 		return err
 	}

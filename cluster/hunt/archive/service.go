@@ -5,6 +5,7 @@ import (
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/media"
+	"cairn/cluster/worker"
 )
 
 // Service exports hunts and imports them again. Its operations take as long as their data requires: ctx
@@ -16,11 +17,19 @@ type Service struct {
 	catalog *catalog.Catalog
 	hunts   *hunts.Service
 	media   *media.Service
+	workers *worker.Pool
 }
 
 // New returns the service of a node.
 func New(e engine.Engine, catalog *catalog.Catalog, hunts *hunts.Service, media *media.Service) *Service {
-	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, hunts: hunts, media: media}
+	return &Service{
+		engine:  e,
+		meta:    e.Metadata(),
+		catalog: catalog,
+		hunts:   hunts,
+		media:   media,
+		workers: catalog.Workers(),
+	}
 }
 
 // teamWorkers is the number of teams that an export or an import works on at a time.

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"archive/zip"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -23,20 +25,36 @@ type Writer struct {
 	line     []byte
 }
 
-// NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
-func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *Schedule) (*Writer, error) {
-	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, Origin: origin}}
+// huntFile is the hunt in an archive.
+type huntFile struct {
+	Name string
+	Text []byte
+}
+
+// huntFileTask converts a stored document.
+var huntFileTask = worker.Define("export-hunt", newHuntFile)
+
+func newHuntFile(_ context.Context, stored *[]byte, _ worker.Streams) (*huntFile, error) {
+	doc, err := document.ParseStored(*stored)
+	if err != nil {
+		return nil, err
+	}
+	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
 
 	// A larger YAML file would be rejected on import, so a large hunt is written as JSON.
-	name := yamlName
-	text := doc.YAML()
-	if len(text) > document.MaxRemoteYAML {
-		name = jsonName
-		text = doc.JSON()
+	if text := doc.YAML(); len(text) <= document.MaxRemoteYAML {
+		return &huntFile{yamlName, text}, nil
 	}
-	file, err := w.create(name, zip.Deflate)
+	return &huntFile{jsonName, doc.JSON()}, nil
+}
+
+// newWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
+func newWriter(out io.Writer, origin Origin, hunt *huntFile, schedule *Schedule) (*Writer, error) {
+	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, Origin: origin}}
+
+	file, err := w.create(hunt.Name, zip.Deflate)
 	if err == nil {
-		_, err = file.Write(text)
+		_, err = file.Write(hunt.Text)
 	}
 	if err != nil || schedule == nil {
 		return w, err

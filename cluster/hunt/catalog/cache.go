@@ -107,19 +107,14 @@ func afterCommit(err error) error {
 	return err
 }
 
-// replacedDocument returns the document that an edit replaces, and its size as JSON. It is nil if this node cannot read
-// the document, which must not prevent its replacement.
-func (c *Catalog) replacedDocument(
-	ctx context.Context, st *controller.State, entry controller.Hunt,
-) (_ *document.Document, size int, _ error) {
+// replaced returns the version of a hunt that an edit replaces. It is empty if this node cannot read the document,
+// which must not prevent its replacement.
+func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
 	h, err := c.Compile(ctx, st, entry)
-	switch {
-	case err == nil:
-		return h.Document, len(h.JSON), nil
-	case errors.Is(err, errNoLease):
-		return nil, 0, err
+	if err != nil && !errors.Is(err, errNoLease) {
+		return new(Hunt), nil
 	}
-	return nil, 0, nil
+	return h, err
 }
 
 // load returns the cached hunt for an entry, or else calls compile with a lease.

@@ -26,6 +26,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/atrest"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -36,13 +37,14 @@ import (
 // the change. If a partition does not confirm before the deadline they return
 // OutcomeUnknown, and the change completes in the background.
 type Catalog struct {
-	engine engine.Engine
-	meta   engine.Metadata
-	cipher *atrest.Cipher
-	log    *slog.Logger
-	cache  *huntCache
-	memory admission.Memory
-	spread bool // see controller.CreateHunt
+	engine  engine.Engine
+	meta    engine.Metadata
+	cipher  *atrest.Cipher
+	log     *slog.Logger
+	cache   *huntCache
+	workers *worker.Pool
+	memory  admission.Memory
+	spread  bool // see controller.CreateHunt
 
 	pressure       atomic.Int32 // a Pressure
 	warmups        warmups
@@ -68,16 +70,17 @@ type Catalog struct {
 const maxLowBudgets = 10_000
 
 // New returns the catalog of a node. If spread is set, the hunts that it creates are never small.
-func New(e engine.Engine, log *slog.Logger, memory admission.Memory, spread bool) *Catalog {
+func New(e engine.Engine, workers *worker.Pool, log *slog.Logger, memory admission.Memory, spread bool) *Catalog {
 	cipher := e.Keyring().Cipher()
 	c := &Catalog{
-		engine: e,
-		meta:   e.Metadata(),
-		cipher: cipher,
-		log:    log,
-		cache:  newHuntCache(cipher, memory),
-		memory: memory,
-		spread: spread,
+		engine:  e,
+		meta:    e.Metadata(),
+		cipher:  cipher,
+		log:     log,
+		cache:   newHuntCache(cipher, memory),
+		workers: workers,
+		memory:  memory,
+		spread:  spread,
 	}
 	c.warmups.tenants = map[string]*warmup{}
 	c.lowBudgets, _ = lru.New[lowBudget, struct{}](maxLowBudgets) // the size is valid

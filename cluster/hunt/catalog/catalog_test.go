@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/hunttest"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -25,7 +26,9 @@ const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]
 
 // The exported functions of this file serve list_test.go, which imports packages above this one.
 
-func NewForTest(e engine.Engine) *Catalog { return New(e, slog.New(slog.DiscardHandler), 0, false) }
+func NewForTest(e engine.Engine) *Catalog {
+	return New(e, worker.NewPool(worker.Config{}), slog.New(slog.DiscardHandler), 0, false)
+}
 
 func CacheContents(c *Catalog) ([]*Summary, []*Hunt) {
 	return c.cache.summaries.Values(), c.cache.lru.Values()

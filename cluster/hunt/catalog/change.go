@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -50,18 +49,14 @@ func (c *Catalog) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, 
 		return nil, err
 	}
 
-	doc, err := document.ParseContext(ctx, source)
+	p, err := c.prepare(ctx, act, h.ID, source, h.Owner)
 	if err != nil {
 		return nil, err
 	}
-	stored, _, err := c.prepare(ctx, act, doc, h.Owner)
-	if err != nil {
-		return nil, err
-	}
-	if !bytes.Equal(stored, h.JSON) {
+	if !bytes.Equal(p.Stored, h.JSON) {
 		return nil, controller.ErrHuntExists(h.ID)
 	}
-	return h, nil
+	return p.advise(h), nil
 }
 
 // createFor is Create for the hunt of an owner, or of the admin if that is empty. This node's catalog must be current.
@@ -83,22 +78,23 @@ func (c *Catalog) create(
 	if c.Pressure() >= MemoryTight {
 		return nil, false, ErrMemory
 	}
-	doc, err := document.ParseContext(ctx, source)
+	id, err := c.IDOf(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
-	requested := c.chooseID(doc, from)
-	stored, salt, err := c.prepare(ctx, act, doc, from.owner)
+	id, requested := c.chooseID(id, from)
+	p, err := c.prepare(ctx, act, id, source, from.owner)
 	if err != nil {
 		return nil, false, err
 	}
 
-	res, err := c.store(ctx, act, doc.ID, from.owner, stored, func(hash [32]byte) controller.Command {
+	doc := p.doc
+	res, err := c.store(ctx, act, doc.ID, from.owner, p.Stored, func(hash [32]byte) controller.Command {
 		cmd := &controller.CreateHunt{
 			Now:       c.meta.Now(),
 			Hunt:      doc.ID,
 			Hash:      hash,
-			Salt:      salt,
+			Salt:      p.salt,
 			State:     doc.State,
 			Creator:   creator(act),
 			Spread:    c.spread,
@@ -122,8 +118,11 @@ func (c *Catalog) create(
 		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
 		return h, false, err
 	}
-	h, err = c.compileCommitted(ctx, *res.Hunt, stored)
-	return h, res.Created, err
+	h, err = c.compileCommitted(ctx, *res.Hunt, p.Stored)
+	if err != nil {
+		return nil, res.Created, err
+	}
+	return p.advise(h), res.Created, nil
 }
 
 // Put replaces a hunt's document if the hunt has version ifVersion. The caller must have read
@@ -131,18 +130,20 @@ func (c *Catalog) create(
 func (c *Catalog) Put(
 	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte,
 ) (*Hunt, error) {
-	doc, err := document.ParseContext(ctx, source)
+	declared, err := c.IDOf(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	if doc.ID != id {
-		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", doc.ID)
+	if declared != id {
+		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
 	}
 	entry, _ := c.meta.State().Hunt(id)
-	stored, _, err := c.prepare(ctx, act, doc, entry.Owner)
+	p, err := c.prepare(ctx, act, id, source, entry.Owner)
 	if err != nil {
 		return nil, err
 	}
+
+	doc := p.doc
 	if err := c.checkSchedule(ctx, act, id, "", doc); err != nil {
 		return nil, err
 	}
@@ -154,7 +155,7 @@ func (c *Catalog) Put(
 		return nil, err
 	}
 
-	res, err := c.store(ctx, act, id, entry.Owner, stored, func(hash [32]byte) controller.Command {
+	res, err := c.store(ctx, act, id, entry.Owner, p.Stored, func(hash [32]byte) controller.Command {
 		return &controller.PutHunt{
 			Now:         c.meta.Now(),
 			Hunt:        id,
@@ -169,67 +170,47 @@ func (c *Catalog) Put(
 		return nil, err
 	}
 
-	h, err := c.compileCommitted(ctx, *res.Hunt, stored)
+	h, err := c.compileCommitted(ctx, *res.Hunt, p.Stored)
 	if err != nil {
 		return nil, err
 	}
-	return c.Publish(ctx, h)
+	return c.Publish(ctx, p.advise(h))
 }
 
-// prepare completes a posted document with generated values such as codes, checks that the cluster can run it, and
-// returns its stored form.
+// prepare completes a posted document with generated values such as codes, and checks that the cluster can run it.
 func (c *Catalog) prepare(
-	ctx context.Context, act audit.Act, doc *document.Document, owner string,
-) (stored []byte, salt [32]byte, err error) {
-	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
-	if !c.meta.State().MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
-		return nil, salt, ErrNoPages
+	ctx context.Context, act audit.Act, id fsm.HuntID, source []byte, owner string,
+) (*prepared, error) {
+	p, err := c.complete(ctx, id, source)
+	if err != nil {
+		return nil, err
 	}
+	doc, stored, compiled := p.doc, p.Stored, p.rules
 
-	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
-	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
-	var previous *document.Document
-	var previousSize int
 	st := c.meta.State()
-	if entry, exists := st.Hunt(doc.ID); exists {
-		salt = entry.Salt
-		if previous, previousSize, err = c.replacedDocument(ctx, st, entry); err != nil {
-			return nil, salt, err
-		}
-	} else {
-		rand.Read(salt[:])
+	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
+	if !st.MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
+		return nil, ErrNoPages
 	}
 
-	secret := c.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), salt[:]...))
-	if err := doc.Generate(ctx, previous, secret, st.Level()); err != nil {
-		return nil, salt, err
-	}
-	stored, err = doc.Stored(ctx, previous)
-	if err != nil {
-		return nil, salt, err
-	}
-
-	compiled, err := doc.Rules(rules.Open)
-	if err != nil {
-		return nil, salt, err
-	}
 	// Older nodes parse and compile the stored document themselves.
 	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
-		return nil, salt, err
+		return nil, err
 	}
+	previous := p.previous.Document
 	if previous != nil && game.RaisesRankingCost(compiled, previous.Compile(rules.Open)) {
 		if err := c.checkRankingCost(ctx, doc.ID, *compiled, len(stored)); err != nil {
-			return nil, salt, err
+			return nil, err
 		}
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
 	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
 		err = cmp.Or(
-			checkDocumentSize(st, owner, len(stored), previousSize),
+			checkDocumentSize(st, owner, len(stored), len(p.previous.JSON)),
 			c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory),
 		)
 	}
-	return stored, salt, err
+	return p, err
 }
 
 // checkRankingCost applies game.CheckRankingCost to each partition of a hunt. size is that of the new document.

@@ -23,14 +23,15 @@ type NewCopy struct {
 func (c *Catalog) CreateCopy(
 	ctx context.Context, act audit.Act, source *Hunt, in NewCopy,
 ) (h *Hunt, created bool, _ error) {
-	doc, err := document.ParseStored(source.JSON)
+	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = cmp.Or(in.ID, copyID(source, in.Key))
+		doc.Title = cmp.Or(in.Title, doc.Title)
+		doc.State = "draft"
+		doc.RemoveCodes()
+	})
 	if err != nil {
 		return nil, false, err
 	}
-	doc.ID = cmp.Or(in.ID, copyID(source, in.Key))
-	doc.Title = cmp.Or(in.Title, doc.Title)
-	doc.State = "draft"
-	doc.RemoveCodes()
 
 	if err := c.meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
@@ -38,7 +39,7 @@ func (c *Catalog) CreateCopy(
 
 	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
 	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
-	h, created, err = c.createFor(ctx, act, doc.JSON(), source.Owner)
+	h, created, err = c.createFor(ctx, act, draft, source.Owner)
 	if err == nil && h.Series() == source.Series() {
 		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s already exists: choose another id for the copy", h.ID)
 	}

@@ -22,6 +22,7 @@ type Hunt struct {
 	controller.Hunt
 	JSON     []byte // the stored document, including its answers
 	Document *document.Document
+	Advice   *Advice // only in the results of Catalog.Create, Existing and Put
 
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use

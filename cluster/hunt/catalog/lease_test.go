@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -61,10 +60,12 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 		errOf := func(_ any, err error) error { return err }
 
 		// An edit that took the old document for unreadable would replace the hunt's printed codes.
-		_, _, editErr := c.prepare(soon(), audit.Act{}, &document.Document{ID: "h0"}, "")
+		_, editErr := c.prepare(soon(), audit.Act{}, "h0", nil, "")
+		_, _, createErr := c.Create(soon(), audit.Act{}, []byte(testHunt))
 		c.ChargeStranger(soon(), "h0")
 		for name, err := range map[string]error{
 			"an edit":        editErr,
+			"Create":         createErr,
 			"Get":            errOf(c.Get(soon(), "h0")),
 			"Compile":        errOf(c.Compile(soon(), st, entry)),
 			"Summary":        errOf(c.Summary(soon(), st, entry)),
@@ -77,7 +78,7 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 			}
 		}
 
-		if _, _, err := c.Create(soon(), audit.Act{}, []byte(testHunt)); fsm.KindOf(err) != fsm.OutcomeUnknown {
+		if _, err := c.compileCommitted(soon(), entry, []byte(testHunt)); fsm.KindOf(err) != fsm.OutcomeUnknown {
 			t.Errorf("a hunt that was stored but not compiled: %v", err)
 		}
 		if summaries, hunts := CacheContents(c); len(summaries)+len(hunts) != 0 {

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -44,23 +43,20 @@ const (
 	maxStem        = fsm.MaxID - suffixLength - 1
 )
 
-// chooseID gives the document of an owner's new hunt its id, and returns the controller.Hunt.RequestedID.
-func (c *Catalog) chooseID(doc *document.Document, from origin) (requested fsm.HuntID) {
+// chooseID returns the id of a new hunt whose document declares an id, and its controller.Hunt.RequestedID.
+func (c *Catalog) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.HuntID) {
 	if from.owner == "" {
-		return ""
+		return declared, ""
 	}
 
 	// A retry must name the hunt of the first attempt. That of a run finds it by its key instead.
 	if from.runOf == 0 {
-		requested = doc.ID
+		requested = declared
 		if h, exists := c.meta.State().RequestedHunt(from.owner, requested); exists {
-			doc.ID = h.ID
-			return requested
+			return h.ID, requested
 		}
 	}
-
-	doc.ID = withSuffix(doc.ID, rand.Text())
-	return requested
+	return withSuffix(declared, rand.Text()), requested
 }
 
 // withSuffix returns the stem of an id with a suffix that follows from a seed.

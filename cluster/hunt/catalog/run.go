@@ -26,27 +26,28 @@ type NewRun struct {
 func (c *Catalog) CreateRun(
 	ctx context.Context, act audit.Act, source *Hunt, run NewRun,
 ) (h *Hunt, created bool, _ error) {
-	doc, err := document.ParseStored(source.JSON)
+	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
+		if source.Owner != "" && run.ID == "" {
+			doc.ID = ownedRunID(c.meta.State(), source.Series())
+		}
+		doc.State = "draft"
+		doc.RemovePrizeCodes()
+
+		// All times of the document move by as much as the start does on the clocks of the hunt's time zone.
+		const minute = fsm.Time(time.Minute / time.Microsecond)
+		oldStart := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
+		newStart := cmp.Or(run.StartsAt, max(oldStart, c.meta.Now()/minute*minute))
+		doc.Shift(oldStart, newStart)
+		doc.StartsAt = cmp.Or(run.StartsAt, doc.StartsAt)
+	})
 	if err != nil {
 		return nil, false, err
 	}
-	doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
-	if source.Owner != "" && run.ID == "" {
-		doc.ID = ownedRunID(c.meta.State(), source.Series())
-	}
-	doc.State = "draft"
-	doc.RemovePrizeCodes()
-
-	// All times of the document move by as much as the start does on the clocks of the hunt's time zone.
-	const minute = fsm.Time(time.Minute / time.Microsecond)
-	oldStart := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
-	newStart := cmp.Or(run.StartsAt, max(oldStart, c.meta.Now()/minute*minute))
-	doc.Shift(oldStart, newStart)
-	doc.StartsAt = cmp.Or(run.StartsAt, doc.StartsAt)
 
 	key := sha256.Sum256([]byte(run.Key))
 	from := origin{owner: source.Owner, runOf: source.Incarnation, runKey: hex.EncodeToString(key[:16])}
-	h, created, err = c.create(ctx, act, doc.JSON(), from)
+	h, created, err = c.create(ctx, act, draft, from)
 	if err == nil && run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID) {
 		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key has created %s; choose a new one", h.ID)
 	}

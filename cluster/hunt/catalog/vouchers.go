@@ -30,11 +30,11 @@ func (c *Catalog) checkSeriesCodes(
 
 	// Runs may already share codes, from before level 3 or after a restore. They must remain editable, so only the
 	// codes that this edit adds are compared. Most edits add none, and read no other run.
-	before, _, err := c.replacedDocument(ctx, st, entry)
+	before, err := c.replaced(ctx, st, entry)
 	if err != nil {
 		return otherRuns, err
 	}
-	added := next.PrizeCodesAddedSince(before)
+	added := next.PrizeCodesAddedSince(before.Document)
 	if len(added) == 0 {
 		return otherRuns, nil
 	}

@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/worker"
 	"cairn/fsm/feature"
 )
 
@@ -40,7 +41,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 
 	for i := range d.Clues {
 		if ctx.Err() != nil {
-			return errInterrupted
+			return worker.ErrTimeout
 		}
 		c := &d.Clues[i]
 		earlier := &Clue{}

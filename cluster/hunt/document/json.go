@@ -28,9 +28,8 @@ func readStoredJSON(_ context.Context, data []byte) (*node, *Problem) { return b
 // buildJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
 // precise errors and does not detect trailing data.
 func buildJSON(data []byte, stored bool) (*node, *Problem) {
-	var whole json.RawMessage
-	if err := json.Unmarshal(data, &whole); err != nil {
-		return nil, jsonProblem(data, err)
+	if !json.Valid(data) {
+		return nil, jsonProblem(data, json.Unmarshal(data, new(json.RawMessage)))
 	}
 
 	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), line: 1, stored: stored}

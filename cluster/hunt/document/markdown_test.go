@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/worker"
 	"cairn/fsm"
 )
 
@@ -77,11 +78,11 @@ func TestChecksEndWithTheContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	source := withClues(1, `"answers":["x"],"prompt":"[map](map.pdf)"`)
-	if _, err := ParseContext(ctx, source); !errors.Is(err, errInterrupted) {
+	if _, err := ParseContext(ctx, source); !errors.Is(err, worker.ErrTimeout) {
 		t.Errorf("ParseContext: %v", err)
 	}
 	d := mustParse(t, string(source))
-	if err := d.Generate(ctx, nil, nil, 2); !errors.Is(err, errInterrupted) {
+	if err := d.Generate(ctx, nil, nil, 2); !errors.Is(err, worker.ErrTimeout) {
 		t.Errorf("Generate: %v", err)
 	}
 	if len(d.Warnings()) != 1 || len(d.WarningsContext(ctx)) != 0 {

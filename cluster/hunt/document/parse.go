@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -92,10 +93,6 @@ func RegexWork(instructions int) admission.Work {
 // written, read back and compressed.
 const checksPerRead = 4
 
-// errInterrupted replaces the error of a context, which would mean that the outcome is unknown.
-var errInterrupted = fsm.Errorf(fsm.Unavailable,
-	"the hunt could not be checked in time; repeat the request with a longer timeout, or simplify the hunt")
-
 // treeReader returns either a tree or a syntax error.
 type treeReader func(context.Context, []byte) (*node, *Problem)
 
@@ -109,7 +106,7 @@ func parse(ctx context.Context, data []byte, syntax treeReader, stored bool) (*D
 }
 
 // parseTree parses the syntax of a document. It charges the caller's account for all the work that the document
-// will cause, even if it has a syntax error.
+// will cause, even if it has a syntax error. That concerns only small drafts: a worker has no account, and is measured.
 func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
@@ -127,14 +124,17 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	var values int
 	if root != nil {
 		values = root.count()
+		if !root.isSmall(values) {
+			worker.RequireProcess(ctx)
+		}
 	} else { // at most these were read before the problem
 		values = bytes.Count(data, []byte(",")) + bytes.Count(data, []byte("\n"))
 	}
-	admission.Spend(ctx, checksPerRead*readWork(len(data), values))
-
 	if ctx.Err() != nil {
-		return nil, errInterrupted
+		return nil, worker.ErrTimeout
 	}
+
+	admission.Spend(ctx, checksPerRead*readWork(len(data), values))
 	if problem != nil {
 		return nil, Problems{*problem}.err()
 	}
@@ -156,7 +156,7 @@ func decode(ctx context.Context, root *node, stored bool) (*Document, error) {
 
 	// The validation stops early if ctx ends, so a lack of problems would prove nothing.
 	if ctx.Err() != nil {
-		return nil, errInterrupted
+		return nil, worker.ErrTimeout
 	}
 	if err := problems.err(); err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 )
 
@@ -210,7 +211,7 @@ func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, e
 		}
 		im.addRow(number, row[0], row[1:])
 	}
-	return nil, errInterrupted
+	return nil, worker.ErrTimeout
 }
 
 // openTexts reads the first row, and returns the columns after the key: languages, and perhaps statusColumn.

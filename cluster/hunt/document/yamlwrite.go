@@ -3,6 +3,7 @@ package document
 import (
 	"bytes"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -11,6 +12,10 @@ import (
 
 // yamlWidth is the column beyond which a list or object is spread over lines, and a text is folded.
 const yamlWidth = 100
+
+// maxIndentation limits the bytes of indentation in a file. Five million short lines at a depth of 60 would otherwise
+// take 600 MB. Beyond the limit, each value is written on one line.
+const maxIndentation = MaxRemoteYAML
 
 // writeYAML writes a tree whose root is an object. It need not be a valid document.
 //
@@ -22,7 +27,27 @@ func writeYAML(root *node) []byte {
 	return w.Bytes()
 }
 
-type yamlWriter struct{ bytes.Buffer }
+type yamlWriter struct {
+	bytes.Buffer
+	indentation int // bytes that reserveLines has granted
+}
+
+// reserveLines reports whether a value may be spread over that many lines; see maxIndentation.
+func (w *yamlWriter) reserveLines(lines, indent int) bool {
+	if w.indentation+lines*indent > maxIndentation {
+		return false
+	}
+	w.indentation += lines * indent
+	return true
+}
+
+// line writes a value after its key or dash, and ends the line.
+func (w *yamlWriter) line(value string) {
+	w.Grow(len(value) + 2)
+	w.WriteByte(' ')
+	w.WriteString(value)
+	w.WriteByte('\n')
+}
 
 func (w *yamlWriter) indent(columns int) { w.WriteString(strings.Repeat(" ", columns)) }
 
@@ -87,15 +112,41 @@ func (w *yamlWriter) inline(n *node, indent, width int) bool {
 		w.text(n.text, indent+2, width)
 		return true
 	}
-	flow := appendFlow(nil, n)
-	if len(n.elems) > 0 && (utf8.RuneCount(flow) > width || bytes.Contains(flow, []byte(`\n`))) {
-		return false
+
+	flow, fits := flowWithin(n, width)
+	if !fits {
+		if len(n.elems) > 0 && w.reserveLines(len(n.elems), indent+2) {
+			return false
+		}
+		flow = appendFlow(nil, n)
 	}
-	w.WriteString(" " + string(flow) + "\n")
+	w.line(string(flow))
 	return true
 }
 
-// appendFlow appends a value in flow style. It stops early once the result cannot fit in a line.
+// flowWithin returns a value in flow style, if that has at most width columns and no text of several lines.
+func flowWithin(n *node, width int) (flow []byte, fits bool) {
+	// Each enclosing value asks again, so a large value must be recognized without writing it.
+	if bytesLeft(n, yamlWidth*utf8.UTFMax) < 0 {
+		return nil, false
+	}
+	flow = appendFlow(nil, n)
+	return flow, utf8.RuneCount(flow) <= width && !bytes.Contains(flow, []byte(`\n`))
+}
+
+// bytesLeft subtracts a lower bound of a value's size from limit. It stops once the result is negative.
+func bytesLeft(n *node, limit int) int {
+	limit -= len(n.text)
+	for i := 0; i < len(n.elems) && limit >= 0; i++ {
+		if n.kind == objectNode {
+			limit -= len(n.keys[i])
+		}
+		limit = bytesLeft(&n.elems[i], limit-1)
+	}
+	return limit
+}
+
+// appendFlow appends a value in flow style.
 func appendFlow(b []byte, n *node) []byte {
 	switch n.kind {
 	case nullNode:
@@ -113,7 +164,7 @@ func appendFlow(b []byte, n *node) []byte {
 		brackets = "{}"
 	}
 	b = append(b, brackets[0])
-	for i := 0; i < len(n.elems) && len(b) <= yamlWidth*utf8.UTFMax; i++ {
+	for i := range n.elems {
 		if i > 0 {
 			b = append(b, ", "...)
 		}
@@ -130,25 +181,28 @@ func appendFlow(b []byte, n *node) []byte {
 func (w *yamlWriter) text(s string, indent, width int) {
 	body, final := strings.CutSuffix(s, "\n")
 	header := "|"
-	lines := strings.Split(body, "\n")
-	if len(lines) == 1 && utf8.RuneCountInString(body) > width {
+	lines := strings.SplitSeq(body, "\n")
+	count := 1 + strings.Count(body, "\n")
+	if count == 1 && utf8.RuneCountInString(body) > width {
 		header = ">"
-		lines = fold(body, yamlWidth-indent)
+		folded := fold(body, max(yamlWidth-indent, yamlWidth/2))
+		lines, count = slices.Values(folded), len(folded)
 	}
 
 	// A block takes its indentation from its first line, keeps at most one final line break, and has no escapes.
-	isOneLine := len(lines) == 1 && !final
+	isOneLine := count == 1 && !final
 	startsWithSpace := strings.TrimLeft(body, " \t\n") != body
-	if isOneLine || body == "" || startsWithSpace || strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
-		w.WriteString(" " + yamlScalar(s, false) + "\n")
+	needsQuotes := body == "" || startsWithSpace || strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n")
+	if isOneLine || needsQuotes || !w.reserveLines(count, indent) {
+		w.line(yamlScalar(s, false))
 		return
 	}
 
 	if !final {
 		header += "-"
 	}
-	w.WriteString(" " + header + "\n")
-	for _, line := range lines {
+	w.line(header)
+	for line := range lines {
 		if line != "" {
 			w.indent(indent)
 		}
@@ -176,8 +230,8 @@ func fold(s string, width int) (lines []string) {
 }
 
 var (
-	// notPlain matches what a reader of YAML 1.1 or 1.2 takes for another type or for syntax.
-	notPlain = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|^[^\pL\pN]|[ :]$|: | #`)
+	// notPlain matches what a reader of YAML 1.1 or 1.2 takes for another type, or what begins like syntax.
+	notPlain = regexp.MustCompile(`(?i)^((y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|[^\pL\pN])`)
 	// maskEscape matches the escapes that ParseYAMLNodes rejects wherever they appear.
 	maskEscape = regexp.MustCompile(`\\((u|U0000)(?i:FDD[0-3]))`)
 )
@@ -187,24 +241,25 @@ func yamlScalar(s string, inFlow bool) string {
 	switch {
 	case needsEscapes(s, ""):
 		// Every escape that Go uses for valid UTF-8 has the same meaning in YAML.
-		parts := strings.Split(s, `\`)
-		for i := range parts {
-			quoted := strconv.Quote(parts[i])
-			parts[i] = quoted[1 : len(quoted)-1]
-		}
+		quoted := strconv.Quote(s)
 		// A text such as \uFDD0 would be rejected even with its backslash doubled, so that is written in hexadecimal.
-		backslash := `\\`
 		if maskEscape.MatchString(s) {
-			backslash = `\x5c`
+			return strings.ReplaceAll(quoted, `\\`, `\x5c`)
 		}
-		return `"` + strings.Join(parts, backslash) + `"`
-	case s != "" && !notPlain.MatchString(s) && !(inFlow && strings.ContainsAny(s, ",[]{}?")):
+		return quoted
+	case isPlain(s) && !(inFlow && strings.ContainsAny(s, ",[]{}?")):
 		return s
 	case strings.ContainsAny(s, `"\`):
 		return "'" + strings.ReplaceAll(s, "'", "''") + "'"
 	default:
 		return `"` + s + `"`
 	}
+}
+
+// isPlain reports whether a string needs no quotes in block style. A pattern would search a long text far more slowly.
+func isPlain(s string) bool {
+	hasSyntax := strings.TrimRight(s, " :") != s || strings.Contains(s, ": ") || strings.Contains(s, " #")
+	return s != "" && !hasSyntax && !notPlain.MatchString(s)
 }
 
 // needsEscapes reports whether s has a character, other than the allowed ones, that YAML forbids or

@@ -108,3 +108,27 @@ clues:
 		t.Errorf("got\n%s", got)
 	}
 }
+
+func TestIndentationIsLimited(t *testing.T) {
+	const depth, count = 60, 40_000
+	for name, value := range map[string]string{
+		"lines":  `"` + strings.Repeat(`a\n`, count) + `"`,
+		"words":  `"` + strings.Repeat(`a `, count) + `a"`,
+		"values": `[` + strings.Repeat(`0,`, count) + `0]`,
+		"texts":  `[` + strings.Repeat(`"a\nb\nc\nd",`, count/4) + `0]`,
+	} {
+		source := strings.Repeat(`{"a":`, depth) + value + strings.Repeat("}", depth)
+		draft, err := ParseDraft(t.Context(), []byte(source))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		written := draft.YAML()
+		if len(written) > 2*len(source)+maxIndentation {
+			t.Errorf("%s: %d bytes became %d", name, len(source), len(written))
+		}
+		if again, err := ParseDraftYAML(t.Context(), written); err != nil || string(again.JSON()) != source {
+			t.Errorf("%s: the draft has changed: %v", name, err)
+		}
+	}
+}

@@ -28,15 +28,15 @@ func (s *Service) Create(
 
 	// The hunt's id is in the document, so only now can the token of one hunt's organizer be checked against it. A
 	// creator's hunt gets an id of its own.
-	doc, err := document.ParseContext(ctx, source)
+	id, err := s.catalog.IDOf(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
 	var h *catalog.Hunt
 	switch who := session.Who(); {
 	case who.CreatesHunts():
-		h, created, err = s.catalog.Create(ctx, session.Act(), slices.Clone(source))
-	case who.Can(permission.Organize, doc.ID, ""):
+		h, created, err = s.catalog.Create(ctx, session.Act(), source)
+	case who.Can(permission.Organize, id, ""):
 		// Its hunt may be deleted during the request. A new one would take the printed links, and have no owner.
 		h, err = s.catalog.Existing(ctx, session.Act(), who.Hunt, source)
 	default:
@@ -47,9 +47,7 @@ func (s *Service) Create(
 	}
 
 	view = s.fullView(session, h)
-	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
-	view.files = slices.Collect(doc.Media())
-	view.warn(doc.WarningsContext(ctx))
+	view.advise(h.Advice)
 	view.warn(warnBudget(h))
 	return view, created, nil
 }
@@ -61,13 +59,13 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, err
 	}
 
-	doc, err := document.ParseContext(ctx, source)
+	id, err := s.catalog.IDOf(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	if doc.ID != session.Ref().ID {
+	if id != session.Ref().ID {
 		return nil, input.Invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed",
-			doc.ID, session.Ref().ID))
+			id, session.Ref().ID))
 	}
 
 	// The upload may have been slow. If the hunt was deleted and created again meanwhile, ifVersion is a version of the
@@ -80,16 +78,13 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 			session.Ref().ID)
 	}
 
-	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, ifVersion, slices.Clone(source))
+	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, ifVersion, source)
 	if err != nil {
 		return nil, err
 	}
 
-	doc.Outdated = h.Document.Outdated // the catalog has compared the texts with those of the previous version
 	view := s.fullView(session, h)
-	view.withoutHTTPS = doc.WarningsWithoutHTTPS()
-	view.files = slices.Collect(doc.Media())
-	view.warn(doc.WarningsContext(ctx))
+	view.advise(h.Advice)
 	view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 	view.warn(s.warnMovedStart(ctx, session, current, h))
 	view.warn(h.Document.OldCodeWarnings())

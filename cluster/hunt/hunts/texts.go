@@ -2,38 +2,63 @@ package hunts
 
 import (
 	"context"
-	"time"
+	"io"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 )
 
-// textByteWork is for a byte of a table of texts. Most of it is the search for spreadsheet formulas.
-const textByteWork admission.Work = 150 * time.Nanosecond
+var (
+	exportTextsTask = worker.Define("export-texts", exportTexts)
+	importTextsTask = worker.Define("import-texts", importTexts)
+)
+
+func exportTexts(_ context.Context, stored *[]byte, _ worker.Streams) (*[]byte, error) {
+	doc, err := document.ParseStored(*stored)
+	if err != nil {
+		return nil, err
+	}
+	table, err := doc.ExportTexts()
+	return &table, err
+}
+
+func importTexts(ctx context.Context, stored *[]byte, s worker.Streams) (*document.TextImport, error) {
+	doc, err := document.ParseStored(*stored)
+	if err != nil {
+		return nil, err
+	}
+	table, err := io.ReadAll(s.File)
+	if err != nil {
+		return nil, err
+	}
+	return doc.ImportTexts(ctx, table)
+}
 
 // ExportTexts returns the hunt's texts as CSV; see document.Document.ExportTexts. It needs permission.Organize.
 func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]byte, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, textByteWork*admission.Work(len(session.Hunt().JSON)))
-	return session.Hunt().Document.ExportTexts()
+	table, err := exportTextsTask.Run(ctx, s.catalog.Workers(), &session.Hunt().JSON, worker.Options{})
+	if err != nil {
+		return nil, err
+	}
+	return *table, nil
 }
 
 // ImportTexts stores the translations in a CSV file, and returns the hunt's version afterwards. That is a new one
 // only if a translation has changed. See document.Document.ImportTexts. It needs permission.Organize.
 func (s *Service) ImportTexts(
-	ctx context.Context, session *access.Session, file []byte,
+	ctx context.Context, session *access.Session, file *worker.File,
 ) (result *document.TextImport, version uint64, err error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, 0, err
 	}
 
-	admission.Spend(ctx, session.Hunt().Work()+textByteWork*admission.Work(len(file)))
-	result, err = session.Hunt().Document.ImportTexts(ctx, file)
+	result, err = importTextsTask.Run(ctx, s.catalog.Workers(), &session.Hunt().JSON, worker.Options{File: file})
 	if err != nil || result.Changed == 0 {
 		return result, session.Version(), err
 	}

@@ -33,6 +33,13 @@ type View struct {
 	files        []document.MediaRef // see WarnOfFiles
 }
 
+// advise adds the warnings about a posted document.
+func (v *View) advise(a *catalog.Advice) {
+	v.withoutHTTPS = a.WithoutHTTPS
+	v.files = a.Files
+	v.warn(a.Warnings)
+}
+
 // WarnWithoutHTTPS adds to the result of Create or Put the warnings for a server that players reach over plain HTTP.
 // Only the caller knows the server's address.
 func (v *View) WarnWithoutHTTPS() { v.warn(v.withoutHTTPS) }

@@ -16,16 +16,15 @@ func (s *Service) byteLimits(hunt fsm.HuntRef) (files, photos int64) {
 	return fileQuota.Bytes, s.photoQuota
 }
 
-// CheckNewHuntFiles returns TooLarge if no hunt of an owner could have that many bytes of files. The admin's id is
-// empty.
-func (s *Service) CheckNewHuntFiles(owner string, bytes int64) error {
-	switch quota := s.meta.State().Quota(owner).FileBytes; {
-	case owner != "" && bytes > quota:
-		return engine.ErrFileQuota(quota)
-	case owner == "" && bytes > fileQuota.Bytes:
-		return fsm.Errorf(fsm.TooLarge, "the files of a hunt may have at most %d MiB", fileQuota.Bytes>>20)
+// NewHuntFileLimit returns the most bytes of files that a hunt of an owner could have, and the error for more. The
+// admin's id is empty.
+func (s *Service) NewHuntFileLimit(owner string) (bytes int64, tooLarge error) {
+	if owner == "" {
+		bytes = fileQuota.Bytes
+		return bytes, fsm.Errorf(fsm.TooLarge, "the files of a hunt may have at most %d MiB", bytes>>20)
 	}
-	return nil
+	bytes = s.meta.State().Quota(owner).FileBytes
+	return bytes, engine.ErrFileQuota(bytes)
 }
 
 // ownerBody is the body of an upload to an owner's hunt. A file counts toward the quota only once it is stored, so

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -21,9 +22,13 @@ type recording struct {
 }
 
 // receiveRecording reads all of body. The caller must close the result, unless there is an error.
-func (s *Service) receiveRecording(body io.Reader, mediaType string) (_ *recording, err error) {
+func (s *Service) receiveRecording(body io.Reader, mediaType string) (*recording, error) {
+	return receiveRecording(s.engine.Blobs().Scratch, body, mediaType)
+}
+
+func receiveRecording(scratch func() (*os.File, error), body io.Reader, mediaType string) (_ *recording, err error) {
 	r := &recording{}
-	if r.file, err = s.engine.Blobs().Scratch(); err != nil {
+	if r.file, err = scratch(); err != nil {
 		return nil, fmt.Errorf("create a file for a recording: %w", err)
 	}
 
@@ -52,8 +57,8 @@ func (r *recording) close() {
 }
 
 // cleanRecording is picture.CleanFile for a recording that can be read only once. It reads all of body.
-func (s *Service) cleanRecording(w io.Writer, body io.Reader, mediaType string) error {
-	r, err := s.receiveRecording(body, mediaType)
+func cleanRecording(w io.Writer, body io.Reader, mediaType string) error {
+	r, err := receiveRecording(worker.Scratch, body, mediaType)
 	if err != nil {
 		return err
 	}

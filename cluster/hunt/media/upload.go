@@ -211,7 +211,7 @@ func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err err
 // CleanedID returns the id that the file with the given id has without its metadata. A file that is no picture or
 // recording keeps its id. So does a recording that cannot be cleaned, because an earlier version may have stored it,
 // and the archive of its hunt must remain usable. WarnOfPositions then reports its position.
-func (s *Service) CleanedID(id string, content io.Reader) (string, error) {
+func CleanedID(id string, content io.Reader) (string, error) {
 	original := sha256.New()
 	u := Upload{Size: -1, Body: io.TeeReader(content, original), Picture: true}
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
@@ -224,7 +224,7 @@ func (s *Service) CleanedID(id string, content io.Reader) (string, error) {
 	case picture.IsPicture(mediaType):
 		err = u.copyFile(cleaned, body, mediaType)
 	case picture.IsRecording(mediaType):
-		if err = s.cleanRecording(cleaned, body, mediaType); picture.IsRejection(err) {
+		if err = cleanRecording(cleaned, body, mediaType); picture.IsRejection(err) {
 			return id, nil
 		}
 	default:

@@ -125,10 +125,16 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 		return nil, input.Invalid("accept", err.Error())
 	}
 
-	doc, err := document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept)
+	var doc *document.Document
+	err := s.catalog.WithLease(ctx, func() (err error) {
+		if doc, err = document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept); err != nil {
+			return input.Invalid("accept", err.Error())
+		}
+		return admission.Hold(ctx, session.Hunt().Memory())
+	})
 	switch {
 	case err != nil:
-		return nil, input.Invalid("accept", err.Error())
+		return nil, err
 	case doc == nil: // the clue has the answer already
 		return session.Hunt().Matcher, nil
 	case r.DryRun:

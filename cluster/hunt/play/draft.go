@@ -71,7 +71,7 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, er
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue now. With away, the
 // team has yet to arrive, if the clue requires that.
-func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*show.Clue, error) {
+func Preview(draft *document.Draft, id fsm.ClueID, away bool, now fsm.Time) (*show.Clue, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,6 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*sho
 
 	// No partition has the draft, so the progress that one would report for the clue is built here.
 	limit, parts := doc.Allowance(clue)
-	now := s.meta.Now()
 	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, hint := range clue.Hints {
 		progress.Hints = append(progress.Hints, view.Hint{

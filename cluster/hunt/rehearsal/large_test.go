@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"cairn/cluster/admission"
 )
 
 // largeClues is the size of a hunt with keys for which a rehearsal must complete.
@@ -83,20 +81,16 @@ func TestLostKeysAreFoundInLargeHunts(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeHunts reports what a caller is charged beside the time, which should not be much longer.
 func BenchmarkLargeHunts(b *testing.B) {
 	for _, shape := range largeShapes {
 		for name, extra := range largeExtras {
 			b.Run(shape+"/"+name, func(b *testing.B) {
 				doc := parse(b, largeHunt(shape, 5, func(int) string { return extra }))
-				var account admission.Account
-				ctx := admission.WithAccount(b.Context(), &account)
 				for b.Loop() {
-					if _, err := Run(ctx, doc, nil); err != nil {
+					if _, err := Run(b.Context(), doc, nil); err != nil {
 						b.Fatal(err)
 					}
 				}
-				b.ReportMetric(float64(account.Spent())/float64(b.N), "charged-ns/op")
 			})
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -28,8 +27,6 @@ const (
 	// maxSteps limits the work; beyond it the result is incomplete. A step is about one evaluation of a clue or of
 	// a condition.
 	maxSteps = 20_000_000
-	// stepWork is what the caller is charged for a step.
-	stepWork admission.Work = 50 * time.Nanosecond
 	// maxAlike limits the findings with the same advice. The last one says that there are more.
 	maxAlike = 3
 )
@@ -126,7 +123,6 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 	if err != nil {
 		return nil, err
 	}
-	defer func() { admission.Spend(ctx, stepWork*admission.Work(steps-max(r.steps, 0))) }()
 
 	r.checkPrices()
 	r.analyzeOffline()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -87,7 +88,11 @@ func (s *Service) checkResultTeams(ctx context.Context, session *access.Session)
 		return fsm.Errorf(fsm.TooLarge,
 			"results are limited to %d teams; read the leaderboard and the teams in pages", MaxResultTeams)
 	}
-	return nil
+
+	// The caller keeps the rows, and one chunk of ReadPlay, until its client has read them.
+	const teamBytes, cellBytes = 512, 256
+	cells := min(teams*len(session.Hunt().Document.Clues), maxQueryCells)
+	return admission.Reserve(ctx, session.Hunt().Memory()+teams*teamBytes+cells*cellBytes)
 }
 
 // Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.

@@ -2,6 +2,8 @@ package pipeline
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,7 +50,11 @@ func (c *Call) readBody() ([]byte, error) {
 	// A slow client must not hold a turn that its principal's other requests need. The body is charged only once the
 	// request has its turn again, so that its own size cannot get it rejected.
 	c.leases.endTurn()
-	body, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
+	var in io.Reader = http.MaxBytesReader(c.W, c.R.Body, limit)
+	if limit == rest.MaxHuntBody {
+		in = heldReader{in, c.Ctx}
+	}
+	body, err := io.ReadAll(in)
 	defer c.Account().Spend(decodeWork * admission.Work(len(body)))
 	if err != nil {
 		c.unreadable = true
@@ -67,6 +73,17 @@ func (c *Call) readBody() ([]byte, error) {
 	return body, nil
 }
 
+// heldReader reserves the memory of a large body as it arrives, so that a slow client occupies only what it has sent.
+type heldReader struct {
+	io.Reader
+	ctx context.Context
+}
+
+func (r heldReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	return n, cmp.Or(admission.Hold(r.ctx, n), err)
+}
+
 // TooLarge returns the error for a body of more than limit bytes.
 func TooLarge(limit int64) error {
 	return fsm.Errorf(fsm.TooLarge, "the body is larger than %d bytes", limit)
@@ -74,6 +91,9 @@ func TooLarge(limit int64) error {
 
 // bodyError classifies a failure to read the body. The request was not applied.
 func bodyError(err error, limit int64) error {
+	if fsm.KindOf(err) == fsm.Overloaded { // see heldReader
+		return err
+	}
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return TooLarge(limit)
 	}
@@ -109,21 +129,21 @@ func (c *Call) DecodeBody(v any) error {
 	if len(body) == 0 && c.Route.OptionalBody {
 		return nil
 	}
-	return decodeStrict(body, v)
+	return DecodeStrict(body, v)
 }
 
-// decodeStrict decodes one JSON object into v, a pointer to a struct. Unlike encoding/json it
+// DecodeStrict decodes one JSON object into v, a pointer to a struct. Unlike encoding/json it
 // rejects unknown fields, fields in another case, duplicate fields at any depth, null, invalid
 // UTF-8 and trailing data. Fields without omitempty are required. All errors of a body are
 // reported together, each with its path.
-func decodeStrict(data []byte, v any) error {
+func DecodeStrict(data []byte, v any) error {
 	if decodeFlat(data, v) {
 		return nil
 	}
 	return decodeFields(data, v)
 }
 
-// decodeFields is decodeStrict for any body. It decodes one field at a time, which is much slower.
+// decodeFields is DecodeStrict for any body. It decodes one field at a time, which is much slower.
 func decodeFields(data []byte, v any) error {
 	if !utf8.Valid(data) {
 		return problem.Invalid("", "the body is not valid UTF-8")
@@ -149,7 +169,7 @@ func decodeFields(data []byte, v any) error {
 	return nil
 }
 
-// decodeFlat is the fast path of decodeStrict, for a valid object without nested values or null, such as most
+// decodeFlat is the fast path of DecodeStrict, for a valid object without nested values or null, such as most
 // guesses. For such a body encoding/json/v2 applies the same rules, but it reports only the first error. So if it
 // fails, or a required field is zero and may be missing, or the body is of another kind, decodeFlat leaves v zero
 // and returns false.

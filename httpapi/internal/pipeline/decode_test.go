@@ -44,7 +44,7 @@ func TestDecodeStrict(t *testing.T) {
 		{"not UTF-8", "{\"name\":\"\xff\"}", "the body is not valid UTF-8"},
 	} {
 		var in namedBody
-		err := decodeStrict([]byte(tt.body), &in)
+		err := DecodeStrict([]byte(tt.body), &in)
 		got := ""
 		if err != nil {
 			got = err.Error()
@@ -59,7 +59,7 @@ func TestDecodeStrict(t *testing.T) {
 		`{"meta":` + strings.Repeat("[", 70) + strings.Repeat("]", 70) + `}`:                       "meta" + strings.Repeat("[0]", 65) + ": is given twice, or nests too deep",
 		`{"meta":` + strings.Repeat("[", maxNesting) + "1" + strings.Repeat("]", maxNesting) + `}`: "",
 	} {
-		err := decodeStrict([]byte(body), &patch)
+		err := DecodeStrict([]byte(body), &patch)
 		if err == nil && want != "" || err != nil && err.Error() != want {
 			t.Errorf("%.40s: %v", body, err)
 		}
@@ -69,7 +69,7 @@ func TestDecodeStrict(t *testing.T) {
 // TestAllFieldErrorsAreReported checks that the errors of a body are reported together, with
 // paths.
 func TestAllFieldErrorsAreReported(t *testing.T) {
-	err := decodeStrict([]byte(`{"id":1,"colour":2}`), new(namedBody))
+	err := DecodeStrict([]byte(`{"id":1,"colour":2}`), new(namedBody))
 	e, ok := errors.AsType[*problem.InvalidError](err)
 	if !ok {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func FuzzDecodeFlat(f *testing.F) {
 			}
 			got := reflect.New(op.In).Interface()
 			want := reflect.New(op.In).Interface()
-			err := decodeStrict(b, got)
+			err := DecodeStrict(b, got)
 			wantErr := decodeFields(b, want)
 			if (err == nil) != (wantErr == nil) || err == nil && !reflect.DeepEqual(got, want) {
 				t.Fatalf("%q: got %+v, %v; want %+v, %v", b, got, err, want, wantErr)
@@ -124,7 +124,7 @@ func FuzzDecodeStrict(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var got, want rest.TeamPatch
-		if decodeStrict(b, &got) != nil {
+		if DecodeStrict(b, &got) != nil {
 			return
 		}
 		dec := json.NewDecoder(bytes.NewReader(b))
@@ -153,7 +153,7 @@ func TestBadBodyIsCheap(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		err := decodeStrict([]byte(body), new(rest.NewSubmission))
+		err := DecodeStrict([]byte(body), new(rest.NewSubmission))
 		bad := problem.Of(err)
 		runtime.ReadMemStats(&after)
 		took := int(after.TotalAlloc - before.TotalAlloc)

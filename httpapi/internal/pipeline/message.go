@@ -28,7 +28,7 @@ func (rt *MessageRoute) Decode(ctx context.Context, body []byte, v any) error {
 		return TooLarge(rt.MaxBody)
 	}
 	admission.Spend(ctx, decodeWork*admission.Work(len(body)))
-	return decodeStrict(body, v)
+	return DecodeStrict(body, v)
 }
 
 // Serve calls handle for a message with an idempotency key, and returns the problem if that fails. The message has the

@@ -94,7 +94,6 @@ type Config struct {
 	MaxRequests     int
 	MaxStreams      int
 	MaxEventStreams int
-	MaxUploads      int
 	Window          int
 
 	Rejected       func(reason string)

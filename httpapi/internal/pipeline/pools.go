@@ -8,17 +8,16 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/httpapi/rest"
+	"cairn/cluster/worker"
 )
 
 const (
 	// maxAuthorizing bounds the requests whose token is being checked.
 	maxAuthorizing = admission.MaxLimit + admission.MaxQueued
-	// maxArchives bounds the exports of results, and the exports and imports of archives. An import holds a
-	// temporary file.
-	maxArchives = 4
-	// maxImports bounds the imports in progress. Each holds its file, attachments and response in memory.
-	maxImports = 2
+	// MaxTransfers bounds the imports, exports, copies and printouts in progress, and MaxTenantTransfers those of one
+	// tenant. A transfer that waits for its client holds only a buffer and a temporary file, and reserves the rest.
+	MaxTransfers       = 256
+	MaxTenantTransfers = 4
 
 	// transferBytes is what a download or a team's upload holds, for as long as its client needs. An organizer's
 	// upload holds fileBytes, because it is searched for secrets.
@@ -37,22 +36,23 @@ type Pools struct {
 	authorizing *admission.Pool // requests whose token is being checked
 	requests    *admission.Pool // authorized requests
 	Events      *admission.Pool // event streams, sockets and long polls
-	documents   *admission.Pool // requests whose body is a hunt's document
+	buffers     *admission.Pool // inputs and results of conversions, in bytes; see admission.Hold
 	streams     *admission.Pool // batches that have arrived
 	batches     *admission.Pool // the bodies of batches, in bytes
 	Photos      *admission.Pool // uploads by teams
 	Files       *admission.Pool // uploads by organizers
 	Downloads   *admission.Pool // of media and of the files of a clue's page
-	Archives    *admission.Pool // exports, printouts and imports of archives
-	Imports     *admission.Pool // imports of hunts in other formats, and of texts
+	transfers   *admission.Pool // see Call.BeginTransfer
 	responses   *admission.Pool // large responses and messages, in bytes
 	turns       *admission.Pool // see Call.awaitTurn
+
+	tenantTransfers *admission.TenantLimit
 
 	unitBytes map[*admission.Pool]int // the most memory that a request holds for one unit
 }
 
 func newPools(cfg Config) *Pools {
-	const KiB, MiB = 1 << 10, 1 << 20
+	const KiB = 1 << 10
 	unitBytes := map[*admission.Pool]int{}
 	pool := func(name string, size, bytes int, wait time.Duration) *admission.Pool {
 		p := admission.NewPool(admission.PoolConfig{Name: name, Size: size, Wait: wait, Rejected: cfg.Rejected})
@@ -73,14 +73,16 @@ func newPools(cfg Config) *Pools {
 		requests:    pool("requests", cfg.MaxRequests, 32*KiB+admission.SmallBytes, 0),
 		Events:      pool("event streams", cfg.MaxEventStreams, streamBytes, 0),
 		responses:   pool("large responses", memory.Scale(admission.ResponseBytes), 1, 0),
-		documents:   pool("hunt uploads", cfg.MaxUploads, 128*MiB, admission.MaxWait),
+		buffers:     pool("large drafts and files", int(worker.SizesFor(cfg.Memory).Buffers), 1, 0),
 		streams:     pool("streams", cfg.MaxStreams, BatchBytes, DefaultTimeout),
 		batches:     pool("large batches", memory.Scale(admission.BatchBodyBytes), 1, 0),
 		Photos:      transfers("photo uploads", admission.PhotoUploadBytes, transferBytes),
 		Files:       transfers("file uploads", admission.FileUploadBytes, fileBytes),
 		Downloads:   transfers("downloads", admission.DownloadBytes, transferBytes),
-		Archives:    pool("exports, printouts and imports of archives", maxArchives, 128*MiB, admission.MaxWait),
-		Imports:     pool("imports", maxImports, 256*MiB, admission.MaxWait),
+		transfers:   pool("imports and exports", MaxTransfers, transferBytes, admission.MaxWait),
+		tenantTransfers: admission.NewTenantLimit(admission.PoolConfig{
+			Name: "imports and exports", Size: MaxTenantTransfers, Wait: admission.MaxWait, Rejected: cfg.Rejected,
+		}),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
 		turns: admission.NewPool(admission.PoolConfig{
 			Name: "downloads", Size: turnsPerCPU * runtime.GOMAXPROCS(0), Wait: TransferIdle,
@@ -100,10 +102,11 @@ func (p *Pools) reserved() (bytes int) {
 // leases is what one request holds. It is separate from Call, which an event stream outlives.
 type leases struct {
 	// Only the request's goroutine uses these.
-	request    admission.Lease // of Pools.authorizing at first, and then of Pools.requests
-	others     []*admission.Lease
-	turn       int              // bytes that are left of a download's turn
-	evaluating *admission.Quota // whose turn the request has; see Call.awaitEvaluation
+	request     admission.Lease // of Pools.authorizing at first, and then of Pools.requests
+	others      []*admission.Lease
+	endTransfer func()           // nil unless the request has a lease of Pools.tenantTransfers
+	turn        int              // bytes that are left of a download's turn
+	evaluating  *admission.Quota // whose turn the request has; see Call.awaitEvaluation
 
 	account admission.Account
 	state   admission.Reservation // further units of Pools.Events; see Call.StreamReservation
@@ -173,7 +176,12 @@ func (l *leases) release() {
 	l.unpin()
 	l.mu.Unlock()
 
+	if l.endTransfer != nil {
+		l.endTransfer()
+		l.endTransfer = nil
+	}
 	l.account.Memory.Close()
+	l.account.Buffers.Close()
 	l.state.Close()
 	l.request.Release()
 	for _, lease := range l.others {
@@ -205,6 +213,17 @@ func (c *Call) Acquire(p *admission.Pool) error {
 	return c.hold(c.Ctx, p, 1)
 }
 
+// BeginTransfer is Acquire for an import, an export, a copy or a printout.
+func (c *Call) BeginTransfer() (err error) {
+	if c.leases.endTransfer != nil { // a read may be handled twice
+		return nil
+	}
+	if c.leases.endTransfer, err = c.Pools.tenantTransfers.Acquire(c.Ctx, c.Holder.Tenant); err != nil {
+		return err
+	}
+	return c.Acquire(c.Pools.transfers)
+}
+
 // cancelOnDisplace makes a displacement of the request cancel one more context.
 func (c *Call) cancelOnDisplace(cancel context.CancelFunc) {
 	abort := c.leases.abort
@@ -224,15 +243,8 @@ func (c *Call) admit() error {
 	}
 	c.leases.pin(connOf(c.R))
 	c.Account().Memory.Bind(c.Pools.responses, c.Holder, c.displace)
-
-	if err := c.awaitEvaluation(); err != nil {
-		return err
-	}
-
-	if c.Route.MaxBody == rest.MaxHuntBody {
-		return c.Acquire(c.Pools.documents)
-	}
-	return nil
+	c.Account().Buffers.Bind(c.Pools.buffers, c.Holder, c.displace)
+	return c.awaitEvaluation()
 }
 
 // StreamReservation returns the function with which a stream declares the bytes that it holds between two

@@ -34,6 +34,7 @@ func (w *Response) begin(status int) {
 
 	if w.leases != nil { // from here on, the request waits for its client
 		w.leases.endTurn()
+		w.leases.account.Buffers.Close() // the response has a reservation of its own
 	}
 	if w.Private {
 		makePrivate(w.Header())

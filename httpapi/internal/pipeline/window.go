@@ -43,7 +43,7 @@ func (w *window[In, T]) fill(body *batchBody) {
 		var zero In
 		*in = zero
 		if err == nil {
-			err = decodeStrict(text, in)
+			err = DecodeStrict(text, in)
 		}
 
 		line, team := w.lines.Prepare(body.number, in, err)

@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // maxPicture bounds the bytes of the logo and of the cover, which are part of the page. A larger one is left out.
@@ -18,14 +19,17 @@ const maxPicture = 8 << 20
 
 var errLargePicture = errors.New("the picture is too large to print")
 
-// LoadPictures adds the brand's pictures, so that the page stays one file. download writes the file with a media
+// Pictures are those of a brand as data URLs, so that the page stays one file. Each may be empty.
+type Pictures struct{ Logo, Cover template.URL }
+
+// LoadPictures returns a brand's logo, and its cover if the page has a poster. download writes the file with a media
 // id. One that is NotFound is left out.
-func (s *Set) LoadPictures(download func(id string, w io.Writer) error) (err error) {
-	s.Logo, err = dataURL(s.Brand.Logo, download)
-	if err == nil && s.Poster != nil {
-		s.Cover, err = dataURL(s.Brand.Cover, download)
+func LoadPictures(brand rest.Brand, poster bool, download func(id string, w io.Writer) error) (p Pictures, err error) {
+	p.Logo, err = dataURL(brand.Logo, download)
+	if err == nil && poster {
+		p.Cover, err = dataURL(brand.Cover, download)
 	}
-	return err
+	return p, err
 }
 
 // dataURL returns "" if there is no picture to print.

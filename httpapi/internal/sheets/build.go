@@ -77,9 +77,13 @@ func stations(doc *document.Document) []Station {
 		}
 
 		codes := doc.PrintedCodes(c)
+		if len(codes) == 0 {
+			continue
+		}
+		task := beginning(c.Prompt) // it reads the whole prompt, and a clue may have a thousand codes
 		for j, code := range codes {
 			sheet := Station{ID: string(c.ID), Title: c.DisplayTitle(), Code: code, Part: j + 1, Parts: len(codes)}
-			sheet.Task = beginning(c.Prompt)
+			sheet.Task = task
 			if c.Location != nil {
 				sheet.Position = position(c.Location.Point)
 			}

@@ -30,8 +30,8 @@ type Set struct {
 	Poster   *Poster
 	Next     string // link to further cards; may be empty
 
-	Brand       rest.Brand
-	Logo, Cover template.URL // see LoadPictures
+	Brand    rest.Brand
+	Pictures // see LoadPictures
 
 	seriesURL string // of the first run, if this is a later one
 	languages []*web.Messages

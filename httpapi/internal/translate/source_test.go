@@ -37,6 +37,7 @@ var sourceFiles = []string{
 	"cluster/hunt/standings/*.go",
 	"cluster/hunt/teams/*.go",
 	"cluster/hunt/webhook/*.go",
+	"cluster/worker/errors.go",
 	"fsm/controller/budget.go",
 	"fsm/controller/catalog.go",
 	"fsm/controller/invitations.go",

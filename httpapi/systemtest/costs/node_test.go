@@ -12,12 +12,15 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	service "cairn/cluster/hunt"
+	"cairn/cluster/worker"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/pipeline"
@@ -36,8 +39,16 @@ type node struct {
 	cachesFilledAt time.Time // in virtual time; zero after a request that may have changed something
 }
 
+// TestMain lets this program be the workers of its nodes, because only a process is charged its CPU time.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == worker.Flag {
+		os.Exit(worker.Main(os.Args[2:]))
+	}
+	m.Run()
+}
+
 func newNode(t *testing.T, limits pipeline.Limits) *node {
-	n := &node{t: t, cluster: apitest.New(), conns: make(chan net.Conn)}
+	n := &node{t: t, cluster: apitest.NewWith(service.Config{WorkerProcesses: true}), conns: make(chan net.Conn)}
 	n.api = httpapi.New(httpapi.Config{Cluster: n.cluster, Limits: limits})
 
 	server := pipeline.Server("", n.api)

@@ -268,7 +268,11 @@ func (f File) load(use document.Use) ([]byte, error) {
 		return nil, err
 	}
 	defer in.Close()
-	data, err := io.ReadAll(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
+
+	// The buffers have their final size, because the largest attachment is a third of a worker's memory.
+	content := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))
+	_, err = content.ReadFrom(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
+	data := content.Bytes()
 	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
 	isRecording := use == document.UseRecording && picture.IsRecording(mediaType)
 	if err != nil || use != document.UseImage && !isRecording {
@@ -276,6 +280,7 @@ func (f File) load(use document.Use) ([]byte, error) {
 	}
 
 	var stripped bytes.Buffer
+	stripped.Grow(len(data))
 	_, err = picture.CleanFile(&stripped, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
 	return stripped.Bytes(), err
 }

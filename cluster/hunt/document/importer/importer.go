@@ -25,9 +25,7 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
@@ -90,19 +88,9 @@ func ReadTree(ctx context.Context, tree fs.FS, o Options) (*Result, error) {
 		return nil, err
 	}
 
-	// The caller knows only the size of the archive, which may be a thousandth of that of its text.
 	b := newBuilder(ctx, tree, o)
-	defer func() {
-		admission.Spend(ctx, textWork*admission.Work(b.budget.bytes)+nodeWork*admission.Work(b.budget.nodes))
-	}()
 	return b.finish(b.convertTree(names))
 }
-
-// What ReadTree charges for a byte of text and for a value in it, also if it fails.
-const (
-	textWork admission.Work = 200 * time.Nanosecond
-	nodeWork admission.Work = time.Microsecond
-)
 
 // listFiles returns the paths of a tree's files in lexical order, without those of hidden directories.
 func listFiles(tree fs.FS) (names []string, _ error) {

@@ -50,8 +50,9 @@ func (b *builder) decodeText(data []byte) string {
 	return string(text)
 }
 
-// references matches a run of character references, or a CDATA section, in which they are text.
-var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?\]\]>|(?:&#(?:\d{1,8}|[xX][0-9a-fA-F]{1,8});)+`)
+// references matches a run of character references, or a CDATA section, in which they are text. A section that is not
+// closed takes the rest of the text. Otherwise the search for its end would be repeated after every reference.
+var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?(?:\]\]>|$)|(?:&#(?:\d{1,8}|[xX][0-9a-fA-F]{1,8});)+`)
 
 // repairXML removes the characters that XML forbids, and joins references to surrogate pairs.
 // Geocaching listings have both, and encoding/xml stops at the former even if it is not strict.
@@ -64,7 +65,11 @@ func (b *builder) repairXML(text string) string {
 		return c
 	}
 
-	return references.ReplaceAllStringFunc(strings.Map(allowed, text), func(run string) string {
+	text = strings.Map(allowed, text)
+	if !strings.Contains(text, "&#") { // most files have no references, and the search takes seconds in a long track
+		return text
+	}
+	return references.ReplaceAllStringFunc(text, func(run string) string {
 		if run[0] == '<' { // a CDATA section
 			return run
 		}

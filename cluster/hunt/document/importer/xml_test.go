@@ -28,3 +28,11 @@ func TestDecodingXMLEndsWithItsContext(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// TestUnclosedCDATAIsReadOnce checks that the repair does not return to a section after searching for its end.
+func TestUnclosedCDATAIsReadOnce(t *testing.T) {
+	got := newBuilder(t.Context(), nil, Options{}).repairXML("<![CDATA[&#65;]]>&#66;<![CDATA[&#67;\n&#68;")
+	if want := "<![CDATA[&#65;]]>B<![CDATA[&#67;\n&#68;"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -69,7 +69,10 @@ func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	if !HasSignature(data) {
 		return nil, errors.New("is not a directory or a zip archive; name the directory that has " + BundleIndex)
 	}
-	return CleanBundle(data)
+
+	var cleaned bytes.Buffer
+	err = CleanBundle(&cleaned, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
+	return cleaned.Bytes(), err
 }
 
 // packBundle stores files without times or compression, so that equal files give the same media id with every

@@ -6,56 +6,47 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/media/picture"
 )
 
-// CleanBundle returns a bundle whose pictures and recordings have no metadata. If none has any, it returns data. Its
-// errors continue a sentence about the bundle.
-func CleanBundle(data []byte) ([]byte, error) {
-	z, err := OpenBundle(bytes.NewReader(data), int64(len(data)))
+// CleanBundle writes a bundle whose pictures and recordings have no metadata. It holds one file in memory at a time.
+// Its errors continue a sentence about the bundle.
+func CleanBundle(out io.Writer, bundle *io.SectionReader) error {
+	z, err := OpenBundle(bundle, bundle.Size())
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	var out bytes.Buffer
-	w := zip.NewWriter(&out)
-	changed := false
+	// A bundle without metadata is copied byte for byte, so that it keeps its id.
+	needsCleaning := func(f *zip.File) bool {
+		cleaned, err := cleanEntry(f)
+		return cleaned != nil || err != nil
+	}
+	if !slices.ContainsFunc(z.File, needsCleaning) {
+		_, err := io.Copy(out, bundle)
+		return err
+	}
+
+	w := zip.NewWriter(out)
 	for _, f := range z.File {
 		cleaned, err := cleanEntry(f)
 		if err != nil {
-			return nil, fmt.Errorf("has the file %q, which cannot be published: %w", f.Name, err)
+			return fmt.Errorf("has the file %q, which cannot be published: %w", f.Name, err)
 		}
 
 		if cleaned == nil {
 			err = w.Copy(f)
 		} else {
-			changed = true
 			err = store(w, f.Name, cleaned)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("cannot be read: %w", err)
+			return fmt.Errorf("cannot be read: %w", err)
 		}
 	}
-
-	if !changed {
-		return data, nil
-	}
-	err = w.Close()
-	return out.Bytes(), err
-}
-
-// UnpackedSize returns the bytes that CleanBundle unpacks, or 0 if data is no bundle.
-func UnpackedSize(data []byte) (size int) {
-	z, err := OpenBundle(bytes.NewReader(data), int64(len(data)))
-	if err != nil {
-		return 0
-	}
-	for _, f := range z.File {
-		size += int(f.UncompressedSize64)
-	}
-	return size
+	return w.Close()
 }
 
 // cleanEntry returns the content of a file without its metadata, or nil if it stays as it is.
@@ -65,10 +56,13 @@ func cleanEntry(f *zip.File) ([]byte, error) {
 		return nil, err
 	}
 	defer r.Close()
-	content, err := io.ReadAll(r) // OpenBundle has limited the sizes
-	if err != nil {
+
+	// The buffers have their final size, which OpenBundle has limited to a third of a worker's memory.
+	original := bytes.NewBuffer(make([]byte, 0, f.UncompressedSize64+bytes.MinRead))
+	if _, err := original.ReadFrom(r); err != nil {
 		return nil, err
 	}
+	content := original.Bytes()
 
 	mediaType := picture.Type(content[:min(len(content), picture.SniffLen)])
 	if !picture.IsPicture(mediaType) && !picture.IsRecording(mediaType) {
@@ -76,6 +70,7 @@ func cleanEntry(f *zip.File) ([]byte, error) {
 	}
 
 	var cleaned bytes.Buffer
+	cleaned.Grow(len(content))
 	_, err = picture.CleanFile(&cleaned, io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))))
 	switch {
 	case errors.Is(err, picture.ErrCannotClean) && isBarePicture(mediaType, content):

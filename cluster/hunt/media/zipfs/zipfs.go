@@ -78,7 +78,7 @@ func Open(r io.ReaderAt, size int64, limits Limits) (*zip.Reader, error) {
 		if !utf8.ValidString(f.Name) { // the format's original encoding (APPNOTE, appendix D)
 			f.Name, _ = charmap.CodePage437.NewDecoder().String(f.Name)
 		}
-		name := path.Clean(strings.ReplaceAll(f.Name, `\`, "/"))
+		name := Path(f)
 		if err := check(f, name, limits); err != nil {
 			return nil, err
 		}
@@ -93,6 +93,9 @@ func Open(r io.ReaderAt, size int64, limits Limits) (*zip.Reader, error) {
 	}
 	return z, nil
 }
+
+// Path returns the path of a file in a result of Open.
+func Path(f *zip.File) string { return path.Clean(strings.ReplaceAll(f.Name, `\`, "/")) }
 
 // meter limits the bytes that are read from an archive. archive/zip loads the whole directory,
 // which takes several times its size in memory, before its entries can be counted.

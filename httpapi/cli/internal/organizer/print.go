@@ -61,7 +61,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return err
 			}
 			download := func(id string, w io.Writer) error { return c.DownloadMedia(ctx, fsm.HuntID(args[0]), id, w) }
-			if err := set.LoadPictures(download); err != nil {
+			if set.Pictures, err = sheets.LoadPictures(set.Brand, set.Poster != nil, download); err != nil {
 				return err
 			}
 

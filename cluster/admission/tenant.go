@@ -1,0 +1,55 @@
+package admission
+
+import (
+	"context"
+	"sync"
+)
+
+// TenantLimit gives each tenant a pool of its own. It is for work that is too expensive to displace, of which no tenant
+// may therefore start so much that it fills a shared Pool. It is safe for concurrent use.
+type TenantLimit struct {
+	conf PoolConfig
+
+	mu      sync.Mutex
+	tenants map[string]*tenantPool // only those that are in use
+}
+
+type tenantPool struct {
+	*Pool
+	users int // that hold a lease or wait for one
+}
+
+// NewTenantLimit returns a limit whose pools have the given configuration.
+func NewTenantLimit(conf PoolConfig) *TenantLimit {
+	conf.Name += " for one organizer"
+	return &TenantLimit{conf: conf, tenants: map[string]*tenantPool{}}
+}
+
+// Acquire takes one unit of a tenant's pool, until release is called. The error is that of Pool.Acquire.
+func (l *TenantLimit) Acquire(ctx context.Context, tenant string) (release func(), _ error) {
+	lease, err := l.addUsers(tenant, 1).Acquire(ctx, Claim{Holder: HolderOf(ctx)})
+	if err != nil {
+		l.addUsers(tenant, -1)
+		return nil, err
+	}
+	return func() {
+		lease.Release()
+		l.addUsers(tenant, -1)
+	}, nil
+}
+
+func (l *TenantLimit) addUsers(tenant string, n int) *Pool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	p := l.tenants[tenant]
+	if p == nil {
+		p = &tenantPool{Pool: NewPool(l.conf)}
+		l.tenants[tenant] = p
+	}
+	p.users += n
+	if p.users == 0 {
+		delete(l.tenants, tenant)
+	}
+	return p.Pool
+}

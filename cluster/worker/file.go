@@ -1,0 +1,102 @@
+package worker
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+
+	"cairn/cluster/admission"
+)
+
+// MaxDisk limits the bytes of all Files of a node. Beyond it, a request of the tenant with the most is displaced.
+const MaxDisk = 64 << 30
+
+// File is a temporary file for an upload or for a task's output. While a slow client fills it, it occupies only the
+// bytes that have arrived.
+type File struct {
+	file     *os.File
+	size     int64
+	limit    int64
+	tooLarge error
+	disk     admission.Reservation
+}
+
+// Scratch returns an empty file without a name, which a killed worker therefore does not leave behind. Windows cannot
+// remove an open file, so the caller must try again after it has closed the file.
+func Scratch() (*os.File, error) {
+	file, err := os.CreateTemp("", "cairn-upload-")
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary file; set TMPDIR to a writable directory: %w", err)
+	}
+	_ = os.Remove(file.Name())
+	return file, nil
+}
+
+// NewFile returns an empty file for the caller of ctx, who must close it. A write beyond limit bytes returns tooLarge.
+func (p *Pool) NewFile(ctx context.Context, limit int64, tooLarge error) (*File, error) {
+	file, err := Scratch()
+	if err != nil {
+		return nil, err
+	}
+	f := &File{file: file, limit: limit, tooLarge: tooLarge}
+	f.disk.Bind(p.disk, admission.HolderOf(ctx), admission.Displacer(ctx))
+	return f, nil
+}
+
+// Write appends to the file.
+func (f *File) Write(p []byte) (int, error) {
+	size := f.size + int64(len(p))
+	if size > f.limit {
+		return 0, f.tooLarge
+	}
+	if err := f.disk.Set(int(size >> 20)); err != nil {
+		return 0, err
+	}
+
+	n, err := f.file.Write(p)
+	f.size += int64(n)
+	return n, err
+}
+
+// Reader returns what has been written. Several readers may be used at once.
+func (f *File) Reader() *io.SectionReader { return io.NewSectionReader(f.file, 0, f.size) }
+
+// Close deletes the file.
+func (f *File) Close() {
+	_ = f.file.Close()           // its content is no longer needed
+	_ = os.Remove(f.file.Name()) // see Scratch
+	f.disk.Close()
+}
+
+// Buffer holds a task's output in memory. It is for secrets that must not reach the disk, such as a page of codes.
+type Buffer struct {
+	ctx   context.Context
+	parts net.Buffers // one slice would take up to three times the memory while it grows
+	size  int
+	limit int
+}
+
+// NewBuffer returns a buffer whose memory the account of ctx holds. A write beyond limit bytes is TooLarge.
+func NewBuffer(ctx context.Context, limit int) *Buffer { return &Buffer{ctx: ctx, limit: limit} }
+
+// Write appends to the buffer.
+func (b *Buffer) Write(p []byte) (int, error) {
+	if b.size+len(p) > b.limit {
+		return 0, errLargeOutput(int64(b.limit))
+	}
+	if err := admission.Hold(b.ctx, len(p)); err != nil {
+		return 0, err
+	}
+	b.parts = append(b.parts, bytes.Clone(p))
+	b.size += len(p)
+	return len(p), nil
+}
+
+// Size returns the bytes that have been written.
+func (b *Buffer) Size() int { return b.size }
+
+// Read consumes the buffer.
+func (b *Buffer) Read(p []byte) (int, error) { return b.parts.Read(p) }

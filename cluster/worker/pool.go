@@ -1,0 +1,252 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"runtime"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+)
+
+const (
+	// DefaultTimeout bounds a task whose context has no deadline, and the wait for a worker.
+	DefaultTimeout = 60 * time.Second
+
+	// minWorkers leaves a worker for the other tenants, because one tenant may use half of them.
+	minWorkers = 2
+	// A node gets further workers once each can have ampleMemory. All three are in bytes.
+	minMemory   = 96 << 20
+	ampleMemory = 512 << 20
+	maxMemory   = 1 << 30
+
+	// maxAttempts bounds the small tasks that the node tries itself at once. Further tasks wait.
+	maxAttempts = 4
+	// attemptTimeout is the time after which such a task starts again in a worker.
+	attemptTimeout = 250 * time.Millisecond
+
+	// checkInterval is the time between two calls of the function of WithCheck.
+	checkInterval = 500 * time.Millisecond
+)
+
+// Sizes divides the quarter of a node's memory that conversions may take.
+type Sizes struct {
+	Workers int
+	Memory  int64 // bytes of each worker
+	Buffers int64 // bytes of inputs and results in the node; see admission.Hold
+}
+
+// SizesFor returns the sizes for a node with that many bytes of memory. Zero means unknown, and counts as 2 GiB.
+func SizesFor(memory int64) Sizes {
+	quarter := cmp.Or(memory, admission.BaseMemory) / 4
+	buffers := quarter / 6
+	shared := quarter - buffers
+
+	workers := max(min(int(shared/ampleMemory), runtime.GOMAXPROCS(0)), minWorkers)
+	return Sizes{
+		Workers: workers,
+		Memory:  min(max(shared/int64(workers), minMemory), maxMemory),
+		Buffers: buffers,
+	}
+}
+
+// Config configures a Pool. The zero value is valid.
+type Config struct {
+	// Processes runs tasks in worker processes. The program must then call Main if its first argument is Flag. Without
+	// it, tasks run in this process, where nothing stops or measures them. That is for simulations.
+	Processes bool
+	// Memory is that of the node; see SizesFor.
+	Memory int64
+	// Logger receives the workers that were ended at a limit. Nil discards them.
+	Logger *slog.Logger
+	// Rejected is called for each task that gets no worker. It may be nil.
+	Rejected func(reason string)
+}
+
+// runner executes jobs.
+type runner interface {
+	// run returns the encoded response and the CPU time that the job took. Once it has returned, the job uses no more
+	// memory or CPU time.
+	run(ctx context.Context, j job) (response []byte, cpu time.Duration, _ error)
+}
+
+// job is one run of a task.
+type job struct {
+	Options
+	task  *task
+	input any
+}
+
+// Pool shares a node's workers among its tenants. It keeps no idle processes, and is safe for concurrent use.
+type Pool struct {
+	runner runner
+	log    *slog.Logger
+
+	tenants  *admission.TenantLimit // of workers
+	workers  *admission.Pool
+	attempts *admission.Pool // small tasks in the node
+	disk     *admission.Pool // the MiB of all Files
+}
+
+// NewPool returns the pool of a node.
+func NewPool(conf Config) *Pool {
+	sizes := SizesFor(conf.Memory)
+	limit := func(name string, size int, wait time.Duration) admission.PoolConfig {
+		return admission.PoolConfig{Name: name, Size: size, Wait: wait, Rejected: conf.Rejected}
+	}
+
+	p := &Pool{
+		runner:   inProcess{},
+		log:      cmp.Or(conf.Logger, slog.New(slog.DiscardHandler)),
+		tenants:  admission.NewTenantLimit(limit("conversions", sizes.Workers/2, DefaultTimeout)),
+		workers:  admission.NewPool(limit("conversions", sizes.Workers, DefaultTimeout)),
+		attempts: admission.NewPool(limit("checks of drafts", maxAttempts, DefaultTimeout)),
+		disk:     admission.NewPool(limit("temporary files", MaxDisk>>20, 0)),
+	}
+	if conf.Processes {
+		p.runner = &processes{program: findProgram(), memory: sizes.Memory}
+	}
+	return p
+}
+
+func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error) {
+	if o.Small {
+		if out, err := p.attempt(ctx, t, in); !errors.Is(err, errNotSmall) {
+			return out, err
+		}
+	}
+
+	ctx, stop := supervise(ctx)
+	defer stop()
+	release, err := p.acquire(ctx)
+	if err != nil {
+		return nil, cmp.Or(checkError(ctx), err)
+	}
+	defer release() // last, so that the memory of the worker that has exited covers decoding its response
+
+	response, cpu, err := p.runner.run(ctx, job{Options: o, task: t, input: in})
+	admission.Spend(ctx, cpu)
+	if ctx.Err() != nil {
+		err = cmp.Or(checkError(ctx), error(ErrTimeout))
+	}
+	if err != nil {
+		if !errors.Is(ctx.Err(), context.Canceled) { // an editor cancels a check whenever its user goes on typing
+			holder := admission.HolderOf(ctx)
+			p.log.Warn("a worker did not finish",
+				"task", t.name, "tenant", holder.Tenant, "hunt", holder.Hunt, "cpu", cpu, "error", err)
+		}
+		return nil, err
+	}
+
+	if err := admission.Hold(ctx, len(response)); err != nil {
+		return nil, err
+	}
+	return decodeResponse(t, response)
+}
+
+var errNotSmall = errors.New("the task needs a worker")
+
+// attempt runs a small task in the node. It returns errNotSmall if the task must start again in a worker.
+func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
+	lease, err := p.attempts.Acquire(parent, admission.Claim{Holder: admission.HolderOf(parent)})
+	if err != nil {
+		return nil, err
+	}
+	defer lease.Release()
+
+	ctx, cancel := context.WithTimeout(parent, attemptTimeout)
+	defer cancel()
+	out, err := t.convert(context.WithValue(ctx, attemptKey{}, cancel), in, Streams{})
+
+	// A task that stops early may return an incomplete result without an error, such as too few warnings.
+	switch {
+	case parent.Err() != nil:
+		return nil, ErrTimeout
+	case ctx.Err() != nil:
+		return nil, errNotSmall
+	}
+	return out, err
+}
+
+// acquire waits for a worker. Tenants take turns.
+func (p *Pool) acquire(ctx context.Context) (release func(), _ error) {
+	holder := admission.HolderOf(ctx)
+	debt := admission.Debt(ctx)
+	leave, err := p.tenants.Acquire(ctx, holder.Tenant)
+	if err != nil {
+		return nil, err
+	}
+
+	// The tasks that this one has waited for have been charged now, and may have used up the caller's credit. An
+	// earlier debt does not count: the first task of a large import would otherwise always prevent the second.
+	if admission.Debt(ctx) > debt {
+		leave()
+		return nil, admission.ErrDebt(admission.Debt(ctx))
+	}
+
+	lease, err := p.workers.Acquire(ctx, admission.Claim{Holder: holder})
+	if err != nil {
+		leave()
+		return nil, err
+	}
+	return func() {
+		lease.Release()
+		leave()
+	}, nil
+}
+
+// failedCheck is the cause of a context that the function of WithCheck has ended.
+type failedCheck struct{ error }
+
+// checkError returns the error with which the function of WithCheck has ended ctx, or nil.
+func checkError(ctx context.Context) error {
+	failed, _ := errors.AsType[failedCheck](context.Cause(ctx))
+	return failed.error
+}
+
+// supervise returns a context that has a deadline, and that ends when the function of WithCheck fails.
+func supervise(parent context.Context) (_ context.Context, stop func()) {
+	deadline, hasDeadline := parent.Deadline()
+	if !hasDeadline {
+		deadline = time.Now().Add(DefaultTimeout)
+	}
+	limited, cancel := context.WithDeadline(parent, deadline)
+	check, hasCheck := parent.Value(checkKey{}).(func(context.Context) error)
+	if !hasCheck {
+		return limited, cancel
+	}
+
+	ctx, fail := context.WithCancelCause(limited)
+	stopChecks := every(checkInterval, func() {
+		if err := check(ctx); err != nil {
+			fail(failedCheck{err})
+		}
+	})
+	return ctx, func() {
+		cancel()
+		stopChecks()
+	}
+}
+
+// every calls f periodically in another goroutine. stop waits for the last call to return.
+func every(interval time.Duration, f func()) (stop func()) {
+	stopped := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ticks := time.Tick(interval); ; {
+			select {
+			case <-ticks:
+				f()
+			case <-stopped:
+				return
+			}
+		}
+	})
+	return func() {
+		close(stopped)
+		running.Wait()
+	}
+}

@@ -1,0 +1,243 @@
+package worker
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"cairn/cluster/admission"
+	"cairn/fsm"
+)
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == Flag {
+		os.Exit(Main(os.Args[2:]))
+	}
+	goleak.VerifyTestMain(m)
+}
+
+type lineError struct{ Line int }
+
+func (e *lineError) Error() string { return fmt.Sprint("line ", e.Line) }
+func (e *lineError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "invalid") }
+
+func init() { RegisterError(new(lineError)) }
+
+// testTask does what its input names. None of its faults looks at the context.
+var testTask = Define("test", func(ctx context.Context, action *string, s Streams) (*[]string, error) {
+	switch *action {
+	case "copy":
+		_, err := io.Copy(s.Output, s.File)
+		return &[]string{"\xff"}, err
+	case "environment":
+		return new(os.Environ()), nil
+	case "not small":
+		RequireProcess(ctx)
+	case "reject":
+		return nil, fmt.Errorf("read: %w", &lineError{7})
+	case "panic":
+		panic("a planted bug")
+	case "allocate":
+		// Less than the kernel's limit on Linux, so only the measurement of the memory can end the worker.
+		defer runtime.KeepAlive(bytes.Repeat([]byte{1}, minMemory*3/2))
+		time.Sleep(time.Hour)
+	case "flood":
+		for {
+			s.Output.Write(make([]byte, 1<<20))
+		}
+	case "hang":
+		s.Output.Write(make([]byte, 1<<20)) // more than the worker buffers
+		time.Sleep(time.Hour)
+	case "sleep":
+		time.Sleep(time.Second)
+		admission.Spend(ctx, time.Second)
+	}
+	return &[]string{fmt.Sprint(os.Getpid())}, nil
+})
+
+func smallestPool() *Pool { return NewPool(Config{Processes: true, Memory: 1}) }
+
+// onWrite is an output that shows that its task has started.
+type onWrite func()
+
+func (f onWrite) Write(p []byte) (int, error) {
+	f()
+	return len(p), nil
+}
+
+func TestFilesResultsAndErrorsArrive(t *testing.T) {
+	for _, p := range []*Pool{smallestPool(), NewPool(Config{})} {
+		content := strings.Repeat("0123456", 100_000)
+		file, err := p.NewFile(t.Context(), int64(len(content)), io.ErrShortWrite)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		io.WriteString(file, content)
+		if _, err := io.WriteString(file, "7"); !errors.Is(err, io.ErrShortWrite) {
+			t.Errorf("a write beyond the file's limit: %v", err)
+		}
+
+		output := NewBuffer(t.Context(), len(content))
+		result, err := testTask.Run(t.Context(), p, new("copy"), Options{File: file, Output: output})
+		if copied, _ := io.ReadAll(output); err != nil || string(copied) != content || (*result)[0] != "\xff" {
+			t.Errorf("copied %d bytes: %v, %v", len(copied), result, err)
+		}
+
+		_, err = testTask.Run(t.Context(), p, new("reject"), Options{})
+		if e, ok := errors.AsType[*lineError](err); !ok || e.Line != 7 || err.Error() != "read: line 7" {
+			t.Errorf("got %#v", err)
+		}
+	}
+}
+
+func TestFaultyTasksAreEndedAndCharged(t *testing.T) {
+	p := smallestPool() // the tenant has one worker, which each task must therefore release
+	expect := func(ctx context.Context, action string, output io.Writer, kind fsm.Kind, text string) {
+		t.Helper()
+		var account admission.Account
+		_, err := testTask.Run(admission.WithAccount(ctx, &account), p, &action, Options{Output: output})
+		if err == nil || fsm.KindOf(err) != kind || !strings.Contains(err.Error(), text) {
+			t.Errorf("%s: got %v, want %v with %q", action, err, kind, text)
+		}
+		if account.Spent() == 0 && runtime.GOOS != "windows" { // its clock has steps of 16 ms
+			t.Errorf("%s: nothing was charged", action)
+		}
+	}
+
+	expect(t.Context(), "panic", nil, fsm.Internal, "a planted bug")
+	expect(t.Context(), "allocate", nil, fsm.TooLarge, "96 MiB of memory")
+	expect(t.Context(), "flood", NewBuffer(t.Context(), 2<<20), fsm.TooLarge, "exceed 2 MiB")
+
+	request, disconnect := context.WithCancel(t.Context())
+	expect(request, "hang", onWrite(disconnect), fsm.Unavailable, "in time")
+
+	active, suspend := context.WithCancelCause(t.Context())
+	checked := WithCheck(t.Context(), func(context.Context) error { return context.Cause(active) })
+	suspension := fsm.Errorf(fsm.Forbidden, "suspended")
+	expect(checked, "hang", onWrite(func() { suspend(suspension) }), fsm.Forbidden, "suspended")
+}
+
+func TestNodeMakesRoomForItsWorker(t *testing.T) {
+	const limit = 1 << 30
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+
+	var during int64
+	ctx, cancel := context.WithCancel(t.Context())
+	testTask.Run(ctx, smallestPool(), new("hang"), Options{Output: onWrite(func() {
+		during = debug.SetMemoryLimit(-1)
+		cancel()
+	})})
+	if after := debug.SetMemoryLimit(-1); during != limit-minMemory || after != limit {
+		t.Errorf("the heap's limit was %d, and then %d", during, after)
+	}
+}
+
+func TestWorkerGetsNoCredentials(t *testing.T) {
+	t.Setenv("CAIRN_SECRET", "secret")
+	variables, err := testTask.Run(t.Context(), smallestPool(), new("environment"), Options{})
+	if err != nil || slices.Contains(*variables, "CAIRN_SECRET=secret") {
+		t.Errorf("got %v, %v", variables, err)
+	}
+}
+
+func TestOnlySmallTasksStayInTheNode(t *testing.T) {
+	for action, want := range map[string]bool{"small": true, "not small": false, "sleep": false} {
+		synctest.Test(t, func(t *testing.T) {
+			pid, err := testTask.Run(t.Context(), smallestPool(), &action, Options{Small: true})
+			if err != nil || ((*pid)[0] == fmt.Sprint(os.Getpid())) != want {
+				t.Errorf("%s: ran in process %v: %v", action, pid, err)
+			}
+		})
+	}
+}
+
+func TestTenantLeavesWorkersForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPool(Config{})
+		limiter := admission.NewRateLimiter(1, time.Second)
+		run := func(tenant string) error {
+			var account admission.Account
+			account.Memory.Bind(nil, admission.Holder{Tenant: tenant}, nil)
+			account.SetQuota(limiter.Quota(tenant))
+			_, err := testTask.Run(admission.WithAccount(t.Context(), &account), p, new("sleep"), Options{})
+			return err
+		}
+
+		const burst = 6
+		results := make(chan error, burst)
+		for range burst {
+			go func() { results <- run("loud") }()
+		}
+		synctest.Wait()
+		if began := time.Now(); run("quiet") != nil || time.Since(began) != time.Second {
+			t.Error("the other tenant has waited or failed")
+		}
+
+		// The first task has used up the credit of the tasks that waited for it.
+		limited := 0
+		for range burst {
+			if err := <-results; err != nil && fsm.KindOf(err) == fsm.RateLimited {
+				limited++
+			}
+		}
+		if limited != burst-1 {
+			t.Errorf("%d of %d tasks were rejected", limited, burst)
+		}
+	})
+}
+
+func TestSizesStayWithinAQuarter(t *testing.T) {
+	for memory := int64(1 << 30); memory < 1<<40; memory += memory / 3 {
+		if s := SizesFor(memory); s.Workers < 2 || int64(s.Workers)*s.Memory+s.Buffers > memory/4 {
+			t.Errorf("%d MiB: %+v", memory>>20, s)
+		}
+	}
+}
+
+func TestReplacedProgramIsNotStarted(t *testing.T) {
+	p := program{path: filepath.Join(t.TempDir(), "cairn")}
+	os.WriteFile(p.path, []byte("old"), 0o600)
+	p.info, p.err = os.Stat(p.path)
+	if err := p.check(); err != nil {
+		t.Fatal(err)
+	}
+
+	os.WriteFile(p.path, []byte("newer"), 0o600)
+	if p.check() == nil {
+		t.Error("another program would be started")
+	}
+}
+
+func TestLargeResultIsNotRead(t *testing.T) {
+	if _, err := readMessage(strings.NewReader("\x00\x04\x00\x00\x01"), nil); fsm.KindOf(err) != fsm.TooLarge {
+		t.Errorf("got %v", err)
+	}
+}
+
+func FuzzResponse(f *testing.F) {
+	failure, _ := encodeFailure(&lineError{7})
+	var frames bytes.Buffer
+	writeFrame(&frames, true, []byte("output"))
+	writeFrame(&frames, false, failure)
+	f.Add(frames.Bytes())
+
+	f.Fuzz(func(_ *testing.T, data []byte) {
+		if message, err := readMessage(bytes.NewReader(data), io.Discard); err == nil {
+			decodeResponse(testTask.task, message)
+		}
+	})
+}
