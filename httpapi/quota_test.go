@@ -33,7 +33,7 @@ func TestEveryTokenOfAnOwnerHasItsRate(t *testing.T) {
 		}
 	}
 
-	expect(map[string]int{ada.Secret: 300, colleague: 300, judge: 150, screen: 150, apitest.Admin: 1000})
+	expect(map[string]int{ada.Secret: 500, colleague: 500, judge: 250, screen: 250, apitest.Admin: 1000})
 	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"quota":{"rate":3000}}`)
 	expect(map[string]int{ada.Secret: 1000, colleague: 1000, judge: 750, screen: 750})
 }

@@ -57,7 +57,7 @@ var DefaultQuota = Quota{
 	Interactive: Off,
 	Webhooks:    Off,
 
-	Rate:          600,
+	Rate:          1000, // printing the cards of 250 teams counts as about 7,000 requests
 	DocumentBytes: 1 << 20,
 }
 

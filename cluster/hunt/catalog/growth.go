@@ -84,7 +84,7 @@ func (c *Catalog) growthOf(owner string) *ownerGrowth {
 }
 
 // AdmitGrowth must be called by a partition's leader before it proposes a command for h. It returns the version of the
-// hunt that must be installed first. The error is BudgetExceeded, Unavailable, or that of Load.
+// hunt that must be installed first. The error is BudgetExceeded, Unavailable, or that of LoadForCommand.
 func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Command) (*Hunt, error) {
 	if h.Owner == "" || h.BudgetSet || h.Restoring || !game.AddsData(cmd.Kind) {
 		return h, nil
@@ -113,7 +113,7 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 	if !c.awaitMeasurement(ctx, h.Owner, growth, func() bool { return growth.add(cmd, limit) }) && !byPlayer {
 		return nil, errUnrecorded
 	}
-	return c.Load(ctx, h.Ref())
+	return c.LoadForCommand(ctx, h.Ref())
 }
 
 // awaitMeasurement records the storage of an owner's hunts until admit returns true, and reports whether it has. Of
