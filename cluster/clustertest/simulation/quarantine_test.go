@@ -211,7 +211,8 @@ func (s *buggySim) requireBackupHasVictim() {
 		_, _, err := restore.ReadHunt(s.t.Context(), source, id)
 		return err
 	}
-	if neighbor, victim := read(s.neighbor.ID), read(s.victim.ID); neighbor != nil || fsm.KindOf(victim) != fsm.Conflict {
+	neighbor, victim := read(s.neighbor.ID), read(s.victim.ID)
+	if neighbor != nil || fsm.KindOf(victim) != fsm.Conflict {
 		s.t.Errorf("with the bug, reading the neighbor gives %v, and the victim %v", neighbor, victim)
 	}
 
@@ -299,14 +300,16 @@ func TestErasureMeetsQuarantine(t *testing.T) {
 			s.setBug(planted.AfterCommand, 0, 1, 2)
 			act := &audit.Act{Key: audit.Key{At: 1, ID: "rename"}, Hunt: s.victim}
 			to := partition.Envelope{Hunt: s.victim.ID, Incarnation: s.victim.Incarnation, Team: team(0), Act: act}
-			_, _ = s.live(0).Engine.Propose(s.t.Context(), game.Encode(&game.PatchTeam{Envelope: to, Name: new("Owls")}))
+			rename := game.Encode(&game.PatchTeam{Envelope: to, Name: new("Owls")})
+			_, _ = s.live(0).Engine.Propose(s.t.Context(), rename)
 			s.requireQuarantined()
 			s.snapshotAll()
 
 			s.do("delete the hunt", func(ctx context.Context) error { return s.live(0).DeleteHunt(ctx, s.victim.ID) })
 			s.until("the warning ends", func() bool { return !s.warns(0, "hunt_quarantined") })
 			s.until("the act is settled", func() bool {
-				return slices.ContainsFunc(s.auditLog(0, Default), func(r audit.Record) bool { return r.Key == act.Key })
+				records := s.auditLog(0, Default)
+				return slices.ContainsFunc(records, func(r audit.Record) bool { return r.Key == act.Key })
 			})
 		},
 		"a follower cannot apply the erasure": func(s *buggySim) {
