@@ -28,7 +28,7 @@ const (
 
 // ErrQuarantined fails a query of a quarantined hunt, and a command that has not been proposed.
 var ErrQuarantined = &fsm.Error{
-	Kind: fsm.Unavailable, After: time.Minute,
+	Kind: fsm.Unavailable, After: 60 * time.Second,
 	Msg: `the hunt is stopped because of a fault in the server; an admin must check "cairn status"`,
 }
 

@@ -256,6 +256,27 @@ func TestPanicOnSomeReplicas(t *testing.T) {
 	}
 }
 
+// A leader of an older release knows nothing of quarantines, and hands the partition back to its preferred node.
+func TestQuarantinedLeaderNeverBacksOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newBuggySim(t, nil)
+		defer s.close()
+		time.Sleep(time.Minute)
+		preferred, _ := s.leading(0)
+		s.setBug(planted.Fold, preferred)
+		s.requirePlayable(s.victim)
+
+		for range 3 {
+			faulty := s.live(preferred).Replicas.Get(0)
+			if err := s.caughtUpLeader(0).Raft().TransferTo(faulty.Raft().Replica()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(8 * time.Second)
+			s.requirePlayable(s.victim)
+		}
+	})
+}
+
 // keepGuessing requires that every guess of the neighbor succeeds until stop is closed.
 func (s *buggySim) keepGuessing(stop <-chan struct{}) {
 	for i := 0; ; i++ {

@@ -25,9 +25,10 @@ const (
 	stableWindow = 4 * time.Second // and may take leadership once it has responded for this long
 	paceWindow   = time.Second     // it keeps pace if it had every committed entry this recently
 
-	transferGap        = 100 * time.Millisecond // between any two leadership transfers of a node
-	minTransferBackoff = 10 * time.Second       // between transfers of one group to the same node; doubles
-	maxTransferBackoff = 10 * time.Minute
+	transferGap           = 100 * time.Millisecond // between any two leadership transfers of a node
+	minTransferBackoff    = 10 * time.Second       // between transfers of one group to the same node; doubles
+	maxTransferBackoff    = 10 * time.Minute
+	urgentTransferBackoff = 3 * time.Second // for a transfer that brings back a quarantined hunt
 )
 
 // Reconciler changes the configuration and leader of the groups that this node leads, one step at a
@@ -107,7 +108,13 @@ func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row co
 	for i, t := range row.Target {
 		desired[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}
 	}
+
+	// If this is the preferred node and its bug lasts, the group keeps returning here, and a hunt stops each time.
+	// The other node backs off, so this node must not.
 	preferred := rc.set.bestLeader(ctx, r, row.Preferred)
+	if preferred != row.Preferred && preferred != rc.set.self {
+		rc.transfers.hurry(r.group.ID())
+	}
 	for rc.step(ctx, r.group, desired, preferred) {
 	}
 }
@@ -329,6 +336,15 @@ type transfer struct {
 	to      fsm.NodeID
 	at      time.Time
 	backoff time.Duration
+}
+
+// hurry shortens a group's current backoff to urgentTransferBackoff.
+func (t *transferLimiter) hurry(group uint32) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	prev := t.byGroup[group]
+	prev.backoff = min(prev.backoff, urgentTransferBackoff)
+	t.byGroup[group] = prev
 }
 
 // reserve returns how long to wait before a transfer. It fails if that is longer than one round, or if the
