@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"runtime"
-	"sync"
 	"time"
 
 	"cairn/cluster/admission"
@@ -32,22 +31,16 @@ var errNoLease = &fsm.Error{
 // A tenant holds or awaits one lease at a time, and its other callers queue behind that. However many hunts one tenant
 // needs, another tenant thus finds a free lease. With more tenants than leases, they take turns.
 type leases struct {
-	pool *admission.Pool
-
-	mu      sync.Mutex
-	tenants map[string]*tenantQueue // only tenants that have callers
-}
-
-type tenantQueue struct {
-	turn    chan struct{} // a semaphore of capacity 1
-	callers int           // guarded by leases.mu
+	pool    *admission.Pool
+	tenants *admission.TenantLimit
 }
 
 func newLeases(memory admission.Memory) *leases {
+	const unlimited = math.MaxInt64 // only the caller's context ends a wait
 	size := min(memory.Scale(admission.CompilingBytes)/leaseBytes, runtime.GOMAXPROCS(0))
 	return &leases{
-		pool:    admission.NewPool(admission.PoolConfig{Size: max(size, minLeases), Wait: math.MaxInt64}),
-		tenants: map[string]*tenantQueue{},
+		pool:    admission.NewPool(admission.PoolConfig{Size: max(size, minLeases), Wait: unlimited}),
+		tenants: admission.NewTenantLimit(admission.PoolConfig{Size: 1, Wait: unlimited}),
 	}
 }
 
@@ -59,14 +52,11 @@ func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T
 		return v, nil
 	}
 
-	queue := l.join(tenant)
-	defer l.leave(tenant, queue)
-	select {
-	case queue.turn <- struct{}{}:
-		defer func() { <-queue.turn }()
-	case <-ctx.Done():
+	endTurn, err := l.tenants.Acquire(ctx, tenant)
+	if err != nil {
 		return nil, errNoLease
 	}
+	defer endTurn()
 	if v := cached(); v != nil {
 		return v, nil
 	}
@@ -79,25 +69,4 @@ func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T
 		return nil, errNoLease
 	}
 	return read()
-}
-
-func (l *leases) join(tenant string) *tenantQueue {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	queue := l.tenants[tenant]
-	if queue == nil {
-		queue = &tenantQueue{turn: make(chan struct{}, 1)}
-		l.tenants[tenant] = queue
-	}
-	queue.callers++
-	return queue
-}
-
-func (l *leases) leave(tenant string, queue *tenantQueue) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	queue.callers--
-	if queue.callers == 0 {
-		delete(l.tenants, tenant)
-	}
 }

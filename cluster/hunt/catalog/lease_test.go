@@ -38,8 +38,8 @@ func TestTenantsShareLeases(t *testing.T) {
 
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if l.pool.Held() != 0 || len(l.tenants) != 0 {
-			t.Errorf("%d leases and %d queues are left", l.pool.Held(), len(l.tenants))
+		if l.pool.Held() != 0 {
+			t.Errorf("%d leases are left", l.pool.Held())
 		}
 	})
 }
