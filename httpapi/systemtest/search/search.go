@@ -230,6 +230,15 @@ func grow(in input, maxSize int, measure measureFunc) (_ input, share float64) {
 		for factor := 4.0; factor > 1.4 && share > 0 && share <= 1; {
 			larger := in.withCount(i, int(float64(in.Steps[i].N+1)*factor))
 			newShare, newSize := measure(larger)
+
+			// A fixed cost, such as the start of a worker, hides the growth of a cheap input. So look further ahead.
+			if hidden := newShare > 0 && newShare < 1.5*share && share < 0.05; hidden && factor == 4 {
+				leap := in.withCount(i, 16*larger.Steps[i].N)
+				if leapShare, leapSize := measure(leap); leapShare > 2*share {
+					larger, newShare, newSize = leap, leapShare, leapSize
+				}
+			}
+
 			gain := newShare / share
 			if gain < 0.7 { // the input has passed a limit, and was rejected
 				factor = math.Sqrt(factor)

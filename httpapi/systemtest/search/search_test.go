@@ -60,7 +60,8 @@ func TestGrowth(t *testing.T) {
 		maxTrials int
 	}{
 		{"cheap and linear", func(a, b float64) float64 { return (a + b) / 1e9 }, false, 3},
-		{"quadratic", func(_, b float64) float64 { return b * b / 1e9 }, true, 8},
+		{"quadratic", func(_, b float64) float64 { return b * b / 1e9 }, true, 9},
+		{"behind a fixed cost", func(a, _ float64) float64 { return 0.01 + a/2e4 }, true, 8},
 		{"a product with a limited factor", func(a, b float64) float64 {
 			if a > 100 {
 				return 0
