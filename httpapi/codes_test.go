@@ -45,6 +45,18 @@ func TestShortCodeSpendsAttempts(t *testing.T) {
 	}
 }
 
+func TestCodeTooLongToPrint(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer,
+		`{"id":"h","clues":[{"id":"gate","answers":[{"kind":"code","value":"`+strings.Repeat("ä", 400)+`"}]}]}`)
+
+	page := s.do(t, "GET", "/v1/hunts/h/sheets/stations", apitest.Organizer, "")
+	page.is(t, 400, "a code beyond the capacity of a QR code")
+	if !strings.Contains(page.body, "the code of gate") {
+		t.Errorf("the error does not name the clue: %s", page.body)
+	}
+}
+
 // TestStationCodesAreSalted uses servers with equal keys, like a cluster and its restored backup.
 func TestStationCodesAreSalted(t *testing.T) {
 	const source = `{"id":"h","clues":[{"id":"gate","answers":[{"kind":"code"}]}]}`

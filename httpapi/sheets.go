@@ -130,6 +130,11 @@ func renderPrintout(_ context.Context, p *printout, s worker.Streams) (*rest.Non
 		return nil, fsm.Errorf(fsm.TooLarge,
 			"at most %d sheets can be printed at once; print one clue at a time, or use cairn hunt print", MaxSheets)
 	}
+	for _, station := range set.Stations {
+		if len(sheets.StationLink(set.PostedURL(), station.Code)) > sheets.MaxQRBytes {
+			return nil, fsm.Errorf(fsm.Invalid, "the code of %s is too long for a QR code; shorten it", station.ID)
+		}
+	}
 	return nil, set.Write(s.Output)
 }
 

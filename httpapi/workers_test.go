@@ -109,6 +109,36 @@ func TestConversionEndsWithItsHuntOrItsOwner(t *testing.T) {
 	}
 }
 
+func TestLargeDrawingNeedsAWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		ada := s.creator(t, "Ada")
+		upload := s.ownHunt(t, ada.Secret, maze) + "/media?picture=true"
+		drawing := func(size int) string { return "<svg><metadata>" + strings.Repeat("x", size) + "</metadata></svg>" }
+
+		var account admission.Account
+		account.Memory.Bind(nil, admission.Holder{Tenant: controller.OwnerTenant(ada.Owner)}, nil)
+		ctx, freeWorker := context.WithCancel(admission.WithAccount(t.Context(), &account))
+		go occupyTask.Run(ctx, s.cluster.Game().Workers, nil, worker.Options{})
+		synctest.Wait()
+
+		var small rest.Media
+		s.must(t, &small, "POST", upload, ada.Secret, drawing(10))
+		large := make(chan response, 1)
+		go func() { large <- s.do(t, "POST", upload, ada.Secret, drawing(200_000)) }()
+		time.Sleep(time.Second)
+		if len(large) > 0 {
+			t.Error("the node has cleaned a large drawing itself")
+		}
+
+		freeWorker()
+		if got := <-large; int(small.Size) != len("<svg></svg>") || !strings.Contains(got.body, small.ID) {
+			t.Errorf("the drawings were stored as %+v and %s", small, got.body)
+		}
+		time.Sleep(time.Hour)
+	})
+}
+
 func TestSheetsAreLimited(t *testing.T) {
 	s := newServer(t)
 	clues := `{"id":"one","answers":[{"kind":"code"}]}`

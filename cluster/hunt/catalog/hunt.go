@@ -160,7 +160,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
 		Matcher:  document.NewMatcher(doc),
 		Rules:    rules.Encode(),
-		work:     document.ReadWork(raw) + document.RegexWork(doc.RegexSize()),
+		work:     document.ReadWork(raw) + doc.MatcherWork(),
 	}
 	h.memory = compiledMemory(h)
 	h.variants = newVariants(doc.Languages, h, h.translate)

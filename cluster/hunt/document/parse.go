@@ -212,6 +212,9 @@ func (d *Document) checkStorable(before *Document) error {
 	if err := d.requireUploaded(); err != nil {
 		return err
 	}
+	if err := d.checkAnswerText(before); err != nil {
+		return err
+	}
 	compiled, err := d.Rules(rules.Open)
 	if err != nil {
 		return err

@@ -97,8 +97,16 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 	}
 
 	u.Picture = u.Picture || u.Clean && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType))
+	write := func(w io.Writer) error { return u.copyFile(w, body, mediaType) }
 	if u.Picture && mediaType == picture.SVG {
-		body = &drawingReader{ctx: ctx, r: body}
+		cleaned, err := s.receiveDrawing(ctx, body)
+		if err != nil {
+			return partition.Blob{}, err
+		}
+		write = func(w io.Writer) error {
+			_, err := w.Write(cleaned)
+			return err
+		}
 	}
 	if u.Picture && picture.IsMovie(mediaType) {
 		r, err := s.receiveRecording(body, mediaType)
@@ -123,7 +131,7 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		Quota: partition.BlobUsage{Files: fileQuota.Files, Bytes: limit},
 		Payer: entry.Owner,
 		Act:   uploadAct(session, u),
-		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
+		Write: write,
 	})
 
 	// The partition's message names only what the owner's other files have left of the quota.
@@ -166,7 +174,7 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// drawingReader reserves the memory for cleaning an SVG file, as its bytes arrive. Other files are cleaned as a stream.
+// drawingReader reserves the memory for cleaning an SVG file, as its bytes arrive.
 type drawingReader struct {
 	ctx  context.Context
 	r    io.Reader

@@ -13,11 +13,14 @@ import (
 // quietZone is the light margin that ISO/IEC 18004 requires, in modules.
 const quietZone = 4
 
+// MaxQRBytes is the longest text that a QR code holds at error correction level M.
+const MaxQRBytes = 2331
+
 // QR is a QR code, including its quiet zone.
 type QR struct{ code barcode.Barcode }
 
 // NewQR encodes text at error correction level M, which tolerates 15 % damage. It fails
-// if the text exceeds 2,331 bytes.
+// if the text exceeds MaxQRBytes.
 func NewQR(text string) (QR, error) {
 	code, err := qr.Encode(text, qr.M, qr.Unicode)
 	if err != nil {

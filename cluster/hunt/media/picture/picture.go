@@ -138,6 +138,27 @@ type copier struct {
 
 	forHunt    bool // animations are kept, and a recording may have any length
 	maybeSound bool // the file need not have a picture
+
+	steps, consumed int64 // see step
+}
+
+// Each field that is parsed costs as much as copying dozens of bytes, and an upload is charged by its bytes. So a file
+// may take one step for every bytesPerStep, and a number of further steps. Beyond that it is ErrMalformed.
+const (
+	bytesPerStep   = 32
+	spareSteps     = 200_000   // a block of WebM takes 8, and a video of 30 seconds has about 3,000
+	spareHuntSteps = 3_000_000 // for two hours of silence, in blocks of 20 ms
+)
+
+// step counts a read of n bytes.
+func (c *copier) step(n int64) {
+	spare := int64(spareSteps)
+	if c.forHunt {
+		spare = spareHuntSteps
+	}
+	c.steps++
+	c.consumed += n
+	c.require(c.steps <= spare+c.consumed/bytesPerStep)
 }
 
 // fail records an error, unless it is nil or not the first. An early end of the input is ErrMalformed.
@@ -162,6 +183,7 @@ func (c *copier) read(n int) []byte {
 	if c.err == nil {
 		_, err := io.ReadFull(c.r, b)
 		c.fail(err)
+		c.step(int64(n))
 	}
 	return b
 }
@@ -179,8 +201,9 @@ func (c *copier) pass(n int64, keep bool) {
 		to = c.w
 	}
 	if c.err == nil {
-		_, err := io.CopyN(to, c.r, n)
+		copied, err := io.CopyN(to, c.r, n)
 		c.fail(err)
+		c.step(copied)
 	}
 }
 
