@@ -80,6 +80,8 @@ func (s *search) run(only *regexp.Regexp, duration time.Duration) {
 	if saved, err := os.ReadFile(corpus); err == nil {
 		check(json.Unmarshal(saved, &s.goals))
 		fmt.Println("Resuming from", corpus)
+	} else {
+		s.headStart = 4
 	}
 
 	for start := time.Now(); !s.ended(); {

@@ -13,7 +13,6 @@ import (
 
 const (
 	elitesPerGoal = 4
-	headStart     = 4   // CPU seconds of exploring before the first growth, for each unit of a target's weight
 	drawsPerSeeds = 150 // after which new hunts are generated
 	maxSteps      = 6
 	trialsPerNode = 500 // after which the node is replaced, with the hunts that trials have left
@@ -72,6 +71,9 @@ type search struct {
 	goals   []*goal // the corpus
 	ended   func() bool
 	verbose bool
+
+	// headStart is the CPU seconds of exploring before the first growth, for each unit of a target's weight.
+	headStart float64
 }
 
 // account is the state of the search for one target.
@@ -90,14 +92,14 @@ func (s *search) cpu() time.Duration { return s.node.totalCPU() + cpuTime(os.Get
 func (s *search) advance(accounts []*account) {
 	a := least(accounts, func(a *account) float64 { return (a.onSeeds + a.onElites + a.onGrowth).Seconds() / a.weight })
 	goals := filter(s.goals, func(g *goal) bool { return g.Target == a.name && len(g.Elites) > 0 })
-	explored := (a.onSeeds + a.onElites - a.onGrowth).Seconds() > headStart*a.weight
+	explored := (a.onSeeds + a.onElites - a.onGrowth).Seconds() > s.headStart*a.weight
 
 	start := s.cpu()
 	switch {
 	case explored && s.growBest(a.target):
 		a.onGrowth += s.cpu() - start
 
-	case a.onElites < a.onSeeds && len(goals) > 0 && !explored:
+	case a.onElites < a.onSeeds && len(goals) > 0:
 		g := least(goals, func(g *goal) float64 { return (g.Spent.Seconds() + 0.1) / math.Sqrt(g.priority(0)) })
 		s.explore(a, pick(s.mutator, g.Elites...).Input, g.Operation)
 		spent := s.cpu() - start

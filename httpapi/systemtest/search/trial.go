@@ -54,7 +54,7 @@ func (c cost) cpuShare() float64 {
 	case opCrowd:
 		limit *= maxCrowd
 	}
-	return c.CPU.Seconds()/limit.Seconds() + c.WorkerCPU.Seconds()/maxWorkerCPU.Seconds()
+	return max(c.CPU.Seconds()/limit.Seconds(), c.WorkerCPU.Seconds()/maxWorkerCPU.Seconds())
 }
 
 // share returns the largest fraction of a limit that the operation has used.
