@@ -102,6 +102,9 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		if err := t.CheckWork(); err != nil {
 			return err
 		}
+		if err := h.checkScoreHistory(t); err != nil && !kindOf(cmd).essential {
+			return err
+		}
 	}
 	if t != nil {
 		h.setScoreAfter(t, rec)

@@ -3,7 +3,6 @@ package game
 import (
 	"errors"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 
@@ -125,14 +124,14 @@ func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, encode
 		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
 
-	pastSteps := math.MaxInt
+	limit := state.NoPastLimit
 	if h.Rules != nil && level >= workLevel {
 		if rejected := h.checkInstallation(compiled); rejected != nil {
 			return rejected, nil
 		}
-		pastSteps = h.pastUnlockLimit(compiled)
+		limit = h.pastUnlockLimit(compiled)
 	}
-	if rejected := h.ReplaceRules(now, version, compiled, pastSteps); rejected != nil {
+	if rejected := h.ReplaceRules(now, version, compiled, limit); rejected != nil {
 		return rejected, nil
 	}
 	h.encoded = wire.Marshal(&h.Durable)

@@ -13,7 +13,7 @@ import (
 //
 //	work                           limit               enforced
 //	one team's unlocks             MaxUnlockSteps      when a hunt is saved
-//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions
+//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions, and by checkScoreHistory
 //	scoring all teams again        the storage budget  by every command that stores something
 //	the release times of all       rankingLimit        when a hunt is saved or installed, and when a team registers
 //	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
@@ -84,14 +84,35 @@ func (h *hunt) checkInstallation(next *rules.Hunt) *fsm.Error {
 	return nil
 }
 
-// pastUnlockLimit returns the steps that the past revisions may take for one team, once next is installed.
-func (h *hunt) pastUnlockLimit(next *rules.Hunt) int {
-	if !next.Ranks(rules.ByReleaseTime) {
-		return MaxPastUnlockSteps
+// pastUnlockLimit returns what the past revisions may cost for one team, once next is installed.
+func (h *hunt) pastUnlockLimit(next *rules.Hunt) state.PastLimit {
+	// A revision with a condition on the score values all of a team's play again. The team with the longest history
+	// therefore decides how many of those are kept, and a long history counts as several teams for the ranking.
+	longest := state.ScoringSteps
+	if h.Gates.Cost.Scorings > 0 {
+		for t := range h.AllTeams() {
+			longest = max(longest, t.ScoreHistorySteps())
+		}
 	}
-	// A revision with a condition on the score values all play again, so a long history counts as several teams.
-	teams := max(h.Teams.Len(), int(h.teamsMemory/largeTeam), 1)
-	return min(MaxPastUnlockSteps, rankingLimit(next.Budget)/teams)
+	limit := state.PastLimit{Steps: MaxPastUnlockSteps, Scorings: MaxPastUnlockSteps / longest}
+
+	if next.Ranks(rules.ByReleaseTime) {
+		teams := max(h.Teams.Len(), int(h.teamsMemory/largeTeam), 1)
+		limit.Steps = min(limit.Steps, rankingLimit(next.Budget)/teams)
+	}
+	return limit
+}
+
+// checkScoreHistory returns TooLarge if t's history has grown to twice what pastUnlockLimit has allowed for. The next
+// version of the hunt then drops revisions.
+func (h *hunt) checkScoreHistory(t *state.Team) *fsm.Error {
+	pastScorings := h.Gates.Cost.Scorings - h.Gates.CurrentCost().Scorings
+	if pastScorings == 0 || h.level() < workLevel ||
+		t.ScoreHistorySteps() <= 2*max(MaxPastUnlockSteps/pastScorings, state.ScoringSteps) {
+		return nil
+	}
+	return fsm.Errorf(fsm.TooLarge, "the team's history is too long for the hunt's earlier conditions on the score; "+
+		"an organizer must pause and resume the hunt, which forgets the oldest conditions")
 }
 
 // checkRoomToRank returns BudgetExceeded if another team would exceed the rankingLimit, under the installed rules or

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -176,6 +177,54 @@ func TestPastUnlocksAreLimited(t *testing.T) {
 	}
 	if err := m.Check(); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestPastScoreConditionsAreLimited lets a team's history grow after many edits of a condition on the score, each of
+// which values that history again.
+func TestPastScoreConditionsAreLimited(t *testing.T) {
+	const edits = 100
+	m := populated(t, 1, 0)
+	r := tenClues()
+	for k := range edits {
+		r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 1_000_000 + k}
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	bonus := func(id fsm.TeamID, key int) *fsm.Error {
+		cmd := &Adjust{Envelope: to(id, fmt.Sprint(key)), Kind: view.AdjustPoints, Value: 1, Reason: "bonus"}
+		return applyOne(t, m, cmd).Err
+	}
+	steps := func() int {
+		h := m.hunt("h", 1)
+		team, _ := h.Teams.Get(benchTeam(0))
+		return h.unlockSteps(team)
+	}
+
+	// Neither play nor an import gets far beyond the limit.
+	var rejection *fsm.Error
+	for key := 0; rejection == nil && key < 2_000; key++ {
+		rejection = bonus(benchTeam(0), key)
+	}
+	if rejection == nil || rejection.Kind != fsm.TooLarge || steps() > 3*MaxPastUnlockSteps {
+		t.Errorf("the unlocks take %d steps: %v", steps(), rejection)
+	}
+	archive := newForged()
+	for i := range uint32(2_000) {
+		archive.add(&adjusted{id: i + 1, Change: state.Change{Kind: view.AdjustPoints, Value: 1}})
+	}
+	if err := archive.importAs(t, m, "imported"); err == nil || err.Kind != fsm.TooLarge {
+		t.Errorf("the import returned %v", err)
+	}
+
+	// Any new version drops the oldest revisions.
+	if err := installNext(t, m, r); err != nil {
+		t.Fatal(err)
+	}
+	if err := bonus(benchTeam(0), -1); err != nil || steps() > MaxPastUnlockSteps*11/10 {
+		t.Errorf("after an edit, the unlocks take %d steps: %v", steps(), err)
 	}
 }
 

@@ -86,6 +86,11 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		}
 	}
 
+	imported, _ := scratch.Teams.Get(cmd.Team)
+	if err := h.checkScoreHistory(imported); err != nil {
+		return record{}, err
+	}
+
 	w.growth = scratch.teamsMemory - deref(t).Memory + scratch.RulesMemory - h.RulesMemory
 	return record{rewrite: w}, w.journal.Validate()
 }

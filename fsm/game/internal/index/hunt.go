@@ -4,7 +4,6 @@ package index
 
 import (
 	"iter"
-	"math"
 	"slices"
 	"strings"
 
@@ -109,12 +108,12 @@ func New() Hunt {
 
 // SetRules is ReplaceRules for a hunt that has no rules yet. It keeps all past revisions.
 func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm.Error {
-	return h.ReplaceRules(now, version, compiled, math.MaxInt)
+	return h.ReplaceRules(now, version, compiled, state.NoPastLimit)
 }
 
 // ReplaceRules installs a version of the rules, and scores every team under it. It drops the oldest revisions until the
-// others take at most pastSteps for one team.
-func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, pastSteps int) *fsm.Error {
+// others are within the limit.
+func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, limit state.PastLimit) *fsm.Error {
 	added, rejected := h.NewClues(compiled)
 	if rejected != nil {
 		return rejected
@@ -140,7 +139,7 @@ func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, 
 	h.Rules = compiled
 	h.IndexRules()
 	h.InstallGates(before.Rules, now)
-	h.LimitRevisions(pastSteps)
+	h.LimitRevisions(limit)
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
 	h.rescoreFrom(&before)
 	h.rebuildPending()

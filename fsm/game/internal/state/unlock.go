@@ -210,7 +210,7 @@ func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
 		u.scores = map[*Scoring][]ScoreAt{}
 	}
 	if u.scores[s] == nil {
-		u.H.count(u.T.scoreHistorySteps())
+		u.H.count(u.T.ScoreHistorySteps())
 		u.scores[s] = highScores(s.scoreChanges(u.T))
 	}
 	highs := u.scores[s]

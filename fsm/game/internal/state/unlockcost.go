@@ -1,6 +1,7 @@
 package state
 
 import (
+	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -14,8 +15,8 @@ const (
 	stopSteps     = 8 // to find the position and the release time of a stop on a route
 	changeSteps   = 3 // to value and sort one change of a team's score
 
-	// scoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
-	scoringSteps = 1024
+	// ScoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
+	ScoringSteps = 1024
 )
 
 // UnlockCost is the most work that evaluating some gates takes for one team, by its cause.
@@ -39,11 +40,22 @@ func UnlockCostOf(r *rules.Hunt) UnlockCost {
 // CurrentCost returns the part of Cost that the installed rules cause.
 func (x *gateIndex) CurrentCost() UnlockCost { return x.costs[len(x.costs)-1] }
 
-// LimitRevisions drops the oldest past revisions until the others cost at most the given steps.
-func (h *Ruleset) LimitRevisions(steps int) {
+// PastLimit limits what the past revisions of a hunt cost for one team.
+type PastLimit struct {
+	Steps    int // see UnlockCost.Steps
+	Scorings int
+}
+
+// NoPastLimit keeps all revisions.
+var NoPastLimit = PastLimit{Steps: math.MaxInt, Scorings: math.MaxInt}
+
+// LimitRevisions drops the oldest past revisions until the others are within the limit.
+func (h *Ruleset) LimitRevisions(limit PastLimit) {
 	past := h.Durable.Revisions
+	var kept UnlockCost
 	for i := range slices.Backward(past) {
-		if steps -= h.Gates.costs[i].Steps(); steps < 0 {
+		kept.add(h.Gates.costs[i])
+		if kept.Steps() > limit.Steps || kept.Scorings > limit.Scorings {
 			h.Durable.Revisions = append([]revision(nil), past[i+1:]...) // nil if empty, as after a restore
 			h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current)
 			return
@@ -53,15 +65,16 @@ func (h *Ruleset) LimitRevisions(steps int) {
 
 // Steps returns the cost for a team with an ordinary history.
 func (c UnlockCost) Steps() int {
-	return c.Conditions + c.Anchored + c.Routes + c.Scorings*scoringSteps
+	return c.Conditions + c.Anchored + c.Routes + c.Scorings*ScoringSteps
 }
 
 // StepsFor returns the cost for t.
 func (c UnlockCost) StepsFor(t *Team) int {
-	return c.Conditions + c.Anchored + c.Routes + c.Scorings*t.scoreHistorySteps()
+	return c.Conditions + c.Anchored + c.Routes + c.Scorings*t.ScoreHistorySteps()
 }
 
-func (t *Team) scoreHistorySteps() int {
+// ScoreHistorySteps returns what each revision with a MinScore condition costs for t.
+func (t *Team) ScoreHistorySteps() int {
 	return changeSteps * (t.Clues.Len() + len(t.Charges) + len(t.Wrong) + len(t.Adjustments))
 }
 
