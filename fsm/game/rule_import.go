@@ -15,8 +15,10 @@ import (
 	"cairn/fsm/partition"
 )
 
+const kindImportTeam = 34
+
 func init() {
-	registerCommand[ImportTeam](commandKind{number: 34, optionalKey: true, optionalTeam: true})
+	registerCommand[ImportTeam](commandKind{number: kindImportTeam, optionalKey: true, optionalTeam: true})
 }
 
 // ImportTeam appends recorded events to a team's journal, without judging them; its result is a
