@@ -31,7 +31,8 @@
 //
 // Within a lane, requests wait in a fair queue: round robin over tenants, their hunts and
 // their teams, then first in, first out. A request that has waited for MaxWait is
-// rejected. Nothing is rejected on a prediction.
+// rejected. Nothing is rejected on a prediction. A tenant that has no request in flight in a
+// lane does not wait for the slow requests of others; see TenantReserve.
 //
 // Invariants:
 //

@@ -161,10 +161,12 @@ func TestPoolWaitersTakeTurns(t *testing.T) {
 // TestSchedulerSharesByTenant queues one request for each of a tenant's hunts before another tenant's.
 func TestSchedulerSharesByTenant(t *testing.T) {
 	s := NewScheduler(Config{Tenant: func(h fsm.HuntID) string { return string(h[:1]) }})
+	s.enter(Request{Hunt: "b"}, time.Now()) // so that it gets no permit from the reserve
 	for i := range initialLimit {
 		s.enter(Request{Hunt: fsm.HuntID(fmt.Sprint("a", i))}, time.Now())
 	}
-	l, other := s.enter(Request{Hunt: "b"}, time.Now())
+	_, other := s.enter(Request{Hunt: "b"}, time.Now())
+	l := other.permit.lane
 	l.queue.next()
 	if l.queue.next() != other {
 		t.Error("the other tenant does not have the second turn")

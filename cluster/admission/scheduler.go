@@ -42,6 +42,9 @@ const (
 	// OperatorReserve is the lowest cap of an Operator lane. Other lanes have a lowest
 	// cap of one.
 	OperatorReserve = 8
+	// TenantReserve is how many requests a lane at its cap admits beyond the limit, each for a tenant that has no
+	// other request in flight there.
+	TenantReserve = 8
 	// CommandsPerPermit is how many commands of one request count as one permit. They cost
 	// far less than as many requests.
 	CommandsPerPermit = 16
@@ -103,15 +106,16 @@ type laneKey struct {
 type lane struct {
 	class    Class
 	inFlight int
+	reserved int            // requests beyond the limit, which inFlight omits; see TenantReserve
+	tenants  map[string]int // the requests in flight of each tenant that has any
 	queue    fairQueue[*waiter]
 }
 
 // waiter is a queued request.
 type waiter struct {
-	lane    *lane
-	permits int
-	leaf    *fairQueue[*waiter] // nil once it has left the queue
-	result  chan error          // receives nil for a permit, or the rejection
+	permit Permit              // that it waits for
+	leaf   *fairQueue[*waiter] // nil once it has left the queue
+	result chan error          // receives nil once the permit is granted, or the rejection
 }
 
 // NewScheduler returns an idle scheduler.
@@ -199,41 +203,42 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 		return Permit{}, s.reject(ReasonDeadline, arrived)
 	}
 
-	granted := arrived
-	l, w := s.enter(r, arrived)
+	permit, w := s.enter(r, arrived)
 	if w != nil {
 		if err := s.await(ctx, w, MaxWait-waited); err != nil {
 			return Permit{}, err
 		}
-		granted = time.Now()
+		permit = w.permit
 	}
 
 	if r.Class != Bulk {
-		s.conf.Admitted(waited + granted.Sub(arrived))
+		s.conf.Admitted(waited + permit.granted.Sub(arrived))
 	}
-	return Permit{scheduler: s, lane: l, weight: r.permits(), granted: granted}, nil
+	return permit, nil
 }
 
 // enter grants a permit in the request's lane, or queues the request and returns its waiter.
-func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
+func (s *Scheduler) enter(r Request, now time.Time) (Permit, *waiter) {
+	p := Permit{scheduler: s, tenant: s.conf.Tenant(r.Hunt), weight: r.permits()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	key := laneKey{r.Partition, r.Class}
 	l := s.lanes[key]
 	if l == nil {
-		l = &lane{class: r.Class}
+		l = &lane{class: r.Class, tenants: map[string]int{}}
 		s.lanes[key] = l
 	}
+	p.lane = l
 
 	// A lane below its cap has no waiters (invariant 2), so this overtakes none.
-	if s.belowCap(l) {
-		s.grant(l, r.permits(), now)
-		return l, nil
+	if s.belowCap(l) || l.hasReserveFor(p.tenant) {
+		s.grant(&p, now)
+		return p, nil
 	}
 
-	w := &waiter{lane: l, permits: r.permits(), result: make(chan error, 1)}
-	w.leaf = l.queue.push(w, s.conf.Tenant(r.Hunt), string(r.Hunt), string(r.Team))
+	w := &waiter{permit: p, result: make(chan error, 1)}
+	w.leaf = l.queue.push(w, p.tenant, string(r.Hunt), string(r.Team))
 	if l.queue.size == 1 {
 		s.backlog = append(s.backlog, l)
 	}
@@ -246,13 +251,13 @@ func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 	if s.queued > MaxQueued {
 		s.shed(s.longestLane().queue.victim(), ReasonQueueFull, now)
 	}
-	return l, w
+	return Permit{}, w
 }
 
 // await blocks until a waiter gets a permit or a rejection. A Bulk waiter has no time limit besides ctx.
 func (s *Scheduler) await(ctx context.Context, w *waiter, limit time.Duration) error {
 	var timeout <-chan time.Time
-	if w.lane.class != Bulk {
+	if w.permit.lane.class != Bulk {
 		t := time.NewTimer(limit)
 		defer t.Stop()
 		timeout = t.C
@@ -284,7 +289,8 @@ func (s *Scheduler) await(ctx context.Context, w *waiter, limit time.Duration) e
 type Permit struct {
 	scheduler *Scheduler
 	lane      *lane
-	weight    int
+	tenant    string
+	weight    int // 0 for a permit from the TenantReserve
 	granted   time.Time
 }
 
@@ -297,6 +303,12 @@ func (p Permit) Release(err error) {
 
 	p.lane.inFlight -= p.weight
 	s.inFlight -= p.weight
+	if p.weight == 0 {
+		p.lane.reserved--
+	}
+	if p.lane.tenants[p.tenant]--; p.lane.tenants[p.tenant] == 0 {
+		delete(p.lane.tenants, p.tenant)
+	}
 
 	// Failures are not sampled: a request that waited in vain for a leader says nothing
 	// about load.
@@ -306,10 +318,10 @@ func (p Permit) Release(err error) {
 
 	// A free permit raises the cap of every lane, so the next request may come from any of them.
 	for l := s.nextLane(); l != nil; l = s.nextLane() {
-		w := l.queue.next()
-		s.dequeue(w)
-		s.grant(l, w.permits, now)
-		w.result <- nil
+		s.admit(l.queue.next(), now)
+	}
+	if waiting := p.lane.queue.children[p.tenant]; waiting != nil && p.lane.hasReserveFor(p.tenant) {
+		s.admit(waiting.next(), now)
 	}
 }
 
@@ -327,10 +339,31 @@ func (s *Scheduler) belowCap(l *lane) bool {
 	return l.inFlight < max(free, 1)
 }
 
-func (s *Scheduler) grant(l *lane, permits int, now time.Time) {
-	l.inFlight += permits
-	s.inFlight += permits
+// hasReserveFor reports whether a tenant may start a request although l is at its cap.
+//
+// One tenant's slow requests can hold all of a lane's permits. They also lower the limit, so that the lane may stay
+// above its cap for seconds, and taking turns in the queue does not help the other tenants.
+func (l *lane) hasReserveFor(tenant string) bool {
+	return l.class != Bulk && l.reserved < TenantReserve && l.tenants[tenant] == 0
+}
+
+// grant puts p in flight. If its lane is at its cap, it comes from the TenantReserve.
+func (s *Scheduler) grant(p *Permit, now time.Time) {
+	if !s.belowCap(p.lane) {
+		p.weight = 0
+		p.lane.reserved++
+	}
+	p.granted = now
+	p.lane.tenants[p.tenant]++
+	p.lane.inFlight += p.weight
+	s.inFlight += p.weight
 	s.backoff.admit(now)
+}
+
+func (s *Scheduler) admit(w *waiter, now time.Time) {
+	s.dequeue(w)
+	s.grant(&w.permit, now)
+	w.result <- nil
 }
 
 // nextLane returns the lane with the fewest permits among those that have waiters and
@@ -357,11 +390,11 @@ func (s *Scheduler) longestLane() (longest *lane) {
 func (s *Scheduler) dequeue(w *waiter) {
 	w.leaf.remove()
 	w.leaf = nil
-	if w.lane.class != Bulk {
+	if w.permit.lane.class != Bulk {
 		s.queued--
 	}
-	if w.lane.queue.size == 0 {
-		s.backlog = slices.DeleteFunc(s.backlog, func(l *lane) bool { return l == w.lane })
+	if w.permit.lane.queue.size == 0 {
+		s.backlog = slices.DeleteFunc(s.backlog, func(l *lane) bool { return l == w.permit.lane })
 	}
 }
 

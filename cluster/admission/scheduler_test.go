@@ -83,6 +83,33 @@ func TestRoundRobinByHuntThenTeam(t *testing.T) {
 	})
 }
 
+// TestTenantReserve lets one tenant hold all permits of a lane, and never release them.
+func TestTenantReserve(t *testing.T) {
+	inBubble(t, func(t *testing.T, f *fixture) {
+		f.conf.Tenant = func(h fsm.HuntID) string { return string(h) }
+		f.fill(Request{Hunt: "slow"})
+
+		// Another tenant's requests run one after another.
+		first := f.fill(Request{Hunt: "other"})
+		if len(first) != 1 {
+			t.Fatalf("the other tenant got %d permits", len(first))
+		}
+		second := f.enqueue(t.Context(), Request{Hunt: "other"}, func() {})
+		first[0].Release(nil)
+		if err := <-second; err != nil {
+			t.Errorf("its second request: %v", err)
+		}
+
+		admitted := 0
+		for i := range 2 * TenantReserve {
+			admitted += len(f.fill(Request{Hunt: fsm.HuntID(fmt.Sprint(i))}))
+		}
+		if admitted != TenantReserve {
+			t.Errorf("%d tenants were admitted beyond the limit", admitted)
+		}
+	})
+}
+
 func TestQueueingTime(t *testing.T) {
 	inBubble(t, func(t *testing.T, f *fixture) {
 		permits := f.fill(Request{})
