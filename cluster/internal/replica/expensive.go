@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -25,8 +26,11 @@ const (
 	cheapSteps = 500
 )
 
-var errTenantBusy = fsm.Errorf(fsm.Unavailable,
-	"earlier changes of this organizer's hunts are still being applied; the request was not applied")
+var (
+	errTenantBusy = fsm.Errorf(fsm.Unavailable,
+		"earlier changes of this organizer's hunts are still being applied; the request was not applied")
+	errTenantReading = fsm.Errorf(fsm.Unavailable, "earlier reads of this organizer's hunts are still being evaluated")
+)
 
 // expensiveCommand is a prepared command that must wait for room in the queue.
 type expensiveCommand struct {
@@ -39,7 +43,7 @@ type expensiveCommand struct {
 // proposal. Unless maxWait is 0, those that are not queued within that time are Unavailable. Their sender then repeats
 // them, and the other commands of its batch get their results meanwhile.
 func (r *Replica) commitExpensive(ctx context.Context, tenant string, cmds []expensiveCommand, maxWait time.Duration) {
-	room := r.queuedSteps.open(tenant)
+	room := r.queuedSteps.open(tenant, MaxEntrySteps)
 	defer r.queuedSteps.close(tenant)
 	waiting, cancel := limit(ctx, maxWait)
 	defer cancel()
@@ -63,8 +67,35 @@ func (r *Replica) commitExpensive(ctx context.Context, tenant string, cmds []exp
 	}
 }
 
-// tenantSemaphores has a semaphore of MaxEntrySteps for each tenant with expensive commands in progress. The zero value
-// is ready for use.
+// viewInTurn is View for a tenant's query. It returns Unavailable if ctx ends first.
+//
+// An entry waits for all queries that are being evaluated, so hundreds of slow queries would hold up the partition for
+// seconds. A tenant therefore evaluates at most one on each core, and its other queries wait without the lock.
+func (r *Replica) viewInTurn(ctx context.Context, tenant string, f func(*partition.Machine)) error {
+	turns := r.evaluating.open(tenant, int64(runtime.GOMAXPROCS(0)))
+	defer r.evaluating.close(tenant)
+
+	// Quick queries seldom overlap, unless they hold their turns while they wait for an entry.
+	evaluated := false
+	r.View(func(m *partition.Machine) {
+		if evaluated = turns.TryAcquire(1); evaluated {
+			defer turns.Release(1)
+			f(m)
+		}
+	})
+	if evaluated {
+		return nil
+	}
+
+	if turns.Acquire(ctx, 1) != nil {
+		return errTenantReading
+	}
+	defer turns.Release(1)
+	r.View(f)
+	return nil
+}
+
+// tenantSemaphores has a semaphore for each tenant with work in progress. The zero value is ready for use.
 type tenantSemaphores struct {
 	mu       sync.Mutex
 	byTenant map[string]*tenantSemaphore
@@ -75,15 +106,15 @@ type tenantSemaphore struct {
 	users int
 }
 
-// open returns a tenant's semaphore, which exists until each call of open has had its call of close.
-func (s *tenantSemaphores) open(tenant string) *semaphore.Weighted {
+// open returns a tenant's semaphore of that size, which exists until each call of open has had its call of close.
+func (s *tenantSemaphores) open(tenant string, size int64) *semaphore.Weighted {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byTenant == nil {
 		s.byTenant = map[string]*tenantSemaphore{}
 	}
 	if s.byTenant[tenant] == nil {
-		s.byTenant[tenant] = &tenantSemaphore{Weighted: semaphore.NewWeighted(MaxEntrySteps)}
+		s.byTenant[tenant] = &tenantSemaphore{Weighted: semaphore.NewWeighted(size)}
 	}
 	s.byTenant[tenant].users++
 	return s.byTenant[tenant].Weighted

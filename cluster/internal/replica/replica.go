@@ -41,6 +41,7 @@ type Replica struct {
 	loads    *atomic.Uint64 // see Set.HuntLoads
 
 	queuedSteps tenantSemaphores // see commitExpensive
+	evaluating  tenantSemaphores // see viewInTurn
 
 	files  StateFiles
 	log    *slog.Logger

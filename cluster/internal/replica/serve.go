@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -130,8 +131,10 @@ func (s *Set) serveQuery(
 
 	// A long query calls view several times, and entries are applied in between. Any of them may be a split, so
 	// the caller's assumptions are checked in each call.
+	hunt, _ := r.meta.State().HuntByIncarnation(req.Hunt)
+	tenant := hunt.Tenant()
 	view := func(f func(*partition.Machine) error) (err error) {
-		r.View(func(m *partition.Machine) {
+		noTurn := r.viewInTurn(ctx, tenant, func(m *partition.Machine) {
 			layout, installed := m.Layout(req.Small)
 			if !req.fits(m.Info().Range) || installed && !layout.Final().Small {
 				err = partition.ErrMoved
@@ -139,7 +142,7 @@ func (s *Set) serveQuery(
 				err = f(m)
 			}
 		})
-		return err
+		return cmp.Or(noTurn, err)
 	}
 
 	// The caller's account may be on another node, so the work is counted here and charged there.
