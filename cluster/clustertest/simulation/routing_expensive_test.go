@@ -5,6 +5,7 @@ package simulation
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -71,6 +73,35 @@ func TestExpensiveCommandsAreSpread(t *testing.T) {
 		}
 		if entries := int(log.Last() - before); entries < len(guesses)*expensiveSteps/replica.MaxEntrySteps {
 			t.Errorf("the guesses took only %d entries", entries)
+		}
+	})
+}
+
+// TestLoadsOfOneOwnerAreSpread asks for all of an owner's idle hunts at once.
+func TestLoadsOfOneOwnerAreSpread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := newUnloadingSim(t)
+		defer s.close()
+		_, hunts := s.ownedHunts(controller.Quota{}, 20)
+		for _, h := range hunts {
+			s.registerBatch(0, h, 0, 1)
+		}
+		s.awaitUnloaded(hunts[0])
+		lead := s.leads(rpc.GroupOf(0))
+		leader := s.nodes[lead]
+		s.net.slow(leader.name, 5*time.Millisecond)
+
+		log := leader.node.Replicas.Get(0).Raft()
+		before := log.Last()
+		var requests sync.WaitGroup
+		for _, h := range hunts {
+			requests.Go(func() { s.registerBatch(lead, h, 1, 1) })
+		}
+		requests.Wait()
+
+		loads := int(leader.node.Replicas.HuntLoads())
+		if entries := int(log.Last() - before); loads != len(hunts) || entries < loads {
+			t.Errorf("%d loads took %d entries", loads, entries)
 		}
 	})
 }

@@ -163,13 +163,8 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (admission.Work, e
 
 	r.idle.touch(hunt.Incarnation)
 	work := loadWork(stub.File.Size)
-	for _, cmd := range stub.Load(content) {
-		res, err := r.proposeOnce(ctx, cmd)
-		if fsm.KindOf(err) == fsm.NotLeader {
-			return work, err
-		} else if err != nil || res.Err != nil {
-			return work, errNotLoaded
-		}
+	if err := r.commitLoad(ctx, stub, content); err != nil {
+		return work, err
 	}
 	r.loads.Add(1)
 
@@ -180,6 +175,30 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (admission.Work, e
 		r.commit(ctx, []*proposal{{cmd: install}}, lookupTimeout)
 	}
 	return work, nil
+}
+
+// commitLoad commits the content of a stub's state file. The error is that of load.
+//
+// The last part folds all journals and scores all teams. A tenant can ask for all of its idle hunts at once, so each
+// load takes the tenant's whole share of an entry; see commitExpensive.
+func (r *Replica) commitLoad(ctx context.Context, stub *partition.Stub, content []byte) error {
+	tenant := r.meta.State().Tenant(stub.Hunt.ID)
+	room := r.queuedSteps.open(tenant, MaxEntrySteps)
+	defer r.queuedSteps.close(tenant)
+	if room.Acquire(ctx, MaxEntrySteps) != nil {
+		return errNotLoaded
+	}
+	defer room.Release(MaxEntrySteps)
+
+	for _, cmd := range stub.Load(content) {
+		res, err := r.proposeOnce(ctx, cmd)
+		if fsm.KindOf(err) == fsm.NotLeader {
+			return err
+		} else if err != nil || res.Err != nil {
+			return errNotLoaded
+		}
+	}
+	return nil
 }
 
 // missedEdit returns the catalog's version of an unloaded hunt, and whether the stub is behind the catalog.
