@@ -55,7 +55,8 @@ func newIconCache(memory admission.Memory) iconCache {
 }
 
 // Icon returns picture.Icon of a result of FindBrand. The icon is nil if the picture cannot be made into one. Each
-// size is drawn and cached separately, so the caller must allow only a few.
+// size is drawn and cached separately, so the caller must allow only a few. Drawing is charged, and is
+// RateLimited for a caller in debt.
 func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, size int) ([]byte, error) {
 	key := iconKey{f.Hash, size}
 	if icon, ok := s.icons.lru.Get(key); ok || f.Size > picture.MaxIconSource {
@@ -82,6 +83,10 @@ func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, si
 		return nil, err
 	}
 
+	// A creator can have more logos than the cache holds, so that an anonymous client could keep the node drawing.
+	if err := admission.Pay(ctx, picture.IconWork(source, size)); err != nil {
+		return nil, err
+	}
 	icon := picture.Icon(source, size)
 	s.icons.lru.Put(key, icon, func([]byte) bool { return true })
 	return icon, nil
