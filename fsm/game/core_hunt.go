@@ -124,14 +124,14 @@ func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, encode
 		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
 
-	limit := state.NoPastLimit
+	var pastFits func(state.UnlockCost) bool
 	if h.Rules != nil && level >= workLevel {
 		if rejected := h.checkInstallation(compiled); rejected != nil {
 			return rejected, nil
 		}
-		limit = h.pastUnlockLimit(compiled)
+		pastFits = h.pastUnlockLimit(compiled)
 	}
-	if rejected := h.ReplaceRules(now, version, compiled, limit); rejected != nil {
+	if rejected := h.ReplaceRules(now, version, compiled, pastFits); rejected != nil {
 		return rejected, nil
 	}
 	h.encoded = wire.Marshal(&h.Durable)

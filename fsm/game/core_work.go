@@ -87,23 +87,29 @@ func (h *hunt) checkInstallation(next *rules.Hunt) *fsm.Error {
 	return nil
 }
 
-// pastUnlockLimit returns what the past revisions may cost for one team, once next is installed.
-func (h *hunt) pastUnlockLimit(next *rules.Hunt) state.PastLimit {
+// pastUnlockLimit returns a function that reports whether past revisions with some cost may be kept, once next is
+// installed.
+func (h *hunt) pastUnlockLimit(next *rules.Hunt) (fits func(state.UnlockCost) bool) {
 	// A revision with a condition on the score values all of a team's play again. The team with the longest history
-	// therefore decides how many of those are kept, and a long history counts as several teams for the ranking.
+	// therefore decides how many such revisions are kept.
 	longest := state.ScoringSteps
 	if h.Gates.Cost.Scorings > 0 {
 		for t := range h.AllTeams() {
 			longest = max(longest, t.ScoreHistorySteps())
 		}
 	}
-	limit := state.PastLimit{Steps: MaxPastUnlockSteps, Scorings: MaxPastUnlockSteps / longest}
 
-	if next.Ranks(rules.ByReleaseTime) {
-		teams := max(h.Teams.Len(), int(h.teamsMemory/largeTeam), 1)
-		limit.Steps = min(limit.Steps, rankingLimit(next.Budget)/teams)
+	return func(past state.UnlockCost) bool {
+		if past.Steps() > MaxPastUnlockSteps || past.Scorings > MaxPastUnlockSteps/longest {
+			return false
+		}
+
+		// Dropping a revision changes release times, and so may change the winner. The cost for all teams therefore
+		// follows what they have played. For example, a calendar with a condition on the score gets a revision for
+		// each day's clue, but its teams have too few solves to make those expensive.
+		return !next.Ranks(rules.ByReleaseTime) ||
+			past.StepsForAll(h.Teams.Len(), h.teamsMemory) <= rankingLimit(next.Budget)
 	}
-	return limit
 }
 
 // checkScoreHistory returns TooLarge if t's history has grown to twice what pastUnlockLimit has allowed for. The next
@@ -124,9 +130,10 @@ func (h *hunt) checkRoomToRank() *fsm.Error {
 	if !h.RanksReleaseTime || h.level() < workLevel {
 		return nil
 	}
-	current := h.Gates.CurrentCost().Steps()
-	past := h.Gates.Cost.Steps() - current
-	if (h.Teams.Len()+1)*max(current, past) <= rankingLimit(h.Rules.Budget) {
+	teams := h.Teams.Len() + 1
+	current := teams * h.Gates.CurrentCost().Steps()
+	past := h.Gates.PastCost().StepsForAll(teams, h.teamsMemory)
+	if max(current, past) <= rankingLimit(h.Rules.Budget) {
 		return nil
 	}
 	return fsm.Errorf(fsm.BudgetExceeded, "the hunt cannot rank more teams by release_time; an organizer can rank by "+

@@ -180,6 +180,55 @@ func TestPastUnlocksAreLimited(t *testing.T) {
 	}
 }
 
+// TestCalendarKeepsItsRevisions adds a clue on each of 24 days. The hunt has a condition on the score, so each edit
+// leaves a revision that values the teams' play again.
+func TestCalendarKeepsItsRevisions(t *testing.T) {
+	const teams, days = 200, 24
+	m := populated(t, teams, 4)
+	r := tenClues()
+	r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByReleaseTime}
+	r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 20}
+	for day := range days {
+		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprint("day-", day)), Points: 10})
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if got := len(m.hunt("h", 1).Durable.Revisions); got != days {
+		t.Errorf("%d revisions are left, want %d", got, days)
+	}
+	for i := range 50 {
+		if err := applyOne(t, m, &CreateTeam{Envelope: to(benchTeam(teams+i), "k"), Name: "A"}).Err; err != nil {
+			t.Fatalf("team %d: %v", teams+i+1, err)
+		}
+	}
+}
+
+// TestPastScoringsAreLimited is the same calendar with so much play that valuing it for each day takes too long.
+func TestPastScoringsAreLimited(t *testing.T) {
+	const days = 100
+	m := populated(t, 200, 40)
+	r := tenClues()
+	r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByReleaseTime}
+	r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 20}
+	for range days {
+		r.Clues[0].Points++
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	h := m.hunt("h", 1)
+	steps := 0
+	for team := range h.AllTeams() {
+		steps += h.Gates.PastCost().StepsFor(team)
+	}
+	if kept := len(h.Durable.Revisions); kept == days || steps > MaxRankingSteps {
+		t.Errorf("%d revisions are left, which take %d steps", kept, steps)
+	}
+}
+
 // TestPastScoreConditionsAreLimited lets a team's history grow after many edits of a condition on the score, each of
 // which values that history again.
 func TestPastScoreConditionsAreLimited(t *testing.T) {

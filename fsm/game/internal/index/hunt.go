@@ -108,12 +108,14 @@ func New() Hunt {
 
 // SetRules is ReplaceRules for a hunt that has no rules yet. It keeps all past revisions.
 func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm.Error {
-	return h.ReplaceRules(now, version, compiled, state.NoPastLimit)
+	return h.ReplaceRules(now, version, compiled, nil)
 }
 
-// ReplaceRules installs a version of the rules, and scores every team under it. It drops the oldest revisions until the
-// others are within the limit.
-func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, limit state.PastLimit) *fsm.Error {
+// ReplaceRules installs a version of the rules, and scores every team under it. Unless pastFits is nil, it drops the
+// oldest revisions until the cost of the others fits.
+func (h *Hunt) ReplaceRules(
+	now fsm.Time, version uint64, compiled *rules.Hunt, pastFits func(state.UnlockCost) bool,
+) *fsm.Error {
 	added, rejected := h.NewClues(compiled)
 	if rejected != nil {
 		return rejected
@@ -139,7 +141,9 @@ func (h *Hunt) ReplaceRules(now fsm.Time, version uint64, compiled *rules.Hunt, 
 	h.Rules = compiled
 	h.IndexRules()
 	h.InstallGates(before.Rules, now)
-	h.LimitRevisions(limit)
+	if pastFits != nil {
+		h.LimitRevisions(pastFits)
+	}
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
 	h.rescoreFrom(&before)
 	h.rebuildPending()

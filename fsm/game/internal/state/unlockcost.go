@@ -1,7 +1,6 @@
 package state
 
 import (
-	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -17,6 +16,8 @@ const (
 
 	// ScoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
 	ScoringSteps = 1024
+	// bytesPerScoringStep estimates the histories of all teams' scores from the teams' memory.
+	bytesPerScoringStep = 32
 )
 
 // UnlockCost is the most work that evaluating some gates takes for one team, by its cause.
@@ -40,22 +41,20 @@ func UnlockCostOf(r *rules.Hunt) UnlockCost {
 // CurrentCost returns the part of Cost that the installed rules cause.
 func (x *gateIndex) CurrentCost() UnlockCost { return x.costs[len(x.costs)-1] }
 
-// PastLimit limits what the past revisions of a hunt cost for one team.
-type PastLimit struct {
-	Steps    int // see UnlockCost.Steps
-	Scorings int
+// PastCost returns the part of Cost that the past revisions cause.
+func (x *gateIndex) PastCost() (cost UnlockCost) {
+	for _, revision := range x.costs[:len(x.costs)-1] {
+		cost.add(revision)
+	}
+	return cost
 }
 
-// NoPastLimit keeps all revisions.
-var NoPastLimit = PastLimit{Steps: math.MaxInt, Scorings: math.MaxInt}
-
-// LimitRevisions drops the oldest past revisions until the others are within the limit.
-func (h *Ruleset) LimitRevisions(limit PastLimit) {
+// LimitRevisions drops the oldest past revisions until the cost of the others fits.
+func (h *Ruleset) LimitRevisions(fits func(UnlockCost) bool) {
 	past := h.Durable.Revisions
 	var kept UnlockCost
 	for i := range slices.Backward(past) {
-		kept.add(h.Gates.costs[i])
-		if kept.Steps() > limit.Steps || kept.Scorings > limit.Scorings {
+		if kept.add(h.Gates.costs[i]); !fits(kept) {
 			h.Durable.Revisions = append([]revision(nil), past[i+1:]...) // nil if empty, as after a restore
 			h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current)
 			return
@@ -71,6 +70,11 @@ func (c UnlockCost) Steps() int {
 // StepsFor returns the cost for t.
 func (c UnlockCost) StepsFor(t *Team) int {
 	return c.Conditions + c.Anchored + c.Routes + c.Scorings*t.ScoreHistorySteps()
+}
+
+// StepsForAll returns the cost for a number of teams that together take the given bytes of memory.
+func (c UnlockCost) StepsForAll(teams int, memory int64) int {
+	return teams*(c.Conditions+c.Anchored+c.Routes) + c.Scorings*int(memory/bytesPerScoringStep)
 }
 
 // ScoreHistorySteps returns what each revision with a MinScore condition costs for t.
