@@ -96,6 +96,9 @@ var gated = map[string][]string{
 		"controller.Quota.DocumentBytes", "controller.PutChunk.Inflated", "controller.document.Inflated",
 	},
 	"an owner's share of the audit log": {"audit.Act.Owner"},
+	"a snapshot of a quarantined hunt": {
+		"partition.huntHeader.Backlog", "partition.huntHeader.Slots", "partition.snapshotHeader.Unsettled",
+	},
 }
 
 // nameOf returns the feature that has added a type, such as "game.ResetTeam", or a field of it. The field may be
