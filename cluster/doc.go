@@ -42,6 +42,7 @@
 // Operation and security:
 //
 //	admin            drain, views of the cluster, the consistency check and unsafe recovery
+//	history*         the last minutes of guesses, latency and elections, on every node
 //	backup, restore  taking and restoring backups, in the format of package store/backup
 //	upgrade          finalizes an upgrade
 //	auth             tokens

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/hex"
+	"time"
 
 	"cairn/cluster/admin"
 	"cairn/cluster/internal/heartbeat"
@@ -42,6 +43,12 @@ func (n *Node) busiest() admin.Busiest {
 	}
 	return admin.BusiestOf(leaders)
 }
+
+// CountGuess adds a guess that got its verdict after took to the cluster's history. It takes no lock.
+func (n *Node) CountGuess(took time.Duration) { n.history.CountGuess(took) }
+
+// CountFailedGuess adds a guess that the cluster could not serve to its history. It takes no lock.
+func (n *Node) CountFailedGuess() { n.history.CountFailure() }
 
 // MetricLabel returns what stands for the id of a hunt or an owner in metrics. These may be served without
 // authentication, and the id of an unlisted hunt is all that it takes to open its page. The label is a keyed hash,

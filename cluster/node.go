@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/coordinator"
 	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/meta"
@@ -107,6 +108,7 @@ type Node struct {
 	exchange    *Exchange
 
 	// Observations for readiness checks, warnings and metrics.
+	history      *history.Recorder
 	disk         diskProbe
 	quarantined  atomic.Bool // the last result of Dir.HasQuarantine
 	hostReplaced atomic.Bool // see SetHostReplaced
@@ -219,6 +221,7 @@ func (n *Node) startLoops() {
 		n.coordinator.Run,              // detects failures and plans placement
 		n.maintain,                     // calls the application's periodic work
 		n.heartbeats.Run,               // reports this node's state to the controller's leader
+		n.history.Run,                  // ends a sample of the guesses with every second
 		n.awaitRemoval,                 // reports that this node is no longer a member
 		n.exitIfDuplicate,              // exits if this process runs on a copy of another's directory
 		n.blobs.Run,                    // repairs, verifies and collects uploaded files

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/internal/blobs"
 	"cairn/cluster/internal/coordinator"
 	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/raftgroup"
@@ -36,6 +37,7 @@ import (
 // Some components call each other in a cycle. The one that is created first then gets a closure, which
 // looks up the other in n when it is called.
 func (n *Node) build() error {
+	n.history = history.New(n.clock.Now)
 	n.foreign = membership.NewForeignPeers(n.log)
 	for _, s := range n.conf.Stores {
 		n.stores = append(n.stores, newStoreMonitor(s))
@@ -142,6 +144,7 @@ func (n *Node) buildDataPlane() (err error) {
 		Router:   n.router,
 		Raft:     n.raftConfig(meta.Name),
 		Restart:  n.conf.Restart,
+		Applied:  n.history.NoteEntry,
 	})
 	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
 		Dir:       n.conf.Dir,
@@ -202,6 +205,7 @@ func (n *Node) buildControlPlane() {
 		Clock:         n.clock,
 		Dir:           n.conf.Dir,
 		Source:        n.replicas,
+		History:       n.history,
 		CPU:           n.conf.CPU,
 		Bar:           n.leadership.Bar,
 		Stores:        n.storeResults,
@@ -219,6 +223,7 @@ func (n *Node) buildControlPlane() {
 		Clock:         n.clock,
 		Poller:        poller,
 		Leadership:    n.leadership,
+		History:       n.history,
 		RaftHeartbeat: n.conf.Timing.Heartbeat,
 		Reassigned:    n.conf.Events.Reassigned,
 		Split:         n.client.Split,
@@ -230,6 +235,7 @@ func (n *Node) buildControlPlane() {
 		Router:   n.router,
 		Clock:    n.clock,
 		Poller:   poller,
+		History:  n.history,
 		Replicas: n.replicas,
 		Diverged: n.conf.Events.Diverged,
 		Split:    n.client.Split,
@@ -354,10 +360,27 @@ func (n *Node) raftConfig(name string) raftgroup.Config {
 			n.log.Info("leadership changed", attrs...)
 			n.conf.Events.LeaderChanged(name, leads)
 		},
+		OnElected: func(group uint32, transferred bool) {
+			n.history.NoteElection(electionEvent(group, transferred))
+			if !transferred {
+				n.conf.Events.Elected(name)
+			}
+		},
 		OnApplied:  n.conf.Events.Applied,
-		OnElected:  func() { n.conf.Events.Elected(name) },
 		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
 	}
+}
+
+// electionEvent describes that this node has become the leader of a group.
+func electionEvent(group uint32, transferred bool) history.Event {
+	e := history.Event{Kind: history.Election, Controller: group == rpc.ControllerGroup}
+	if transferred {
+		e.Kind = history.Transfer
+	}
+	if !e.Controller {
+		e.Partition = rpc.PartitionOf(group)
+	}
+	return e
 }
 
 // rejectionLogInterval limits the logging of rejected connections, which any host can cause.

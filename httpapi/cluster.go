@@ -89,6 +89,12 @@ type Operator interface {
 	// back to this node's own view, and set Local.
 	Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 	Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error)
+	// History returns this node's copy of the cluster's last minutes. If c is Stale and the controller's leader is
+	// out of reach, it sets Local.
+	History(ctx context.Context, c Consistency) (*rest.ClusterHistory, error)
+	// CountGuess and CountFailedGuess add a guess that this node has served to the history. They do not block.
+	CountGuess(took time.Duration)
+	CountFailedGuess()
 	Snapshots(ctx context.Context) (*rest.Snapshots, error)
 	// Drain, Undrain, Leave and Remove set the admin state of a node, named by its id, a prefix of
 	// its id or its name. They return the node immediately; the change proceeds in the background.

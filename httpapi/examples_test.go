@@ -190,6 +190,7 @@ PATCH /cluster/site {"address_search": true}
 GET /cluster/site
 POST /cluster/finalize
 GET /cluster/partitions
+GET /cluster/history
 GET /cluster/snapshots
 POST /cluster/backups {"recipients": []}
 GET /cluster/backups

@@ -62,6 +62,7 @@ func TestBodies(t *testing.T) {
 		{"cluster", "GET", "/v1/cluster", admin, "", 200, nil},
 		{"nodes", "GET", "/v1/cluster/nodes", admin, "", 200, nil},
 		{"partitions", "GET", "/v1/cluster/partitions", admin, "", 200, nil},
+		{"cluster_history", "GET", "/v1/cluster/history", admin, "", 200, nil},
 		{"snapshots", "GET", "/v1/cluster/snapshots", admin, "", 200, nil},
 		{"token_created", "POST", "/v1/tokens", admin, `{"role":"join","uses":3}`, 201, nil},
 		{"tokens", "GET", "/v1/tokens?page_size=2", admin, "", 200, nil},

@@ -31,12 +31,17 @@ func (m *missedRevocation) Partitions(context.Context, engine.Consistency) (*res
 	return &rest.Partitions{Partitions: []rest.Partition{}, Local: m.local}, nil
 }
 
+func (m *missedRevocation) History(context.Context, engine.Consistency) (*rest.ClusterHistory, error) {
+	return &rest.ClusterHistory{Points: []rest.HistoryPoint{}, Events: []rest.ClusterEvent{}, Local: m.local}, nil
+}
+
 // TestUnconfirmedToken checks that a token that only a stale copy accepts reads local views and nothing else.
 func TestUnconfirmedToken(t *testing.T) {
 	for _, local := range []*rest.LocalView{nil, {QuorumLost: true}} {
 		s := newServer(t, func(c *httpapi.Config) { c.Cluster = &missedRevocation{c.Cluster, local} })
 		for path, view := range map[string]bool{
 			"/v1/cluster?consistency=stale":            true,
+			"/v1/cluster/history?consistency=stale":    true,
 			"/v1/cluster/nodes?consistency=stale":      true,
 			"/v1/cluster/partitions?consistency=stale": true,
 			"/v1/cluster":                             false,

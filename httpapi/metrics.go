@@ -35,10 +35,12 @@ type gameMetrics struct {
 	verdicts    [view.Verdicts]prometheus.Counter
 	submissions map[string]prometheus.Observer // by outcome
 	boards      *prometheus.CounterVec
+	cluster     Operator // its history counts submissions too
 }
 
-func newMetrics(reg prometheus.Registerer) *gameMetrics {
+func newMetrics(reg prometheus.Registerer, cluster Operator) *gameMetrics {
 	m := &gameMetrics{
+		cluster:     cluster,
 		submissions: map[string]prometheus.Observer{},
 		boards: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_board_cache_total", Help: "Leaderboard requests by cache result.",
@@ -82,6 +84,9 @@ func (m *gameMetrics) submitted(s *view.Submission, err error, inBatch bool, too
 
 	if s != nil {
 		m.verdicts[s.Verdict].Inc()
+		m.cluster.CountGuess(took)
+	} else if outcome != outcomeRejected {
+		m.cluster.CountFailedGuess()
 	}
 	m.submissions[outcome].Observe(took.Seconds())
 }

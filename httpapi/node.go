@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cairn/cluster"
 	clusteradmin "cairn/cluster/admin"
@@ -187,11 +188,52 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 		out.Load = &rest.Load{
 			Replicas:   m.Replicas,
 			Leading:    m.Leading,
+			Rate:       int(math.Round(m.Rate)),
 			CPU:        m.CPU,
 			QueueDepth: m.Queue,
-			QueueWait:  float64(m.Wait.Microseconds()) / 1e3,
+			QueueWait:  milliseconds(m.Wait),
 			AgeMS:      m.Age.Milliseconds(),
 		}
+	}
+	return out
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
+
+// History implements Operator.
+func (n Node) History(ctx context.Context, c Consistency) (*rest.ClusterHistory, error) {
+	out := &rest.ClusterHistory{Points: []rest.HistoryPoint{}, Events: []rest.ClusterEvent{}}
+	if c == Stale {
+		outage, err := n.Admin().Outage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		out.Local = restLocal(outage)
+	}
+
+	for _, p := range n.Admin().History() {
+		out.Points = append(out.Points, rest.HistoryPoint{
+			Time:       fsm.TimeOf(p.Second.Start()),
+			Guesses:    int(p.Guesses),
+			Failed:     int(p.Failed),
+			MedianMS:   milliseconds(p.Median),
+			P99MS:      milliseconds(p.P99),
+			Unreported: p.Unreported,
+		})
+		for _, e := range p.Events {
+			out.Events = append(out.Events, restEvent(e))
+		}
+	}
+	return out, nil
+}
+
+func restEvent(e clusteradmin.Event) rest.ClusterEvent {
+	out := rest.ClusterEvent{Time: e.Time, Kind: e.Kind, Node: e.Node, From: e.From, Index: e.Index}
+	if e.HasPartition() {
+		out.Partition = &e.Partition
+	}
+	if e.HasParent() {
+		out.Parent = &e.Parent
 	}
 	return out
 }
@@ -377,6 +419,7 @@ func restPartition(p clusteradmin.PartitionView) rest.Partition {
 		Target:    []fsm.NodeID{},
 		Teams:     p.Teams,
 		Bytes:     p.Bytes,
+		Rate:      int(math.Round(p.Rate)),
 	}
 
 	for _, m := range p.Members {

@@ -11,6 +11,7 @@ var operatorRoutes = []route{
 	bind(rest.GetRouting, getRouting),
 	bind(rest.ListSnapshots, listSnapshots),
 	bind(rest.GetCluster, getCluster),
+	bind(rest.GetClusterHistory, getClusterHistory),
 	bind(rest.ListNodes, listNodes),
 	bind(rest.ListPartitions, listPartitions),
 	bind(rest.DrainNode, drainNode),
@@ -38,6 +39,14 @@ func getCluster(c *call, _ rest.Read, _ rest.None) (*rest.Cluster, error) {
 		return nil, err
 	}
 	return cl, c.verifyForView(cl.Local)
+}
+
+func getClusterHistory(c *call, _ rest.Read, _ rest.None) (*rest.ClusterHistory, error) {
+	history, err := c.cluster.History(c.Ctx, c.consistency)
+	if err != nil {
+		return nil, err
+	}
+	return history, c.verifyForView(history.Local)
 }
 
 func listNodes(c *call, _ rest.Read, _ rest.None) (*rest.Nodes, error) {

@@ -181,7 +181,7 @@ func New(cfg Config) *Handler {
 		geocoder:  geocoder.New(cmp.Or(cfg.Geocoder, geocoder.OpenStreetMap), cfg.Version),
 		sso:       sso.New(cfg.OIDC, cfg.Logger),
 		scrape:    metrics.Handler(cfg.Registry),
-		metrics:   newMetrics(cfg.Registry),
+		metrics:   newMetrics(cfg.Registry, cfg.Cluster),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
 	}
 	a.site.Confirmed = func() string { return a.siteSettings().PublicURL }

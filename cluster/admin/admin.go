@@ -17,6 +17,7 @@ import (
 
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
@@ -26,10 +27,11 @@ import (
 
 // Config holds the dependencies of a Service.
 type Config struct {
-	Meta   *meta.Group
-	Router *rpc.Router
-	Clock  *clock.Clock
-	Poller *heartbeat.Poller
+	Meta    *meta.Group
+	Router  *rpc.Router
+	Clock   *clock.Clock
+	Poller  *heartbeat.Poller
+	History *history.Recorder
 	// Replicas are those on this node.
 	Replicas *replica.Set
 	// Diverged is called when a consistency check finds replicas with different states.
@@ -47,6 +49,7 @@ type Service struct {
 	router   *rpc.Router
 	clock    *clock.Clock
 	poller   *heartbeat.Poller
+	history  *history.Recorder
 	replicas *replica.Set
 	diverged func()
 	splitter func(context.Context, controller.Partition, fsm.Slot) error
@@ -61,6 +64,7 @@ func New(c Config) *Service {
 		router:   c.Router,
 		clock:    c.Clock,
 		poller:   c.Poller,
+		history:  c.History,
 		replicas: c.Replicas,
 		diverged: c.Diverged,
 		splitter: c.Split,

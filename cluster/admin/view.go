@@ -67,6 +67,7 @@ type NodeView struct {
 	Space        store.Space
 	Replicas     int
 	Leading      int
+	Rate         float64 // operations per second of the partitions that it leads
 }
 
 // PartitionView is a row of the partition table with the state that its leader reports.
@@ -78,6 +79,7 @@ type PartitionView struct {
 	// Bytes and Teams measure its state. They are 0 if there is no leader.
 	Bytes int64
 	Teams int
+	Rate  float64 // operations per second; 0 if there is no leader
 
 	inSplit bool // a split is in progress
 }
@@ -224,6 +226,7 @@ func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 	for _, r := range h.Message.Replicas {
 		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader
 			v.Leading++
+			v.Rate += r.Operations()
 		}
 	}
 	return v
@@ -264,6 +267,7 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 
 	v.Bytes = leader.Bytes
 	v.Teams = leader.Teams
+	v.Rate = leader.Operations()
 	caughtUp := true
 	for _, m := range leader.Members {
 		v.Members = append(v.Members, MemberView{m.Replica.Node, m.Voter, applied[m.Replica], m.CaughtUp})

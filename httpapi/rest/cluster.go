@@ -20,6 +20,13 @@ The slot function does not apply to a hunt's first 64 teams, which share a slot.
 		Summary:   "Get the cluster's status",
 		LocalView: true,
 	})
+	GetClusterHistory = declare[Read, None, ClusterHistory](Operation{
+		ID: "getClusterHistory", Method: "GET", Path: "/v1/cluster/history", Access: permission.Admin,
+		Summary: "Get the cluster's guesses, latency and events of the last ten minutes",
+		Doc: "Every node keeps a copy in memory, so the history survives the crash of any node, but not of all. " +
+			"It ends about 2 seconds ago, or 5 while a node is silent.",
+		LocalView: true,
+	})
 	ListNodes = declare[Read, None, Nodes](Operation{
 		ID: "listNodes", Method: "GET", Path: "/v1/cluster/nodes", Access: permission.Admin,
 		Summary:   "List nodes",
@@ -189,6 +196,43 @@ type BusyEntry struct {
 	MetricLabel string       `json:"metric_label"` // stands for the id in /metrics, which reveals no ids
 }
 
+// ClusterHistory is the cluster's last ten minutes.
+type ClusterHistory struct {
+	// Points has one element for each second, oldest first. Seconds are missing if the controller had no leader
+	// for more than 30 seconds, or a leader of version 1.1.0.
+	Points []HistoryPoint `json:"points"`
+	Events []ClusterEvent `json:"events"`          // the last 2,000 at most, oldest first
+	Local  *LocalView     `json:"local,omitempty"` // present if the node cannot reach the controller's leader
+}
+
+// HistoryPoint is one second of the whole cluster. It covers the guesses of requests, sockets and batches. A guess
+// counts for the second in which it ends, and its latency is measured on the node that received it.
+type HistoryPoint struct {
+	Time     fsm.Time `json:"time"`                // the beginning of the second
+	Guesses  int      `json:"guesses_per_second"`  // the guesses that got a verdict
+	Failed   int      `json:"failed_per_second"`   // the guesses that got none, because of overload, an outage or a timeout
+	MedianMS float64  `json:"median_ms,omitempty"` // the median latency of the guesses with a verdict, to within 19 %; absent if there were none
+	P99MS    float64  `json:"p99_ms,omitempty"`    // the 99th percentile of the same
+	// Unreported is the number of nodes whose guesses and elections are missing, although the nodes were not marked
+	// down. They had just failed, were stalled, or ran version 1.1.0.
+	Unreported int `json:"unreported_nodes,omitempty"`
+}
+
+// ClusterEvent is a change of the cluster.
+type ClusterEvent struct {
+	Time fsm.Time `json:"time"` // when it happened
+	// Kind says what happened. With election, the node has become the leader of the partition after a time without
+	// one. With transfer, it has become the leader by plan. With move, the partition table gives the node a replica
+	// of the partition. With split, the partition was split off from its parent. With down, up, join and leave, the
+	// node was marked down or up, or has joined or left the cluster.
+	Kind      string           `json:"kind" enum:"election,transfer,move,split,down,up,join,leave"`
+	Partition *fsm.PartitionID `json:"partition,omitempty"` // the partition's number; absent in an election or a transfer of the controller
+	Parent    *fsm.PartitionID `json:"parent,omitempty"`    // in a split, the number of the partition that had the slots
+	Node      fsm.NodeID       `json:"node,omitempty"`      // the node's id; absent in a split
+	From      fsm.NodeID       `json:"from,omitempty"`      // in a move, the id of the node that loses its replica; absent if the partition gains one
+	Index     uint64           `json:"index,omitempty"`     // the index of the entry in the controller's log; absent in an election or a transfer
+}
+
 // ExternalStore is a bucket or a backup directory. Each node checks it once a minute.
 type ExternalStore struct {
 	Use   string `json:"use" enum:"media,backups"`        // what it holds
@@ -237,12 +281,13 @@ type Disk struct {
 
 // Load is a node's load as of its last heartbeat.
 type Load struct {
-	Replicas   int     `json:"replicas"`      // the partitions that it stores
-	Leading    int     `json:"leading"`       // the partitions that it leads
-	CPU        float64 `json:"cpu"`           // cores in use
-	QueueDepth int     `json:"queue_depth"`   // submissions waiting
-	QueueWait  float64 `json:"queue_wait_ms"` // the longest wait since the previous heartbeat, in milliseconds
-	AgeMS      int64   `json:"age_ms"`        // milliseconds since the heartbeat
+	Replicas   int     `json:"replicas"`              // the partitions that it stores
+	Leading    int     `json:"leading"`               // the partitions that it leads
+	Rate       int     `json:"operations_per_second"` // the sum over the partitions that it leads
+	CPU        float64 `json:"cpu"`                   // cores in use
+	QueueDepth int     `json:"queue_depth"`           // submissions waiting
+	QueueWait  float64 `json:"queue_wait_ms"`         // the longest wait since the previous heartbeat, in milliseconds
+	AgeMS      int64   `json:"age_ms"`                // milliseconds since the heartbeat
 }
 
 // NewLeader is the body of a transfer.
@@ -279,6 +324,9 @@ type Partition struct {
 	Target    []fsm.NodeID    `json:"target"`                                                   // the ids of the nodes that should have its replicas
 	Teams     int             `json:"teams"`                                                    // the number of its teams, over all hunts; 0 if it has no leader
 	Bytes     int64           `json:"bytes"`                                                    // the approximate size of their state, without uploaded files; 0 if it has no leader
+	// Rate counts writes, reads other than stale ones, and changes that are pushed to other nodes. It is the mean
+	// of about a minute, but follows a large change within seconds. It is 0 if the partition has no leader.
+	Rate int `json:"operations_per_second"`
 }
 
 // ReplicaInfo is one member of a group's committed configuration.

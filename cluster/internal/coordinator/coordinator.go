@@ -22,6 +22,7 @@ import (
 
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
@@ -46,6 +47,7 @@ type Config struct {
 	Clock      *clock.Clock
 	Poller     *heartbeat.Poller
 	Leadership Leadership
+	History    *history.Recorder
 	// RaftHeartbeat is Raft's heartbeat timeout.
 	RaftHeartbeat time.Duration
 	// Reassigned is called with the reason for each committed change of a partition's target.
@@ -62,6 +64,8 @@ const (
 	planInterval = 500 * time.Millisecond
 	// snapshotInterval is how often new snapshots are recorded in the controller's state.
 	snapshotInterval = time.Second
+	// historyInterval is how often the nodes' samples are merged into the history.
+	historyInterval = 250 * time.Millisecond
 	// checksPerHeartbeat is how often failure detection runs per heartbeat interval.
 	checksPerHeartbeat = 2
 )
@@ -114,6 +118,12 @@ func (c *Coordinator) Run(ctx context.Context) {
 	wg.Go(func() {
 		for c.wait(ctx, heartbeat.DefaultInterval/checksPerHeartbeat) {
 			c.checkLeader(ctx)
+		}
+	})
+
+	wg.Go(func() {
+		for c.wait(ctx, historyInterval) {
+			c.mergeHistory()
 		}
 	})
 
@@ -174,12 +184,13 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	c.received[m.Node] = arrival{m, now}
 
 	// Every node learns from the response what only the leader sees: which partitions have lost their quorum,
-	// how busy they are, and which disks are full.
+	// how busy they are, which disks are full, and the newest points of the history.
 	resp := c.monitor.record(m, now)
 	resp.Node = c.conf.Router.Self()
 	resp.Clock = fsm.TimeOf(c.conf.Clock.Wall())
 	resp.Lost = c.lost
 	resp.Rates = c.rates
+	resp.History = c.conf.History.Missing(m.History)
 	for id, a := range c.received {
 		if a.message.Full() && now.Sub(a.at) < heartbeat.MaxAge {
 			resp.Full = append(resp.Full, id)
@@ -232,6 +243,23 @@ func (c *Coordinator) forgetDeparted(st *controller.State) {
 		m, ok := st.Member(id)
 		return ok && m.State == controller.Left
 	})
+}
+
+// mergeHistory adds the seconds that the nodes have reported to the cluster's history.
+func (c *Coordinator) mergeHistory() {
+	leading, ok := c.monitor.leading(time.Now())
+	if !ok || !c.conf.Meta.Raft().Leads() {
+		return
+	}
+
+	reports := map[fsm.NodeID]history.Report{}
+	c.mu.Lock()
+	for id, a := range c.received {
+		reports[id] = a.message.History
+	}
+	c.mu.Unlock()
+
+	c.conf.History.Merge(c.conf.Meta.State().Members(), reports, leading)
 }
 
 // registerSnapshots records each partition's newest snapshot, all in one entry.

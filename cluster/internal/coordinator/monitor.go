@@ -292,6 +292,13 @@ func (m *monitor) undecided() bool {
 	return m.detector == nil || len(m.suspects) > 0
 }
 
+// leading returns for how long this node has led the controller. ok is false if the monitor has not started.
+func (m *monitor) leading(now time.Time) (_ time.Duration, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return now.Sub(m.since), m.detector != nil
+}
+
 // warmedUp reports whether every live member has sent this leader a heartbeat, or had time to.
 func (m *monitor) warmedUp(st *controller.State, now time.Time) bool {
 	m.mu.Lock()

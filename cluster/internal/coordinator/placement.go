@@ -173,7 +173,7 @@ func partitionRates(table heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 		for _, r := range h.Message.Replicas {
 			rate := rates[r.Partition]
 			rates[r.Partition] = heartbeat.Rate{
-				Recent: max(rate.Recent, r.Rate+r.Reads), Steady: max(rate.Steady, cmp.Or(r.Steady, r.Rate)),
+				Recent: max(rate.Recent, r.Operations()), Steady: max(rate.Steady, cmp.Or(r.Steady, r.Rate)),
 			}
 		}
 	}

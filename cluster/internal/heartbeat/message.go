@@ -13,6 +13,7 @@ package heartbeat
 import (
 	"time"
 
+	"cairn/cluster/internal/history"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
@@ -87,6 +88,8 @@ type Message struct {
 	// RecentCPU is the mean of CPU over a few seconds, and Cores is the number of cores that the sender may use.
 	RecentCPU float64 `cbor:"230,keyasint,omitempty"`
 	Cores     int     `cbor:"231,keyasint,omitempty"`
+	// History is the sender's part of the cluster's history.
+	History history.Report `cbor:"232,keyasint,omitempty"`
 }
 
 // Full reports whether the sender's disk has no room for more data.
@@ -141,6 +144,9 @@ type Replica struct {
 	Busiest       Busiest `cbor:"231,keyasint,omitempty"`
 }
 
+// Operations returns the operations per second of a leader's partition: its commands, reads and pushed changes.
+func (r Replica) Operations() float64 { return r.Rate + r.Reads }
+
 // Member is a leader's view of one member of its Raft configuration.
 type Member struct {
 	Replica  fsm.Replica `cbor:"1,keyasint,omitempty"`
@@ -187,6 +193,8 @@ type Response struct {
 	Full []fsm.NodeID `cbor:"9,keyasint,omitempty"`
 	// Rates is each partition's operations per second, by id, for the placement of new hunts.
 	Rates []uint32 `cbor:"230,keyasint,omitempty"`
+	// History is the points of the cluster's history that the sender lacks.
+	History []history.Point `cbor:"231,keyasint,omitempty"`
 }
 
 // ClockOff reports whether the sender's clock exceeds the allowed skew.

@@ -57,7 +57,7 @@ func (m *Message) Validate() error {
 		w := &m.Warnings[i]
 		truncate(&w.Code, &w.Message, (*string)(&w.Hunt))
 	}
-	return nil
+	return m.History.Validate()
 }
 
 func (r *Replica) validate() error {

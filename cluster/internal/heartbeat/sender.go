@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -31,6 +32,8 @@ type Config struct {
 	Clock  *clock.Clock
 	Dir    *store.Dir
 	Source Source
+	// History supplies Message.History, and receives Response.History.
+	History *history.Recorder
 	// Stores and Warnings return those fields of a Message. They must not block.
 	Stores   func() []Store
 	Warnings func() []Warning
@@ -141,6 +144,7 @@ func (s *Sender) measure() *Message {
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()
 	m.Warnings = s.conf.Warnings()
+	m.History = s.conf.History.Report()
 	m.MinPartitions = s.conf.MinPartitions
 	m.MaxPartitions = s.conf.MaxPartitions
 	m.WantReplicas = s.conf.WantReplicas
@@ -168,6 +172,8 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	trip := time.Since(start)
 	offset := wall.Add(trip / 2).Sub(resp.Clock.Std())
 	sample := clockSample{at: start.Add(trip), trip: trip, offset: offset}
+
+	s.conf.History.Append(resp.History)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -68,7 +68,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			Ready:         confirmed && row.Bootstrapped && !splitting[row.ID] && fullyReplicated,
 			Bytes:         leader.Bytes,
 			Teams:         leader.Teams,
-			Rate:          leader.Rate + leader.Reads,
+			Rate:          leader.Operations(),
 			SustainedRate: sustained,
 			OwnerRate:     ownerRate,
 			Utilization:   utilization[leader.Replica.Node],

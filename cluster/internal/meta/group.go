@@ -41,6 +41,9 @@ type Config struct {
 	Raft raftgroup.Config
 	// Restart is called at most once, when the node must be closed and opened again.
 	Restart func()
+	// Applied is called with each entry that changes the state, except for the old entries that a node replays
+	// or fetches when it starts. It must not block.
+	Applied func(index uint64, before, after *controller.State)
 }
 
 // Group is this node's replica of the controller. State, Changed and Synced may be called before
@@ -79,6 +82,11 @@ func New(ctx context.Context, conf Config) *Group {
 		signal(g.changed)
 		close(*g.next.Swap(new(make(chan struct{}))))
 	})
+	g.machine.applied = func(index uint64, before, after *controller.State) {
+		if g.Synced() {
+			conf.Applied(index, before, after)
+		}
+	}
 	g.valid, g.invalidate = context.WithCancel(ctx)
 	g.requests.permits = make(chan struct{}, maxRounds)
 

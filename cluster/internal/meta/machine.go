@@ -12,6 +12,8 @@ import (
 type Machine struct {
 	m       atomic.Pointer[controller.Machine] // replaced by Restore
 	changed func()                             // must not block
+	// applied, if set, is called with each entry that changes the state. It must not block.
+	applied func(index uint64, before, after *controller.State)
 
 	dir     *store.Dir     // nil if the documents stay in memory
 	scratch *store.Scratch // takes new documents; see documents.go
@@ -39,10 +41,13 @@ func (m *Machine) renewScratch() {
 func (m *Machine) State() *controller.State { return m.m.Load().State() }
 
 // Apply applies an encoded command and returns its controller.Result.
-func (m *Machine) Apply(_ uint64, entry []byte) (any, error) {
-	deleted := len(m.State().Deleted())
+func (m *Machine) Apply(index uint64, entry []byte) (any, error) {
+	before := m.State()
 	res, err := m.m.Load().Apply(entry)
-	m.deletedHunt = len(m.State().Deleted()) > deleted
+	m.deletedHunt = len(m.State().Deleted()) > len(before.Deleted())
+	if res.Changed && m.applied != nil {
+		m.applied(index, before, m.State())
+	}
 	if res.Changed {
 		m.changed()
 	}

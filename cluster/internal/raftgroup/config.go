@@ -47,7 +47,7 @@ type Config struct {
 	// ClockValid reports whether Now can be trusted. Until it can, a Queue rejects commands,
 	// because a partition's time never moves back. Nil means always.
 	ClockValid func() bool
-	// Campaign starts an election at once, which is not reported to OnElected. One voter of a new
+	// Campaign starts an election at once, which OnElected reports as a transfer. One voter of a new
 	// group sets it.
 	Campaign bool
 
@@ -73,8 +73,8 @@ type Config struct {
 	// OnLeader is called when this replica gains or loses leadership. term is the term in which it
 	// leads, or 0 if it no longer does. Calls are serialized and must return quickly.
 	OnLeader func(leading bool, term uint64)
-	// OnElected is called when this replica gains leadership other than by a transfer.
-	OnElected func()
+	// OnElected is called with the group's ID when this replica gains leadership, and whether that was by a transfer.
+	OnElected func(group uint32, transferred bool)
 	// OnSuperseded, if set, is called for every message that a peer addresses to a later
 	// incarnation of this replica. It must return quickly.
 	OnSuperseded func(as fsm.Replica, by fsm.NodeID)

@@ -99,7 +99,7 @@ func Open(c Config) (*Group, error) {
 
 	// Waiting for Raft's first timeout would leave the group without a leader for seconds.
 	if c.Campaign {
-		g.trans.transferAt.Store(new(g.trans.now())) // counts as a transfer, so OnElected is not called
+		g.trans.transferAt.Store(new(g.trans.now())) // counts as a transfer, since no leader has failed
 		g.running.Go(g.trans.campaign)
 	} else {
 		g.campaignIfOnlyVoter()

@@ -104,7 +104,7 @@ func TestSecondCampaign(t *testing.T) {
 	})
 }
 
-// TestTransferIsNoElection checks that OnElected reports only the leaderships that follow a failure.
+// TestTransferIsNoElection checks that OnElected tells a transfer from an election that follows a failure.
 func TestTransferIsNoElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()

@@ -229,8 +229,8 @@ func (g *Group) leadershipChanged(leads bool) {
 	// previous leader counts as a transfer.
 	transferAt := g.trans.transferAt.Swap(nil)
 	transferred := transferAt != nil && g.trans.now().Sub(*transferAt) <= transferTimeout
-	if leads && !transferred && g.conf.OnElected != nil {
-		g.conf.OnElected()
+	if leads && g.conf.OnElected != nil {
+		g.conf.OnElected(g.conf.ID, transferred)
 	}
 
 	if g.conf.OnLeader != nil {

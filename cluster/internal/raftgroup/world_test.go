@@ -244,7 +244,7 @@ type member struct {
 	disk  *slowLog                       // wraps logs
 	snaps *raft.InmemSnapshotStore
 
-	elections atomic.Int32 // calls of OnElected
+	elections atomic.Int32 // calls of OnElected, other than for a transfer
 }
 
 // start opens a replica with the given storage.
@@ -261,7 +261,11 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent,
 		SnapshotPermits: w.sends, DeferAppends: w.deferred,
 		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
-		OnElected: func() { m.elections.Add(1) },
+		OnElected: func(_ uint32, transferred bool) {
+			if !transferred {
+				m.elections.Add(1)
+			}
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

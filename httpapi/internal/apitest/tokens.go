@@ -309,7 +309,7 @@ func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Clus
 		ID: "01J0000000000000000000000C", Version: "test", FeatureLevel: 1, ControllerLeader: nodeID,
 		Nodes: []rest.Node{{
 			ID: nodeID, Name: "n1", Address: "127.0.0.1:7400", HTTP: "127.0.0.1:8080", State: "alive",
-			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, CPU: 0.5},
+			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, Rate: 12, CPU: 0.5},
 			Disk: &rest.Disk{FreeBytes: 20 << 30, State: "ok"},
 		}},
 		Partitions: 1, TableVersion: 1, Hunts: c.Metadata().State().HuntCount(), Time: Start, LogTime: new(Start),
@@ -420,11 +420,25 @@ func (c *Cluster) CheckConsistency(ctx context.Context, partitions []fsm.Partiti
 func (c *Cluster) Partitions(ctx context.Context, _ engine.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Partitions: []rest.Partition{{
 		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
-		Teams: 2, Bytes: 900,
+		Teams: 2, Bytes: 900, Rate: 12,
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},
 		Target:   []fsm.NodeID{nodeID},
 	}}}, c.Begin(ctx, "Partitions")
 }
+
+// History implements httpapi.Operator.
+func (c *Cluster) History(ctx context.Context, _ engine.Consistency) (*rest.ClusterHistory, error) {
+	return &rest.ClusterHistory{
+		Points: []rest.HistoryPoint{{Time: Start, Guesses: 12, MedianMS: 2.5, P99MS: 9}},
+		Events: []rest.ClusterEvent{{Time: Start, Kind: "election", Partition: new(fsm.PartitionID(0)), Node: nodeID}},
+	}, c.Begin(ctx, "History")
+}
+
+// CountGuess implements httpapi.Operator.
+func (*Cluster) CountGuess(time.Duration) {}
+
+// CountFailedGuess implements httpapi.Operator.
+func (*Cluster) CountFailedGuess() {}
 
 // Snapshots implements httpapi.Operator.
 func (c *Cluster) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
