@@ -173,6 +173,26 @@ test('teams are pasted, found, printed, adjusted and deleted', async ({ cluster,
   await expect(cluster.api('GET', '/hunts/school')).rejects.toThrow('not_found');
 });
 
+test('the cluster page is in the navigation, and charts the guesses', async ({ cluster, organizer }) => {
+  const desktop = await organizer('', { token: cluster.adminToken });
+  const { page } = desktop;
+  await cluster.api('POST', '/hunts', { id: 'charted', clues });
+  await cluster.api('POST', '/hunts/charted/teams', { id: 'red', name: 'Red' });
+  await cluster.api('POST', '/hunts/charted/state', { state: 'open' });
+  const guesses = async () => {
+    const { points } = await cluster.api<Schemas['ClusterHistory']>('GET', '/cluster/history');
+    return points.filter(({ time }) => Date.parse(time) > began - 1000).some((point) => point.guesses_per_second > 0);
+  };
+  const began = Date.now();
+  await cluster.api('POST', '/hunts/charted/teams/red/submissions', { clue: 'gate', answer: 'barley' });
+  await expect.poll(guesses).toBe(true);
+
+  const sections = page.getByRole('navigation', { name: 'Console' }).getByRole('link');
+  await expect(sections).toHaveText(['Hunts', 'Organizers', 'Cluster']);
+  await sections.last().click();
+  await expect(page.getByRole('img', { name: /guesses per second. The highest value is [1-9]/ })).toBeVisible();
+});
+
 test('the cluster page shows storage and warnings', async ({ cluster, organizer }) => {
   const desktop = await organizer('/cluster', { token: cluster.adminToken });
   const { page } = desktop;
@@ -236,7 +256,8 @@ test('an admin manages tokens, and watches the cluster fail', async ({ cluster, 
   const desktop = await organizer('/cluster/tokens', { token: cluster.adminToken });
   const { page } = desktop;
   const button = (name: string) => page.getByRole('button', { name, exact: true });
-  const changes = page.getByRole('log');
+  const events = page.getByRole('log');
+  const row = (node: string) => page.getByRole('table', { name: 'Nodes' }).getByRole('row', { name: node });
 
   await button('New token').click();
   await button('Create').click();
@@ -254,15 +275,18 @@ test('an admin manages tokens, and watches the cluster fail', async ({ cluster, 
   await button('Drain n2').evaluate((element) => element.closest('table')!.parentElement!.scrollIntoView());
   await expect(button('Drain n2')).toBeInViewport({ ratio: 1 });
   await button('Drain n2').click();
-  await expect(changes).toContainText('n2 is draining');
+  await expect(row('n2')).toContainText('Draining');
   await expect(page.getByTitle(/on n2: Leader/)).toHaveCount(0);
   await button('Undrain n2').click();
-  await expect(changes).toContainText('n2 is serving');
+  await expect(row('n2')).toContainText('Serving');
 
   const [, n2, n3] = cluster.proxy.upstreams;
   await cluster.kill(n3!);
   await expect(page.getByTitle(/on n3: Unavailable/)).toHaveCount(2);
   await expect(page.getByTitle(/: Leader/)).toHaveCount(2);
+  await page.reload(); // the events are the server's
+  await expect(events).toContainText('n3 missed its heartbeats and is marked down');
+  await expect(page.locator('.activity-marks > .tone-bad').last()).toHaveAttribute('title', /n3 missed/);
   await desktop.audit('console-cluster');
 
   await cluster.kill(n2!);
@@ -270,7 +294,8 @@ test('an admin manages tokens, and watches the cluster fail', async ({ cluster, 
   await desktop.context.clearCookies();
   await desktop.open(`/admin/cluster?again#token=${cluster.adminToken}`);
   await expect(page.getByText('which reaches 1 of the controller’s 3 voters')).toBeVisible();
+  await expect(events).toContainText('n3 missed its heartbeats');
   await cluster.heal();
-  await expect(changes).toContainText('leads the controller');
+  await expect(events).toContainText('n3 is back');
   await expect.poll(() => desktop.context.cookies()).toHaveLength(1);
 });

@@ -1,6 +1,5 @@
 import { Pause, Play } from 'lucide-preact';
-import { useLayoutEffect, useRef, useState } from 'preact/compat';
-import { serverClock } from '../../data/time';
+import { useState, type ComponentProps } from 'preact/compat';
 import { format } from '../../i18n';
 import { cluster as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
@@ -10,35 +9,27 @@ import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useQuery, type Problem } from '../data';
 import { useRoute } from '../route';
 import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
+import { Activity } from './Activity';
 import { Backups } from './Backups';
 import { BackupWarnings } from './BackupWarnings';
 import { Busiest } from './Busiest';
-import {
-  changesBetween,
-  isUp,
-  namer,
-  nodeTones,
-  partitionTones,
-  stateOf,
-  type Change,
-  type Node,
-  type Partition,
-  type View,
-} from './changes';
+import { isUp, loadOf, namer, nodeTones, partitionTones, stateOf, type Node, type Partition, type View } from './view';
 import './cluster.css';
+import { EventList } from './EventList';
 import { bytes, diskTones, StorageStats, Warnings } from './Health';
 import { Matrix } from './Matrix';
 import { Tokens } from './Tokens';
 
 const POLL_INTERVAL = 1000;
-const MAX_CHANGES = 200;
+/** The table of a cluster with more nodes is hidden at first. The matrix shows their states and their load. */
+const MAX_OPEN_TABLE = 12;
 
 const byName = new Intl.Collator(undefined, { numeric: true });
-const preciseTime = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
 
 /** A stale read is the controller's view if that is available, and otherwise the node's own. */
+const params = { query: { consistency: 'stale' } } as const;
+
 async function readView(): Promise<View> {
-  const params = { query: { consistency: 'stale' } } as const;
   const [cluster, { partitions }] = await Promise.all([
     body(api.GET('/v1/cluster', { params })),
     body(api.GET('/v1/cluster/partitions', { params })),
@@ -46,27 +37,12 @@ async function readView(): Promise<View> {
   return { cluster, partitions };
 }
 
-type Logged = Change & { id: number; at: number };
-
-/** Returns the changes since the page was opened, newest first. */
-function useChanges(view?: View): Logged[] {
-  const [log, setLog] = useState<Logged[]>([]);
-  const previous = useRef(view);
-  useLayoutEffect(() => {
-    const changes = previous.current && view ? changesBetween(previous.current, view) : [];
-    previous.current = view;
-    const at = serverClock.now();
-    const logged = changes.map((change, i) => ({ ...change, id: (log[0]?.id ?? 0) + i + 1, at }));
-    if (logged.length > 0) setLog([...logged.reverse(), ...log].slice(0, MAX_CHANGES));
-  }, [view]);
-  return log;
-}
+const readHistory = () => body(api.GET('/v1/cluster/history', { params }));
 
 export default function ClusterPage() {
   const [section] = useRoute().rest;
   const tab = section === 'tokens' || section === 'backups' ? section : 'status';
   const query = useQuery('', readView, { spacing: 0, interval: POLL_INTERVAL });
-  const log = useChanges(query.data);
   const cluster = query.data?.cluster;
   const tabs = (
     <Segmented
@@ -91,15 +67,14 @@ export default function ClusterPage() {
           <Backups />
         </>
       )}
-      {tab === 'status' && (
-        <Loaded query={query}>{(view) => <Status view={view} error={query.error} log={log} />}</Loaded>
-      )}
+      {tab === 'status' && <Loaded query={query}>{(view) => <Status view={view} error={query.error} />}</Loaded>}
     </Page>
   );
 }
 
-function Status({ view, error, log }: { view: View; error?: Problem; log: Logged[] }) {
+function Status({ view, error }: { view: View; error?: Problem }) {
   const { cluster, partitions } = view;
+  const history = useQuery('', readHistory, { spacing: 0, interval: POLL_INTERVAL }).data;
   const name = namer(cluster.nodes);
   const nodes = cluster.nodes
     .filter(({ state }) => state !== 'left')
@@ -107,7 +82,6 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
   const [up, tolerance] = [nodes.filter(isUp).length, cluster.failure_tolerance];
   const healthy = partitions.filter(({ state }) => state === 'ok' || state === 'splitting').length;
   const lost = partitions.filter(({ state }) => state === 'quorum_lost').length;
-  const [showPartitions, setShowPartitions] = useState(false);
   return (
     <>
       <Stats>
@@ -124,43 +98,52 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
           {cluster.controller_leader ? name(cluster.controller_leader) : text.none}
         </Stat>
       </Stats>
-      <StorageStats cluster={cluster} />
       <div className="cluster-advice" role="status">
         <Warnings cluster={cluster} />
         <Advice {...{ view, error, lost }} size={nodes.length} />
       </div>
       <div className="cluster-layout">
-        <Panel title={text.placement} hint={text.placementHint}>
-          <Matrix {...{ nodes, partitions, name }} />
-        </Panel>
-        <Panel flush title={text.changes.title} className="cluster-changes">
-          <div role="log" aria-label={text.changes.title} tabIndex={0}>
-            {log.length === 0 && <p className="muted">{text.changes.none}</p>}
-            {log.map(({ id, at, tone, message }, i) => (
-              <p key={id} className={`tone-${tone}`}>
-                {at !== log[i - 1]?.at && <time className="muted numeric">{preciseTime.format(at)}</time>} {message}
-              </p>
-            ))}
-          </div>
-        </Panel>
+        <div>
+          <Activity history={history} now={cluster.time} name={name} />
+          {nodes.length > 1 && (
+            <Panel title={text.placement} hint={text.placementHint}>
+              <Matrix {...{ nodes, partitions, name }} />
+            </Panel>
+          )}
+        </div>
+        <EventList events={history?.events} name={name} />
       </div>
-      <Panel flush title={text.nodes} hint={text.nodesHint} className="cluster-nodes">
+      <StorageStats cluster={cluster} />
+      <Collapsible
+        title={text.nodes}
+        hint={text.nodesHint}
+        className="cluster-nodes"
+        open={nodes.length <= MAX_OPEN_TABLE}
+      >
         <Nodes nodes={nodes} name={name} />
-      </Panel>
+      </Collapsible>
       <Busiest title={text.busiest.hunts} column={text.busiest.hunt} list={cluster.busiest_hunts} name={name} />
       <Busiest title={text.busiest.owners} column={text.busiest.owner} list={cluster.busiest_owners} name={name} />
-      <Panel
-        flush
-        title={text.partitions}
-        actions={
-          <Button aria-expanded={showPartitions} onClick={() => setShowPartitions(!showPartitions)}>
-            {showPartitions ? text.hide : text.show}
-          </Button>
-        }
-      >
-        {showPartitions && <Partitions partitions={partitions} name={name} />}
-      </Panel>
+      <Collapsible title={text.partitions} className="cluster-partitions" open={false}>
+        <Partitions partitions={partitions} name={name} />
+      </Collapsible>
     </>
+  );
+}
+
+/** A panel with a button that shows and hides its table. `open` applies until that is pressed. */
+function Collapsible({ open, children, ...panel }: ComponentProps<typeof Panel> & { open: boolean }) {
+  const [chosen, setChosen] = useState<boolean>();
+  const shown = chosen ?? open;
+  const button = (
+    <Button aria-expanded={shown} onClick={() => setChosen(!shown)}>
+      {shown ? text.hide : text.show}
+    </Button>
+  );
+  return (
+    <Panel flush {...panel} actions={button}>
+      {shown && children}
+    </Panel>
   );
 }
 
@@ -212,12 +195,11 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
     if (admin_state) toast(text.undrained({ node: name(id) }));
     else toast(text.drained({ node: name(id) }), { undo: () => post('undrain') });
   }
-  // The last heartbeat of a failed node is not its load.
   const load = (header: string, read: (load: NonNullable<Node['load']>) => string, optional = true): Column<Node> => ({
     header,
     kind: 'number',
     optional,
-    cell: (node) => (node.load && isUp(node) ? read(node.load) : '–'),
+    cell: (node) => (loadOf(node) ? read(node.load!) : '–'),
   });
   const columns: Column<Node>[] = [
     {
@@ -248,6 +230,7 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
       : []),
     load(text.columns.leading, ({ leading }) => format.number(leading)),
     load(text.columns.replicas, ({ replicas }) => format.number(replicas)),
+    load(text.columns.rate, ({ operations_per_second = 0 }) => format.number(operations_per_second)),
     load(text.columns.cpu, ({ cpu }) => cpu.toFixed(2), false),
     load(text.columns.queue, ({ queue_depth }) => format.number(queue_depth)),
     load(text.columns.wait, ({ queue_wait_ms }) => text.milliseconds({ n: format.number(Math.round(queue_wait_ms)) })),
@@ -293,6 +276,11 @@ function Partitions({ partitions, name }: { partitions: Partition[]; name: (id: 
       kind: 'number',
       optional: true,
       cell: ({ teams }) => format.number(teams),
+    },
+    {
+      header: text.columns.rate,
+      kind: 'number',
+      cell: ({ operations_per_second = 0 }) => format.number(operations_per_second),
     },
     { header: text.columns.leader, cell: ({ leader }) => (leader ? name(leader) : text.none) },
     { header: text.columns.replicas, cell: ({ replicas }) => names(replicas.map(({ node }) => node)) },

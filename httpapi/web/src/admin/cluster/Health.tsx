@@ -4,7 +4,7 @@ import { Callout } from '../../ui/Callout';
 import { TimeWarning } from '../repair/TimeWarning';
 import { Stat, Stats } from '../ui';
 import { BackupWarnings, isAboutBackups } from './BackupWarnings';
-import { isUp, type View } from './changes';
+import { isUp, type View } from './view';
 
 type Props = Pick<View, 'cluster'>;
 

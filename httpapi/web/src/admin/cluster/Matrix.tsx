@@ -1,6 +1,7 @@
 import type { CSSProperties } from 'preact/compat';
+import { format } from '../../i18n';
 import { cluster as text } from '../../i18n/console';
-import { isUp, nodeTones, partitionTones, stateOf, type Node, type Partition } from './changes';
+import { isUp, loadOf, nodeTones, partitionTones, stateOf, type Node, type Partition } from './view';
 
 type MarkKind = keyof typeof text.marks;
 
@@ -8,6 +9,15 @@ type MarkKind = keyof typeof text.marks;
 const MAX_TALL_ROWS = 12;
 /** Above this number of partitions, not every column has its number. */
 const MAX_LABELS = 16;
+
+/** The load that fills a bar is at least this, so that a few operations per second do not look like a full node. */
+const MIN_FULL_LOAD = 20;
+
+/** Returns the style of a bar that shows one load among others. */
+function barsOf(rates: number[]): (rate: number) => CSSProperties {
+  const full = Math.max(MIN_FULL_LOAD, ...rates);
+  return (rate) => ({ '--share': rate / full }) as CSSProperties;
+}
 
 /** Returns what a node is to a partition, apart from leading it. */
 function markOf({ replicas, target, leader }: Partition, node: Node): MarkKind {
@@ -18,6 +28,15 @@ function markOf({ replicas, target, leader }: Partition, node: Node): MarkKind {
   return replica?.role === 'voter' && (replica.caught_up || !leader) ? 'follower' : 'incoming';
 }
 
+const isSlow = (node: Node) => stateOf(node) === 'alive' && node.slow;
+const toneOf = (node: Node) => (isSlow(node) ? 'warn' : nodeTones[stateOf(node)]);
+
+/** Returns a word for a node that is not simply serving. */
+function remarkOn(node: Node): string | undefined {
+  if (isSlow(node)) return text.slow;
+  return stateOf(node) === 'alive' ? undefined : text.nodeStates[stateOf(node)];
+}
+
 interface Props {
   nodes: Node[];
   partitions: Partition[];
@@ -25,7 +44,7 @@ interface Props {
 }
 
 /**
- * Nodes by partitions. Only replicas are elements, so its cost does not grow with the number of nodes. A partition's
+ * Nodes by partitions, with the load of each as a bar. Only replicas are elements, not all cells. A partition's
  * leader is one element that slides to another row. The tables below it have the same data as text.
  */
 export function Matrix({ nodes, partitions, name }: Props) {
@@ -33,6 +52,11 @@ export function Matrix({ nodes, partitions, name }: Props) {
   const step = 2 ** Math.max(0, Math.ceil(Math.log2(partitions.length / MAX_LABELS)));
   const at = (column: number, row = 0) => ({ '--column': column, '--row': row }) as CSSProperties;
   const size = { '--columns': partitions.length, '--rows': nodes.length } as CSSProperties;
+
+  // A node of version 1.1.0 reports no load, and may respond to this page during an upgrade.
+  const rateOf = (of?: { operations_per_second?: number }) => of?.operations_per_second ?? 0;
+  const nodeBar = barsOf(nodes.map((node) => rateOf(loadOf(node))));
+  const partitionBar = barsOf(partitions.map(rateOf));
 
   function marks(partition: Partition, column: number) {
     const { id, leader = '', replicas, target } = partition;
@@ -59,32 +83,45 @@ export function Matrix({ nodes, partitions, name }: Props) {
       >
         <div className="matrix-names">
           {nodes.map((node) => (
-            <div key={node.id} className={`tone-${nodeTones[stateOf(node)]}`}>
+            <div key={node.id} className={`tone-${toneOf(node)}`}>
               <b>{name(node.id)}</b>
-              {stateOf(node) !== 'alive' && <small>{text.nodeStates[stateOf(node)]}</small>}
+              {remarkOn(node) && <small>{remarkOn(node)}</small>}
             </div>
           ))}
         </div>
         <div className="matrix-cells">
-          {partitions.map(({ id, state }, column) => (
+          {partitions.map((partition, column) => (
             <span
-              key={id}
-              className={`matrix-column ${state === 'ok' ? '' : `tone-${partitionTones[state]}`}`}
+              key={partition.id}
+              className={`matrix-column ${partition.state === 'ok' ? '' : `tone-${partitionTones[partition.state]}`}`}
               style={at(column)}
+              title={text.partitionTitle({
+                partition: partition.id,
+                state: text.partitionStates[partition.state],
+                rate: rateOf(partition),
+              })}
             >
-              {column % step === 0 && id}
+              <i style={partitionBar(rateOf(partition))}>{step === 1 && <b>{format.number(rateOf(partition))}</b>}</i>
+              <span>{column % step === 0 && partition.id}</span>
             </span>
           ))}
           {nodes.map(
             (node, row) =>
-              stateOf(node) !== 'alive' && (
-                <span key={node.id} className={`matrix-row tone-${nodeTones[stateOf(node)]}`} style={at(0, row)} />
-              ),
+              remarkOn(node) && <span key={node.id} className={`matrix-row tone-${toneOf(node)}`} style={at(0, row)} />,
           )}
           {partitions.flatMap(marks)}
         </div>
+        <div className="matrix-loads numeric">
+          <small>{text.columns.rate}</small>
+          {nodes.map((node) => (
+            <div key={node.id}>
+              <i style={nodeBar(rateOf(loadOf(node)))} />
+              <span>{loadOf(node) ? format.number(rateOf(node.load)) : '–'}</span>
+            </div>
+          ))}
+        </div>
       </div>
-      <ul className="plain matrix-legend">
+      <ul className="plain cluster-legend">
         {Object.entries(text.marks).map(([kind, label]) => (
           <li key={kind}>
             <i className={`matrix-mark ${kind}`} />

@@ -24,7 +24,7 @@ import {
   type Column,
 } from '../ui';
 import { addressProblem } from '../ui/AddressWarning';
-import { isUp, type Node } from './changes';
+import { isUp, type Node } from './view';
 
 const text = all.tokens;
 

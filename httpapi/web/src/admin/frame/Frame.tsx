@@ -24,7 +24,7 @@ import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
-import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
+import { useAction, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
@@ -56,10 +56,9 @@ export function Frame({ hunt, connection, children }: Props) {
   }, [route.hunt, route.page, route.rest[0]]);
 
   const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
-  // The pages for operators are reached through the account, and are listed only while one of them is open.
-  const listed = ['online', 'owners', 'cluster', 'audit'].includes(current)
-    ? global
-    : global.filter((section) => section === 'hunts');
+  // Inside a hunt its own sections need the room. What is not listed is reached through the account.
+  const always: Section[] = route.hunt ? ['hunts'] : ['hunts', 'owners', 'cluster'];
+  const listed = global.filter((section) => always.includes(section) || section === current);
   function invite() {
     setAccountOpen(false);
     setInviting(true);
@@ -182,12 +181,7 @@ function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
 function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => void; onClose: () => void }) {
   const staff = useStaff();
   const { busy, error, run } = useAction();
-  // Most servers have one user. Until another organizer is invited, only the other pages for operators lead to them.
-  const readOwner = () => body(api.GET('/v1/owners', { params: { query: { page_size: 1 } } }));
-  const hasOwners = useQuery('owners', async () => staff.role === 'admin' && (await readOwner()).owners.length > 0);
-  const administration = sectionsOf(staff).global.filter((section) =>
-    section === 'owners' ? hasOwners.data : section !== 'hunts',
-  );
+  const administration = sectionsOf(staff).global.filter((section) => section !== 'hunts');
   const drafts = huntsWithDrafts();
   const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
   return (

@@ -43,7 +43,7 @@ export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; o
   const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
     global:
-      role === 'judge' ? [] : role === 'admin' ? ['hunts', 'online', 'owners', 'cluster', 'audit'] : ['hunts', 'audit'],
+      role === 'judge' ? [] : role === 'admin' ? ['hunts', 'owners', 'cluster', 'online', 'audit'] : ['hunts', 'audit'],
     ofHunt:
       role === 'judge'
         ? ['inbox', ...gallery, ...prizes]

@@ -16,7 +16,7 @@ const topics = {
   results: 'organize/organizing.md#present-the-results',
   online: 'organize/online.md',
   owners: 'operate/many-organizers.md',
-  cluster: 'operate/operations.md#monitoring',
+  cluster: 'operate/operations.md#the-cluster-page',
   backups: 'operate/backup.md',
   audit: 'operate/security.md#audit-log',
 } satisfies Record<Section | 'new' | 'backups', string>;

@@ -1,0 +1,137 @@
+/** The cluster's events as sentences for the list, and as marks for the charts. */
+
+import type { Schemas } from '../../data/model';
+import { cluster as text } from '../../i18n/console';
+
+export type ClusterEvent = Schemas['ClusterEvent'];
+export type Kind = ClusterEvent['kind'];
+
+/**
+ * The rows of marks above the charts. A crash causes an event in each row within seconds, so in a single row they
+ * would hide each other. Events that share a mark show the kind that comes first here.
+ */
+export const ROWS: Kind[][] = [
+  ['down', 'up', 'leave', 'join'],
+  ['election', 'transfer'],
+  ['split', 'move'],
+];
+
+/** Events of one kind within this many milliseconds probably have one cause, and are described together. */
+const BURST = 3000;
+/** A burst that would need more sentences gets one that counts its events. */
+const MAX_SENTENCES = 3;
+const MAX_RANGES = 8;
+
+const timeOf = ({ time }: ClusterEvent) => Date.parse(time);
+
+/** Divides events, oldest first, into runs that each last less than a span of milliseconds. */
+function runs(events: ClusterEvent[], span: number): ClusterEvent[][] {
+  const all: ClusterEvent[][] = [];
+  for (const event of events) {
+    const run = all.at(-1);
+    if (run && timeOf(event) - timeOf(run[0]!) < span) run.push(event);
+    else all.push([event]);
+  }
+  return all;
+}
+
+function groupBy(events: ClusterEvent[], keyOf: (event: ClusterEvent) => string): ClusterEvent[][] {
+  const groups = new Map<string, ClusterEvent[]>();
+  for (const event of events) {
+    const key = keyOf(event);
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)!.push(event);
+  }
+  return [...groups.values()];
+}
+
+/** Writes ascending ids as ranges, such as "0–3, 7". */
+export function ranges(ids: number[]): string {
+  const spans: number[][] = [];
+  for (const id of ids) {
+    if (spans.at(-1)?.at(-1) === id - 1) spans.at(-1)!.push(id);
+    else spans.push([id]);
+  }
+  const written = spans.map((span) => (span.length > 2 ? `${span[0]}–${span.at(-1)}` : span.join(', ')));
+  return written.slice(0, MAX_RANGES).join(', ') + (spans.length > MAX_RANGES ? ', …' : '');
+}
+
+export interface Sentence {
+  /** It stays the same while later events are added to the sentence. */
+  key: string;
+  at: number;
+  kind: Kind;
+  message: string;
+  /** The entry of the controller's log, if all of its events come from one. */
+  index?: number;
+}
+
+/** Describes events, oldest first. Partitions to which the same has happened share a sentence. */
+export function describe(events: ClusterEvent[], name: (id: string) => string): Sentence[] {
+  // A later release may add kinds.
+  const known = events.filter(({ kind }) => ROWS.flat().includes(kind));
+  const bursts = groupBy(known, ({ kind, partition }) => `${kind} ${partition === undefined}`).flatMap((list) =>
+    runs(list, BURST),
+  );
+
+  const sentences = bursts.flatMap((burst) => {
+    const alike = groupBy(burst, ({ node, from, parent }) => `${node} ${from} ${parent}`);
+    const isSummarized = alike.length > MAX_SENTENCES && burst[0]!.partition !== undefined;
+    if (isSummarized) return [sentence(burst, summary(burst))];
+    return alike.map((group) => sentence(group, whatHappened(group[0]!, name)));
+  });
+  return sentences.sort((a, b) => a.at - b.at);
+}
+
+function sentence(events: ClusterEvent[], what: string): Sentence {
+  const first = events[0]!;
+  const ids = [...new Set(events.flatMap(({ partition }) => partition ?? []))].sort((a, b) => a - b);
+  return {
+    key: `${first.time} ${first.kind} ${first.partition} ${first.node}`,
+    at: timeOf(first),
+    kind: first.kind,
+    message: ids.length > 0 ? text.events.partitions({ n: ids.length, ids: ranges(ids), what }) : what,
+    index: events.every(({ index }) => index === first.index) ? first.index : undefined,
+  };
+}
+
+function whatHappened({ kind, partition, parent = 0, from, ...event }: ClusterEvent, name: (id: string) => string) {
+  const words = text.events;
+  const node = name(event.node ?? '');
+  switch (kind) {
+    case 'election':
+    case 'transfer':
+      return partition === undefined ? words.controller[kind]({ node }) : words.leader[kind]({ node });
+    case 'move':
+      return from ? words.moved({ from: name(from), node }) : words.added({ node });
+    case 'split':
+      return words.split({ parent });
+    default:
+      return words.node[kind]({ node });
+  }
+}
+
+function summary(burst: ClusterEvent[]): string {
+  const kind = burst[0]!.kind as keyof typeof text.events.many;
+  return text.events.many[kind]({ n: burst.length });
+}
+
+export interface Mark {
+  at: number;
+  row: number;
+  kind: Kind;
+  events: ClusterEvent[];
+}
+
+/** Returns marks for events, oldest first, such that two in a row are at least a span of milliseconds apart. */
+export function marksOf(events: ClusterEvent[], span: number): Mark[] {
+  return ROWS.flatMap((kinds, row) => {
+    const inRow = events.filter(({ kind }) => kinds.includes(kind));
+    return runs(inRow, span).map((run) => ({
+      at: timeOf(run[0]!),
+      row,
+      kind: kinds.find((kind) => run.some((event) => event.kind === kind))!,
+      events: run,
+    }));
+  });
+}
