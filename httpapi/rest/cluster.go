@@ -206,7 +206,8 @@ type ClusterHistory struct {
 }
 
 // HistoryPoint is one second of the whole cluster. It covers the guesses of requests, sockets and batches. A guess
-// counts for the second in which it ends, and its latency is measured on the node that received it.
+// counts for the second in which it ends, and its latency is measured on the node that received it. A guess
+// that a rule or a rate limit rejects is not counted.
 type HistoryPoint struct {
 	Time     fsm.Time `json:"time"`                // the beginning of the second
 	Guesses  int      `json:"guesses_per_second"`  // the guesses that got a verdict

@@ -115,14 +115,12 @@ func TestSuccessorLacksPoint(t *testing.T) {
 	c.pass(1)
 	c.recorders["b"].Append([]Point{{Second: start, Guesses: 5}})
 
-	c.pass(reportTimeoutSeconds)
+	c.pass(int(reportTimeout / time.Second))
 	c.exchange("successor", time.Hour, "b", "successor")
 	if p := c.recorders["successor"].Points()[0]; p.Second != start || p.Guesses != 5 {
 		t.Errorf("got %+v", p)
 	}
 }
-
-const reportTimeoutSeconds = int(reportTimeout / time.Second)
 
 // TestEntryIsListedOnce has two leaders apply the same entries on different sides of the end of a second.
 func TestEntryIsListedOnce(t *testing.T) {

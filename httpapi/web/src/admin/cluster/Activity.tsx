@@ -43,7 +43,7 @@ export function Activity({ history, now, name }: Props) {
   return (
     <Panel title={text.activity.title} className="cluster-activity">
       <div ref={box} className="activity" dir="ltr">
-        {width > 0 && <Charts {...{ now, name, width }} history={history ?? { points: [], events: [] }} />}
+        {width > 0 && <Charts {...{ history, now, name, width }} />}
       </div>
     </Panel>
   );
@@ -63,12 +63,12 @@ function timeAxis(points: Point[], now: number, width: number): TimeAxis {
   return { from, to, width, x: (at) => AXIS_WIDTH + ((at - from) / (to - from)) * (width - AXIS_WIDTH) };
 }
 
-function Charts({ history, now, name, width }: Required<Props> & { width: number }) {
+function Charts({ history, now, name, width }: Props & { width: number }) {
   const words = text.activity;
-  const points = history.points.map((point) => ({ ...point, at: Date.parse(point.time) }));
+  const points = (history?.points ?? []).map((point) => ({ ...point, at: Date.parse(point.time) }));
   const axis = timeAxis(points, Date.parse(now), width);
   const timePerPixel = (axis.to - axis.from) / (width - AXIS_WIDTH);
-  const marks = marksOf(history.events, MARK_WIDTH * timePerPixel);
+  const marks = marksOf(history?.events ?? [], MARK_WIDTH * timePerPixel);
 
   // The figures in the headings are those of the second under the pointer, or else of the newest.
   const [pointer, setPointer] = useState<number>();
@@ -107,7 +107,7 @@ function Charts({ history, now, name, width }: Required<Props> & { width: number
         </div>
       </div>
       <Legend marks={marks} incomplete={points.some(({ unreported_nodes }) => unreported_nodes)} />
-      {!newest && points.length > 0 && <p className="muted small">{words.interrupted}</p>}
+      {history && !newest && <p className="muted small">{words.interrupted}</p>}
     </>
   );
 }
@@ -148,7 +148,7 @@ function Marks({ marks, axis, name }: { marks: Mark[]; axis: TimeAxis; name: Pro
             style={at}
             title={explain(mark)}
           >
-            <EventSymbol kind={mark.kind} count={mark.events.length} />
+            <EventSymbol kind={mark.kind} count={mark.events.filter(({ kind }) => kind === mark.kind).length} />
           </span>
         );
       })}

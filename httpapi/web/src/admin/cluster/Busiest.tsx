@@ -31,7 +31,7 @@ export function Busiest({ title, column, list, name }: Props) {
     },
     { header: text.nodes, optional: true, cell: nodesOf },
     { header: text.busiest.label, optional: true, cell: (entry) => <code>{entry.metric_label}</code> },
-    { header: text.busiest.rate, kind: 'number', cell: (entry) => format.number(entry.operations_per_second) },
+    { header: text.perSecond, kind: 'number', cell: (entry) => format.number(entry.operations_per_second) },
   ];
   return (
     <Panel flush title={title} hint={text.busiest.hint} className="cluster-busiest">

@@ -111,7 +111,7 @@ function Status({ view, error }: { view: View; error?: Problem }) {
             </Panel>
           )}
         </div>
-        <EventList events={history?.events} name={name} />
+        <EventList history={history} name={name} />
       </div>
       <StorageStats cluster={cluster} />
       <Collapsible

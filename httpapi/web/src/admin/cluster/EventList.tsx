@@ -1,8 +1,9 @@
 import { ArrowRightLeft, Check, Crown, Minus, MoveRight, Plus, Split, X } from 'lucide-preact';
+import type { Schemas } from '../../data/model';
 import { format } from '../../i18n';
 import { cluster as text } from '../../i18n/console';
 import { Panel } from '../ui';
-import { describe, type ClusterEvent, type Kind } from './events';
+import { describe, type Kind } from './events';
 
 const MAX_LISTED = 200;
 
@@ -30,15 +31,17 @@ export function EventSymbol({ kind, count = 1 }: { kind: Kind; count?: number })
 }
 
 /** The events of the history, newest first. */
-export function EventList({ events, name }: { events?: ClusterEvent[]; name: (id: string) => string }) {
+export function EventList({ history, name }: { history?: Schemas['ClusterHistory']; name: (id: string) => string }) {
   const words = text.events;
-  const sentences = describe(events ?? [], name)
+  const sentences = describe(history?.events ?? [], name)
     .slice(-MAX_LISTED)
     .reverse();
+  // A history without points says nothing about the last minutes.
+  const isQuiet = sentences.length === 0 && !!history?.points.length;
   return (
     <Panel flush title={words.title} className="cluster-events">
       <div role="log" aria-label={words.title} tabIndex={0}>
-        {events?.length === 0 && <p className="muted">{words.none}</p>}
+        {isQuiet && <p className="muted">{words.none}</p>}
         {sentences.map(({ key, at, kind, message, index }) => (
           <div key={key}>
             <EventSymbol kind={kind} />

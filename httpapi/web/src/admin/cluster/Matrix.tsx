@@ -47,11 +47,12 @@ interface Props {
  * Nodes by partitions, with the load of each as a bar. Only replicas are elements, not all cells. A partition's
  * leader is one element that slides to another row. The tables below it have the same data as text.
  */
-export function Matrix({ nodes, partitions, name }: Props) {
+export function Matrix({ nodes, name, ...props }: Props) {
+  const partitions = [...props.partitions].sort((a, b) => a.id - b.id); // the API sorts them by their slots
   const rows = new Map(nodes.map((node, row) => [node.id, row]));
   const step = 2 ** Math.max(0, Math.ceil(Math.log2(partitions.length / MAX_LABELS)));
   const at = (column: number, row = 0) => ({ '--column': column, '--row': row }) as CSSProperties;
-  const size = { '--columns': partitions.length, '--rows': nodes.length } as CSSProperties;
+  const size = { '--columns': partitions.length, '--rows': nodes.length, '--step': step } as CSSProperties;
 
   // A node of version 1.1.0 reports no load, and may respond to this page during an upgrade.
   const rateOf = (of?: { operations_per_second?: number }) => of?.operations_per_second ?? 0;
@@ -82,6 +83,7 @@ export function Matrix({ nodes, partitions, name }: Props) {
         tabIndex={0}
       >
         <div className="matrix-names">
+          <span>{text.columns.partition}</span>
           {nodes.map((node) => (
             <div key={node.id} className={`tone-${toneOf(node)}`}>
               <b>{name(node.id)}</b>
@@ -112,7 +114,7 @@ export function Matrix({ nodes, partitions, name }: Props) {
           {partitions.flatMap(marks)}
         </div>
         <div className="matrix-loads numeric">
-          <small>{text.columns.rate}</small>
+          <small>{text.perSecond}</small>
           {nodes.map((node) => (
             <div key={node.id}>
               <i style={nodeBar(rateOf(loadOf(node)))} />

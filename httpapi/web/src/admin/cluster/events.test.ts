@@ -39,7 +39,7 @@ test('counts the events of a large burst', () => {
 test('events that are too close share a mark, which shows the most important', () => {
   const marks = (span: number) => marksOf(crash, span).map(({ kind, events }) => `${kind} ${events.length}`);
   expect(marks(2000)).toEqual(['down 1', 'election 4', 'transfer 1', 'move 3', 'split 1']);
-  expect(marks(60_000)).toEqual(['down 1', 'election 5', 'split 4']);
+  expect(marks(60_000)).toEqual(['down 1', 'election 5', 'move 3', 'split 1']);
 });
 
 test('abbreviates long lists', () => {

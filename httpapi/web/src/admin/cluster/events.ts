@@ -7,17 +7,15 @@ export type ClusterEvent = Schemas['ClusterEvent'];
 export type Kind = ClusterEvent['kind'];
 
 /**
- * The rows of marks above the charts. A crash causes an event in each row within seconds, so in a single row they
- * would hide each other. Events that share a mark show the kind that comes first here.
+ * The rows of marks above the charts. A crash causes several kinds of events within seconds, which would hide each
+ * other in a single row. A mark for several events shows and counts the kind that comes first here.
  */
-export const ROWS: Kind[][] = [
-  ['down', 'up', 'leave', 'join'],
-  ['election', 'transfer'],
-  ['split', 'move'],
-];
+export const ROWS: Kind[][] = [['down', 'up', 'leave', 'join'], ['election', 'transfer'], ['move'], ['split']];
 
 /** Events of one kind within this many milliseconds probably have one cause, and are described together. */
 const BURST = 3000;
+/** The same for moves and splits, of which the controller starts only a few at a time. */
+const SLOW_BURST = 20_000;
 /** A burst that would need more sentences gets one that counts its events. */
 const MAX_SENTENCES = 3;
 const MAX_RANGES = 8;
@@ -71,7 +69,7 @@ export function describe(events: ClusterEvent[], name: (id: string) => string): 
   // A later release may add kinds.
   const known = events.filter(({ kind }) => ROWS.flat().includes(kind));
   const bursts = groupBy(known, ({ kind, partition }) => `${kind} ${partition === undefined}`).flatMap((list) =>
-    runs(list, BURST),
+    runs(list, ['move', 'split'].includes(list[0]!.kind) ? SLOW_BURST : BURST),
   );
 
   const sentences = bursts.flatMap((burst) => {
