@@ -18,9 +18,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 // bootstrapPath receives the addresses of the other peers of the Raft baseline.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"cairn/httpapi/systemtest/bench/load"
+	"cairn/httpapi/cli/demo/load"
 )
 
 func TestPercentile(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/systemtest/bench/crowd"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 // closedLoop is a load of wrong guesses in which each client waits for its result.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/clustertest"
-	"cairn/httpapi/systemtest/bench/load"
+	"cairn/httpapi/cli/demo/load"
 )
 
 // The indexes of the two builds, in the order of builds.prepare.

@@ -13,10 +13,10 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/crowd"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/httpapi/systemtest/bench/load"
+	"cairn/httpapi/cli/demo/load"
 )
 
 // A fault runs alongside the load whose latency is measured. It must return soon after done is closed.

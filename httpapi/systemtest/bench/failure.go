@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/delay"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

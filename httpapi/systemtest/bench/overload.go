@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/admission"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

@@ -15,10 +15,10 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

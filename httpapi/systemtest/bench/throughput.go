@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/httpapi/systemtest/bench/load"
+	"cairn/httpapi/cli/demo/load"
 )
 
 const (

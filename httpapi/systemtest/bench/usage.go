@@ -15,9 +15,9 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 // perNode has one value for each node.

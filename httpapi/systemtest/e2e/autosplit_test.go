@@ -11,11 +11,11 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 func (c *cluster) partitionTable() []rest.Partition {

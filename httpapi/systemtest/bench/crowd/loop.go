@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 // dialAtOnce bounds the sockets of a closed loop that are being opened.
