@@ -83,7 +83,7 @@ build: toolchain node ## build ./cairn
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
-demo: build ## play a sample hunt in the browser against forty simulated teams (ARGS="--for 1m --kill")
+demo: build ## watch five nodes survive a surge, a slow node and a crash, and play a sample hunt on them (ARGS=--calm)
 	./cairn demo $(ARGS)
 
 # Building the pages leaves a CPU idle, in which the layers that do not embed them are compiled.

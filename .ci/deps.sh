@@ -6,7 +6,7 @@
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
 # Tests whose package is missing are skipped.
 # "deps.sh interop" also installs the programs of "make test-interop", which the merge gate does not run.
-# "deps.sh check" prints what will be skipped, and installs nothing.
+# "deps.sh check" prints what the full tier will skip, and installs nothing.
 set -euo pipefail
 
 packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq systemd

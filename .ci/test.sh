@@ -111,9 +111,12 @@ summary() {
 	echo "==> Not run"
 	cat "$results"/json.* | grep '"Action":"skip".*"Test":' | sed 's/.*"Test":"\([^"/]*\).*/\1/' | sort -u | xargs |
 		sed '/./s/^/Skipped in whole or in part, for the reasons above: /' | fold -s -w 116 | sed '/./!d; s/^/    /' || true
-	.ci/deps.sh check | sed 's/^/    /'
+
+	# Most system packages serve only the full tier. The few tests of the fast tier that need one have said so above.
 	if [ "$1" = fast ]; then
 		echo "    \"make test-full\" runs the rest: simulations, long histories, process, fault and browser tests."
+	else
+		.ci/deps.sh check | sed 's/^/    /'
 	fi
 
 	if [ -e "$results/failed" ]; then

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/internal/bootstrap"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/transport"
@@ -118,6 +119,9 @@ const (
 	DefaultNodeTimeout   = 5 * time.Second
 	DefaultReassignAfter = 30 * time.Second
 )
+
+// DefaultHeartbeatInterval is the time between two heartbeats of a node, under DefaultNodeTimeout.
+const DefaultHeartbeatInterval = heartbeat.DefaultInterval
 
 // WithDefaults fills in the defaults, except for the cluster's settings.
 func (c Config) WithDefaults() Config {

@@ -135,7 +135,7 @@ teams submit answers to clues. Every answer is judged, scored and stored exactly
 even if a node fails.
 
   cairn serve                         run Cairn on this computer, and open it in the browser
-  cairn demo                          play a sample hunt on three nodes
+  cairn demo                          watch five nodes survive a crash, and play along
   cairn hunt init ./trail             start a hunt of your own from an example
   cairn serve --data ./n1             bootstrap a cluster of one node
   cairn join HOST:7400 --data ./n2    add a node to it`,

@@ -1,368 +1,240 @@
-// Package demo implements "cairn demo", with a cluster from package local and teams from package play.
+// Package demo implements "cairn demo". It starts a cluster of child processes (package local), and opens a sample
+// hunt for a visitor and simulated teams (package play). The story then puts the cluster under the benchmarks' load
+// (package load) and faults. An audit finally compares every acknowledged guess with what the cluster has stored.
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"io/fs"
-	"maps"
-	"math/rand/v2"
+	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/document"
-	"cairn/fsm"
+	"cairn/cluster"
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/cli/internal/command"
-	"cairn/httpapi/cli/internal/huntfiles"
-	"cairn/httpapi/cli/internal/organizer"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
-	"cairn/httpapi/internal/sheets"
-	"cairn/httpapi/rest"
 )
 
-// Limits and timings of the demo.
 const (
-	maxDemoTeams = 1000
-	// solveWithin is the fraction of the demo in which an average team solves every clue.
-	solveWithin = 0.8
-	// killEvery is the mean time between kills, and downFor the time until the node is restarted.
-	killEvery = 5 * time.Second
-	downFor   = 2 * time.Second
-	// settleTimeout bounds the wait for replicas to spread.
-	settleTimeout = 3 * time.Minute
-	// cleanupTimeout bounds the final requests to the cluster.
-	cleanupTimeout = time.Minute
-	boardRows      = 10
+	maxSampleTeams = 1000
+	// storyNodes is the smallest cluster for the story, in which one node crashes and another leaves.
+	storyNodes = 5
+	// partitionsPerNode gives a node that leads several busy partitions something to hand over. With one partition
+	// for each node, the surge would need a split, for which a node must use a quarter of the machine's cores.
+	partitionsPerNode = 3
+	// reassignAfter shortens a wait in which nothing would happen.
+	reassignAfter = 10 * time.Second
+	// calmFor is how long --calm plays without a terminal, unless --for is given.
+	calmFor = time.Minute
+	// startTimeout bounds the wait for replicas to spread over the new nodes.
+	startTimeout = 3 * time.Minute
 )
 
-type demoFlags struct {
+type flags struct {
 	nodes, teams      int
-	duration          time.Duration
+	duration          time.Duration // 0 means no limit
 	seed              uint64
-	kill              bool
+	calm              bool
 	listen, publicURL string
 }
 
 // Command returns the command "demo".
 func Command(a *command.App) *cobra.Command {
-	var flags demoFlags
+	var f flags
 	cmd := &cobra.Command{
 		Use:     "demo",
-		Short:   "Play a sample hunt against simulated teams, on a local cluster",
+		Short:   "Watch a local cluster survive a surge, a slow node and a crash, and play a sample hunt on it",
 		GroupID: command.GroupNode,
-		Long: `Start a cluster of child processes in a temporary directory, and open a sample hunt in which
-simulated teams play. The command prints a link and a QR code to play along, the link of
-the big screen, a link that signs in to the console, and the admin token for use from
-another terminal.
+		Long: `Start a cluster of child processes in a temporary directory, and open a sample hunt. The
+command prints links to play it, to the console and to the live Cluster page.
+
+It then takes the cluster through these steps, and says what it has measured in each:
+
+  steady       teams guess in hunts on every partition
+  surge        the traffic grows twentyfold, mostly on the hunts of one node
+  slow         one node runs for only a tenth of the time
+  crash        the busiest leader is killed, and never returns
+  reassign     the controller gives its replicas to other nodes
+  join, leave  one node joins the cluster, and another leaves it
+
+A table follows, and an audit of every acknowledged guess. The exit code is not 0 if a guess
+was lost or counted twice. With -o json, the result is one line, and the command then ends.
+Otherwise, in a terminal, the hunt stays open until Ctrl-C. All processes and files are removed.
 
 The nodes listen on loopback. A proxy at --listen gives browsers one address; by default,
-phones on the same private network can reach it.
-
-At the end the command prints the leaderboard and checks that every answer was counted
-exactly once. Ctrl-C ends the demo early. All processes and files are removed either way.`,
+phones on the same private network can reach it.`,
 		Example: `  cairn demo
-  cairn demo --nodes 5 --teams 100 --for 2m --kill`,
+  cairn demo --calm --nodes 3 --teams 100 --for 15m`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
-			case flags.nodes < 1 || flags.nodes > local.MaxNodes:
-				return command.Usagef("--nodes must be 1 to %d", local.MaxNodes)
-			case flags.teams < 1 || flags.teams > maxDemoTeams:
-				return command.Usagef("--teams must be 1 to %d", maxDemoTeams)
-			case flags.duration <= 0:
-				return command.Usagef("--for must be positive")
-			case flags.kill && flags.nodes < 3:
-				return command.Usagef("--kill needs at least 3 nodes, to keep a quorum")
+			if err := f.validate(); err != nil {
+				return err
 			}
 
-			err := runDemo(cmd.Context(), a, flags)
-			if cmd.Context().Err() != nil && err != nil {
+			d := &demo{App: a, flags: f, ledger: newLedger(), began: time.Now()}
+			defer d.close()
+			if err := d.start(cmd.Context()); err != nil {
+				if cmd.Context().Err() == nil {
+					return err
+				}
 				fmt.Fprintln(a.Stderr, "Interrupted before the demo started.")
 				return nil
 			}
-			return err
+			return d.run(cmd.Context())
 		},
 	}
 
-	f := cmd.Flags()
-	f.IntVar(&flags.nodes, "nodes", 3, "`N` nodes")
-	f.DurationVar(&flags.duration, "for", 15*time.Minute, "how long the hunt lasts")
-	f.IntVar(&flags.teams, "teams", 40, "`N` teams")
-	f.Uint64Var(&flags.seed, "seed", 1, "random `SEED` for the teams' behavior")
-	f.BoolVar(&flags.kill, "kill", false, "kill and restart a random node every few seconds")
-	f.StringVar(&flags.listen, "listen", ":0", "listen `HOST:PORT` for browsers; 127.0.0.1:0 admits only this machine")
-	f.StringVar(&flags.publicURL, "public-url", "", "`URL` at which phones reach --listen, such as an HTTPS tunnel")
+	set := cmd.Flags()
+	set.IntVar(&f.nodes, "nodes", storyNodes, "`N` nodes")
+	set.DurationVar(&f.duration, "for", 0, "end the hunt and the demo after this long (default: no limit in a terminal)")
+	set.BoolVar(&f.calm, "calm", false, "only play the sample hunt, without the steps")
+	set.IntVar(&f.teams, "teams", 40, "`N` simulated teams in the sample hunt")
+	set.Uint64Var(&f.seed, "seed", 1, "random `SEED` for their behavior")
+	set.StringVar(&f.listen, "listen", ":0", "listen `HOST:PORT` for browsers; 127.0.0.1:0 admits only this machine")
+	set.StringVar(&f.publicURL, "public-url", "", "`URL` at which phones reach --listen, such as an HTTPS tunnel")
 	return cmd
 }
 
-// runDemo starts a cluster, plays a hunt on it, and removes it.
-func runDemo(ctx context.Context, a *command.App, flags demoFlags) error {
-	site, err := listenDemo(flags.listen, flags.publicURL)
-	if err != nil {
-		return err
-	}
-	defer site.listener.Close()
-
-	fmt.Fprintf(a.Stderr, "Starting %s ...\n", term.Count(flags.nodes, "node"))
-	cl, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{
-		Nodes: flags.nodes,
-		Flags: []string{"--public-url", site.public, "--proxy", "127.0.0.1/32", "--backup-to", "none"},
-	})
-	if err != nil {
-		return err
-	}
-	defer remove()
-	c, err := client.New(cl.URLs(), cl.AdminToken())
-	if err != nil {
-		return err
-	}
-	defer c.HTTP.CloseIdleConnections()
-	if err := settle(ctx, cl); err != nil {
-		return err
-	}
-
-	h, doc, err := createDemoHunt(ctx, a, c, flags.duration)
-	if err != nil {
-		return fmt.Errorf("create the sample hunt: %w", err)
-	}
-	teams, joinCode, err := createDemoTeams(ctx, c, h.ID, flags)
-	if err != nil {
-		return fmt.Errorf("register the teams: %w", err)
-	}
-	stations, err := sheets.New(h, nil, h.URL, time.Local, "")
-	if err != nil {
-		return err
-	}
-	stations.Poster = nil
-	// Only a screen with a token shows photos.
-	display, err := client.Call(ctx, c, rest.CreateDisplay, rest.HuntPath{Hunt: h.ID}, rest.NewHuntToken{Name: "Demo"})
-	if err != nil {
-		return fmt.Errorf("create the big screen's token: %w", err)
-	}
-
-	defer site.serve(cl, stations)()
-	if err := site.invite(a, h.ID, joinCode, cl.AdminToken(), display.Secret); err != nil {
-		return err
-	}
-	printAccess(a, cl)
-	return playDemo(ctx, a, cl, c, doc, teams, flags)
-}
-
-// playDemo runs the simulated teams until the hunt ends, and checks the result.
-func playDemo(
-	ctx context.Context, a *command.App, cl *local.Cluster, c *client.Client, doc *document.Document, teams []play.Team,
-	flags demoFlags,
-) error {
-	monitor := newDemoMonitor(cl, c, doc.ID)
-	playCtx, stop := context.WithDeadline(ctx, doc.EndsAt.Std())
-	defer stop()
-
-	var background sync.WaitGroup
-	background.Go(func() { monitor.observe(playCtx) })
-	background.Go(func() { showProgress(playCtx, a, monitor, flags.duration) })
-	if flags.kill {
-		background.Go(func() { monitor.killNodes(playCtx, rand.New(rand.NewPCG(flags.seed, 0))) })
-	}
-
-	cfg := play.Config{
-		Hunt:      doc,
-		Teams:     teams,
-		Addrs:     cl.URLs(),
-		HTTP:      c.HTTP,
-		Seed:      flags.seed,
-		For:       time.Duration(solveWithin * float64(flags.duration)),
-		Submitted: monitor.submitted,
-		Violation: monitor.recordViolation,
-	}
-	background.Go(func() { play.Judge(playCtx, c, cfg) })
-	play.Run(playCtx, cfg)
-	<-playCtx.Done() // people may still be playing
-	background.Wait()
-
-	// Ctrl-C only ends the play. The leaderboard and the check still follow.
-	return finishDemo(context.WithoutCancel(ctx), a, monitor, teams)
-}
-
-func settle(ctx context.Context, cl *local.Cluster) error {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	return cl.Settled(ctx)
-}
-
-// printAccess prints how to operate the demo cluster.
-func printAccess(a *command.App, cl *local.Cluster) {
-	fmt.Fprintf(a.Stderr, `To operate the cluster from another terminal, with its admin token:
-  export CAIRN_ADDR=%s CAIRN_TOKEN=%s
-  ./cairn status --watch
-
-`, strings.Join(cl.URLs(), ","), cl.AdminToken())
-}
-
-// createDemoHunt creates the sample hunt. The returned document includes the generated codes.
-func createDemoHunt(
-	ctx context.Context, a *command.App, c *client.Client, duration time.Duration,
-) (*rest.Hunt, *document.Document, error) {
-	files, err := a.Example(command.DefaultExample)
-	if err != nil {
-		return nil, nil, err
-	}
-	source, err := fs.ReadFile(files, command.ExampleFile)
-	if err != nil {
-		return nil, nil, err
-	}
-	doc, err := document.ParseYAML(source)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	doc.Public = true                            // so that the home page lists it
-	doc.Registration = document.RegistrationOpen // so that the QR code on the big screen works without a card
-	doc.EndsAt = fsm.TimeOf(time.Now().Add(duration))
-	pictures, err := huntfiles.Resolve(doc, files)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON())
-	if err != nil {
-		return nil, nil, err
-	}
-	if _, err := pictures.Upload(ctx, c, nil); err != nil {
-		return nil, nil, err
-	}
-	doc, err = document.Parse(h.Document)
-	return h, doc, err
-}
-
-// createDemoTeams registers the simulated teams, and one for people, whose join code it returns.
-func createDemoTeams(
-	ctx context.Context, c *client.Client, id fsm.HuntID, flags demoFlags,
-) (teams []play.Team, joinCode string, err error) {
-	people := rest.NewTeam{ID: "you", Name: "Your Team"}
-	all := append(play.NewTeams(flags.teams, flags.seed), people)
-	err = c.CreateTeams(ctx, id, all, func(_ int, line rest.TeamLine) error {
-		switch {
-		case line.Error != nil:
-			return client.ProblemError(line.Error)
-		case line.Team.ID == people.ID:
-			joinCode = line.Team.JoinCode
-		default:
-			teams = append(teams, play.Team{ID: line.Team.ID, Token: line.Token})
-		}
-		return nil
-	})
-	return teams, joinCode, err
-}
-
-// showProgress updates the status line until ctx is done.
-func showProgress(ctx context.Context, a *command.App, m *demoMonitor, duration time.Duration) {
-	l := a.StatusLine()
-	ticker := time.NewTicker(term.RedrawEvery)
-	defer ticker.Stop()
-	start := time.Now()
-	draw := func(int) string { return m.line(time.Since(start), duration) }
-	for {
-		select {
-		case <-ctx.Done():
-			l.Finish(draw)
-			return
-		case text := <-m.messages:
-			l.Printf("%s", text)
-		case <-ticker.C:
-			l.Update(draw)
-		}
-	}
-}
-
-// finishDemo prints the final leaderboard and checks the cluster's counts against the players'.
-func finishDemo(ctx context.Context, a *command.App, m *demoMonitor, teams []play.Team) error {
-	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
-	defer cancel()
-
-	board, _, err := organizer.ReadBoard(ctx, m.client,
-		rest.LeaderboardParams{Hunt: m.hunt, Consistency: rest.Strong}, boardRows)
-	if err != nil {
-		return fmt.Errorf("the final board: %w", err)
-	}
-	stored, err := readSubmissions(ctx, m.client, m.hunt, teams)
-	if err != nil {
-		return fmt.Errorf("the teams' submissions: %w", err)
-	}
-
-	mine := m.counts()
-	if err := a.Print(board, func(p *term.Page) {
-		p.Printf("\n")
-		p.Table(organizer.BoardTable(board.Leaderboard))
-		p.Printf("\n%s\n", mine.summary())
-	}); err != nil {
-		return err
-	}
-	return mine.audit(stored)
-}
-
-func readSubmissions(
-	ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team,
-) (all []rest.Submission, err error) {
-	for _, team := range teams {
-		list, err := command.List(ctx, c, rest.ListTeamSubmissions, rest.TeamPage{Hunt: id, Team: team.ID}, 0)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, list.Submissions...)
-	}
-	return all, nil
-}
-
-// counts are the results that the players received.
-type counts struct {
-	keys       map[string]string // the verdict of each idempotency key that has a result
-	verdicts   map[string]int    // each key counts once
-	retried    int               // results for keys that already had one
-	kills      int
-	violations []string // violated invariants
-}
-
-func (c *counts) summary() string {
-	parts := make([]string, 0, len(organizer.Verdicts))
-	for _, v := range organizer.Verdicts {
-		if n := c.verdicts[v]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%s %s", term.Thousands(n), strings.ReplaceAll(v, "_", " ")))
-		}
-	}
-	s := fmt.Sprintf("%s answers (%s); %s sent twice and counted once",
-		term.Thousands(len(c.keys)), strings.Join(parts, ", "), term.Thousands(c.retried))
-	if c.kills > 0 {
-		s += "; " + term.Count(c.kills, "kill")
-	}
-	return s
-}
-
-// audit checks that every acknowledged submission is stored with its verdict, and that no key is
-// stored twice. A submission that was in flight at the end may be stored without a response.
-func (c *counts) audit(stored []rest.Submission) error {
-	missing := maps.Clone(c.keys)
-	seen := map[string]bool{}
-	for _, s := range stored {
-		if seen[s.Key] {
-			c.violations = append(c.violations, fmt.Sprintf("submission %s is stored twice", s.Key))
-		}
-		seen[s.Key] = true
-		if missing[s.Key] == s.Verdict {
-			delete(missing, s.Key)
-		}
-	}
-
-	if len(missing) > 0 {
-		c.violations = append(c.violations,
-			term.Count(len(missing), "acknowledged submission")+" missing or stored with another verdict")
-	}
-	if len(c.violations) > 0 {
-		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.violations, "\n  "))
+func (f flags) validate() error {
+	switch {
+	case f.nodes < 1 || f.nodes >= local.MaxNodes: // one more node joins
+		return command.Usagef("--nodes must be 1 to %d", local.MaxNodes-1)
+	case f.nodes < storyNodes && !f.calm:
+		return command.Usagef("the steps need at least %d nodes; with fewer, add --calm", storyNodes)
+	case f.teams < 1 || f.teams > maxSampleTeams:
+		return command.Usagef("--teams must be 1 to %d", maxSampleTeams)
+	case f.duration < 0:
+		return command.Usagef("--for must not be negative")
 	}
 	return nil
+}
+
+// demo is one run of the command.
+type demo struct {
+	*command.App
+	flags
+	began  time.Time
+	ledger *ledger
+
+	cluster    *local.Cluster
+	admin      *client.Client
+	sample     *sample
+	background []backgroundHunt // the story's hunts; none with --calm
+	cleanups   []func()
+}
+
+// start starts the cluster, creates the hunts, and prints the links.
+func (d *demo) start(ctx context.Context) error {
+	if d.calm && !term.IsTerminal(d.Stdout) {
+		d.duration = cmp.Or(d.duration, calmFor)
+	}
+	site, err := listenDemo(d.listen, d.publicURL)
+	if err != nil {
+		return err
+	}
+	d.onClose(func() { site.listener.Close() })
+
+	if err := d.startCluster(ctx, site); err != nil {
+		return err
+	}
+	if d.sample, err = createSample(ctx, d.App, d.admin, d.flags); err != nil {
+		return fmt.Errorf("create the sample hunt: %w", err)
+	}
+
+	d.onClose(site.serve(d.cluster, d.sample.stations))
+	return site.invite(d.App, d.sample, d.cluster)
+}
+
+// startCluster starts the nodes, creates the background hunts, and waits until the replicas are spread evenly.
+func (d *demo) startCluster(ctx context.Context, site *demoSite) error {
+	fmt.Fprintf(d.Stderr, "Starting %s, each a process of its own. These settings are not the defaults:\n",
+		term.Count(d.nodes, "node"))
+	var args []string
+	table := term.NewTable("=  SETTING", "BECAUSE")
+	for _, s := range d.settings(site) {
+		args = append(args, s.flag, s.value)
+		table.Add("  "+s.flag+" "+s.value, s.reason)
+	}
+	table.Write(d.Stderr, 0, strings.ToLower) // there is nowhere to report a failure
+
+	nodes, remove, err := local.StartTemp(ctx, "cairn-demo-", local.Config{Nodes: d.nodes, Flags: args})
+	if err != nil {
+		return err
+	}
+	d.cluster = nodes
+	d.onClose(func() {
+		nodes.KillAll() // a clean shutdown would first transfer leaderships, for data that is about to be deleted
+		remove()
+	})
+	if d.admin, err = client.New(nodes.URLs(), nodes.AdminToken()); err != nil {
+		return err
+	}
+	d.onClose(d.admin.HTTP.CloseIdleConnections)
+
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	if !d.calm {
+		if d.background, err = createBackground(ctx, d.admin); err != nil {
+			return fmt.Errorf("create a hunt in each partition: %w", err)
+		}
+	}
+	return nodes.Settled(ctx)
+}
+
+// setting is a flag of all nodes.
+type setting struct{ flag, value, reason string }
+
+func (d *demo) settings(site *demoSite) []setting {
+	var story []setting
+	if !d.calm {
+		story = []setting{
+			{"--partitions", strconv.Itoa(partitionsPerNode * d.nodes), "a busy node then has partitions to hand over"},
+			{"--reassign-after", reassignAfter.String(), "the default would make you wait for " + cluster.DefaultReassignAfter.String()},
+		}
+	}
+	return append(story,
+		setting{"--backup-to", "none", "the data is deleted at the end"},
+		setting{"--public-url", site.public, "browsers reach all nodes through one proxy"},
+		setting{"--proxy", "127.0.0.1/32", "that proxy names the client"},
+	)
+}
+
+// run plays the sample hunt, tells the story meanwhile, and prints the result. When ctx ends, only the play does.
+func (d *demo) run(ctx context.Context) error {
+	playing := ctx
+	if d.duration > 0 {
+		var cancel context.CancelFunc
+		playing, cancel = context.WithDeadline(ctx, d.sample.doc.EndsAt.Std())
+		defer cancel()
+	}
+	defer d.sample.play(playing, d.admin, d.ledger)()
+
+	result := result{Steps: []stepResult{}}
+	if d.calm {
+		d.sample.showProgress(playing, d.StatusLine(), d.admin, d.ledger)
+	} else {
+		result.Steps = newStory(d).tell(playing)
+	}
+	if err := d.finish(context.WithoutCancel(ctx), result); err != nil {
+		return err
+	}
+
+	if playing.Err() == nil && term.IsTerminal(d.Stdout) && !d.WantsJSON() {
+		fmt.Fprintln(d.Stderr, "\nThe sample hunt stays open, at the links above. Ctrl-C ends it.")
+		<-playing.Done()
+	}
+	return nil
+}
+
+func (d *demo) onClose(cleanup func()) { d.cleanups = append(d.cleanups, cleanup) }
+
+// close undoes start, as far as that has come.
+func (d *demo) close() {
+	for i := len(d.cleanups) - 1; i >= 0; i-- {
+		d.cleanups[i]()
+	}
 }

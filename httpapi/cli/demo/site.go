@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -87,26 +86,35 @@ func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) 
 	return func() { server.Close() }
 }
 
-// invite prints the link that joins the team with the given code and the console's link, and then the others.
-func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken, displayToken string) error {
+// invite prints the links for a visitor, and how to operate the cluster.
+func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error {
 	out := term.NewScreen(a.Stderr, a.Getenv)
-	path := "/h/" + string(hunt)
-	link := sheets.JoinLink(s.public+path, code)
-	qr, err := sheets.NewQR(link)
+	path := "/h/" + string(hunt.doc.ID)
+	phoneLink := sheets.JoinLink(s.public+path, hunt.joinCode)
+	qr, err := sheets.NewQR(phoneLink)
 	if err != nil {
 		return err
 	}
+	printLink := func(title, link string) {
+		fmt.Fprintf(a.Stderr, "  %s  %s\n", out.Bold(fmt.Sprintf("%-14s", title)), link)
+	}
 
-	fmt.Fprintf(a.Stderr, "\n  %s  %s\n", out.Bold("Play here     "), sheets.JoinLink(s.local+path, code))
-	fmt.Fprintf(a.Stderr, "  %s  %s\n\n", out.Bold("Console       "), command.SignInLink(s.local, adminToken))
+	// The two links that most visitors want come last, so that they stay on the screen while the steps begin.
+	fmt.Fprintln(a.Stderr)
 	if s.public != s.local {
-		fmt.Fprintf(a.Stderr, "%s\n  %s  %s (the QR code)\n", qr.Text(out.Color), out.Bold("On a phone    "), link)
+		if out.TTY {
+			fmt.Fprintln(a.Stderr, qr.Text(out.Color))
+		}
+		if strings.HasPrefix(s.public, "http://") {
+			phoneLink += " (on the same network)"
+		}
+		printLink("On a phone", phoneLink)
 	}
-	fmt.Fprintf(a.Stderr, "  %s  %s/board#token=%s\n", out.Bold("Big screen    "), s.local+path, displayToken)
-	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.Bold("Station sheets"), s.local+sheetsPath)
-	if s.public != s.local && strings.HasPrefix(s.public, "http://") {
-		fmt.Fprint(a.Stderr,
-			"The phone must be on the same network.\n\n")
-	}
+	printLink("Station sheets", s.local+sheetsPath+" (scan or type their codes)")
+	printLink("Big screen", s.local+path+"/board#token="+hunt.displayToken)
+	printLink("Console", command.SignInLink(s.local, cl.AdminToken()))
+	printLink("Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
+	printLink("Play here", sheets.JoinLink(s.local+path, hunt.joinCode))
+	printLink("Watch here", s.local+command.ConsolePath+"/cluster#token="+cl.AdminToken())
 	return nil
 }

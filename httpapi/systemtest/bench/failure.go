@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
@@ -21,14 +20,11 @@ import (
 const (
 	// The clients whose latency is measured play quietHunts hunts over quietClients connections.
 	quietHunts, quietClients = 4, 64
-	// A slow node is stopped for slowPause of every slowPeriod.
-	slowPause, slowPeriod = 180 * time.Millisecond, 200 * time.Millisecond
 	// crashDelay is the time from the end of the warm-up to the crash.
 	crashDelay = time.Second
-	// outageTeams submit during an outage, which may last for outageLimit. They retry after retryPause.
+	// outageTeams submit during an outage, which may last for outageLimit.
 	outageTeams = 64
 	outageLimit = time.Minute
-	retryPause  = 20 * time.Millisecond
 	// outageRest precedes each outage, so that leaders are balanced again.
 	outageRest = 12 * time.Second
 )
@@ -97,7 +93,7 @@ func (p *failure) latency(ctx context.Context, t *table) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		go b.reportTransfer(ctx, victim)
-		return throttle([]int{b.PID(victim)}, slowPause, slowPeriod, done)
+		return b.SlowDown(victim, done)
 	}
 	if err := b.disturb(ctx, t, others, "slow node", slow); err != nil {
 		return err
@@ -133,7 +129,7 @@ func (p *failure) outages(ctx context.Context, t *table) error {
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 			return err
 		}
-		err := submitAll(ctx, hunt, slices.Delete(b.URLs(), node, node+1))
+		err := b.submitAll(ctx, hunt, slices.Delete(b.URLs(), node, node+1))
 		return errors.Join(err, syscall.Kill(pid, syscall.SIGCONT))
 	}
 
@@ -144,7 +140,7 @@ func (p *failure) outages(ctx context.Context, t *table) error {
 				return err
 			}
 		}
-		return submitAll(ctx, hunt, b.URLs())
+		return b.submitAll(ctx, hunt, b.URLs())
 	}
 
 	if err := b.timeOutages(ctx, t, "frozen node", freeze); err != nil {
@@ -174,28 +170,11 @@ func (b *testbed) timeOutages(ctx context.Context, t *table, name string, outage
 }
 
 // submitAll returns once a submission of each team is accepted.
-func submitAll(ctx context.Context, hunt load.Hunt, addrs []string) error {
-	ctx, cancel := context.WithTimeout(ctx, outageLimit)
-	defer cancel()
-
-	errs := make([]error, len(hunt.Teams))
-	var wg sync.WaitGroup
-	for i, team := range hunt.Teams {
-		wg.Go(func() {
-			// The client's own backoff would be part of the measurement.
-			c := &client.Client{Addrs: []string{addrs[i%len(addrs)]}, Token: team.Token, Attempts: 1}
-			path := rest.TeamPath{Hunt: hunt.ID, Team: team.ID}
-			guess := rest.NewSubmission{Clue: load.Clue, Answer: "wrong"}
-			for {
-				_, errs[i] = client.Call(ctx, c, rest.SubmitGuess, path, guess)
-				if errs[i] == nil || !delay.Sleep(ctx, retryPause) {
-					return
-				}
-			}
-		})
-	}
-	wg.Wait()
-	return cmp.Or(errs...)
+func (b *testbed) submitAll(ctx context.Context, hunt load.Hunt, addrs []string) error {
+	_, err := load.Once(ctx, load.Plan{
+		Addrs: addrs, Hunts: []load.Hunt{hunt}, Clue: load.Clue, Run: b.newID(), RetryFor: outageLimit,
+	})
+	return err
 }
 
 // busiest returns the node that leads the most partitions.
@@ -241,32 +220,4 @@ func (b *testbed) reportTransfer(ctx context.Context, node int) {
 		}
 	}
 	progress("The slow node still leads after %.1f s.", time.Since(start).Seconds())
-}
-
-// throttle stops processes for pause in every period, until done is closed.
-func throttle(pids []int, pause, period time.Duration, done <-chan struct{}) error {
-	if slices.Contains(pids, 0) { // kill(0) would stop this process group
-		return errors.New("a node is not running")
-	}
-	signal := func(sig syscall.Signal) (err error) {
-		for _, pid := range pids {
-			err = errors.Join(err, syscall.Kill(pid, sig))
-		}
-		return err
-	}
-
-	for {
-		pids = append(slices.Clone(pids[1:]), pids[0]) // the order of the signals affects a process's share
-
-		err := signal(syscall.SIGSTOP)
-		time.Sleep(pause) // not interruptible: the processes must be resumed
-		if err := errors.Join(err, signal(syscall.SIGCONT)); err != nil {
-			return err
-		}
-		select {
-		case <-done:
-			return nil
-		case <-time.After(period - pause):
-		}
-	}
 }

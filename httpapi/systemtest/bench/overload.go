@@ -109,7 +109,7 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 	done := make(chan struct{})
 	throttled := make(chan error)
 	pause := time.Duration((1 - p.duty) * float64(dutyPeriod))
-	go func() { throttled <- throttle(conf.PIDs, pause, dutyPeriod, done) }()
+	go func() { throttled <- local.Throttle(conf.PIDs, pause, dutyPeriod, done) }()
 	t, err := p.measure(ctx, b, conf)
 	close(done)
 	return t, errors.Join(err, <-throttled)

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +18,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/play"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -25,22 +31,88 @@ const (
 	demoWithin = 2 * time.Minute
 )
 
-var linksFirst = regexp.MustCompile(`^Starting .*\s+Play here .*/join#.*\s+Console .*/admin#token=cairn_a_`)
+// calmDemo is the quickest demo.
+var calmDemo = []string{"demo", "--listen", "127.0.0.1:0", "--calm", "--nodes", "3"}
 
-// TestDemo checks that two concurrent demos do not interfere and leave nothing behind.
+// demoResult is the line that "cairn demo -o json" prints.
+type demoResult struct {
+	Steps []struct {
+		Name, Outcome string
+		OK            bool
+		Retried       int
+	}
+	Acknowledged, Lost, Doubled int
+}
+
+// TestDemoStory runs the demo as a script does. It must end by itself, after every step has happened. The test is not
+// parallel, because the demo measures the machine, and a slow node is slow only compared with the others.
+func TestDemoStory(t *testing.T) {
+	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "-o", "json")
+	if err := d.finish(); err != nil {
+		t.Errorf("the demo ended with %v", err)
+	}
+	t.Log(d.stderr.String())
+	d.wantNothingLeft()
+
+	result := d.result()
+	var names []string
+	for _, step := range result.Steps {
+		names = append(names, step.Name)
+		if !step.OK {
+			t.Errorf("%s: %s", step.Name, step.Outcome)
+		}
+		if step.Name == "crash" && step.Retried == 0 {
+			t.Error("no guess was retried after the crash, so none could have been counted twice")
+		}
+	}
+	if got := strings.Join(names, " "); got != "steady surge slow crash reassign join leave" {
+		t.Errorf("the steps are: %s", got)
+	}
+	if result.Acknowledged == 0 || result.Lost != 0 || result.Doubled != 0 {
+		t.Errorf("the audit is %+v", result)
+	}
+}
+
+// TestDemoAuditFails deletes the teams behind the demo's back, which loses their acknowledged guesses.
+func TestDemoAuditFails(t *testing.T) {
+	parallel(t)
+	d := runLocal(t, append(calmDemo, "--for", "5m", "-o", "json")...)
+	export := d.await(`CAIRN_ADDR=(\S+) CAIRN_TOKEN=(\S+)`)
+	hunt := d.await(`/h/(\S+)/join#`)[1]
+	d.await(`\n[1-9][\d,]* guess`)
+
+	admin := &client.Client{Addrs: export[1:2], Token: export[2]}
+	for _, team := range play.NewTeams(40, 1) {
+		path := rest.TeamPath{Hunt: fsm.HuntID(hunt), Team: team.ID}
+		if _, err := client.Call(t.Context(), admin, rest.DeleteTeam, path, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := d.finish(); err == nil || !strings.Contains(d.stderr.String(), "the audit has failed") {
+		t.Errorf("the demo ended with %v and\n%s", err, d.stderr.String())
+	}
+	if result := d.result(); result.Lost == 0 || result.Lost != result.Acknowledged {
+		t.Errorf("the audit is %+v, want every guess lost", result)
+	}
+	d.wantNothingLeft()
+}
+
+// TestDemo checks that two concurrent demos do not interfere and leave nothing behind. --for ends both.
 func TestDemo(t *testing.T) {
 	parallel(t)
 	var both sync.WaitGroup
-	for range 2 {
-		d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", form(demoLasts, demoLastsLong).String())
+	for want, args := range map[string][]string{
+		`(?s)RANK.*0 were lost`:                      calmDemo,
+		`(?s)STEP.*leave .*not reached.*0 were lost`: {"demo", "--listen", "127.0.0.1:0"},
+	} {
+		d := runLocal(t, append(args, "--for", form(demoLasts, demoLastsLong).String())...)
 		both.Go(func() {
-			err := d.finish()
-			if err != nil || !strings.Contains(d.stdout.String(), "RANK") ||
-				!strings.Contains(d.stdout.String(), "counted once") {
+			if err := d.finish(); err != nil || !regexp.MustCompile(want).MatchString(d.stdout.String()) {
 				t.Errorf("the demo ended with %v and\n%s%s", err, d.stdout.String(), d.stderr.String())
-			}
-			if !linksFirst.MatchString(d.stderr.String()) {
-				t.Errorf("the demo did not begin with the links to the game and the console:\n%s", d.stderr.String())
 			}
 			d.wantNothingLeft()
 		})
@@ -51,15 +123,10 @@ func TestDemo(t *testing.T) {
 // TestDemoInterrupted sends SIGINT while nodes start, once they are ready, and while teams play.
 func TestDemoInterrupted(t *testing.T) {
 	parallel(t)
-	for _, after := range []string{"Starting", "admin token", " top "} {
+	for _, after := range []string{"Starting", "Watch here", " top "} {
 		t.Run("after"+strings.ReplaceAll(" "+strings.TrimSpace(after), " ", "_"), func(t *testing.T) {
-			d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m")
-			eventually(t, demoWithin, "the demo says "+after, func() error {
-				if !strings.Contains(d.stderr.String(), after) {
-					return errors.New(d.stderr.String())
-				}
-				return nil
-			})
+			d := runLocal(t, append(calmDemo, "--for", "5m")...)
+			d.await(after)
 			if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 				t.Fatal(err)
 			}
@@ -75,13 +142,8 @@ func TestDemoInterrupted(t *testing.T) {
 // from the shell and from the kernel.
 func TestDemoHangUp(t *testing.T) {
 	parallel(t)
-	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m")
-	eventually(t, demoWithin, "the demo starts nodes", func() error {
-		if !strings.Contains(d.stderr.String(), "admin token") {
-			return errors.New(d.stderr.String())
-		}
-		return nil
-	})
+	d := runLocal(t, append(calmDemo, "--for", "5m")...)
+	d.await("Watch here")
 	for range 2 {
 		if err := d.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
@@ -104,7 +166,7 @@ func TestDemoPiped(t *testing.T) {
 	defer r.Close()
 	d := &localRun{
 		t: t, dir: t.TempDir(),
-		cmd: exec.CommandContext(t.Context(), binary, "demo", "--listen", "127.0.0.1:0", "--for", "5m"),
+		cmd: exec.CommandContext(t.Context(), binary, append(calmDemo, "--for", "5m")...),
 	}
 	d.cmd.Env = append(cleanEnv(), "TMPDIR="+d.dir)
 	d.cmd.Stdout, d.cmd.Stderr = w, w
@@ -113,7 +175,7 @@ func TestDemoPiped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for lines := bufio.NewScanner(r); lines.Scan() && !strings.Contains(lines.Text(), "admin token"); {
+	for lines := bufio.NewScanner(r); lines.Scan() && !strings.Contains(lines.Text(), "Watch here"); {
 	}
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
@@ -135,7 +197,7 @@ type localRun struct {
 
 func runLocal(t *testing.T, args ...string) *localRun {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), form(demoWithin, 5*demoWithin))
+	ctx, cancel := context.WithTimeout(t.Context(), 5*demoWithin)
 	t.Cleanup(cancel)
 	d := &localRun{t: t, dir: t.TempDir()}
 	d.cmd = exec.CommandContext(ctx, binary, args...)
@@ -147,6 +209,28 @@ func runLocal(t *testing.T, args ...string) *localRun {
 		t.Fatal(err)
 	}
 	return d
+}
+
+// await waits until the command's stderr matches a regular expression, and returns the match and its groups.
+func (d *localRun) await(pattern string) (match []string) {
+	d.t.Helper()
+	eventually(d.t, demoWithin, "the demo prints "+pattern, func() error {
+		if match = regexp.MustCompile(pattern).FindStringSubmatch(d.stderr.String()); match == nil {
+			return errors.New(d.stderr.String())
+		}
+		return nil
+	})
+	return match
+}
+
+// result decodes the output of "-o json", which must be one line.
+func (d *localRun) result() (r demoResult) {
+	d.t.Helper()
+	out := d.stdout.String()
+	if err := json.Unmarshal([]byte(out), &r); err != nil || strings.Count(out, "\n") != 1 {
+		d.t.Fatalf("the output is not one line of JSON (%v):\n%s", err, out)
+	}
+	return r
 }
 
 // finish waits for the command and returns an error unless it exits 0.

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -42,14 +41,8 @@ func TestExamples(t *testing.T) {
 // TestDemoLinks plays along with the demo, through the links that it prints.
 func TestDemoLinks(t *testing.T) {
 	parallel(t)
-	d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", "5m", "--teams", "5")
-	var link []string
-	eventually(t, demoWithin, "the demo prints its links", func() error {
-		if link = regexp.MustCompile(`(?s)(http://\S+)/h/(\S+)/join#(\S+).*Station sheets`).FindStringSubmatch(d.stderr.String()); link == nil {
-			return errors.New(d.stderr.String())
-		}
-		return nil
-	})
+	d := runLocal(t, append(calmDemo, "--for", "5m", "--teams", "5")...)
+	link := d.await(`Play here +(http://\S+)/h/(\S+)/join#(\S+)\n`)
 	base, api := link[1], link[1]+"/v1/hunts/"+link[2]
 	token := ""
 	// request returns the first group of the pattern in the response.

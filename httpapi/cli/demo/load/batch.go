@@ -38,7 +38,7 @@ func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	defer hc.CloseIdleConnections()
 
 	from := time.Now().Add(cfg.Warmup)
-	s := &stage{cfg: cfg, from: from, until: from.Add(cfg.For), all: newTally()}
+	s := &stage{cfg: cfg, from: from, until: from.Add(cfg.For), all: NewTally()}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs := make([]error, cfg.Streams)
@@ -82,7 +82,7 @@ type stage struct {
 func (s *stage) add(t *Tally) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.all.add(t)
+	s.all.Add(t)
 }
 
 // batch is one client: it has one request of window lines in flight.
@@ -95,7 +95,7 @@ type batch struct {
 // run sends requests until the time is up.
 func (b *batch) run(ctx context.Context, hc *http.Client) error {
 	cfg := &b.stage.cfg
-	t := newTally()
+	t := NewTally()
 	defer b.stage.add(t)
 	// Client w owns the teams w, w+streams, ...
 	mine := (len(cfg.Teams) - b.worker + cfg.Streams - 1) / cfg.Streams

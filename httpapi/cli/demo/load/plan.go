@@ -27,7 +27,7 @@ type Hunt struct {
 }
 
 // Plan describes a load: when submissions are sent, and by how many clients. Each client has teams of its own, and
-// submits for them in turn, so a team's requests never overlap. Requests are never retried.
+// submits for them in turn, so a team's requests never overlap.
 type Plan struct {
 	Addrs  []string                                // base URLs; clients are spread over them, and switch after an error
 	Leader func(fsm.HuntID, fsm.TeamID) string     // base URL for a team's requests; nil means any node
@@ -48,6 +48,11 @@ type Plan struct {
 	// Probe makes each client request /livez when it connects. The start then waits until the nodes
 	// have accepted every connection, however long that takes, and they do not close it as unused.
 	Probe bool
+	// RetryFor is how long a client repeats a request whose outcome is unknown, as a phone does: with the same
+	// idempotency key, through the next node. Zero counts the request as an error at once.
+	RetryFor time.Duration
+	// OnAccept, if set, is called concurrently with the idempotency key of each accepted submission.
+	OnAccept func(hunt fsm.HuntID, team fsm.TeamID, key string)
 	// OnStart, if set, is called when the load starts, after the clients have connected.
 	OnStart func()
 }

@@ -12,6 +12,7 @@ type Tally struct {
 	Accepted int64            // received the expected response
 	Rejected int64            // status 429, or 503 overloaded
 	Deferred int64            // not sent because of Retry-After
+	Retried  int64            // sent more than once, whatever the outcome
 	Errors   map[string]int64 // counts by message
 	// Latency of accepted requests, in microseconds from their scheduled time.
 	Latency *hdrhistogram.Histogram
@@ -22,7 +23,8 @@ type Tally struct {
 	Lag *hdrhistogram.Histogram
 }
 
-func newTally() *Tally {
+// NewTally returns an empty tally.
+func NewTally() *Tally {
 	return &Tally{Errors: map[string]int64{}, Latency: newHistogram(), Response: newHistogram(), Lag: newHistogram()}
 }
 
@@ -50,10 +52,12 @@ func (t *Tally) note(took time.Duration, err error) {
 	}
 }
 
-func (t *Tally) add(other *Tally) {
+// Add adds the counts and latencies of another tally.
+func (t *Tally) Add(other *Tally) {
 	t.Accepted += other.Accepted
 	t.Rejected += other.Rejected
 	t.Deferred += other.Deferred
+	t.Retried += other.Retried
 	t.Latency.Merge(other.Latency)
 	t.Response.Merge(other.Response)
 	t.Lag.Merge(other.Lag)
@@ -73,7 +77,7 @@ type recorder struct {
 func newRecorder(phases int) *recorder {
 	r := &recorder{}
 	for range phases {
-		r.phases = append(r.phases, newTally())
+		r.phases = append(r.phases, NewTally())
 	}
 	return r
 }
@@ -95,6 +99,13 @@ func (r *recorder) note(phase int, due, sent, done time.Duration, err error) {
 	if _, isRejection := asRejection(err); !isRejection {
 		r.worked = max(r.worked, done)
 	}
+}
+
+// noteRetry records that a request is sent more than once.
+func (r *recorder) noteRetry(phase int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.phases[phase].Retried++
 }
 
 // maxLatency is the largest recordable latency, in microseconds.

@@ -3,7 +3,6 @@ package load
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"net/http"
 	"strconv"
 	"time"
@@ -43,6 +42,20 @@ var incorrect = []byte(`"verdict":"incorrect"`)
 
 var errOtherVerdict = errors.New("another verdict")
 
+// statusError is an unexpected HTTP status.
+type statusError int
+
+func (e statusError) Error() string { return "status " + strconv.Itoa(int(e)) }
+
+// undecided reports whether a request failed in the network or in the cluster, so that a retry may succeed.
+func undecided(err error) bool {
+	if status, ok := errors.AsType[statusError](err); ok {
+		return status >= http.StatusInternalServerError
+	}
+	_, isRejection := asRejection(err)
+	return err != nil && !isRejection && !errors.Is(err, errOtherVerdict)
+}
+
 // rejection is an overload or rate-limit error. Its value is the Retry-After delay.
 type rejection time.Duration
 
@@ -74,7 +87,7 @@ func (c *conn) submit(clue fsm.ClueID, to huntTeam, k key) error {
 		status == http.StatusServiceUnavailable && bytes.Contains(response, overloaded):
 		return parseRejection(response)
 	case status != http.StatusOK:
-		return fmt.Errorf("status %d", status)
+		return statusError(status)
 	case !bytes.Contains(response, incorrect):
 		return errOtherVerdict
 	}

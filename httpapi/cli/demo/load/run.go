@@ -20,6 +20,9 @@ type Report struct {
 // response, because it can measure the cost of an outage.
 const maxErrors = 100
 
+// retryPause precedes each retry. It is short and constant, because a backoff would be a part of the measured outage.
+const retryPause = 20 * time.Millisecond
+
 var (
 	// errFailing reports that a client reached maxErrors.
 	errFailing = errors.New("too many consecutive errors")
@@ -30,7 +33,8 @@ var (
 )
 
 // Run executes the plan and returns when every scheduled request has an outcome. Clients connect
-// before the measurement starts.
+// before the measurement starts. If ctx ends first, Run finishes the requests in flight, and returns the
+// report so far together with the error of ctx.
 func Run(ctx context.Context, p Plan) (*Report, error) {
 	if err := p.validate(); err != nil {
 		return nil, err
@@ -68,6 +72,25 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 
 	return &Report{Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases}, ctx.Err()
+}
+
+// Once sends one submission for every team of a plan at the same time, and returns an error unless all are accepted.
+// With Plan.RetryFor, it returns when an outage has ended. It ignores the plan's Clients and Phases.
+func Once(ctx context.Context, p Plan) (*Tally, error) {
+	const within = time.Second / 64 // a power of two, so that the rate yields exactly one request for each client
+	p.Clients = len(p.teams())
+	p.Phases = []Phase{{For: within, Rate: float64(p.Clients) / within.Seconds()}}
+	report, err := Run(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+
+	tally := report.Phases[0]
+	if tally.Accepted < int64(p.Clients) {
+		err = fmt.Errorf("%d of %d submissions were accepted; %d were rejected, and the errors were %v",
+			tally.Accepted, p.Clients, tally.Rejected, tally.Errors)
+	}
+	return tally, err
 }
 
 // connecting is the number of clients that connect concurrently.
@@ -193,6 +216,10 @@ func (w *worker) one(phase int, due time.Duration) error {
 	p := &w.run.plan.Phases[phase]
 	sent := time.Since(w.run.begin)
 	err := w.send()
+	if w.run.plan.RetryFor > 0 && undecided(err) {
+		w.run.rec.noteRetry(phase)
+		err = w.retry()
+	}
 	w.sent++
 	now := time.Since(w.run.begin)
 	w.run.rec.note(phase, due, sent, now, err)
@@ -215,6 +242,17 @@ func (w *worker) one(phase int, due time.Duration) error {
 	return nil
 }
 
+// retry repeats the current request until it has a definite outcome, or for Plan.RetryFor.
+func (w *worker) retry() error {
+	for start := time.Now(); ; {
+		time.Sleep(retryPause)
+		w.moved++
+		if err := w.send(); !undecided(err) || time.Since(start) >= w.run.plan.RetryFor {
+			return err
+		}
+	}
+}
+
 // send submits for the client's next team.
 func (w *worker) send() error {
 	p := &w.run.plan
@@ -223,7 +261,13 @@ func (w *worker) send() error {
 	if p.Leader != nil && w.failed == 0 { // after an error the leader may be down
 		addr = p.Leader(to.hunt, to.team.ID)
 	}
-	return w.conn(addr).submit(p.Clue, to, key{p.Run, w.id, w.sent})
+
+	k := key{p.Run, w.id, w.sent}
+	err := w.conn(addr).submit(p.Clue, to, k)
+	if err == nil && p.OnAccept != nil {
+		p.OnAccept(to.hunt, to.team.ID, string(k.append(nil)))
+	}
+	return err
 }
 
 // conn returns this client's connection to a base URL.

@@ -35,6 +35,7 @@ type stub struct {
 	mu      sync.Mutex
 	n       int
 	seconds map[int]int // arrivals
+	keys    []string    // the idempotency key of each request
 }
 
 func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -42,6 +43,7 @@ func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	n := s.n
 	s.n++
+	s.keys = append(s.keys, r.Header.Get("Idempotency-Key"))
 	s.seconds[int(now/time.Second)]++
 	s.mu.Unlock()
 	if now >= s.stallFrom && now < s.stallTo {
@@ -113,6 +115,31 @@ func hunts(n, teams int) []Hunt {
 		}
 	}
 	return out
+}
+
+// TestRetry checks that only an unknown outcome is retried, with its key, and that only a verdict is reported.
+func TestRetry(t *testing.T) {
+	statuses := []int{504, 503, 200, 404, 200}
+	s := &stub{response: func(n int) (int, string) { return statuses[n], "any" }}
+	var accepted []string
+	p := Plan{
+		Clients:  1,
+		Phases:   []Phase{{For: 3 * time.Second, Rate: 1}},
+		RetryFor: time.Minute,
+		OnAccept: func(_ fsm.HuntID, _ fsm.TeamID, key string) { accepted = append(accepted, key) },
+	}
+
+	against(t, s, p, func(r *Report) {
+		if got := r.Phases[0]; got.Accepted != 2 || got.Retried != 1 || got.Failed() != 1 {
+			t.Errorf("%d accepted, %d retried and %d failed, want 2, 1 and 1", got.Accepted, got.Retried, got.Failed())
+		}
+		if want := []string{"1-w0-k0", "1-w0-k0", "1-w0-k0", "1-w0-k1", "1-w0-k2"}; !slices.Equal(s.keys, want) {
+			t.Errorf("sent %v, want %v", s.keys, want)
+		}
+		if want := []string{"1-w0-k0", "1-w0-k2"}; !slices.Equal(accepted, want) {
+			t.Errorf("reported %v as accepted, want %v", accepted, want)
+		}
+	})
 }
 
 // TestStall checks for coordinated omission: every request scheduled during a stall must include
@@ -221,7 +248,7 @@ func TestDrainTimeout(t *testing.T) {
 func TestPercentiles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOfN(rapid.Int64Range(1, maxLatency), 1, 300).Draw(t, "us")
-		tally := newTally()
+		tally := NewTally()
 		for _, us := range list {
 			tally.note(time.Duration(us)*time.Microsecond, nil)
 		}

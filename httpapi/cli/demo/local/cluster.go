@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -65,7 +66,7 @@ type Cluster struct {
 	spawner    *spawner // for helpers, and for nodes without Place.Enter
 	adminToken string
 	joinToken  atomic.Value // string
-	joinAddr   string       // cluster address of the initial node
+	joinAddr   atomic.Value // string: the cluster address through which nodes join
 
 	mu      sync.Mutex
 	nodes   []*node // append-only
@@ -158,6 +159,22 @@ func (c *Cluster) Add(ctx context.Context) (int, error) {
 	return i, c.Restart(ctx, i)
 }
 
+// JoinThrough selects the member that later nodes contact to join. At first that is the initial node.
+func (c *Cluster) JoinThrough(i int) {
+	n := c.node(i)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	c.joinAddr.Store(n.ready.Cluster)
+}
+
+// Command returns a command of the cluster's program, which uses the running nodes as an admin.
+func (c *Cluster) Command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, c.cfg.Binary, args...)
+	cmd.Env = append(cleanEnv(os.Environ()),
+		"CAIRN_ADDR="+strings.Join(c.RunningURLs(), ","), "CAIRN_TOKEN="+c.adminToken)
+	return cmd
+}
+
 func (c *Cluster) node(i int) *node { return c.all()[i] }
 
 func (c *Cluster) all() []*node {
@@ -181,7 +198,7 @@ func (c *Cluster) start(ctx context.Context) error {
 		return err
 	}
 	c.SetJoinToken(join)
-	c.joinAddr = c.node(0).ready.Cluster
+	c.JoinThrough(0)
 
 	errs := make([]error, c.Nodes())
 	var wg sync.WaitGroup
@@ -228,6 +245,16 @@ func (c *Cluster) URLs() []string {
 	return urls
 }
 
+// RunningURLs returns the base URLs of the running nodes.
+func (c *Cluster) RunningURLs() (urls []string) {
+	for i, url := range c.URLs() {
+		if c.PID(i) != 0 {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
 // DebugURL is the base URL of a node's debug port; empty if it has none.
 func (c *Cluster) DebugURL(i int) string {
 	n := c.node(i)
@@ -252,7 +279,10 @@ func (c *Cluster) joinTokenFile() string  { return filepath.Join(c.cfg.Dir, "joi
 
 // Settled waits until all nodes are alive and every partition has a leader and the desired number
 // of caught-up voters: 3, or 1 in a cluster of fewer than three nodes.
-func (c *Cluster) Settled(ctx context.Context) error {
+func (c *Cluster) Settled(ctx context.Context) error { return c.SettledOn(ctx, c.Nodes()) }
+
+// SettledOn is like Settled for a cluster in which only the given number of nodes remain.
+func (c *Cluster) SettledOn(ctx context.Context, nodes int) error {
 	cl, err := client.New(c.URLs(), c.adminToken)
 	if err != nil {
 		return err
@@ -263,7 +293,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 	defer cl.HTTP.CloseIdleConnections()
 
 	for {
-		why := c.unsettled(ctx, cl)
+		why := unsettled(ctx, cl, nodes)
 		if why == "" {
 			return nil
 		}
@@ -274,19 +304,19 @@ func (c *Cluster) Settled(ctx context.Context) error {
 }
 
 // unsettled returns the reason why the cluster has not settled, or "".
-func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
-	nodes, err := client.Call(ctx, cl, rest.ListNodes, rest.Read{}, nil)
+func unsettled(ctx context.Context, cl *client.Client, nodes int) string {
+	members, err := client.Call(ctx, cl, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err.Error()
 	}
 	alive := 0
-	for _, n := range nodes.Nodes {
+	for _, n := range members.Nodes {
 		if n.State == "alive" {
 			alive++
 		}
 	}
-	if alive != c.Nodes() {
-		return fmt.Sprintf("%d of %d nodes are alive", alive, c.Nodes())
+	if alive != nodes {
+		return fmt.Sprintf("%d of %d nodes are alive", alive, nodes)
 	}
 
 	parts, err := client.Call(ctx, cl, rest.ListPartitions, rest.Read{}, nil)
@@ -294,7 +324,7 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 		return err.Error()
 	}
 	want := 3
-	if c.Nodes() < want {
+	if nodes < want {
 		want = 1
 	}
 	for _, p := range parts.Partitions {
@@ -303,12 +333,12 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 				p.ID, p.State, p.Leader, voters, want)
 		}
 	}
-	return c.uneven(parts.Partitions)
+	return uneven(parts.Partitions, nodes)
 }
 
 // uneven returns a reason if replicas are unbalanced. Rebalancing moves a few replicas at a time,
 // and between the moves every partition looks settled.
-func (c *Cluster) uneven(parts []rest.Partition) string {
+func uneven(parts []rest.Partition, nodes int) string {
 	count := map[fsm.NodeID]int{}
 	for _, p := range parts {
 		for _, n := range p.Target {
@@ -321,7 +351,7 @@ func (c *Cluster) uneven(parts []rest.Partition) string {
 		most = max(most, n)
 		least = min(least, n)
 	}
-	if c.Nodes() >= 3 && (most-least > 1 || len(count) < min(c.Nodes(), 3*len(parts))) {
+	if nodes >= 3 && (most-least > 1 || len(count) < min(nodes, 3*len(parts))) {
 		return fmt.Sprintf("the nodes are assigned %d to %d replicas", least, most)
 	}
 	return ""

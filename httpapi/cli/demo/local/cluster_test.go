@@ -102,7 +102,7 @@ func TestCluster(t *testing.T) {
 	}
 	joined, _ := os.ReadFile(c.Log(2))
 	// Command lines are visible to all users, so they must not contain a token.
-	want := "join " + c.joinAddr + " --data " + c.Data(2)
+	want := "join " + c.node(0).ready.Cluster + " --data " + c.Data(2)
 	if !strings.HasPrefix(string(joined), want) || strings.Contains(string(joined), c.JoinToken()) {
 		t.Errorf("node 3 was started with %q, want %q", joined, want)
 	}

@@ -134,6 +134,14 @@ func (c *Cluster) PID(i int) int {
 	return n.proc.pid()
 }
 
+// Args returns the arguments with which a node was last started.
+func (c *Cluster) Args(i int) []string {
+	n := c.node(i)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.proc.cmd.Args[1:]
+}
+
 // args returns a node's command line. A restarted node keeps its ports, which peers and clients
 // know.
 func (c *Cluster) args(n *node, readyFile string) []string {
@@ -145,7 +153,7 @@ func (c *Cluster) args(n *node, readyFile string) []string {
 	}
 	args := []string{"serve"}
 	if !n.initial {
-		args = []string{"join", c.joinAddr}
+		args = []string{"join", c.joinAddr.Load().(string)}
 	} else if n.proc == nil {
 		args = append(args, "--admin-token-file", c.adminTokenFile(), "--join-token-file", c.joinTokenFile())
 	}

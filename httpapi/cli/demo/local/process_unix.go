@@ -23,3 +23,9 @@ func (p *process) signal(sig syscall.Signal) {
 		p.cmd.Process.Signal(sig) // the group does not exist yet
 	}
 }
+
+// CanThrottle reports whether this system can suspend a process.
+const CanThrottle = true
+
+func suspend(pid int) error { return syscall.Kill(pid, syscall.SIGSTOP) }
+func resume(pid int) error  { return syscall.Kill(pid, syscall.SIGCONT) }

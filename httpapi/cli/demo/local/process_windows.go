@@ -1,6 +1,7 @@
 package local
 
 import (
+	"errors"
 	"syscall"
 
 	"golang.org/x/sys/windows"
@@ -22,3 +23,9 @@ func (p *process) terminate() {
 		p.kill()
 	}
 }
+
+// CanThrottle reports whether this system can suspend a process. Windows has no documented call for that.
+const CanThrottle = false
+
+func suspend(int) error { return errors.ErrUnsupported }
+func resume(int) error  { return errors.ErrUnsupported }

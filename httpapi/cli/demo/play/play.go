@@ -39,9 +39,8 @@ type Config struct {
 	HTTP  *http.Client  // shared by all teams
 	For   time.Duration // how long an average team takes to solve everything
 	Seed  uint64
-	// Submitted is called concurrently with every definite result and its latency, including
-	// retries.
-	Submitted func(took time.Duration, s *rest.Submission)
+	// Submitted is called concurrently with every definite result, including that of a retry.
+	Submitted func(team fsm.TeamID, s *rest.Submission)
 	// Violation is called concurrently for every violation: a rejection that the rules do not explain,
 	// or a retry with a different result.
 	Violation func(team fsm.TeamID, err error)
@@ -245,12 +244,11 @@ func (p *player) guess(ctx context.Context, clue rest.Clue) {
 // submit tries until there is a definite result, with the same key, as long as
 // ctx allows. It returns nil if there is none.
 func (p *player) submit(ctx context.Context, guess rest.NewSubmission, key string) *rest.Submission {
-	start := time.Now()
 	for {
 		s, err := client.Call(ctx, p.client, rest.SubmitGuess,
 			rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, guess, client.WithKey(key))
 		if err == nil {
-			p.cfg.Submitted(time.Since(start), s)
+			p.cfg.Submitted(p.team.ID, s)
 			return s
 		}
 

@@ -116,7 +116,7 @@ func game(t *testing.T, j *judge) (results map[string]int, tried int, wrong []st
 	}
 	var mu sync.Mutex
 	results = map[string]int{}
-	cfg.Submitted = func(_ time.Duration, s *rest.Submission) {
+	cfg.Submitted = func(_ fsm.TeamID, s *rest.Submission) {
 		mu.Lock()
 		defer mu.Unlock()
 		results[s.Key]++

@@ -1,0 +1,338 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/cluster"
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// The surge is surgeFactor times the steady traffic, and hotShare of it goes to the hunts of one node.
+	surgeFactor = 20
+	hotShare    = 0.8
+	// The surge has the rate that probeClients reach in probeFor, each sending a guess as soon as its last guess is
+	// acknowledged. That keeps a machine busy without overloading it.
+	probeClients = 32
+	probeFor     = 2 * time.Second
+	// minRate and maxRate bound the steady guesses per second. The upper bound keeps the teams below their rate limit
+	// in the surge, and the audit short.
+	minRate = 10
+	maxRate = 150
+	// steadyFor is the length of the first step, and observeFor the time for which a change is observed afterward.
+	steadyFor  = 8 * time.Second
+	observeFor = 4 * time.Second
+)
+
+func (s *story) steady(ctx context.Context) (string, error) {
+	s.begin("%d teams guess in %d hunts, one in each partition, at a rate that suits this machine.",
+		len(s.background)*teamsPerHunt, len(s.background))
+	if err := s.chooseRate(ctx); err != nil {
+		return "", err
+	}
+	m, err := s.play(ctx, func() error { return sleep(ctx, steadyFor) })
+	if err != nil {
+		return "", err
+	}
+	st, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+
+	s.say("%v.", m)
+	leaders := st.leaders(func(fsm.PartitionID) bool { return true })
+	for line := range slices.Chunk(leaders, 3) {
+		s.say("%s.", strings.Join(line, "; "))
+	}
+	return fmt.Sprintf("%d nodes lead %d partitions", len(leaders), len(st.partitions)), nil
+}
+
+// chooseRate measures the machine, and sets the steady rate so that the machine can bear the surge.
+func (s *story) chooseRate(ctx context.Context) error {
+	p := s.plan(s.background)
+	p.Clients = probeClients
+	p.Phases = []load.Phase{{For: probeFor, Clients: probeClients}}
+	report, err := load.Run(ctx, p)
+	if err != nil {
+		return err
+	}
+
+	reached := float64(report.Phases[0].Accepted) / report.Elapsed.Seconds()
+	s.rate = min(max(math.Round(reached/surgeFactor), minRate), maxRate)
+	return nil
+}
+
+func (s *story) surge(ctx context.Context) (string, error) {
+	before, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	target := before.busiest()
+	hotPartitions := before.ledBy(target)
+	isHot := func(id fsm.PartitionID) bool { return slices.Contains(hotPartitions, id) }
+	hot, others := s.huntsIn(hotPartitions)
+	rate := surgeFactor * s.rate
+	streams := []stream{{hot, hotShare * rate}, {others, (1 - hotShare) * rate}}
+	s.begin("The traffic grows %d-fold, and %.0f %% of it goes to partitions %s, which %s leads.",
+		surgeFactor, 100*hotShare, enumerate(hotPartitions), target)
+
+	// The controller's leader learns the partitions' rates from heartbeats, and gives the busy ones to other nodes.
+	first, err := s.measure(ctx, streams, func() error {
+		_, err := s.awaitStatus(ctx, func(st *status) bool { return len(st.leaders(isHot)) > 1 })
+		return err
+	})
+	if err != nil {
+		return "", fmt.Errorf("%s still leads all busy partitions: %w", target, err)
+	}
+	s.say("After %s, the controller began to move leaders.", seconds(first.elapsed))
+
+	second, err := s.measure(ctx, streams, func() error { return sleep(ctx, 2*observeFor) })
+	if err != nil {
+		return "", err
+	}
+	after, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	peakBefore, peakAfter := s.peakShare(before, first), s.peakShare(after, second)
+	s.say("Now %s. The busiest node judges %d %% of all guesses, where it was %d %%.",
+		strings.Join(after.leaders(isHot), "; "), peakAfter, peakBefore)
+	s.say("%v; %s rejected.", s.total, term.Thousands(s.total.Rejected))
+	if peakAfter >= peakBefore {
+		return "", errors.New("the load has not spread")
+	}
+	return fmt.Sprintf("the busiest node's share fell from %d to %d %%", peakBefore, peakAfter), nil
+}
+
+// peakShare returns the largest percentage of the measured guesses that belongs to the partitions of one leader.
+func (s *story) peakShare(st *status, m *measurement) (percent int) {
+	for _, node := range st.members {
+		guesses := 0
+		hunts, _ := s.huntsIn(st.ledBy(node))
+		for _, h := range hunts {
+			guesses += m.byHunt[h.ID]
+		}
+		percent = max(percent, int(math.Round(100*float64(guesses)/float64(max(m.Accepted, 1)))))
+	}
+	return percent
+}
+
+func (s *story) slow(ctx context.Context) (string, error) {
+	if !local.CanThrottle {
+		return "", skipped("this system cannot suspend a process")
+	}
+	st, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	s.slowed = st.busiest()
+	s.begin("%s, which leads %s, is stopped for %v of every %v; the teams are connected to the other nodes.",
+		s.slowed, term.Count(len(st.ledBy(s.slowed)), "partition"), local.SlowPause, local.SlowPeriod)
+	s.use(s.urlsWithout(s.slowed))
+
+	done := make(chan struct{})
+	resumed := make(chan error)
+	go func() { resumed <- s.cluster.SlowDown(s.slowed.index, done) }()
+	outcome, err := s.watchLeadersLeave(ctx)
+	close(done)
+	return outcome, errors.Join(err, <-resumed)
+}
+
+// watchLeadersLeave measures the latency while the slow node leads partitions, and afterward.
+func (s *story) watchLeadersLeave(ctx context.Context) (string, error) {
+	leading, err := s.play(ctx, func() error {
+		_, err := s.awaitStatus(ctx, func(st *status) bool { return len(st.ledBy(s.slowed)) == 0 })
+		return err
+	})
+	if err != nil {
+		return "", fmt.Errorf("%s still leads: %w", s.slowed, err)
+	}
+	s.say("While it led: %v.", leading)
+	s.say("Its heartbeats reported the delays, and after %s it led nothing.", seconds(leading.elapsed))
+
+	following, err := s.play(ctx, func() error { return sleep(ctx, observeFor) })
+	if err != nil {
+		return "", err
+	}
+	s.say("As a slow follower: %v.", following)
+	return fmt.Sprintf("%s led nothing after %s", s.slowed, seconds(leading.elapsed)), nil
+}
+
+// urlsWithout returns the addresses that the story uses, except for a node's.
+func (s *story) urlsWithout(m member) []string {
+	url := s.cluster.URLs()[m.index]
+	return slices.DeleteFunc(slices.Clone(s.client.Addrs), func(other string) bool { return other == url })
+}
+
+func (s *story) crash(ctx context.Context) (string, error) {
+	st, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	victim := st.busiest()
+	led := st.ledBy(victim)
+	s.begin("%s, the busiest leader, is killed in the middle of play, and never returns.", victim)
+
+	// The steady traffic may not touch a partition for a while. So all teams of the victim's partitions guess right
+	// after the crash, and the outage ends with the last of their verdicts.
+	var outage time.Duration
+	affected, _ := s.huntsIn(led)
+	_, err = s.play(ctx, func() error {
+		if err := sleep(ctx, time.Second); err != nil {
+			return err
+		}
+		s.crashed, s.crashedAt = victim, time.Now()
+		s.cluster.Kill(victim.index)
+
+		tally, err := load.Once(ctx, s.plan(affected))
+		if err != nil {
+			return err
+		}
+		outage = time.Since(s.crashedAt)
+		s.total.Add(tally)
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	s.say("The %d teams of its partitions guessed at once, and all had their verdicts %s after the crash.",
+		len(affected)*teamsPerHunt, seconds(outage))
+
+	_, err = s.play(ctx, func() (err error) {
+		st, err = s.awaitStatus(ctx, func(st *status) bool { return len(st.ledBy(victim)) == 0 })
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	elected := st.leaders(func(id fsm.PartitionID) bool { return slices.Contains(led, id) })
+	s.say("Now %s. %d guesses were sent again, with the same idempotency key.",
+		strings.Join(elected, "; "), s.total.Retried)
+	return fmt.Sprintf("guesses succeeded again after %s", seconds(outage)), nil
+}
+
+func (s *story) reassign(ctx context.Context) (string, error) {
+	if s.crashedAt.IsZero() {
+		return "", skipped("no node has crashed")
+	}
+	s.begin("The demo only waits, while the partitions of %s have two copies instead of three.", s.crashed)
+
+	var repaired time.Duration
+	_, err := s.play(ctx, func() error {
+		down, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool { return e.Kind == "down" && e.Node == s.crashed.id })
+		if err != nil {
+			return fmt.Errorf("%s is not marked as down: %w", s.crashed, err)
+		}
+		silence := down[0].Time.Std().Sub(s.crashedAt)
+		s.say("After %s and %d missed heartbeats, entry %d of the controller's log marked %s as down.",
+			seconds(silence), int(math.Round(float64(silence)/float64(cluster.DefaultHeartbeatInterval))), down[0].Index,
+			s.crashed)
+
+		moves, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool {
+			return e.Kind == "move" && e.From == s.crashed.id && e.Index > down[0].Index
+		})
+		if err != nil {
+			return fmt.Errorf("the replicas of %s are not reassigned: %w", s.crashed, err)
+		}
+		s.say("After %s, entry %d assigned %d of its replicas to other nodes.",
+			seconds(moves[0].Time.Std().Sub(s.crashedAt)), moves[0].Index, len(moves))
+
+		if err := s.cluster.SettledOn(ctx, len(s.client.Addrs)); err != nil {
+			return err
+		}
+		repaired = time.Since(s.crashedAt)
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	s.say("After %s, every partition had three copies again.", seconds(repaired))
+	return fmt.Sprintf("three copies again after %s", seconds(repaired)), nil
+}
+
+// awaitEntry waits for the first entry of the controller's log that has matching events, and returns those events.
+func (s *story) awaitEntry(
+	ctx context.Context, matches func(rest.ClusterEvent) bool,
+) (events []rest.ClusterEvent, err error) {
+	err = await(ctx, func() bool {
+		history, err := client.Call(ctx, s.client, rest.GetClusterHistory, rest.Read{}, nil)
+		if err != nil {
+			return false
+		}
+		for _, e := range history.Events {
+			if matches(e) && (events == nil || e.Index == events[0].Index) {
+				events = append(events, e)
+			}
+		}
+		return events != nil
+	})
+	return events, err
+}
+
+func (s *story) join(ctx context.Context) (string, error) {
+	s.begin("A new node joins while the teams play on.")
+	st, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	s.cluster.JoinThrough(st.busiest().index)
+
+	var added int
+	m, err := s.play(ctx, func() (err error) {
+		if added, err = s.cluster.Add(ctx); err != nil {
+			return err
+		}
+		args := s.cluster.Args(added)
+		s.say("$ CAIRN_JOIN_TOKEN=... cairn %s ...", strings.Join(args[:slices.Index(args, "--http")], " "))
+		return s.cluster.SettledOn(ctx, len(s.cluster.RunningURLs()))
+	})
+	if err != nil {
+		return "", err
+	}
+
+	if st, err = s.awaitStatus(ctx, nil); err != nil {
+		return "", err
+	}
+	joined := st.members[len(st.members)-1]
+	replicas := term.Count(st.replicasOn(joined), "replica")
+	s.say("After %s, %s had moved to %s. Meanwhile: %v.", seconds(m.elapsed), replicas, joined, m)
+	return fmt.Sprintf("%s moved to %s in %s", replicas, joined, seconds(m.elapsed)), nil
+}
+
+func (s *story) leave(ctx context.Context) (string, error) {
+	st, err := s.awaitStatus(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	leaving := s.slowed
+	if leaving.name == "" || leaving == s.crashed {
+		leaving = st.busiest()
+	}
+	replicas := term.Count(st.replicasOn(leaving), "replica")
+	s.begin("%s leaves the cluster while the teams play on.", leaving)
+
+	args := []string{"leave", "--node", leaving.name}
+	s.say("$ cairn %s", strings.Join(args, " "))
+	m, err := s.play(ctx, func() error {
+		if output, err := s.cluster.Command(ctx, args...).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(output)))
+		}
+		return s.cluster.Ended(ctx, leaving.index)
+	})
+	if err != nil {
+		return "", err
+	}
+	s.say("After %s, its %s had moved, and its process had exited. Meanwhile: %v.", seconds(m.elapsed), replicas, m)
+	return fmt.Sprintf("%s moved from %s in %s", replicas, leaving, seconds(m.elapsed)), nil
+}
