@@ -21,8 +21,13 @@ import (
 	"cairn/httpapi/internal/site"
 )
 
-// shutdownTimeout is how long requests in flight may take to finish during shutdown.
-const shutdownTimeout = 15 * time.Second
+const (
+	// shutdownTimeout is how long requests in flight may take to finish during shutdown.
+	shutdownTimeout = 15 * time.Second
+	// leftTimeout replaces it once the node has left the cluster. The members no longer accept its calls, so a request
+	// would wait in vain until its deadline. A closed connection makes the client retry through another node at once.
+	leftTimeout = 100 * time.Millisecond
+)
 
 // Limits of the open connections of the ports other than the client port.
 const (
@@ -188,9 +193,9 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	return api
 }
 
-// shutdown stops accepting requests, and waits for those in flight for up to shutdownTimeout.
-func (p *ports) shutdown() {
-	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+// shutdown stops accepting requests, and waits for those in flight for up to timeout.
+func (p *ports) shutdown(timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	for _, s := range p.api {
 		if s.Shutdown(ctx) != nil {

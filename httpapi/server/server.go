@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"time"
@@ -34,6 +35,9 @@ import (
 
 // errRestart is the cause when a node must be closed and reopened from its data directory.
 var errRestart = errors.New("the node must restart")
+
+// errLeft is the cause when a node is no longer a member of its cluster. That is a clean shutdown.
+var errLeft = fmt.Errorf("the node has left the cluster: %w", context.Canceled)
 
 // Observer is notified of a node's startup. An error from any method stops the node.
 type Observer interface {
@@ -117,7 +121,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	defer stopTraces()
 	nodeConf.Tracer = tracer
-	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
+	nodeConf.Left = func() { fail(errLeft) }
 	nodeConf.Restart = func() { fail(errRestart) }
 	var service *hunt.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
@@ -212,7 +216,12 @@ func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration, 
 	web.conns.Leave()
 	node.BeginShutdown()
 	time.Sleep(delay)
-	web.shutdown()
+
+	if errors.Is(cause, errLeft) {
+		web.shutdown(leftTimeout)
+	} else {
+		web.shutdown(shutdownTimeout)
+	}
 }
 
 // failure returns the cause of ctx, or nil for a clean shutdown.
