@@ -92,7 +92,8 @@ func (l *ledger) audit(ctx context.Context, c *client.Client) (audit, error) {
 	readers.SetLimit(auditReaders)
 	for id, acknowledged := range teams {
 		readers.Go(func() error {
-			stored, err := command.List(ctx, c, rest.ListTeamSubmissions, rest.TeamPage{Hunt: id.hunt, Team: id.team}, 0)
+			team := rest.TeamPage{Hunt: id.hunt, Team: id.team}
+			stored, err := command.List(ctx, c, rest.ListTeamSubmissions, team, 0)
 			if fsm.KindOf(err) == fsm.NotFound { // the team is lost with all of its guesses
 				stored = &rest.Submissions{}
 			} else if err != nil {

@@ -90,7 +90,7 @@ phones on the same private network can reach it.`,
 
 	set := cmd.Flags()
 	set.IntVar(&f.nodes, "nodes", storyNodes, "`N` nodes")
-	set.DurationVar(&f.duration, "for", 0, "end the hunt and the demo after this long (default: no limit in a terminal)")
+	set.DurationVar(&f.duration, "for", 0, "end the demo after this long (default: no limit in a terminal)")
 	set.BoolVar(&f.calm, "calm", false, "only play the sample hunt, without the steps")
 	set.IntVar(&f.teams, "teams", 40, "`N` simulated teams in the sample hunt")
 	set.Uint64Var(&f.seed, "seed", 1, "random `SEED` for their behavior")
@@ -193,7 +193,7 @@ func (d *demo) settings(site *demoSite) []setting {
 	if !d.calm {
 		story = []setting{
 			{"--partitions", strconv.Itoa(partitionsPerNode * d.nodes), "a busy node then has partitions to hand over"},
-			{"--reassign-after", reassignAfter.String(), "the default would make you wait for " + cluster.DefaultReassignAfter.String()},
+			{"--reassign-after", reassignAfter.String(), "the default is " + cluster.DefaultReassignAfter.String()},
 		}
 	}
 	return append(story,

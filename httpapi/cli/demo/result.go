@@ -104,7 +104,8 @@ func stepTable(steps []stepResult) *term.Table {
 		if s.Failed > 0 {
 			failed = s.Failed
 		}
-		table.Add(s.Name, int(s.Rate), milliseconds(s.P50), milliseconds(s.P99), s.Rejected, s.Retried, failed, s.Outcome)
+		table.Add(s.Name, int(s.Rate), milliseconds(s.P50), milliseconds(s.P99),
+			s.Rejected, s.Retried, failed, s.Outcome)
 	}
 	return table.WithoutEmpty("FAILED")
 }

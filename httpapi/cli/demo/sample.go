@@ -53,7 +53,8 @@ func createSample(ctx context.Context, a *command.App, c *client.Client, f flags
 	}
 	s.stations.Poster = nil
 
-	display, err := client.Call(ctx, c, rest.CreateDisplay, rest.HuntPath{Hunt: hunt.ID}, rest.NewHuntToken{Name: "Demo"})
+	path := rest.HuntPath{Hunt: hunt.ID}
+	display, err := client.Call(ctx, c, rest.CreateDisplay, path, rest.NewHuntToken{Name: "Demo"})
 	if err != nil {
 		return nil, fmt.Errorf("create the big screen's token: %w", err)
 	}

@@ -50,7 +50,7 @@ func (s *story) steady(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	s.say("%v.", m)
+	s.say("%v. The partitions are led as follows:", m)
 	leaders := st.leaders(func(fsm.PartitionID) bool { return true })
 	for line := range slices.Chunk(leaders, 3) {
 		s.say("%s.", strings.Join(line, "; "))
@@ -137,8 +137,9 @@ func (s *story) slow(ctx context.Context) (string, error) {
 		return "", err
 	}
 	s.slowed = st.busiest()
-	s.begin("%s, which leads %s, is stopped for %v of every %v; the teams are connected to the other nodes.",
-		s.slowed, term.Count(len(st.ledBy(s.slowed)), "partition"), local.SlowPause, local.SlowPeriod)
+	s.begin("%s, which leads %s, is stopped for %d ms of every %d; the teams use the other nodes.",
+		s.slowed, term.Count(len(st.ledBy(s.slowed)), "partition"),
+		local.SlowPause.Milliseconds(), local.SlowPeriod.Milliseconds())
 	s.use(s.urlsWithout(s.slowed))
 
 	done := make(chan struct{})
@@ -183,6 +184,9 @@ func (s *story) crash(ctx context.Context) (string, error) {
 	victim := st.busiest()
 	led := st.ledBy(victim)
 	s.begin("%s, the busiest leader, is killed in the middle of play, and never returns.", victim)
+	if st.controller == victim.id {
+		s.say("It also leads the controller, whose next leader will start to count missed heartbeats from zero.")
+	}
 
 	// The steady traffic may not touch a partition for a while. So all teams of the victim's partitions guess right
 	// after the crash, and the outage ends with the last of their verdicts.
@@ -230,14 +234,15 @@ func (s *story) reassign(ctx context.Context) (string, error) {
 
 	var repaired time.Duration
 	_, err := s.play(ctx, func() error {
-		down, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool { return e.Kind == "down" && e.Node == s.crashed.id })
+		down, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool {
+			return e.Kind == "down" && e.Node == s.crashed.id
+		})
 		if err != nil {
 			return fmt.Errorf("%s is not marked as down: %w", s.crashed, err)
 		}
 		silence := down[0].Time.Std().Sub(s.crashedAt)
 		s.say("After %s and %d missed heartbeats, entry %d of the controller's log marked %s as down.",
-			seconds(silence), int(math.Round(float64(silence)/float64(cluster.DefaultHeartbeatInterval))), down[0].Index,
-			s.crashed)
+			seconds(silence), silence/cluster.DefaultHeartbeatInterval, down[0].Index, s.crashed)
 
 		moves, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool {
 			return e.Kind == "move" && e.From == s.crashed.id && e.Index > down[0].Index

@@ -124,7 +124,8 @@ func (m member) String() string { return m.name }
 
 // status is the cluster's report on itself.
 type status struct {
-	members    []member // in the order of their start, including a node that has crashed
+	members    []member   // in the order of their start, including a node that has crashed
+	controller fsm.NodeID // its leader
 	partitions []rest.Partition
 }
 
@@ -142,6 +143,11 @@ func (s *story) awaitStatus(ctx context.Context, holds func(*status) bool) (*sta
 		}
 
 		*st = status{partitions: list.Partitions}
+		for _, n := range nodes.Nodes {
+			if n.Controller == "leader" {
+				st.controller = n.ID
+			}
+		}
 		for i := range s.cluster.Nodes() {
 			for _, n := range nodes.Nodes {
 				if n.Name == s.cluster.Name(i) {
