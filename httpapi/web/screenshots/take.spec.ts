@@ -1,4 +1,6 @@
 // Takes the pictures in docs/images.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, expect, test, type Browser, type BrowserContextOptions, type Page } from '@playwright/test';
@@ -169,4 +171,19 @@ test('halfway through a hunt', async () => {
   await desk.goto(`/h/${HUNT}/board`);
   await desk.getByRole('img', { name: /^Scores over time/ }).waitFor();
   await save('big-screen', await capture(desk));
+});
+
+test('the cluster during the demo', async () => {
+  const args = ['demo', '--listen', '127.0.0.1:0'];
+  const demo = spawn(join(repository, 'cairn'), args, { stdio: ['ignore', 'ignore', 'pipe'] });
+  let output = '';
+  demo.stderr.on('data', (text) => (output += text));
+  try {
+    await expect.poll(() => output, { timeout: 200_000 }).toContain('had moved to');
+    const desk = await open(/Watch here +(\S+)/.exec(output)![1]!, { viewport: { width: 1280, height: 900 } });
+    await desk.getByRole('heading', { level: 1 }).waitFor();
+    await save('cluster', await capture(desk));
+  } finally {
+    if (demo.kill('SIGINT')) await once(demo, 'exit');
+  }
 });
