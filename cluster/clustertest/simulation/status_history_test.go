@@ -96,6 +96,8 @@ func TestHistorySurvivesLeader(t *testing.T) {
 			_, _, err := survivor.Admin().Split(ctx, audit.Act{}, row.ID, row.Range.Last)
 			return err
 		})
-		s.awaitEvent(restarted, "the split", func(e admin.Event) bool { return e.Kind == history.Split && e.Parent == 1 })
+		s.awaitEvent(restarted, "the split", func(e admin.Event) bool {
+			return e.Kind == history.Split && e.Parent == 1
+		})
 	})
 }

@@ -166,8 +166,9 @@ func (r *Recorder) endSample(second, now Second) {
 	}
 
 	// Drop what is too old, and what is in the future because the clock was set back.
-	r.samples = slices.DeleteFunc(r.samples, func(s Sample) bool { return s.Second < now-maxSamples || s.Second >= now })
-	r.changes = slices.DeleteFunc(r.changes, func(e Event) bool { return e.second() < now-maxSamples })
+	oldest := now - maxSamples
+	r.samples = slices.DeleteFunc(r.samples, func(s Sample) bool { return s.Second < oldest || s.Second >= now })
+	r.changes = slices.DeleteFunc(r.changes, func(e Event) bool { return e.second() < oldest })
 	r.points = slices.DeleteFunc(r.points, func(p Point) bool {
 		age := now.Start().Sub(p.Second.Start())
 		return age > MaxAge || age < -maxAhead

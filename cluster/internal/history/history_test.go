@@ -126,7 +126,9 @@ func TestSuccessorLacksPoint(t *testing.T) {
 func TestEntryIsListedOnce(t *testing.T) {
 	c := newNodes("a")
 	r := c.recorders["a"]
-	at := func(s Second, index uint64) Event { return Event{Time: fsm.TimeOf(s.Start()), Kind: Down, Index: index} }
+	at := func(s Second, index uint64) Event {
+		return Event{Time: fsm.TimeOf(s.Start()), Kind: Down, Index: index}
+	}
 	r.Append([]Point{{Second: start, Events: []Event{at(start, 7)}}})
 	r.changes = []Event{at(start, 8), at(start+1, 7)}
 
