@@ -58,6 +58,9 @@ func (d *Dir) writeCritical(path string, data []byte) error {
 // Free returns the bytes available to this process on the directory's file system.
 func (d *Dir) Free() (uint64, error) { return osfs.Free(d.path) }
 
+// FreeIn is Dir.Free for any directory.
+func FreeIn(path string) (uint64, error) { return osfs.Free(path) }
+
 // Space classifies a disk's free space. A greater value is worse.
 type Space int
 

@@ -10,6 +10,9 @@ var ErrTimeout = fsm.Errorf(fsm.Unavailable,
 
 var errReplaced = fsm.Errorf(fsm.Unavailable, "the program was moved or replaced while it was running; restart Cairn")
 
+var errDiskSpace = fsm.Errorf(fsm.Unavailable,
+	"the server has too little disk space for this file; try again later, or ask an admin to free some")
+
 func errMemory(limit int64) error {
 	return fsm.Errorf(fsm.TooLarge,
 		"this needs more than the %d MiB of memory that the server allows for it; use a smaller file or hunt",

@@ -14,6 +14,14 @@ import (
 // MaxDisk limits the bytes of all Files of a node. Beyond it, a request of the tenant with the most is displaced.
 const MaxDisk = 64 << 30
 
+// TMPDIR often shares a disk with the node's log, which must not fill up because of an upload. So a File grows only
+// while the disk has MinFree bytes free, which is twice the space at which a node reports its disk as low. A small file
+// needs only freeFactor times its size, so that a small TMPDIR is enough for a workbook.
+const (
+	MinFree    = 512 << 20
+	freeFactor = 8
+)
+
 // File is a temporary file for an upload or for a task's output. While a slow client fills it, it occupies only the
 // bytes that have arrived.
 type File struct {
@@ -22,6 +30,7 @@ type File struct {
 	limit    int64
 	tooLarge error
 	disk     admission.Reservation
+	free     func(dir string) (uint64, error)
 }
 
 // Scratch returns an empty file without a name, which a killed worker therefore does not leave behind. Windows cannot
@@ -41,7 +50,7 @@ func (p *Pool) NewFile(ctx context.Context, limit int64, tooLarge error) (*File,
 	if err != nil {
 		return nil, err
 	}
-	f := &File{file: file, limit: limit, tooLarge: tooLarge}
+	f := &File{file: file, limit: limit, tooLarge: tooLarge, free: p.free}
 	f.disk.Bind(p.disk, admission.HolderOf(ctx), admission.Displacer(ctx))
 	return f, nil
 }
@@ -54,6 +63,12 @@ func (f *File) Write(p []byte) (int, error) {
 	}
 	if err := f.disk.Set(int(size >> 20)); err != nil {
 		return 0, err
+	}
+	if beginsMiB := size>>20 > f.size>>20; beginsMiB {
+		// If the system cannot tell the free space, the write itself will.
+		if free, err := f.free(os.TempDir()); err == nil && free < uint64(min(MinFree, freeFactor*size)) {
+			return 0, errDiskSpace
+		}
 	}
 
 	n, err := f.file.Write(p)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/store"
 )
 
 const (
@@ -89,6 +90,8 @@ type Pool struct {
 	workers  *admission.Pool
 	attempts *admission.Pool // small tasks in the node
 	disk     *admission.Pool // the MiB of all Files
+
+	free func(dir string) (uint64, error) // returns the free bytes of a disk; tests replace it
 }
 
 // NewPool returns the pool of a node.
@@ -105,6 +108,7 @@ func NewPool(conf Config) *Pool {
 		workers:  admission.NewPool(limit("conversions", sizes.Workers, DefaultTimeout)),
 		attempts: admission.NewPool(limit("checks of drafts", maxAttempts, DefaultTimeout)),
 		disk:     admission.NewPool(limit("temporary files", MaxDisk>>20, 0)),
+		free:     store.FreeIn,
 	}
 	if conf.Processes {
 		p.runner = &processes{program: findProgram(), memory: sizes.Memory}

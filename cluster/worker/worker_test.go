@@ -104,6 +104,26 @@ func TestFilesResultsAndErrorsArrive(t *testing.T) {
 	}
 }
 
+func TestFilesLeaveRoomOnTheDisk(t *testing.T) {
+	for _, tt := range []struct{ diskMiB, wantMiB int64 }{{diskMiB: 600, wantMiB: 88}, {diskMiB: 45, wantMiB: 5}} {
+		p := NewPool(Config{})
+		var file *File
+		p.free = func(string) (uint64, error) { return uint64(tt.diskMiB<<20 - file.size), nil }
+		file, err := p.NewFile(t.Context(), 100<<20, io.ErrShortWrite)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+
+		for chunk := make([]byte, 256<<10); err == nil; {
+			_, err = file.Write(chunk)
+		}
+		if !errors.Is(err, errDiskSpace) || file.size>>20 != tt.wantMiB {
+			t.Errorf("with %d MiB free, the file grew to %d MiB: %v", tt.diskMiB, file.size>>20, err)
+		}
+	}
+}
+
 func TestFaultyTasksAreEndedAndCharged(t *testing.T) {
 	p := smallestPool() // the tenant has one worker, which each task must therefore release
 	expect := func(ctx context.Context, action string, output io.Writer, kind fsm.Kind, text string) {
