@@ -58,7 +58,7 @@ var (
 func bindDraft[In, Out any](
 	e rest.Endpoint[rest.None, In, Out], handle func(*call, *draftRequest) (*Out, error),
 ) route {
-	undecoded := rest.Endpoint[rest.None, rest.Document, Out]{Operation: e.Operation}
+	undecoded := rest.Endpoint[rest.None, rest.Document, Out](e)
 	return bind(undecoded, func(c *call, _ rest.None, body rest.Document) (*Out, error) {
 		c.Ctx = c.whileAllowed(c.Ctx)
 		return handle(c, &draftRequest{

@@ -121,7 +121,8 @@ func TestExpensiveHuntWithManyTeams(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		progress, err := n.game().Standings.Progress(t.Context(), organizer.Session, view.ProgressFilter{}, 120, Default)
+		standings := n.game().Standings
+		progress, err := standings.Progress(t.Context(), organizer.Session, view.ProgressFilter{}, 120, Default)
 		if err != nil || len(progress.Teams) != 120 {
 			t.Errorf("the progress is incomplete: %v", err)
 		}

@@ -55,7 +55,7 @@ type Catalog struct {
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
-	// tooLarge holds the latest maxTooLarge rejections of installations. Its type is an interface like that of lowBudgets.
+	// tooLarge holds the latest maxTooLarge rejections of installations. It is an interface, like lowBudgets.
 	tooLarge interface {
 		Get(installation) (*fsm.Error, bool)
 		Add(installation, *fsm.Error) (evicted bool)

@@ -18,8 +18,8 @@ import (
 // tenant wait outside the queue, where the commands of other tenants pass them.
 
 const (
-	// MaxEntrySteps limits the expensive commands of one tenant in one log entry, by partition.Machine.MaxSteps. That is
-	// about 50 ms. A single command that takes more is the tenant's only expensive one in its entry.
+	// MaxEntrySteps limits the expensive commands of one tenant in one log entry, by partition.Machine.MaxSteps.
+	// That is about 50 ms. A single command that takes more is the tenant's only expensive one in its entry.
 	MaxEntrySteps = 1_000_000
 
 	// cheapSteps is the most that a command may take without counting as expensive. A usual guess takes less.
