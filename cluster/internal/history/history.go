@@ -75,6 +75,12 @@ func (r Report) Validate() error {
 	if len(r.Samples) > maxSamples || slices.ContainsFunc(r.Samples, tooLarge) {
 		return errors.New("the report for the history is too large")
 	}
+
+	// Elections are copied to every node, so they must have no text of the sender's choice.
+	malformed := func(e Event) bool { return e.Kind != Election && e.Kind != Transfer || e.From != "" }
+	if slices.ContainsFunc(r.Samples, func(s Sample) bool { return slices.ContainsFunc(s.Elections, malformed) }) {
+		return errors.New("the report for the history has an event that is not an election")
+	}
 	return nil
 }
 

@@ -7,8 +7,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -50,8 +53,8 @@ func Command(a *command.App) *cobra.Command {
 		Use:     "demo",
 		Short:   "Watch a local cluster survive a surge, a slow node and a crash, and play a sample hunt on it",
 		GroupID: command.GroupNode,
-		Long: `Start a cluster of child processes in a temporary directory, and open a sample hunt. The
-command prints links to play it, to the console and to the live Cluster page.
+		Long: `Start a cluster of child processes in a temporary directory, with about 100 MB for each, and
+open a sample hunt. The command prints links to play it, to the console and to the Cluster page.
 
 It then takes the cluster through these steps, and says what it has measured in each:
 
@@ -64,7 +67,8 @@ It then takes the cluster through these steps, and says what it has measured in 
 
 A table follows, and an audit of every acknowledged guess. The exit code is not 0 if a guess
 was lost or counted twice. With -o json, the result is one line, and the command then ends.
-Otherwise, in a terminal, the hunt stays open until Ctrl-C. All processes and files are removed.
+Otherwise, in a terminal, the hunt stays open until Ctrl-C. Without a terminal, --calm plays
+for a minute. All processes and files are removed at the end.
 
 The nodes listen on loopback. A proxy at --listen gives browsers one address; by default,
 phones on the same private network can reach it.`,
@@ -75,22 +79,28 @@ phones on the same private network can reach it.`,
 				return err
 			}
 
-			d := &demo{App: a, flags: f, ledger: newLedger(), began: time.Now()}
+			// In "cairn demo | head", SIGPIPE would kill this process before it has removed the cluster. The signal
+			// cannot end ctx itself, because a write to the socket of a crashed node raises it too.
+			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+			ctx, interrupt := context.WithCancel(cmd.Context())
+			defer interrupt()
+
+			d := &demo{App: a, flags: f, began: time.Now(), ledger: newLedger(), interrupt: interrupt}
 			defer d.close()
-			if err := d.start(cmd.Context()); err != nil {
-				if cmd.Context().Err() == nil {
+			if err := d.start(ctx); err != nil {
+				if ctx.Err() == nil {
 					return err
 				}
 				fmt.Fprintln(a.Stderr, "Interrupted before the demo started.")
 				return nil
 			}
-			return d.run(cmd.Context())
+			return d.run(ctx)
 		},
 	}
 
 	set := cmd.Flags()
 	set.IntVar(&f.nodes, "nodes", storyNodes, "`N` nodes")
-	set.DurationVar(&f.duration, "for", 0, "end the demo after this long (default: no limit in a terminal)")
+	set.DurationVar(&f.duration, "for", 0, "end the demo this long after its hunt opens (default: no limit)")
 	set.BoolVar(&f.calm, "calm", false, "only play the sample hunt, without the steps")
 	set.IntVar(&f.teams, "teams", 40, "`N` simulated teams in the sample hunt")
 	set.Uint64Var(&f.seed, "seed", 1, "random `SEED` for their behavior")
@@ -117,8 +127,9 @@ func (f flags) validate() error {
 type demo struct {
 	*command.App
 	flags
-	began  time.Time
-	ledger *ledger
+	began     time.Time
+	ledger    *ledger
+	interrupt func() // has the effect of Ctrl-C
 
 	cluster    *local.Cluster
 	admin      *client.Client

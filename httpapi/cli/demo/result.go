@@ -69,6 +69,7 @@ func (d *demo) finish(ctx context.Context, r result) (err error) {
 
 	if !r.passed() {
 		reasons := append([]string{r.summary()}, r.Violations...)
+		reasons = append(reasons, "If you have reset, deleted or rejudged a team in the console, that is the cause.")
 		return fsm.Errorf(fsm.Internal, "the audit has failed:\n  %s", strings.Join(reasons, "\n  "))
 	}
 	return err
@@ -119,7 +120,9 @@ func (a audit) summary() string {
 func (d *demo) announce(name, format string, args ...any) {
 	elapsed := int(time.Since(d.began).Seconds())
 	title := term.NewScreen(d.Stderr, d.Getenv).Bold(fmt.Sprintf("%d:%02d %s", elapsed/60, elapsed%60, name))
-	fmt.Fprintf(d.Stderr, "\n%s: %s\n", title, fmt.Sprintf(format, args...))
+	if _, err := fmt.Fprintf(d.Stderr, "\n%s: %s\n", title, fmt.Sprintf(format, args...)); err != nil {
+		d.interrupt() // the reader of a pipe has exited
+	}
 }
 
 // say adds a line to the current paragraph.

@@ -22,13 +22,15 @@ const (
 	// The surge is surgeFactor times the steady traffic, and hotShare of it goes to the hunts of one node.
 	surgeFactor = 20
 	hotShare    = 0.8
+	// keptUp is the share of the surge that must be acknowledged, or the demo says that the machine was too slow.
+	keptUp = 0.9
 	// The surge has the rate that probeClients reach in probeFor, each sending a guess as soon as its last guess is
 	// acknowledged. That keeps a machine busy without overloading it.
 	probeClients = 32
 	probeFor     = 2 * time.Second
 	// minRate and maxRate bound the steady guesses per second. The upper bound keeps the teams below their rate limit
 	// in the surge, and the audit short.
-	minRate = 10
+	minRate = 2
 	maxRate = 150
 	// steadyFor is the length of the first step, and observeFor the time for which a change is observed afterward.
 	steadyFor  = 8 * time.Second
@@ -89,7 +91,10 @@ func (s *story) surge(ctx context.Context) (string, error) {
 
 	// The controller's leader learns the partitions' rates from heartbeats, and gives the busy ones to other nodes.
 	first, err := s.measure(ctx, streams, func() error {
-		_, err := s.awaitStatus(ctx, func(st *status) bool { return len(st.leaders(isHot)) > 1 })
+		movedByPlan := func(p rest.Partition) bool {
+			return isHot(p.ID) && p.Leader != target.id && p.Leader == p.Preferred
+		}
+		_, err := s.awaitStatus(ctx, func(st *status) bool { return slices.ContainsFunc(st.partitions, movedByPlan) })
 		return err
 	})
 	if err != nil {
@@ -109,7 +114,10 @@ func (s *story) surge(ctx context.Context) (string, error) {
 	s.say("Now %s. The busiest node judges %d %% of all guesses, where it was %d %%.",
 		strings.Join(after.leaders(isHot), "; "), peakAfter, peakBefore)
 	s.say("%v; %s rejected.", s.total, term.Thousands(s.total.Rejected))
-	if peakAfter >= peakBefore {
+	if s.total.perSecond() < keptUp*rate {
+		s.say("The machine did not keep up with the %.0f guesses a second that were due.", rate)
+	}
+	if second.Accepted == 0 || peakAfter >= peakBefore {
 		return "", errors.New("the load has not spread")
 	}
 	return fmt.Sprintf("the busiest node's share fell from %d to %d %%", peakBefore, peakAfter), nil
@@ -153,14 +161,16 @@ func (s *story) slow(ctx context.Context) (string, error) {
 // watchLeadersLeave measures the latency while the slow node leads partitions, and afterward.
 func (s *story) watchLeadersLeave(ctx context.Context) (string, error) {
 	leading, err := s.play(ctx, func() error {
-		_, err := s.awaitStatus(ctx, func(st *status) bool { return len(st.ledBy(s.slowed)) == 0 })
+		_, err := s.awaitStatus(ctx, func(st *status) bool {
+			return st.barred[s.slowed.id] && len(st.ledBy(s.slowed)) == 0
+		})
 		return err
 	})
 	if err != nil {
-		return "", fmt.Errorf("%s still leads: %w", s.slowed, err)
+		return "", fmt.Errorf("%s still leads, or is not barred from leading: %w", s.slowed, err)
 	}
 	s.say("While it led: %v.", leading)
-	s.say("Its heartbeats reported the delays, and after %s it led nothing.", seconds(leading.elapsed))
+	s.say("The controller barred it from leading, and after %s it led nothing.", seconds(leading.elapsed))
 
 	following, err := s.play(ctx, func() error { return sleep(ctx, observeFor) })
 	if err != nil {
@@ -235,7 +245,7 @@ func (s *story) reassign(ctx context.Context) (string, error) {
 	var repaired time.Duration
 	_, err := s.play(ctx, func() error {
 		down, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool {
-			return e.Kind == "down" && e.Node == s.crashed.id
+			return e.Kind == "down" && e.Node == s.crashed.id && e.Time.Std().After(s.crashedAt)
 		})
 		if err != nil {
 			return fmt.Errorf("%s is not marked as down: %w", s.crashed, err)

@@ -77,6 +77,10 @@ func (s *story) runStep(ctx context.Context, step step) stepResult {
 	limited, cancel := context.WithTimeoutCause(ctx, stepTimeout, fmt.Errorf("%v have passed", stepTimeout))
 	defer cancel()
 	outcome, err := step.run(s, limited)
+	if err == nil && (s.total.Accepted == 0 || s.total.Failed() > 0) {
+		err = fmt.Errorf("play did not go on: %d guesses got a verdict, and %d got none",
+			s.total.Accepted, s.total.Failed())
+	}
 
 	result := stepResult{Name: step.name, OK: err == nil, Outcome: outcome}
 	result.Seconds = math.Round(10*time.Since(start).Seconds()) / 10
@@ -124,8 +128,9 @@ func (m member) String() string { return m.name }
 
 // status is the cluster's report on itself.
 type status struct {
-	members    []member   // in the order of their start, including a node that has crashed
-	controller fsm.NodeID // its leader
+	members    []member            // in the order of their start, including a node that has crashed
+	barred     map[fsm.NodeID]bool // from leading, because the node is slow
+	controller fsm.NodeID          // its leader
 	partitions []rest.Partition
 }
 
@@ -142,8 +147,9 @@ func (s *story) awaitStatus(ctx context.Context, holds func(*status) bool) (*sta
 			return false
 		}
 
-		*st = status{partitions: list.Partitions}
+		*st = status{partitions: list.Partitions, barred: map[fsm.NodeID]bool{}}
 		for _, n := range nodes.Nodes {
+			st.barred[n.ID] = n.Slow
 			if n.Controller == "leader" {
 				st.controller = n.ID
 			}

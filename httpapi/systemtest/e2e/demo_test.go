@@ -187,6 +187,18 @@ func TestDemoPiped(t *testing.T) {
 	d.wantNothingLeft()
 }
 
+// TestDemoWithoutReader is "cairn demo 2>&1 | head -1". The demo must end early, and clean up.
+func TestDemoWithoutReader(t *testing.T) {
+	parallel(t)
+	d := &localRun{t: t, dir: t.TempDir()}
+	d.cmd = exec.CommandContext(t.Context(), "sh", "-c", `"$0" demo --listen 127.0.0.1:0 2>&1 | head -1`, binary)
+	d.cmd.Env = append(cleanEnv(), "TMPDIR="+d.dir)
+	if err := d.cmd.Run(); err != nil {
+		t.Fatal(err)
+	}
+	d.wantNothingLeft()
+}
+
 // localRun is a running command that starts its own cluster in a temporary directory.
 type localRun struct {
 	t              *testing.T

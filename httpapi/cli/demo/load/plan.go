@@ -55,6 +55,8 @@ type Plan struct {
 	OnAccept func(hunt fsm.HuntID, team fsm.TeamID, key string)
 	// OnStart, if set, is called when the load starts, after the clients have connected.
 	OnStart func()
+
+	retryRejected bool // RetryFor also applies to rejections
 }
 
 // Phase is an interval with a constant load.

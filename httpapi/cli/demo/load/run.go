@@ -78,6 +78,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 // With Plan.RetryFor, it returns when an outage has ended. It ignores the plan's Clients and Phases.
 func Once(ctx context.Context, p Plan) (*Tally, error) {
 	const within = time.Second / 64 // a power of two, so that the rate yields exactly one request for each client
+	p.retryRejected = true
 	p.Clients = len(p.teams())
 	p.Phases = []Phase{{For: within, Rate: float64(p.Clients) / within.Seconds()}}
 	report, err := Run(ctx, p)
@@ -216,7 +217,7 @@ func (w *worker) one(phase int, due time.Duration) error {
 	p := &w.run.plan.Phases[phase]
 	sent := time.Since(w.run.begin)
 	err := w.send()
-	if w.run.plan.RetryFor > 0 && undecided(err) {
+	if w.run.plan.retries(err) {
 		w.run.rec.noteRetry(phase)
 		err = w.retry()
 	}
@@ -242,12 +243,18 @@ func (w *worker) one(phase int, due time.Duration) error {
 	return nil
 }
 
+// retries reports whether a request with this error is sent again.
+func (p *Plan) retries(err error) bool {
+	_, isRejection := asRejection(err)
+	return p.RetryFor > 0 && (undecided(err) || isRejection && p.retryRejected)
+}
+
 // retry repeats the current request until it has a definite outcome, or for Plan.RetryFor.
 func (w *worker) retry() error {
 	for start := time.Now(); ; {
 		time.Sleep(retryPause)
 		w.moved++
-		if err := w.send(); !undecided(err) || time.Since(start) >= w.run.plan.RetryFor {
+		if err := w.send(); !w.run.plan.retries(err) || time.Since(start) >= w.run.plan.RetryFor {
 			return err
 		}
 	}

@@ -220,7 +220,7 @@ func (p *player) openClues(ctx context.Context) ([]rest.Clue, error) {
 func (p *player) guess(ctx context.Context, clue rest.Clue) {
 	guess, err := p.compose(ctx, clue)
 	if err != nil {
-		if ctx.Err() == nil && fsm.KindOf(err) != fsm.HuntOver {
+		if ctx.Err() == nil {
 			p.fail(err)
 		}
 		return
@@ -313,8 +313,15 @@ func (p *player) answer(clue rest.Clue) string {
 	return right
 }
 
+// causedByStaff are the rejections that a person at the console can cause at any time, for example by pausing the hunt
+// or by deleting a team.
+var causedByStaff = []fsm.Kind{
+	fsm.HuntPaused, fsm.HuntNotOpen, fsm.HuntOver, fsm.Forbidden, fsm.Unauthenticated, fsm.NotFound,
+}
+
+// fail reports an error as a violation, unless it has an ordinary cause.
 func (p *player) fail(err error) {
-	if !undecided(err) && !errors.Is(err, context.Canceled) {
+	if !undecided(err) && !errors.Is(err, context.Canceled) && !slices.Contains(causedByStaff, fsm.KindOf(err)) {
 		p.cfg.Violation(p.team.ID, err)
 	}
 }
