@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -131,6 +130,7 @@ type demo struct {
 	ledger    *ledger
 	interrupt func() // has the effect of Ctrl-C
 
+	site       *demoSite
 	cluster    *local.Cluster
 	admin      *client.Client
 	sample     *sample
@@ -147,6 +147,7 @@ func (d *demo) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.site = site
 	d.onClose(func() { site.listener.Close() })
 
 	if err := d.startCluster(ctx, site); err != nil {
@@ -204,13 +205,13 @@ func (d *demo) settings(site *demoSite) []setting {
 	if !d.calm {
 		story = []setting{
 			{"--partitions", strconv.Itoa(partitionsPerNode * d.nodes), "a busy node then has partitions to hand over"},
-			{"--reassign-after", reassignAfter.String(), "the default is " + cluster.DefaultReassignAfter.String()},
+			{"--reassign-after", reassignAfter.String(), "it shortens the wait after the crash"},
 		}
 	}
 	return append(story,
 		setting{"--backup-to", "none", "the data is deleted at the end"},
 		setting{"--public-url", site.public, "browsers reach all nodes through one proxy"},
-		setting{"--proxy", "127.0.0.1/32", "that proxy names the client"},
+		setting{"--proxy", "127.0.0.1/32", "the nodes trust that proxy for clients' addresses"},
 	)
 }
 
@@ -235,7 +236,8 @@ func (d *demo) run(ctx context.Context) error {
 	}
 
 	if playing.Err() == nil && term.IsTerminal(d.Stdout) && !d.WantsJSON() {
-		fmt.Fprintln(d.Stderr, "\nThe sample hunt stays open, at the links above. Ctrl-C ends it.")
+		fmt.Fprintln(d.Stderr, "\nThe sample hunt stays open until you press Ctrl-C.")
+		d.site.printMainLinks(d.App, d.sample, d.cluster)
 		<-playing.Done()
 	}
 	return nil

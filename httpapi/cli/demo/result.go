@@ -19,6 +19,9 @@ const (
 	finishTimeout = 2 * time.Minute
 	// boardRows is the length of the leaderboard that --calm ends with.
 	boardRows = 10
+	// The paragraphs of the story are wrapped at lineWidth columns, and indented past the time that begins them.
+	lineWidth = 100
+	indent    = "     "
 )
 
 // result is the output of "-o json".
@@ -97,7 +100,7 @@ func (d *demo) printResult(ctx context.Context, r result) error {
 func stepTable(steps []stepResult) *term.Table {
 	table := term.NewTable("STEP", ">GUESSES/S", ">P50", ">P99", ">REJECTED", ">RETRIED", ">FAILED", "=OUTCOME")
 	for _, s := range steps {
-		if s.Skipped {
+		if s.P99 == 0 { // no guess was acknowledged
 			table.Add(s.Name, "-", "-", "-", "-", "-", "-", s.Outcome)
 			continue
 		}
@@ -119,15 +122,18 @@ func (a audit) summary() string {
 // announce begins a paragraph of the output, with the time since the command started.
 func (d *demo) announce(name, format string, args ...any) {
 	elapsed := int(time.Since(d.began).Seconds())
-	title := term.NewScreen(d.Stderr, d.Getenv).Bold(fmt.Sprintf("%d:%02d %s", elapsed/60, elapsed%60, name))
-	if _, err := fmt.Fprintf(d.Stderr, "\n%s: %s\n", title, fmt.Sprintf(format, args...)); err != nil {
+	title := fmt.Sprintf("%d:%02d %s", elapsed/60, elapsed%60, name)
+	screen := term.NewScreen(d.Stderr, d.Getenv)
+	text := screen.Wrap(title+": "+fmt.Sprintf(format, args...), indent, lineWidth)
+	if _, err := fmt.Fprintf(d.Stderr, "\n%s\n", strings.Replace(text, title, screen.Bold(title), 1)); err != nil {
 		d.interrupt() // the reader of a pipe has exited
 	}
 }
 
-// say adds a line to the current paragraph.
+// say adds a sentence to the current paragraph.
 func (d *demo) say(format string, args ...any) {
-	fmt.Fprintf(d.Stderr, "     %s\n", term.Printable(fmt.Sprintf(format, args...)))
+	text := indent + term.Printable(fmt.Sprintf(format, args...))
+	fmt.Fprintln(d.Stderr, term.NewScreen(d.Stderr, d.Getenv).Wrap(text, indent, lineWidth))
 }
 
 func milliseconds(ms float64) string {

@@ -95,9 +95,6 @@ func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error
 	if err != nil {
 		return err
 	}
-	printLink := func(title, link string) {
-		fmt.Fprintf(a.Stderr, "  %s  %s\n", out.Bold(fmt.Sprintf("%-14s", title)), link)
-	}
 
 	// The two links that most visitors want come last, so that they stay on the screen while the steps begin.
 	fmt.Fprintln(a.Stderr)
@@ -108,13 +105,22 @@ func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error
 		if strings.HasPrefix(s.public, "http://") {
 			phoneLink += " (on the same network)"
 		}
-		printLink("On a phone", phoneLink)
+		printLink(a, "On a phone", phoneLink)
 	}
-	printLink("Station sheets", s.local+sheetsPath+" (scan or type their codes)")
-	printLink("Big screen", s.local+path+"/board#token="+hunt.displayToken)
-	printLink("Console", command.SignInLink(s.local, cl.AdminToken()))
-	printLink("Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
-	printLink("Play here", sheets.JoinLink(s.local+path, hunt.joinCode))
-	printLink("Watch here", s.local+command.ConsolePath+"/cluster#token="+cl.AdminToken())
+	printLink(a, "Station sheets", s.local+sheetsPath+" (scan or type their codes)")
+	printLink(a, "Big screen", s.local+path+"/board#token="+hunt.displayToken)
+	printLink(a, "Console", command.SignInLink(s.local, cl.AdminToken()))
+	printLink(a, "Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
+	s.printMainLinks(a, hunt, cl)
 	return nil
+}
+
+// printMainLinks prints the links to the sample hunt and to the Cluster page.
+func (s *demoSite) printMainLinks(a *command.App, hunt *sample, cl *local.Cluster) {
+	printLink(a, "Play here", sheets.JoinLink(s.local+"/h/"+string(hunt.doc.ID), hunt.joinCode))
+	printLink(a, "Watch here", s.local+command.ConsolePath+"/cluster#token="+cl.AdminToken())
+}
+
+func printLink(a *command.App, title, link string) {
+	fmt.Fprintf(a.Stderr, "  %s  %s\n", term.NewScreen(a.Stderr, a.Getenv).Bold(fmt.Sprintf("%-14s", title)), link)
 }

@@ -52,11 +52,9 @@ func (s *story) steady(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	s.say("%v. The partitions are led as follows:", m)
+	s.say("%v.", m)
 	leaders := st.leaders(func(fsm.PartitionID) bool { return true })
-	for line := range slices.Chunk(leaders, 3) {
-		s.say("%s.", strings.Join(line, "; "))
-	}
+	s.say("Of the partitions, %s.", strings.Join(leaders, "; "))
 	return fmt.Sprintf("%d nodes lead %d partitions", len(leaders), len(st.partitions)), nil
 }
 
@@ -72,6 +70,7 @@ func (s *story) chooseRate(ctx context.Context) error {
 
 	reached := float64(report.Phases[0].Accepted) / report.Elapsed.Seconds()
 	s.rate = min(max(math.Round(reached/surgeFactor), minRate), maxRate)
+	s.say("In a short trial, this machine judged %.0f guesses a second. The teams now send %.0f.", reached, s.rate)
 	return nil
 }
 
@@ -100,7 +99,8 @@ func (s *story) surge(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s still leads all busy partitions: %w", target, err)
 	}
-	s.say("After %s, the controller began to move leaders.", seconds(first.elapsed))
+	s.say("After %s the controller, which assigns partitions to nodes, began to move their leaders.",
+		seconds(first.elapsed))
 
 	second, err := s.measure(ctx, streams, func() error { return sleep(ctx, 2*observeFor) })
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *story) surge(ctx context.Context) (string, error) {
 	if second.Accepted == 0 || peakAfter >= peakBefore {
 		return "", errors.New("the load has not spread")
 	}
-	return fmt.Sprintf("the busiest node's share fell from %d to %d %%", peakBefore, peakAfter), nil
+	return fmt.Sprintf("busiest node: %d %%, then %d %% of guesses", peakBefore, peakAfter), nil
 }
 
 // peakShare returns the largest percentage of the measured guesses that belongs to the partitions of one leader.
@@ -145,9 +145,9 @@ func (s *story) slow(ctx context.Context) (string, error) {
 		return "", err
 	}
 	s.slowed = st.busiest()
-	s.begin("%s, which leads %s, is stopped for %d ms of every %d; the teams use the other nodes.",
+	s.begin("%s, which leads %s, is made slow: it is paused %d %% of the time, and the teams use other nodes.",
 		s.slowed, term.Count(len(st.ledBy(s.slowed)), "partition"),
-		local.SlowPause.Milliseconds(), local.SlowPeriod.Milliseconds())
+		100*local.SlowPause/local.SlowPeriod)
 	s.use(s.urlsWithout(s.slowed))
 
 	done := make(chan struct{})
@@ -195,13 +195,17 @@ func (s *story) crash(ctx context.Context) (string, error) {
 	led := st.ledBy(victim)
 	s.begin("%s, the busiest leader, is killed in the middle of play, and never returns.", victim)
 	if st.controller == victim.id {
-		s.say("It also leads the controller, whose next leader will start to count missed heartbeats from zero.")
+		s.say("It also leads the controller, whose next leader will first give every node %v to find it.",
+			cluster.DefaultNodeTimeout)
 	}
 
-	// The steady traffic may not touch a partition for a while. So all teams of the victim's partitions guess right
-	// after the crash, and the outage ends with the last of their verdicts.
+	// The steady traffic may not touch a partition for a while. So a team in each of the victim's partitions guesses
+	// right after the crash, and the outage ends with the last of their verdicts.
 	var outage time.Duration
 	affected, _ := s.huntsIn(led)
+	for i := range affected {
+		affected[i].Teams = affected[i].Teams[:1]
+	}
 	_, err = s.play(ctx, func() error {
 		if err := sleep(ctx, time.Second); err != nil {
 			return err
@@ -220,8 +224,7 @@ func (s *story) crash(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s.say("The %d teams of its partitions guessed at once, and all had their verdicts %s after the crash.",
-		len(affected)*teamsPerHunt, seconds(outage))
+	s.say("%s after the crash, each of its %d partitions had judged a new guess.", seconds(outage), len(affected))
 
 	_, err = s.play(ctx, func() (err error) {
 		st, err = s.awaitStatus(ctx, func(st *status) bool { return len(st.ledBy(victim)) == 0 })
@@ -231,7 +234,7 @@ func (s *story) crash(ctx context.Context) (string, error) {
 		return "", err
 	}
 	elected := st.leaders(func(id fsm.PartitionID) bool { return slices.Contains(led, id) })
-	s.say("Now %s. %d guesses were sent again, with the same idempotency key.",
+	s.say("Now %s. Guesses that were sent again, with the same idempotency key: %d.",
 		strings.Join(elected, "; "), s.total.Retried)
 	return fmt.Sprintf("guesses succeeded again after %s", seconds(outage)), nil
 }
@@ -251,8 +254,9 @@ func (s *story) reassign(ctx context.Context) (string, error) {
 			return fmt.Errorf("%s is not marked as down: %w", s.crashed, err)
 		}
 		silence := down[0].Time.Std().Sub(s.crashedAt)
-		s.say("After %s and %d missed heartbeats, entry %d of the controller's log marked %s as down.",
-			seconds(silence), silence/cluster.DefaultHeartbeatInterval, down[0].Index, s.crashed)
+		s.say("%s after the crash, %s had missed the %d heartbeats that were due, and entry %d of the "+
+			"controller's log marked it as down.",
+			seconds(silence), s.crashed, silence/cluster.DefaultHeartbeatInterval, down[0].Index)
 
 		moves, err := s.awaitEntry(ctx, func(e rest.ClusterEvent) bool {
 			return e.Kind == "move" && e.From == s.crashed.id && e.Index > down[0].Index
@@ -260,19 +264,20 @@ func (s *story) reassign(ctx context.Context) (string, error) {
 		if err != nil {
 			return fmt.Errorf("the replicas of %s are not reassigned: %w", s.crashed, err)
 		}
-		s.say("After %s, entry %d assigned %d of its replicas to other nodes.",
+		s.say("%s after the crash, entry %d assigned %d of its replicas to other nodes.",
 			seconds(moves[0].Time.Std().Sub(s.crashedAt)), moves[0].Index, len(moves))
 
-		if err := s.cluster.SettledOn(ctx, len(s.client.Addrs)); err != nil {
-			return err
-		}
+		lacksCopies := func(p rest.Partition) bool { return local.CaughtUpVoters(p) < 3 }
+		_, err = s.awaitStatus(ctx, func(st *status) bool {
+			return st.replicasOn(s.crashed) == 0 && !slices.ContainsFunc(st.partitions, lacksCopies)
+		})
 		repaired = time.Since(s.crashedAt)
-		return nil
+		return err
 	})
 	if err != nil {
 		return "", err
 	}
-	s.say("After %s, every partition had three copies again.", seconds(repaired))
+	s.say("%s after the crash, every partition had three copies again.", seconds(repaired))
 	return fmt.Sprintf("three copies again after %s", seconds(repaired)), nil
 }
 
@@ -309,7 +314,7 @@ func (s *story) join(ctx context.Context) (string, error) {
 			return err
 		}
 		args := s.cluster.Args(added)
-		s.say("$ CAIRN_JOIN_TOKEN=... cairn %s ...", strings.Join(args[:slices.Index(args, "--http")], " "))
+		s.say("$ cairn %s ...", strings.Join(args[:slices.Index(args, "--http")], " "))
 		return s.cluster.SettledOn(ctx, len(s.cluster.RunningURLs()))
 	})
 	if err != nil {
@@ -321,7 +326,8 @@ func (s *story) join(ctx context.Context) (string, error) {
 	}
 	joined := st.members[len(st.members)-1]
 	replicas := term.Count(st.replicasOn(joined), "replica")
-	s.say("After %s, %s had moved to %s. Meanwhile: %v.", seconds(m.elapsed), replicas, joined, m)
+	s.say("After %s, %s had moved to %s.", seconds(m.elapsed), replicas, joined)
+	s.say("Meanwhile: %v.", m)
 	return fmt.Sprintf("%s moved to %s in %s", replicas, joined, seconds(m.elapsed)), nil
 }
 
@@ -348,6 +354,7 @@ func (s *story) leave(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s.say("After %s, its %s had moved, and its process had exited. Meanwhile: %v.", seconds(m.elapsed), replicas, m)
+	s.say("After %s, its %s had moved, and its process had exited.", seconds(m.elapsed), replicas)
+	s.say("Meanwhile: %v.", m)
 	return fmt.Sprintf("%s moved from %s in %s", replicas, leaving, seconds(m.elapsed)), nil
 }

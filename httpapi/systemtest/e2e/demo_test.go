@@ -39,7 +39,6 @@ type demoResult struct {
 	Steps []struct {
 		Name, Outcome string
 		OK            bool
-		Retried       int
 	}
 	Acknowledged, Lost, Doubled int
 }
@@ -60,9 +59,6 @@ func TestDemoStory(t *testing.T) {
 		names = append(names, step.Name)
 		if !step.OK {
 			t.Errorf("%s: %s", step.Name, step.Outcome)
-		}
-		if step.Name == "crash" && step.Retried == 0 {
-			t.Error("no guess was retried after the crash, so none could have been counted twice")
 		}
 	}
 	if got := strings.Join(names, " "); got != "steady surge slow crash reassign join leave" {

@@ -328,7 +328,7 @@ func unsettled(ctx context.Context, cl *client.Client, nodes int) string {
 		want = 1
 	}
 	for _, p := range parts.Partitions {
-		if voters := caughtUp(p); p.State != "ok" || voters != want {
+		if voters := CaughtUpVoters(p); p.State != "ok" || voters != want {
 			return fmt.Sprintf("partition %d is %s, has leader %q and %d of %d voters",
 				p.ID, p.State, p.Leader, voters, want)
 		}
@@ -357,7 +357,8 @@ func uneven(parts []rest.Partition, nodes int) string {
 	return ""
 }
 
-func caughtUp(p rest.Partition) int {
+// CaughtUpVoters returns the number of nodes that have an up-to-date, voting replica of a partition.
+func CaughtUpVoters(p rest.Partition) int {
 	seen := map[fsm.NodeID]bool{}
 	for _, r := range p.Replicas {
 		if r.Role == "voter" && r.CaughtUp {

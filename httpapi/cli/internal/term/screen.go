@@ -45,6 +45,31 @@ func (s *Screen) size() (columns, rows int) {
 	return columns, rows
 }
 
+// Wrap breaks text at spaces into lines of at most width cells, or fewer on a narrower terminal. The lines after the
+// first begin with indent.
+func (s *Screen) Wrap(text, indent string, width int) string {
+	if columns, _ := s.size(); columns > 0 {
+		width = min(width, columns-1)
+	}
+
+	var out strings.Builder
+	used := 0
+	for i, word := range strings.Split(text, " ") {
+		switch {
+		case i == 0:
+		case used+1+Width(word) > width && used > len(indent):
+			out.WriteString("\n" + indent)
+			used = len(indent)
+		default:
+			out.WriteByte(' ')
+			used++
+		}
+		out.WriteString(word)
+		used += Width(word)
+	}
+	return out.String()
+}
+
 // ANSI escape sequences for bold text.
 const (
 	boldOn  = "\x1b[1m"

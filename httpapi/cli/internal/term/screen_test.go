@@ -176,3 +176,10 @@ func TestCut(t *testing.T) {
 		}
 	})
 }
+
+func TestWrap(t *testing.T) {
+	got := (&Screen{}).Wrap("  one two three unbreakable end", "  ", 10)
+	if want := "  one two\n  three\n  unbreakable\n  end"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -36,10 +36,30 @@ test('counts the events of a large burst', () => {
   expect(messages([...moves, event(2, 'unknown' as Kind)])).toEqual(['Partitions 0–39: 40 replicas move']);
 });
 
+test('tells a reassignment from the join and the leave that follow it', () => {
+  const others = ['c', 'd', 'e', 'f'];
+  const events = [
+    ...others.map((node, partition) => event(1, 'move', { partition, node, from: 'b', index: 42 })),
+    event(3, 'join', { node: 'g' }),
+    ...others.map((from, partition) => event(4, 'move', { partition, node: 'g', from })),
+    ...others.map((node, partition) => event(9, 'move', { partition, node, from: 'a' })),
+  ];
+  expect(messages(events)).toEqual([
+    'Partitions 0–3: 4 replicas move from b',
+    'g joined',
+    'Partitions 0–3: 4 replicas move to g',
+    'Partitions 0–3: 4 replicas move from a',
+  ]);
+  expect(describe(events, (id) => id)[0]!.index).toBe(42);
+});
+
 test('events that are too close share a mark, which shows the most important', () => {
   const marks = (span: number) => marksOf(crash, span).map(({ kind, events }) => `${kind} ${events.length}`);
   expect(marks(2000)).toEqual(['down 1', 'election 4', 'transfer 1', 'move 3', 'split 1']);
-  expect(marks(60_000)).toEqual(['down 1', 'election 5', 'move 3', 'split 1']);
+  expect(marks(60_000)).toEqual(['down 1', 'election 4', 'transfer 1', 'move 3', 'split 1']);
+
+  const joinThenCrash = [event(1, 'join', { node: 'a' }), event(9, 'down', { node: 'b' })];
+  expect(marksOf(joinThenCrash, 60_000)).toMatchObject([{ kind: 'down', at: 9000 }]);
 });
 
 test('abbreviates long lists', () => {

@@ -10,7 +10,7 @@ export type Kind = ClusterEvent['kind'];
  * The rows of marks above the charts. A crash causes several kinds of events within seconds, which would hide each
  * other in a single row. A mark for several events shows and counts the kind that comes first here.
  */
-export const ROWS: Kind[][] = [['down', 'up', 'leave', 'join'], ['election', 'transfer'], ['move'], ['split']];
+export const ROWS: Kind[][] = [['down', 'up', 'leave', 'join'], ['election'], ['transfer'], ['move'], ['split']];
 
 /** Events of one kind within this many milliseconds probably have one cause, and are described together. */
 const BURST = 3000;
@@ -68,17 +68,39 @@ export interface Sentence {
 export function describe(events: ClusterEvent[], name: (id: string) => string): Sentence[] {
   // A later release may add kinds.
   const known = events.filter(({ kind }) => ROWS.flat().includes(kind));
-  const bursts = groupBy(known, ({ kind, partition }) => `${kind} ${partition === undefined}`).flatMap((list) =>
-    runs(list, ['move', 'split'].includes(list[0]!.kind) ? SLOW_BURST : BURST),
-  );
 
-  const sentences = bursts.flatMap((burst) => {
-    const alike = groupBy(burst, ({ node, from, parent }) => `${node} ${from} ${parent}`);
-    const isSummarized = alike.length > MAX_SENTENCES && burst[0]!.partition !== undefined;
-    if (isSummarized) return [sentence(burst, summary(burst))];
+  // A node that goes down, joins or leaves is a new cause, so no burst lasts beyond such an event.
+  const periods: ClusterEvent[][] = [[]];
+  for (const event of known) {
+    if (ROWS[0]!.includes(event.kind)) periods.push([]);
+    periods.at(-1)!.push(event);
+  }
+
+  const bursts = periods
+    .flatMap((period) => groupBy(period, ({ kind, partition }) => `${kind} ${partition === undefined}`))
+    .flatMap((list) => runs(list, ['move', 'split'].includes(list[0]!.kind) ? SLOW_BURST : BURST));
+  return bursts.flatMap((burst) => describeBurst(burst, name)).sort((a, b) => a.at - b.at);
+}
+
+function describeBurst(burst: ClusterEvent[], name: (id: string) => string): Sentence[] {
+  const alike = groupBy(burst, ({ node, from, parent }) => `${node} ${from} ${parent}`);
+  if (alike.length <= MAX_SENTENCES || burst[0]!.partition === undefined) {
     return alike.map((group) => sentence(group, whatHappened(group[0]!, name)));
-  });
-  return sentences.sort((a, b) => a.at - b.at);
+  }
+
+  // Many moves from one node or to one node are a reassignment, a leave or a join, and the sentence names that node.
+  const moves = burst.filter(({ kind }) => kind === 'move');
+  for (const end of ['from', 'node'] as const) {
+    const shared = groupBy(moves, (move) => move[end] ?? '').find(
+      (group) => group[0]![end] && group.length > MAX_SENTENCES && 3 * group.length >= burst.length,
+    );
+    if (!shared) continue;
+    const words = end === 'from' ? text.events.movedFrom : text.events.movedTo;
+    const others = burst.filter((event) => !shared.includes(event));
+    const what = words({ n: shared.length, node: name(shared[0]![end]!) });
+    return [sentence(shared, what), ...describeBurst(others, name)];
+  }
+  return [sentence(burst, summary(burst))];
 }
 
 function sentence(events: ClusterEvent[], what: string): Sentence {
@@ -121,15 +143,13 @@ export interface Mark {
   events: ClusterEvent[];
 }
 
-/** Returns marks for events, oldest first, such that two in a row are at least a span of milliseconds apart. */
+/** Returns marks for events, oldest first, which in each row are merged within a span of milliseconds. */
 export function marksOf(events: ClusterEvent[], span: number): Mark[] {
   return ROWS.flatMap((kinds, row) => {
     const inRow = events.filter(({ kind }) => kinds.includes(kind));
-    return runs(inRow, span).map((run) => ({
-      at: timeOf(run[0]!),
-      row,
-      kind: kinds.find((kind) => run.some((event) => event.kind === kind))!,
-      events: run,
-    }));
+    return runs(inRow, span).map((run) => {
+      const kind = kinds.find((kind) => run.some((event) => event.kind === kind))!;
+      return { at: timeOf(run.find((event) => event.kind === kind)!), row, kind, events: run };
+    });
   });
 }
