@@ -24,9 +24,12 @@ func TestBoardsAreAdmitted(t *testing.T) {
 		s := newSimOf(t, 1, 4)
 		defer s.close()
 		n, h := s.live(0), s.create(1)
+
+		// The hunt's own tenant takes all permits. Another tenant's first request would get one from the reserve.
 		var permits []admission.Permit
+		filler := admission.Request{Hunt: h.ID, Partition: admission.AllPartitions}
 		for {
-			permit, err := n.Scheduler.Acquire(t.Context(), admission.Request{Partition: admission.AllPartitions})
+			permit, err := n.Scheduler.Acquire(t.Context(), filler)
 			if err != nil {
 				break
 			}
