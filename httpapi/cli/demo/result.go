@@ -2,9 +2,11 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
+	"syscall"
 	"time"
 
 	"cairn/fsm"
@@ -74,6 +76,9 @@ func (d *demo) finish(ctx context.Context, r result) (err error) {
 		reasons := append([]string{r.summary()}, r.Violations...)
 		reasons = append(reasons, "If you have reset, deleted or rejudged a team in the console, that is the cause.")
 		return fsm.Errorf(fsm.Internal, "the audit has failed:\n  %s", strings.Join(reasons, "\n  "))
+	}
+	if errors.Is(err, syscall.EPIPE) { // Ctrl-C has also ended the reader of a pipe, such as tee
+		return nil
 	}
 	return err
 }
