@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/internal/history"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -49,6 +50,14 @@ func fill(v reflect.Value, n *int) {
 
 func fullMessage() (m Message) {
 	fill(reflect.ValueOf(&m).Elem(), new(int))
+
+	// A heartbeat with any other event is rejected.
+	for _, sample := range m.History.Samples {
+		for i := range sample.Elections {
+			sample.Elections[i].Kind = history.Election
+			sample.Elections[i].From = ""
+		}
+	}
 	return m
 }
 
@@ -91,6 +100,7 @@ func TestLimits(t *testing.T) {
 	long := strings.Repeat("x", 2*maxTextLen)
 	for i, m := range []Message{
 		{CPU: math.NaN()},
+		{History: history.Report{Samples: []history.Sample{{Elections: []history.Event{{Kind: long}}}}}},
 		{Salvageable: []Replica{{Rate: math.Inf(1)}}},
 		{Replicas: make([]Replica, maxListLen+1)},
 		{Replicas: []Replica{{Voters: []fsm.Replica{{Node: fsm.NodeID(long)}}}}},
