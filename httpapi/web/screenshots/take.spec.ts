@@ -180,7 +180,7 @@ test('the cluster during the demo', async () => {
   demo.stderr.on('data', (text) => (output += text));
   try {
     await expect.poll(() => output, { timeout: 200_000 }).toContain('had moved to');
-    const desk = await open(/Watch here +(\S+)/.exec(output)![1]!, { viewport: { width: 1280, height: 900 } });
+    const desk = await open(/Watch here +(\S+)/.exec(output)![1]!, { viewport: { width: 1280, height: 1090 } });
     await desk.getByRole('heading', { level: 1 }).waitFor();
     await save('cluster', await capture(desk));
   } finally {
