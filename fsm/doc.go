@@ -15,6 +15,7 @@
 // means that the replica is older than the cluster or that its log is corrupt, so Apply returns an
 // error that stops the replica. A violated invariant panics.
 //
-// The REST API's Go client exposes the id types, [Time], [Error], [KindOf] and [Kind], so those are
-// stable for other programs. The rest of this package and all subpackages may change in any release.
+// The REST API's Go client exposes the id types, [Time], [Error], [Kind], [KindOf], [Reason] and
+// [ReasonOf], so those are stable for other programs. The rest of this package and all subpackages may
+// change in any release.
 package fsm

@@ -3,8 +3,9 @@ package fsm
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
+
+	"cairn/fsm/message"
 )
 
 // Error is an error with a Kind. Msg is shown to the client and says what is wrong and how to fix
@@ -16,13 +17,37 @@ type Error struct {
 	At    Time          `cbor:"4,keyasint,omitempty"` // when a wait imposed by a game rule ends; otherwise zero
 	// Leader is the node to try next after NotLeader; empty if unknown.
 	Leader NodeID `cbor:"5,keyasint,omitempty"`
+	// Spans locates the arguments in Msg, for its translation. Version 1.1.0 ignores it, and sends none.
+	Spans message.Spans `cbor:"6,keyasint,omitempty"`
+	// Reason is set for the few errors that a program must distinguish from others of their kind.
+	Reason Reason `cbor:"7,keyasint,omitempty"`
 }
+
+// Reason refines a Kind. A new kind would change an error's code, which clients rely on; a reason only adds to it.
+type Reason string
+
+// The reasons. Each belongs to one kind.
+const (
+	ReasonStarting       Reason = "starting"        // Unavailable: the node has not started yet
+	ReasonAdminAddress   Reason = "admin_address"   // Forbidden: only the --admin address serves the request
+	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
+)
 
 func (e *Error) Error() string { return e.Msg }
 
-// Errorf returns a new *Error. It does not wrap errors, because Msg is shown to users.
+// Message implements message.Carrier.
+func (e *Error) Message() message.Message {
+	if e == nil { // formatting a nil error must not stop a state machine, so this does what fmt does
+		return message.Plain("<nil>")
+	}
+	return message.Message{Text: e.Msg, Spans: e.Spans}
+}
+
+// Errorf returns a new *Error, whose message is that of message.New. It does not wrap errors, because Msg is shown to
+// users.
 func Errorf(k Kind, format string, args ...any) *Error {
-	return &Error{Kind: k, Msg: fmt.Sprintf(format, args...)}
+	m := message.New(format, args...)
+	return &Error{Kind: k, Msg: m.Text, Spans: m.Spans}
 }
 
 // NotLeaderError returns a NotLeader error with a hint, which may be empty.
@@ -30,13 +55,14 @@ func NotLeaderError(leader NodeID) *Error {
 	return &Error{Kind: NotLeader, Msg: "this node is not the leader", Leader: leader}
 }
 
-// AsError returns the first *Error in err's chain, or a new one with err's kind and text. This is
+// AsError returns the first *Error in err's chain, or a new one with err's kind and message. This is
 // the form in which errors are sent between nodes.
 func AsError(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
-	return &Error{Kind: KindOf(err), Msg: err.Error()}
+	m := message.Of(err)
+	return &Error{Kind: KindOf(err), Msg: m.Text, Spans: m.Spans}
 }
 
 // KindOf returns the kind of the first *Error in err's chain, or Internal if this release does not
@@ -50,4 +76,12 @@ func KindOf(err error) Kind {
 		return OutcomeUnknown
 	}
 	return Internal
+}
+
+// ReasonOf returns the reason of the first *Error in err's chain, or "".
+func ReasonOf(err error) Reason {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Reason
+	}
+	return ""
 }

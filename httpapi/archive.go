@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -91,7 +92,7 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
 		for _, w := range c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, a.References) {
-			out.Warnings = append(out.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
+			out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
 		}
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)
 	})

@@ -20,7 +20,7 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 		{"hunt", string(p.Hunt)}, {"action", p.Action}, {"target", p.Target}, {"actor", p.Actor},
 	} {
 		if len(filter.value) > audit.MaxField {
-			return nil, problem.Invalid(filter.name, fmt.Sprintf("must have at most %d bytes", audit.MaxField))
+			return nil, problem.Invalid(filter.name, "must have at most %d bytes", audit.MaxField)
 		}
 	}
 

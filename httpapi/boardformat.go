@@ -35,7 +35,7 @@ func boardFormatOf(name string, paged bool) (*boardFormat, error) {
 		return nil, problem.Invalid("format", "must be json, csv or ctftime")
 	case paged:
 		return nil, problem.Invalid("format",
-			name+" is the whole leaderboard, and cannot be combined with page_size or page_token")
+			"%s is the whole leaderboard, and cannot be combined with page_size or page_token", name)
 	default:
 		return f, nil
 	}

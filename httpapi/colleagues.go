@@ -74,7 +74,7 @@ func revokeColleague(c *call, p rest.ColleaguePath, _ rest.None) (*rest.None, er
 
 func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedInvitation, error) {
 	if len(in.Nonce) < minSessionKey {
-		return nil, problem.Invalid("nonce", fmt.Sprintf("must have at least %d random characters", minSessionKey))
+		return nil, problem.Invalid("nonce", "must have at least %d random characters", minSessionKey)
 	}
 	t, secret, err := c.cluster.AcceptInvitation(c.Ctx, in.Invitation, in.Nonce, in.DryRun)
 	if err != nil {

@@ -124,7 +124,9 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 	return out, nil
 }
 
-func restDocumentProblem(p *document.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
+func restDocumentProblem(p *document.Problem) rest.DocumentProblem {
+	return rest.DocumentProblem{Path: p.Path, Detail: p.Detail.Text, Line: p.Line, Spans: p.Detail.Spans}
+}
 
 func restTranslationIssue(i *document.TranslationIssue) rest.TranslationIssue {
 	return rest.TranslationIssue(*i)
@@ -136,7 +138,7 @@ func rehearseHunt(c *call, r *draftRequest) (*rest.Rehearsal, error) {
 		return nil, err
 	}
 	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(out.Hunt), out.Hunt, out.Files) {
-		out.Findings = append(out.Findings, rest.Finding(rehearsal.PositionFinding(w.Path)))
+		out.Findings = append(out.Findings, rehearse.Finding(rehearsal.PositionFinding(w.Path)))
 	}
 	return &out.Rehearsal, nil
 }
@@ -167,7 +169,7 @@ func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*reh
 	}
 	if r.LacksHTTPS {
 		for _, f := range rehearsal.WithoutHTTPS(doc) {
-			out.Findings = append(out.Findings, rest.Finding(f))
+			out.Findings = append(out.Findings, rehearse.Finding(f))
 		}
 	}
 	return &rehearsed{Rehearsal: *out, Hunt: doc.ID, Files: slices.Collect(doc.Media())}, nil

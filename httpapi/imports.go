@@ -87,7 +87,13 @@ func convertImport(ctx context.Context, options *importer.Options, s worker.Stre
 		out.Columns = append(out.Columns, rest.ImportColumn(column))
 	}
 	for _, n := range r.Notes {
-		out.Notes = append(out.Notes, rest.ImportNote(n))
+		out.Notes = append(out.Notes, rest.ImportNote{
+			Item:        n.Item.Text,
+			ItemSpans:   n.Item.Spans,
+			Detail:      n.Detail.Text,
+			DetailSpans: n.Detail.Spans,
+			Items:       n.Items,
+		})
 	}
 	return &out, nil
 }

@@ -135,7 +135,7 @@ func feedFilterOf(p rest.HuntSubmissionsParams) (f organize.FeedFilter, err erro
 			}
 		}
 		if f.Verdict == nil {
-			return f, problem.Invalid("verdict", "must be one of "+strings.Join(names, ", "))
+			return f, problem.Invalid("verdict", "must be one of %s", strings.Join(names, ", "))
 		}
 	}
 	return f, nil

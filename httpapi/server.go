@@ -249,4 +249,8 @@ func withoutAdmin(table []route) (public []route) {
 	return public
 }
 
-var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, rest.DetailAdminElsewhere)
+var errAdminElsewhere = &fsm.Error{
+	Kind:   fsm.Forbidden,
+	Reason: fsm.ReasonAdminAddress,
+	Msg:    "this node serves the administration of the cluster only at its --admin address; use that address",
+}

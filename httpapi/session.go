@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -27,7 +26,7 @@ var sessionRoutes = []route{
 }
 
 var errShortSessionKey = problem.Invalid(rest.SessionKeyHeader,
-	fmt.Sprintf("must have at least %d random characters", minSessionKey))
+	"must have at least %d random characters", minSessionKey)
 
 func checkOrigin(c *call) error { return c.api.site.CheckOrigin(c.R) }
 

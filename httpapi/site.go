@@ -86,7 +86,7 @@ func (a *api) patchSite(s controller.Site, in rest.SitePatch) (_ controller.Site
 		return s, fsm.Errorf(fsm.Conflict, "this server's address is set by its flag --public-url; change it there")
 	default:
 		if s.PublicURL, err = site.ParsePublicOrigin(*in.PublicURL); err != nil {
-			return s, problem.Invalid("public_url", err.Error())
+			return s, problem.Invalid("public_url", "%v", err)
 		}
 	}
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"math"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -251,7 +250,7 @@ func (s *socket) handle(message []byte) error {
 		return err
 	}
 	if m.Watch.Size < 0 || m.Watch.Size > rest.MaxWatched {
-		return problem.Invalid("watch.size", "must be from 0 to "+strconv.Itoa(rest.MaxWatched))
+		return problem.Invalid("watch.size", "must be from 0 to %d", rest.MaxWatched)
 	}
 	if err := input.CleanDivision(&m.Watch.Division); err != nil {
 		return err

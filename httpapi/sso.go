@@ -106,5 +106,5 @@ func withDoubt(err error, doubt sso.Doubt) error {
 	if fsm.KindOf(err) != fsm.Forbidden || doubt.Code == "" {
 		return err
 	}
-	return errors.Join(err, problem.Invalid(doubt.Code, doubt.Detail))
+	return errors.Join(err, problem.Invalid(doubt.Code, "%s", doubt.Detail))
 }

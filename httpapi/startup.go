@@ -31,7 +31,10 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = writeChecks(w, r, []rest.Check{{Name: "started", Detail: reason}})
 	default:
 		problem.Write(w, problem.Of(&fsm.Error{
-			Kind: fsm.Unavailable, Msg: rest.DetailStarting + reason, After: time.Second,
+			Kind:   fsm.Unavailable,
+			Reason: fsm.ReasonStarting,
+			Msg:    "this node is starting: " + reason,
+			After:  time.Second,
 		}))
 	}
 }

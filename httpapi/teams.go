@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
 	"maps"
 	"time"
 
@@ -218,7 +217,7 @@ func categorySet(ids []string) (rules.CategorySet, error) {
 	set, valid := rules.NewCategorySet(ids)
 	if !valid {
 		return "", problem.Invalid("categories",
-			fmt.Sprintf("must be the ids of at most %d of the hunt's categories", rules.MaxTeamCategories))
+			"must be the ids of at most %d of the hunt's categories", rules.MaxTeamCategories)
 	}
 	return set, nil
 }
@@ -251,8 +250,8 @@ func parseTimeLimit(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Second || d > rules.MaxDuration {
 		return 0, problem.Invalid("time_limit",
-			fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
-				rules.MaxDuration.Hours()))
+			"must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
+			rules.MaxDuration.Hours())
 	}
 	return d, nil
 }

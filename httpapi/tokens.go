@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -33,10 +32,10 @@ var tokenRoutes = []route{
 func cleanTokenName(typed string) (string, error) {
 	name, err := input.StoredName(typed)
 	if err != nil {
-		return "", problem.Invalid("name", err.Error())
+		return "", problem.Invalid("name", "%v", err)
 	}
 	if len(name) > controller.MaxTokenName {
-		return "", problem.Invalid("name", fmt.Sprintf("has more than %d bytes", controller.MaxTokenName))
+		return "", problem.Invalid("name", "has more than %d bytes", controller.MaxTokenName)
 	}
 	return name, nil
 }
@@ -163,7 +162,7 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	case in.Role != access.RoleCreator && in.Owner != "":
 		return 0, problem.Invalid("owner", "is for creators only")
 	case in.Hunt == "" && delegated:
-		return 0, problem.Invalid("hunt", "is required for a "+in.Role)
+		return 0, problem.Invalid("hunt", "is required for a %s", in.Role)
 	case in.Hunt != "" && in.Role != access.RoleOrganizer && !delegated:
 		return 0, problem.Invalid("hunt", "is for organizers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
@@ -181,7 +180,7 @@ func parseTTL(text string, limit time.Duration) (time.Duration, error) {
 	}
 	ttl, err := time.ParseDuration(text)
 	if err != nil || ttl <= 0 || ttl > limit {
-		return 0, problem.Invalid("ttl", "must be a duration like 90m or 24h, more than 0 and at most "+limit.String())
+		return 0, problem.Invalid("ttl", "must be a duration like 90m or 24h, more than 0 and at most %v", limit)
 	}
 	return ttl, nil
 }

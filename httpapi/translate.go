@@ -1,10 +1,11 @@
 package httpapi
 
 import (
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/internal/translate"
 	"cairn/httpapi/rest"
 )
@@ -38,7 +39,7 @@ func (c *call) Localize(p *rest.Problem) {
 		return
 	}
 	if len(p.Errors) == 0 {
-		if text, ok := t.Text(p.Detail); ok {
+		if text, ok := t.Text(message.Message{Text: p.Detail, Spans: p.Spans}); ok {
 			p.LocalizedDetail = text
 		}
 		return
@@ -52,14 +53,14 @@ func (c *call) Localize(p *rest.Problem) {
 	fields := p.Errors
 	p.Errors = nil // the error still owns the list
 	for i, field := range fields {
-		detail, ok := t.Text(field.Detail)
+		detail, ok := t.Text(message.Message{Text: field.Detail, Spans: field.Spans})
 		p.Errors = append(p.Errors, rest.FieldError{Path: field.Path, Detail: detail})
 		if i >= shownFields {
 			continue
 		}
 
 		if field.Path != "" && !strings.Contains(field.Path, "[") {
-			detail, ok = t.Text(field.Path + ": " + field.Detail)
+			detail, ok = t.Text(field.Message())
 		}
 		details = append(details, detail)
 		complete = complete && ok
@@ -75,45 +76,39 @@ func (c *call) localizeBody(body any) {
 	if t == nil {
 		return
 	}
-	localize := func(text *string) { *text, _ = t.Text(*text) }
+	localize := func(text *string, spans message.Spans) {
+		*text, _ = t.Text(message.Message{Text: *text, Spans: spans})
+	}
 
 	switch body := body.(type) {
 	case *rest.Hunt:
-		for i := range body.Warnings {
-			localize(&body.Warnings[i].Detail)
+		for i, warning := range body.Warnings {
+			localize(&body.Warnings[i].Detail, warning.Spans)
 		}
 	case *rest.Validation:
-		for i := range body.Errors {
-			localize(&body.Errors[i].Detail)
+		for i, problem := range body.Errors {
+			localize(&body.Errors[i].Detail, problem.Spans)
 		}
-		for i := range body.Warnings {
-			localize(&body.Warnings[i].Detail)
+		for i, warning := range body.Warnings {
+			localize(&body.Warnings[i].Detail, warning.Spans)
 		}
 		for _, clue := range body.Offline {
-			for i := range clue.Obstacles {
-				localize(&clue.Obstacles[i].Text)
+			for i, obstacle := range clue.Obstacles {
+				localize(&clue.Obstacles[i].Text, obstacle.Spans)
 			}
 		}
 	case *rest.Rehearsal:
-		for i := range body.Findings {
-			localize(&body.Findings[i].Text)
+		for i, finding := range body.Findings {
+			localize(&body.Findings[i].Text, finding.Spans)
 		}
 	case *rest.Webhooks:
-		for i := range body.Webhooks {
-			localize(&body.Webhooks[i].Failure)
+		for i, w := range body.Webhooks {
+			body.Webhooks[i].Failure, _ = t.Text(webhook.FailureMessage(w.Failure))
 		}
 	case *rest.Import:
-		for i := range body.Notes {
-			note := &body.Notes[i]
-			localize(&note.Detail)
-			note.Item = generatedItem.ReplaceAllStringFunc(note.Item, func(name string) string {
-				localize(&name)
-				return name
-			})
+		for i, note := range body.Notes {
+			localize(&body.Notes[i].Item, note.ItemSpans)
+			localize(&body.Notes[i].Detail, note.DetailSpans)
 		}
 	}
 }
-
-// generatedItem matches what an importer has written in a note's list of items. The rest are names from the source,
-// which must not be translated even if they look like a message, as "Tower of London" does.
-var generatedItem = regexp.MustCompile(`(^|; )([a-z]+ \d+|the source itself)\b| and \d+ more$`)

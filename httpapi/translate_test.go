@@ -18,6 +18,7 @@ func TestTranslatedMessages(t *testing.T) {
 		{"id": "a", "title": "Gate", "unlock": "b", "answers": ["1"]},
 		{"id": "b", "unlock": "a", "answers": ["2"]}]}`
 	const unsolve = `{"kind": "unsolve", "clue": "b", "reason": "test"}`
+	const checkIn = `{"clue": "a", "position": {"lat": 47, "lon": 8, "accuracy_m": 5}}`
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, hunt)
 	red := s.team(t, "h", "red")
 
@@ -30,6 +31,7 @@ func TestTranslatedMessages(t *testing.T) {
 		{"/v1/imports?name=a.csv", "answer,points\nx,1.5\n", `"item":"line 2"`, `"item":"Zeile 2"`},
 		{"/v1/hunts/h/teams", `{"name": ""}`, "the name is empty", "der Name ist leer"},
 		{"/v1/hunts/h/teams/red/adjustments", unsolve, "not solved clue b", "Aufgabe „Secret Tower“ nicht gelöst"},
+		{"/v1/hunts/h/teams/red/submissions", checkIn, "takes only an answer", `"localized_detail":"diese Aufgabe`},
 	} {
 		// A browser sends Accept-Language by itself, so that must not change these texts.
 		english := s.do(t, "POST", tt.path, apitest.Organizer, tt.body, "Accept-Language", "de").body

@@ -180,7 +180,7 @@ func (c *ControllerStore) Set(key, value []byte) error {
 	return c.store(s, nil)
 }
 
-// Get returns the value of a key, or an error with the text "not found".
+// Get returns the value of a key, or ErrNotFound.
 func (c *ControllerStore) Get(key []byte) ([]byte, error) { return c.state.Load().get(key) }
 
 // SetUint64 stores a number under a key.
@@ -188,7 +188,7 @@ func (c *ControllerStore) SetUint64(key []byte, value uint64) error {
 	return c.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 returns the number stored under a key, or an error with the text "not found".
+// GetUint64 returns the number stored under a key, or ErrNotFound.
 func (c *ControllerStore) GetUint64(key []byte) (uint64, error) {
 	return c.state.Load().getUint64(key)
 }

@@ -41,6 +41,6 @@ func retryRead(read func() error) error {
 	return err
 }
 
-// errNotFound is the error that a raft.StableStore must return for a missing key. Raft compares
+// ErrNotFound is the error that a raft.StableStore must return for a missing key. Raft compares
 // the text and treats any other error as a storage failure.
-var errNotFound = errors.New("not found")
+var ErrNotFound = errors.New("not found")

@@ -344,7 +344,7 @@ func (g *GroupLog) Set(key, value []byte) error {
 	}})
 }
 
-// Get returns the value of a key, or an error with the text "not found".
+// Get returns the value of a key, or ErrNotFound.
 func (g *GroupLog) Get(key []byte) ([]byte, error) {
 	s, err := g.committedOrError()
 	if err != nil {
@@ -358,7 +358,7 @@ func (g *GroupLog) SetUint64(key []byte, value uint64) error {
 	return g.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 returns the number stored under a key, or an error with the text "not found".
+// GetUint64 returns the number stored under a key, or ErrNotFound.
 func (g *GroupLog) GetUint64(key []byte) (uint64, error) {
 	s, err := g.committedOrError()
 	if err != nil {

@@ -141,7 +141,7 @@ func (r *reader) uint64() uint64 {
 func (s *state) get(key []byte) ([]byte, error) {
 	v, ok := s.stable[string(key)]
 	if !ok {
-		return nil, errNotFound
+		return nil, ErrNotFound
 	}
 	return slices.Clone(v), nil
 }

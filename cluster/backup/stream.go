@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/fsm/wire"
 )
 
@@ -205,7 +206,8 @@ func (s *sender) send(v any) error {
 
 func (s *sender) sendError(err error) {
 	e := *fsm.AsError(err)
-	e.Msg = err.Error()
+	whole := message.Of(err) // with the context that wraps e
+	e.Msg, e.Spans = whole.Text, whole.Spans
 	_ = s.frame(frameError, wire.Marshal(&e), true) // on error, the receiver finds the stream broken
 }
 

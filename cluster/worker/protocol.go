@@ -14,6 +14,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // A node and its worker exchange frames over the worker's standard input and output. A frame is a frameHeader and that
@@ -64,9 +65,9 @@ func readMessage(r io.Reader, output io.Writer) ([]byte, error) {
 		case h.Size > MaxResult:
 			return nil, errLargeOutput(MaxResult)
 		default:
-			message := make([]byte, h.Size)
-			_, err := io.ReadFull(r, message)
-			return message, err
+			data := make([]byte, h.Size)
+			_, err := io.ReadFull(r, data)
+			return data, err
 		}
 	}
 }
@@ -88,7 +89,7 @@ func encode(v any) ([]byte, error) {
 // response is what a task has returned. The encoded result follows it, unless Failed is set.
 type response struct {
 	Failed  bool
-	Message string
+	Message message.Message
 	Type    string // the last of errorTypes that the error wraps; empty for an internal error
 	Cause   []byte // the encoded error of that type
 }
@@ -102,12 +103,13 @@ func RegisterError(example error) { errorTypes = append(errorTypes, reflect.Type
 
 // taskError is an error that a worker has reported.
 type taskError struct {
-	message string
+	message message.Message
 	cause   error
 }
 
-func (e *taskError) Error() string { return e.message }
-func (e *taskError) Unwrap() error { return e.cause }
+func (e *taskError) Error() string            { return e.message.Text }
+func (e *taskError) Message() message.Message { return e.message }
+func (e *taskError) Unwrap() error            { return e.cause }
 
 // execute is the worker's side of a job. It returns the encoded response.
 func execute(ctx context.Context, t *task, input []byte, s Streams) ([]byte, error) {
@@ -126,7 +128,7 @@ func execute(ctx context.Context, t *task, input []byte, s Streams) ([]byte, err
 }
 
 func encodeFailure(failure error) (_ []byte, err error) {
-	r := response{Failed: true, Message: failure.Error()}
+	r := response{Failed: true, Message: message.Of(failure)}
 	for _, typ := range errorTypes {
 		if cause := reflect.New(typ).Interface(); errors.As(failure, cause) {
 			r.Type = typ.String()

@@ -31,14 +31,11 @@ func check(v any, cluster Level) error {
 		return nil
 	}
 
-	// IsPending and the console recognize this error by the words that follow the name.
-	return fsm.Errorf(fsm.Conflict, "%s needs feature level %d, but the cluster is at level %d: do without it, "+
+	// The console finds the feature's name by the words that follow it.
+	err := fsm.Errorf(fsm.Conflict, "%s needs feature level %d, but the cluster is at level %d: do without it, "+
 		`or upgrade every node and run "cairn operator finalize", which rules out a rollback`, name, needed, cluster)
-}
-
-// IsPending reports whether err is an error of Check. That has no kind of its own, which older clients would not know.
-func IsPending(err error) bool {
-	return fsm.KindOf(err) == fsm.Conflict && strings.Contains(err.Error(), " needs feature level ")
+	err.Reason = fsm.ReasonUpgradePending
+	return err
 }
 
 // documentField begins the name of a field of a hunt's document. Its path follows, as in "prizes.rank".

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"cairn/fsm"
 )
 
 type node struct {
@@ -46,7 +48,7 @@ func TestCheck(t *testing.T) {
 		if err == nil && tt.want == "" {
 			continue
 		}
-		if tt.want == "" || !IsPending(err) || !strings.HasPrefix(err.Error(), tt.want) {
+		if tt.want == "" || fsm.ReasonOf(err) != fsm.ReasonUpgradePending || !strings.HasPrefix(err.Error(), tt.want) {
 			t.Errorf("%+v at level %d: got %v, want %q", tt.value, tt.cluster, err, tt.want)
 		}
 	}

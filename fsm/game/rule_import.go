@@ -81,7 +81,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 			err = w.keep(stored)
 		}
 		if err != nil {
-			return record{}, fsm.Errorf(err.Kind, "event %d of team %s: %s", i+1, cmd.Team, err.Msg)
+			return record{}, fsm.Errorf(err.Kind, "event %d of team %s: %s", i+1, cmd.Team, err)
 		}
 		if err := scratch.fold(now, cmd.Team, &w.journal, true); err != nil {
 			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)

@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/spf13/cobra"
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/api"
@@ -12,9 +13,6 @@ import (
 	"cairn/httpapi/cli/internal/operator"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/dashboards"
-	"cairn/httpapi/rest"
-
-	"github.com/spf13/cobra"
 )
 
 // advice returns a hint to print after an error, or "" if the error needs none.
@@ -37,7 +35,7 @@ func advice(cmd *cobra.Command, err error) string {
 		if errors.Is(err, operator.ErrLocalView) {
 			return ""
 		}
-		if strings.Contains(err.Error(), rest.DetailStarting) { // it may not have a cluster yet
+		if fsm.ReasonOf(err) == fsm.ReasonStarting { // it may not have a cluster yet
 			return "The node keeps trying, and its log has the details. \"cairn ready --wait 1m\" waits for it."
 		}
 		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) {
@@ -46,7 +44,7 @@ func advice(cmd *cobra.Command, err error) string {
 		}
 		return "\"cairn status\" shows whether a quorum is lost, which nodes are down, and what to do."
 	case fsm.Forbidden:
-		if strings.Contains(err.Error(), rest.DetailAdminElsewhere) {
+		if fsm.ReasonOf(err) == fsm.ReasonAdminAddress {
 			return "Give that address with --addr or CAIRN_ADDR."
 		}
 	case fsm.Unauthenticated:

@@ -6,7 +6,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/operator"
-	"cairn/httpapi/rest"
 
 	"github.com/spf13/cobra"
 )
@@ -18,7 +17,7 @@ func TestAdviceWhileStarting(t *testing.T) {
 	if got := advice(status, fsm.Errorf(fsm.Unavailable, "no leader")); got != operator.QuorumAdvice {
 		t.Errorf("without a quorum: %q", got)
 	}
-	got := advice(status, fsm.Errorf(fsm.Unavailable, rest.DetailStarting+"found 2 of 3 nodes"))
+	got := advice(status, &fsm.Error{Kind: fsm.Unavailable, Reason: fsm.ReasonStarting})
 	if !strings.Contains(got, "cairn ready") {
 		t.Errorf("while starting: %q", got)
 	}

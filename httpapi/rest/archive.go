@@ -28,6 +28,7 @@ var (
 			"`importResults`. Repeating the request completes an interrupted one, and otherwise has no effect.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
 		Statuses: createdOnce, Idempotent: true,
+		Sample: "$archive",
 	})
 	ImportResults = declare[HuntPath, *io.SectionReader, ArchiveImport](Operation{
 		ID: "importResults", Method: "POST", Path: huntPath + "/results", Access: permission.Organize,
@@ -38,6 +39,7 @@ var (
 			"interrupted one. It is a conflict if a team exists with other events.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
 		Idempotent: true, Fresh: true,
+		Sample: "$archive",
 	})
 	RestoreHunt = declare[None, *io.SectionReader, RestoredHunt](Operation{
 		ID: "restoreHunt", Method: "POST", Path: "/v1/cluster/restores", Access: permission.Admin,
@@ -48,6 +50,7 @@ var (
 			"been erased, deleted or revoked after the backup does not return.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Idempotent: true,
+		Sample:     "$extract",
 	})
 	EraseHunt = declare[HuntPath, NewErasure, Erasure](Operation{
 		ID: "eraseHunt", Method: "POST", Path: huntPath + "/erase", Access: permission.Organize,
@@ -58,6 +61,7 @@ var (
 			"of its timeout; repeat it with `page_token` until `done` is true.",
 		Errors:     []fsm.Kind{fsm.Invalid},
 		Idempotent: true, Fresh: true,
+		Sample: `{"photos": true, "positions": true}`,
 	})
 	ResetHunt = declare[HuntPath, NewReset, Reset](Operation{
 		ID: "resetHunt", Method: "POST", Path: huntPath + "/reset", Access: permission.Organize,
@@ -68,6 +72,7 @@ var (
 			"`page_token` until `done` is true. After an error, start again.",
 		Errors: []fsm.Kind{fsm.Conflict},
 		Keyed:  true, Fresh: true,
+		Sample: "{}",
 	})
 	GetRetention = declare[RetentionParams, None, Retention](Operation{
 		ID: "getRetention", Method: "GET", Path: huntPath + "/retention", Access: permission.Organize,

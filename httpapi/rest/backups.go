@@ -16,6 +16,7 @@ var (
 			"with the same SHA-256. While another backup is in progress, the request waits for 20 s and is then " +
 			"rejected as overloaded. Read at least 128 KiB per second.",
 		Idempotent: true, Media: "application/octet-stream", OptionalBody: true, GrantsAccess: true,
+		Sample: `{"recipients": []}`,
 	})
 	ListBackups = declare[None, None, Backups](Operation{
 		ID: "listBackups", Method: "GET", Path: "/v1/cluster/backups", Access: permission.Admin,

@@ -60,6 +60,7 @@ The slot function does not apply to a hunt's first 64 teams, which share a slot.
 		Summary:    "Transfer a partition's leadership",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true,
+		Sample:     `{"to": "n1"}`,
 	})
 	SplitPartition = declare[PartitionPath, NewSplit, Split](Operation{
 		ID: "splitPartition", Method: "POST", Path: "/v1/cluster/partitions/{partition}/split",
@@ -69,12 +70,14 @@ The slot function does not apply to a hunt's first 64 teams, which share a slot.
 			"partition already ends just below `at`, nothing changes.",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true,
+		Sample:     `{"at": 32768}`,
 	})
 	RecoverPartitions = declare[None, Recover, Recoveries](Operation{
 		ID: "recoverPartitions", Method: "POST", Path: "/v1/cluster/recover", Access: permission.Admin,
 		Summary: "Recover partitions that lost their quorum, accepting data loss",
 		Doc:     "Without accept_loss, the response is the plan and nothing changes.",
 		Errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
+		Sample:  `{"accept_loss": false}`,
 	})
 	FinalizeUpgrade = declare[None, None, Finalized](Operation{
 		ID: "finalizeUpgrade", Method: "POST", Path: "/v1/cluster/finalize", Access: permission.Admin,
@@ -89,6 +92,7 @@ The slot function does not apply to a hunt's first 64 teams, which share a slot.
 		Doc:        "Each replica hashes its state at the same log index.",
 		Errors:     []fsm.Kind{fsm.NotFound, fsm.Conflict},
 		Idempotent: true,
+		Sample:     `{"partitions": [0]}`,
 	})
 	ListPartitions = declare[Read, None, Partitions](Operation{
 		ID: "listPartitions", Method: "GET", Path: "/v1/cluster/partitions", Access: permission.Admin,

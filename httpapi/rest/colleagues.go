@@ -14,6 +14,7 @@ var (
 			"invited organizers, who can invite only judges.",
 		Errors:   []fsm.Kind{fsm.TooLarge, fsm.Conflict},
 		Statuses: created, Fresh: true, GrantsAccess: true,
+		Sample: `{"name": "Alan", "role": "judge"}`,
 	})
 	ListColleagues = declare[HuntPath, None, Colleagues](Operation{
 		ID: "listColleagues", Method: "GET", Path: huntPath + "/colleagues", Access: permission.Organize,
@@ -35,6 +36,7 @@ var (
 			"returns the same token.",
 		Errors:     []fsm.Kind{fsm.NotFound},
 		Idempotent: true,
+		Sample:     `{"invitation": "$invitation", "nonce": "T4kq9ZrW2mXv7LcB1nYs8D"}`,
 	})
 )
 

@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Endpoints for editors, which store nothing.
@@ -15,6 +16,7 @@ var (
 		Doc: "An invalid document is not an error of this request: the response lists its problems. The response " +
 			"also has the document as JSON and as YAML, so the operation converts between the two.",
 		Idempotent: true, MaxBody: MaxHuntBody,
+		Sample: "$document",
 	})
 	RehearseHunt = declare[None, NewRehearsal, Rehearsal](Operation{
 		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: permission.Create, Draft: true,
@@ -23,6 +25,7 @@ var (
 			"same response, except for findings about the server's address and the hunt's uploads. An invalid " +
 			"document is an error.",
 		Idempotent: true, MaxBody: MaxHuntBody,
+		Sample: `{"document": $document}`,
 	})
 	TryGuess = declare[None, NewTrial, Trial](Operation{
 		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: permission.Create, Draft: true,
@@ -31,6 +34,7 @@ var (
 			"ignored. A code without a `value` matches nothing, because it is generated when the hunt is stored.",
 		Errors:     []fsm.Kind{fsm.NotFound},
 		Idempotent: true, MaxBody: MaxHuntBody,
+		Sample: `{"document": $document, "clue": "$open_clue", "answer": "$answer"}`,
 	})
 	PreviewClue = declare[None, NewPreview, Clue](Operation{
 		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: permission.Create, Draft: true,
@@ -38,6 +42,7 @@ var (
 		Doc:        "The response is the clue of a team that has just unlocked it.",
 		Errors:     []fsm.Kind{fsm.NotFound},
 		Idempotent: true, MaxBody: MaxHuntBody,
+		Sample: `{"document": $document, "clue": "$open_clue"}`,
 	})
 	ListTemplates = declare[None, None, Templates](Operation{
 		ID: "listTemplates", Method: "GET", Path: "/v1/templates", Access: permission.Create,
@@ -95,6 +100,8 @@ type OfflineObstacle struct {
 	Path string `json:"path"`
 	// Text gives an organizer the reason, and says what to change.
 	Text string `json:"text"`
+
+	Spans message.Spans `json:"-" cbor:"spans,omitempty"` // of Text, for its translation by the server
 }
 
 // DocumentProblem is an error or a warning about a hunt's document.
@@ -106,6 +113,8 @@ type DocumentProblem struct {
 	// Line is the line of the value, from 1: in the request if that is YAML or has a syntax error,
 	// and otherwise in the response's yaml.
 	Line int `json:"line,omitempty"`
+
+	Spans message.Spans `json:"-" cbor:"spans,omitempty"` // of Detail, for its translation by the server
 }
 
 // NewRehearsal is a hunt to rehearse.
@@ -156,6 +165,8 @@ type Finding struct {
 	Path string `json:"path,omitempty"`
 	// Text says to an organizer what happens and what to change.
 	Text string `json:"text"`
+
+	Spans message.Spans `json:"-" cbor:"spans,omitempty"` // of Text, for its translation by the server
 }
 
 // NewTrial is a guess at a clue of a document that need not be stored.

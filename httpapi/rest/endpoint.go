@@ -39,6 +39,13 @@ type Operation struct {
 	Summary string // one line
 	Doc     string // Markdown: what the summary and the bodies' fields do not say
 
+	// Sample is the body of a typical request. The tests of roles, costs and traffic send it, and so does the test that
+	// records the examples of the OpenAPI document. It can be empty unless the operation requires a body.
+	//
+	// $name stands for what differs between the tests' hunts, such as $document, $team, or $open_clue, which is an
+	// unlocked clue that takes $answer and has $hint. A test says where to add a name that it lacks.
+	Sample string
+
 	// Errors are those of the operation's own rules. Those that any request can get are implied.
 	Errors []fsm.Kind
 	// Statuses are those of success, the usual one first. The default is 200, or 204 without a body.

@@ -41,6 +41,7 @@ var (
 		Summary:  "Send a notice to all teams, to some, or to those that have a clue",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
 		Statuses: createdOnce, Keyed: true, MaxBody: maxNoticeBody, Fresh: true,
+		Sample: `{"text": "Lunch is at the **harbor** at noon."}`,
 	})
 	ListNotices = declare[HuntPath, None, Notices](Operation{
 		ID: "listNotices", Method: "GET", Path: huntPath + "/notices", Access: permission.Read,

@@ -17,6 +17,7 @@ var (
 		ID: "takeHint", Path: teamPath + "/hints",
 		Summary:   "Take a hint; the team is charged once",
 		Localized: true,
+		Sample:    `{"clue": "$open_clue", "hint": "$hint"}`,
 	})
 	AdjustTeam = declare[TeamPath, NewAdjustment, Adjustment](Operation{
 		ID: "adjustTeam", Method: "POST", Path: teamPath + "/adjustments", Access: permission.Organize,
@@ -24,6 +25,7 @@ var (
 		Doc:      "It is accepted in every state of the hunt, and the team sees it in its timeline.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
 		Statuses: createdOnce, Keyed: true,
+		Sample: `{"kind": "points", "value": 5, "reason": "Helped another team"}`,
 	})
 	UndoAdjustment = declare[UndoAdjustmentParams, None, Adjustment](Operation{
 		ID: "undoAdjustment", Method: "DELETE", Path: teamPath + "/adjustments/{adjustment}",

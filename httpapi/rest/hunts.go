@@ -18,6 +18,7 @@ var (
 			"use the one in the response.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Statuses: createdOnce, Idempotent: true, MaxBody: MaxHuntBody,
+		Sample: "$document",
 	})
 	ListHunts = declare[HuntsParams, None, Hunts](Operation{
 		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: permission.List,
@@ -39,6 +40,7 @@ var (
 		Doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
 		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
+		Sample: "$document",
 	})
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
 		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: permission.Organize,
@@ -46,6 +48,7 @@ var (
 		Doc:     "Repeating it has no effect.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Fresh:   true,
+		Sample:  `{"state": "paused", "reason": "Thunderstorm"}`,
 	})
 	AddPause = declare[HuntPath, Pause, Hunt](Operation{
 		ID: "addPause", Method: "POST", Path: huntPath + "/pauses", Access: permission.Organize,
@@ -53,6 +56,7 @@ var (
 		Doc: "No team's clock counts the interval. Guesses made in it still count, and unlocked clues stay " +
 			"unlocked. Pauses that overlap are merged, so repeating it has no effect.",
 		Errors: []fsm.Kind{fsm.Conflict}, Idempotent: true,
+		Sample: `{"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}`,
 	})
 	RemovePause = declare[RemovePauseParams, None, Hunt](Operation{
 		ID: "removePause", Method: "DELETE", Path: huntPath + "/pauses", Access: permission.Organize,
@@ -77,6 +81,7 @@ var (
 		Summary: "Set the storage budget",
 		Doc: "A change increments the hunt's version. A budget below the present use stops play, and deletes " +
 			"nothing.",
+		Sample: `{"bytes": 268435456}`,
 	})
 	GetHuntTime = declare[HuntPath, None, HuntTime](Operation{
 		ID: "getHuntTime", Method: "GET", Path: huntPath + "/time", Access: permission.Organize,

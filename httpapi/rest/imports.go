@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Endpoints for other formats.
@@ -19,6 +20,7 @@ var (
 			"notes and a table's `columns`, create the hunt from `document`, and upload `files`.",
 		Errors:     []fsm.Kind{fsm.Invalid, fsm.TooLarge},
 		Idempotent: true,
+		Sample:     "title,lat,lon,points\nThe Tower,47.3717,8.5423,30",
 	})
 )
 
@@ -85,4 +87,8 @@ type ImportNote struct {
 	Detail string `json:"detail"`
 	// Items lists up to 2,000 items, if there are too many for Item to name them all.
 	Items []string `json:"items,omitempty"`
+
+	// These serve the translation by the server.
+	ItemSpans   message.Spans `json:"-" cbor:"item_spans,omitempty"`
+	DetailSpans message.Spans `json:"-" cbor:"detail_spans,omitempty"`
 }

@@ -16,6 +16,7 @@ var (
 			fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted, fsm.BudgetExceeded,
 		},
 		Statuses: createdOnce, Keyed: true, MaxBody: MaxBody,
+		Sample: `{"text": "Is the tower open today?"}`,
 	})
 	ListQuestions = declare[TeamRead, None, Requests](Operation{
 		ID: "listQuestions", Method: "GET", Path: teamPath + "/requests", Access: permission.Team,
@@ -57,6 +58,7 @@ var (
 			decisionDoc,
 		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Keyed:  true, MaxBody: MaxBody,
+		Sample: `{"text": "Yes, until six."}`,
 	})
 	AcceptPhoto = declare[ItemPath, NewAcceptance, InboxItem](Operation{
 		ID: "acceptPhoto", Method: "POST", Path: itemPath + "/accept", Access: permission.Judge,

@@ -25,6 +25,7 @@ var (
 			"remembered, and a retry of one returns the current state.",
 		Errors: []fsm.Kind{fsm.Conflict, fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.BudgetExceeded},
 		Keyed:  true, MaxBody: 2 * MaxBody,
+		Sample: `{"version": 0, "state": {"angle": 90}}`,
 	})
 	PreviewPage = declare[MediaPath, None, PageLink](Operation{
 		ID: "previewPage", Method: "GET", Path: huntPath + "/media/{media}/page", Access: permission.Organize,

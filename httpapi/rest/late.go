@@ -28,12 +28,14 @@ var (
 			"for that clue stays paid. If the request fails halfway, repeat it.",
 		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.Conflict, fsm.BudgetExceeded},
 		Idempotent: true, MaxBody: MaxBody,
+		Sample: `{"decision": "accept", "actions": [3]}`,
 	})
 	ReportPhone = declareMove[game.ReportPhone, view.PhoneReport](Operation{
 		ID: "reportPhone", Path: teamPath + "/reports",
 		Summary: "Report that a phone is connected and has nothing left to send",
 		Doc: "In a hunt with `offline`, the player app sends this every minute while it is open, and once more when " +
 			"the team's play is over. Staff then see which phones may still hold play.",
+		Sample: `{"phone": "f3Jq8xZb", "player": "Ada"}`,
 	})
 	PreviewResults = declare[HuntPath, NewResultsPreview, ResultsPreview](Operation{
 		ID: "previewResults", Method: "POST", Path: huntPath + "/results/preview", Access: permission.Organize,
@@ -42,6 +44,7 @@ var (
 			"rejudge reads all guesses in one request, so give it a long `Cairn-Timeout` in a large hunt.",
 		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true, MaxBody: maxPreviewBody, Fresh: true,
+		Sample: `{"rejudge": {"clue": "$open_clue", "accept": "cast iron"}}`,
 	})
 )
 

@@ -21,6 +21,7 @@ var (
 			fsm.BudgetExceeded, fsm.Conflict, fsm.PreconditionFailed,
 		},
 		Headers: []string{RestoredHeader}, Statuses: created, Idempotent: true,
+		Sample: "$photo",
 	})
 	DownloadMedia = declare[DownloadMediaParams, None, Raw](Operation{
 		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: permission.Read,

@@ -36,6 +36,7 @@ var (
 		Doc:        "Organizers see it as the team's `pack`. A pack that has been replaced is a conflict.",
 		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.Conflict, fsm.BudgetExceeded},
 		Idempotent: true,
+		Sample:     `{"pack": "$pack"}`,
 	})
 )
 

@@ -23,6 +23,7 @@ var (
 		Doc: "While an owner is suspended, neither it nor its hunts' staff can sign in, and its hunts look paused " +
 			"to their teams and missing to others. Nothing is deleted, and the hunts' clocks keep running.",
 		Errors: []fsm.Kind{fsm.NotFound},
+		Sample: `{"quota": {"webhooks": true}}`,
 	})
 	DeleteOwner = declare[OwnerPath, None, None](Operation{
 		ID: "deleteOwner", Method: "DELETE", Path: ownerPath, Access: permission.Admin,
@@ -36,18 +37,21 @@ var (
 		Doc:      "The `name` makes a new owner. With the id of an `owner`, the link is a new sign-in for that one.",
 		Errors:   []fsm.Kind{fsm.NotFound, fsm.Conflict, fsm.TooLarge},
 		Statuses: created, GrantsAccess: true,
+		Sample: `{"name": "Ms. Rivera"}`,
 	})
 	AttachInvitation = declare[None, Attachment, Token](Operation{
 		ID: "attachInvitation", Method: "POST", Path: "/v1/invitations:attach", Access: permission.Create,
 		Summary: "Accept an invitation to a hunt as a creator",
 		Doc:     "All sign-ins of the creator then reach the hunt. Other roles accept the invitation for a token.",
 		Errors:  []fsm.Kind{fsm.NotFound}, Idempotent: true,
+		Sample: `{"invitation": "$attachment"}`,
 	})
 	TransferHunt = declare[HuntPath, NewOwner, Hunt](Operation{
 		ID: "transferHunt", Method: "POST", Path: huntPath + "/transfer", Access: permission.Admin,
 		Summary: "Give a hunt and all of its runs to another owner",
 		Doc:     "Ids, links and teams stay. The hunts' colleagues, displays, organizer tokens and webhooks end.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded, fsm.TooLarge}, Fresh: true,
+		Sample: `{"owner": "$hunt_owner"}`,
 	})
 	GetDefaultQuota = declare[None, None, Quota](Operation{
 		ID: "getDefaultQuota", Method: "GET", Path: "/v1/cluster/quota", Access: permission.Admin,
@@ -57,6 +61,7 @@ var (
 		ID: "updateDefaultQuota", Method: "PATCH", Path: "/v1/cluster/quota", Access: permission.Admin,
 		Summary: "Change the default quota",
 		Errors:  []fsm.Kind{fsm.Conflict},
+		Sample:  `{"hunts": 200}`,
 	})
 )
 

@@ -19,6 +19,7 @@ var (
 			"previous line. Cooldowns do not apply. Behind a proxy, send finite requests and match results by " +
 			"key.",
 		Idempotent: true, Batch: true,
+		Sample: `{"key": "paper-1", "team": "blue", "clue": "$open_clue", "answer": "cast iron"}`,
 	})
 	ListClues = declare[CluesParams, None, Clues](Operation{
 		ID: "listClues", Method: "GET", Path: teamPath + "/clues", Access: permission.Team,
@@ -39,6 +40,7 @@ var (
 		},
 		Headers: []string{RestoredHeader}, Keyed: true, MaxBody: MaxBody,
 		Localized: true,
+		Sample:    `{"clue": "$open_clue", "answer": "$answer", "player": "Ada"}`,
 	})
 	ListTeamSubmissions = declare[TeamPage, None, Submissions](Operation{
 		ID: "listTeamSubmissions", Method: "GET", Path: teamPath + "/submissions", Access: permission.Team,
@@ -53,10 +55,12 @@ var (
 	BuyClue = declareMove[NewPurchase, Purchase](Operation{
 		ID: "buyClue", Path: teamPath + "/purchases",
 		Summary: "Spend keys to unlock an offered clue; the team is charged once",
+		Sample:  `{"clue": "$offered_clue"}`,
 	})
 	SkipClue = declareMove[NewSkip, Skip](Operation{
 		ID: "skipClue", Path: teamPath + "/skips",
 		Summary: "Give up a clue and unlock what its solve would; the team is charged once",
+		Sample:  `{"clue": "$skippable_clue"}`,
 	})
 )
 

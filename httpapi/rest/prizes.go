@@ -32,6 +32,7 @@ var (
 			"the collection if the team should not get the prize.",
 		Errors: []fsm.Kind{fsm.Conflict},
 		Keyed:  true,
+		Sample: `{"ticket": "$ticket"}`,
 	})
 	CollectPrize = declare[WinnerPath, None, Collection](Operation{
 		ID: "collectPrize", Method: "POST", Path: winnerPath + "/collect", Access: permission.Organize,
@@ -45,6 +46,7 @@ var (
 		Doc:     uncollectDoc,
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Keyed:   true,
+		Sample:  `{"ticket": "$ticket"}`,
 	})
 	UncollectPrize = declare[WinnerPath, None, Winner](Operation{
 		ID: "uncollectPrize", Method: "POST", Path: winnerPath + "/uncollect", Access: permission.Organize,
@@ -77,6 +79,7 @@ var (
 			"from it. A prize by rank can be given only after the end, with nothing undecided.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Idempotent: true, Fresh: true,
+		Sample: `{"team": "$team"}`,
 	})
 	ListPrizeCandidates = declare[PrizePath, None, Candidates](Operation{
 		ID: "listPrizeCandidates", Method: "GET", Path: prizePath + "/candidates", Access: permission.Organize,

@@ -21,6 +21,7 @@ var (
 			"rejudge, restore the earlier answers and rejudge with `revoke`.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Idempotent: true, MaxBody: MaxBody, Fresh: true,
+		Sample: `{"clue": "$open_clue", "accept": "cast iron", "dry_run": true}`,
 	})
 	ListHuntSubmissions = declare[HuntSubmissionsParams, None, HuntSubmissions](Operation{
 		ID: "listHuntSubmissions", Method: "GET", Path: huntPath + "/submissions", Access: permission.Organize,

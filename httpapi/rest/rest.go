@@ -6,10 +6,3 @@
 // type is an alias, use its name in this package, because the package that declares it may change.
 // See the Go packages section of docs/internals/compatibility.md.
 package rest
-
-// Beginnings of the details of problems for which the command line has its own advice.
-const (
-	DetailStarting       = "this node is starting: "
-	DetailAdminElsewhere = "this node serves the administration of the cluster only at its --admin address; " +
-		"use that address"
-)

@@ -19,6 +19,7 @@ var (
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
 		Idempotent: true,
 		Localized:  true,
+		Sample:     `{"code": "$join_code", "player": "Ada"}`,
 	})
 	FindHunt = declare[None, HuntSearch, FoundHunt](Operation{
 		ID: "findHunt", Method: "POST", Path: "/v1/hunts:find", Access: permission.Open,
@@ -26,6 +27,7 @@ var (
 		Doc:        "It searches all hunts that are not closed. A wrong code counts toward the same rate limit as in joining.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.NotFound},
 		Idempotent: true,
+		Sample:     `{"code": "$join_code"}`,
 	})
 	ReplaceJoinCode = declare[TeamPath, None, Team](Operation{
 		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: permission.Organize,
@@ -40,6 +42,7 @@ var (
 			"bearer token, and ends with sign-out, with its token, or after 30 days without use.",
 		Errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
 		Headers: []string{SessionKeyHeader},
+		Sample:  `{"token": "$token"}`,
 	})
 	SignOut = declare[SessionParams, None, None](Operation{
 		ID: "signOut", Method: "DELETE", Path: "/v1/session", Access: permission.Open,

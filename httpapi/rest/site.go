@@ -17,6 +17,7 @@ var (
 		Doc: "The settings apply to all nodes, and are part of backups. A node with `--public-url` or `--geocoder` " +
 			"follows its flag instead, and rejects a change of that setting.",
 		Errors: []fsm.Kind{fsm.Conflict},
+		Sample: `{"address_search": true}`,
 	})
 )
 

@@ -19,6 +19,7 @@ var (
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.NotFound},
 		Headers:    []string{SessionKeyHeader},
 		Idempotent: true,
+		Sample:     "{}",
 	})
 	FinishSignIn = declare[None, SignInCode, SignedIn](Operation{
 		ID: "finishSignIn", Method: "POST", Path: "/v1/session/oidc:finish", Access: permission.Open,
@@ -28,6 +29,7 @@ var (
 			"has left in doubt, under the path `email`, `email_verified` or `userinfo`. After any error, start again.",
 		Errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden, fsm.NotFound, fsm.Conflict, fsm.TooLarge},
 		Headers: []string{SessionKeyHeader},
+		Sample:  `{"code": "EXAMPLE", "state": "EXAMPLE"}`,
 	})
 )
 

@@ -19,12 +19,14 @@ var (
 			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
 		},
 		Statuses: createdOnce, Keyed: true,
+		Sample: `{"name": "The Red Foxes"}`,
 	})
 	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
 		ID: "importTeams", Method: "POST", Path: huntPath + "/teams:batch", Access: permission.Organize,
 		Summary: "Import teams",
 		Doc:     "Each line has one result line, in the same order.",
 		Keyed:   true, Batch: true, Fresh: true,
+		Sample: `{"id": "jays", "name": "The Blue Jays"}`,
 	})
 	GetStarts = declare[HuntPath, None, Starts](Operation{
 		ID: "getStarts", Method: "GET", Path: huntPath + "/starts", Access: permission.Organize,
@@ -36,6 +38,7 @@ var (
 		Doc:     "Each team moves once for an `Idempotency-Key`, so a retry moves the teams that a failure left out.",
 		Errors:  []fsm.Kind{fsm.KeyReused, fsm.BudgetExceeded},
 		Keyed:   true,
+		Sample:  `{"by": "30m"}`,
 	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{
 		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: permission.Organize,
@@ -52,6 +55,7 @@ var (
 			"skipped a clue that it could not have reached there.",
 		Errors:  []fsm.Kind{fsm.BudgetExceeded, fsm.Conflict},
 		MaxBody: MaxBody,
+		Sample:  `{"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}`,
 	})
 	RotateTeamToken = declare[TeamPath, None, TeamCreated](Operation{
 		ID: "rotateTeamToken", Method: "POST", Path: teamPath + "/token", Access: permission.Organize,

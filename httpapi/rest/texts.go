@@ -25,6 +25,7 @@ var (
 			"Clearing a row's `status` confirms its outdated translations.",
 		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Fresh:  true,
+		Sample: "key,de\ntitle,Die Altstadt",
 	})
 )
 

@@ -14,6 +14,7 @@ var (
 			"an existing `owner`.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.NotFound},
 		Statuses: created, GrantsAccess: true,
+		Sample: `{"role": "organizer", "ttl": "720h"}`,
 	})
 	ListTokens = declare[Page, None, Tokens](Operation{
 		ID: "listTokens", Method: "GET", Path: "/v1/tokens", Access: permission.Admin,
@@ -33,6 +34,7 @@ var (
 			"with the token that created them.",
 		Errors:   []fsm.Kind{fsm.TooLarge},
 		Statuses: created, Fresh: true, GrantsAccess: true,
+		Sample: `{"name": "Grace", "ttl": "12h"}`,
 	})
 	ListJudges = declare[HuntPath, None, Judges](Operation{
 		ID: "listJudges", Method: "GET", Path: huntPath + "/judges", Access: permission.Organize,
@@ -53,6 +55,7 @@ var (
 			"200, which end with it and with the token that created them.",
 		Errors:   []fsm.Kind{fsm.TooLarge},
 		Statuses: created, Fresh: true, GrantsAccess: true,
+		Sample: `{"name": "Assembly hall"}`,
 	})
 	ListDisplays = declare[HuntPath, None, Displays](Operation{
 		ID: "listDisplays", Method: "GET", Path: huntPath + "/displays", Access: permission.Organize,

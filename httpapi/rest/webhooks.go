@@ -14,6 +14,7 @@ var (
 			"freeze. A webhook ends when the token that created it is revoked or expires.",
 		Errors:   []fsm.Kind{fsm.KeyReused},
 		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
+		Sample: `{"url": "https://example.org/hook", "events": ["clue.solved"]}`,
 	})
 	ListWebhooks = declare[HuntPath, None, Webhooks](Operation{
 		ID: "listWebhooks", Method: "GET", Path: huntPath + "/webhooks", Access: permission.Organize,

@@ -13,6 +13,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 	"cairn/fsm/partition"
 )
 
@@ -53,9 +54,9 @@ func (h *Hunt) RanksFinalAt() fsm.Time {
 }
 
 // Match compares a submission with this version's answers, and writes the outcome into it. It also sets its Version,
-// which tells the partition's leader that the answer need not be matched again.
-func (h *Hunt) Match(s *game.Submit) {
-	h.Matcher.Match(s)
+// which tells the partition's leader that the answer need not be matched again. It returns s.Reply as a message.
+func (h *Hunt) Match(s *game.Submit) message.Message {
+	reply := h.Matcher.Match(s)
 	h.dropUnusedAddress(s)
 
 	// A position that the clue does not use must stay out of the log. But the leader's version of the hunt may use it,
@@ -63,6 +64,7 @@ func (h *Hunt) Match(s *game.Submit) {
 	if !h.Matcher.IgnoresPosition(s) {
 		s.Version = h.Version
 	}
+	return reply
 }
 
 // MatchOnLeader is Match on the partition's leader. It always sets the Version, and drops a position that the clue does

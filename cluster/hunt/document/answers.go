@@ -286,7 +286,7 @@ func (v *validator) checkAnswers(path string, c *Clue) {
 // checkAnswer checks one answer or nudge of c, and its translations.
 func (v *validator) checkAnswer(path string, a *answer.Answer, c *answer.Clue) {
 	value := under(path, "value")
-	if problem := input.LineProblem(a.Value, 0, MaxAnswerChars, input.PastedControls); problem != "" {
+	if problem := input.LineProblem(a.Value, 0, MaxAnswerChars, input.PastedControls); problem.Text != "" {
 		v.problem(value, "%s", problem)
 	} else if !v.stored && a.Value != "" && answer.Blank(a.Value) {
 		v.problem(value, "is blank, and a blank guess is invalid")

@@ -2,7 +2,8 @@ package document
 
 import (
 	"context"
-	"fmt"
+
+	"cairn/fsm/message"
 )
 
 // WithCodeFiles returns the draft's document, as Parse does, but a prize's codes may be the path of a
@@ -17,7 +18,7 @@ func (d *Draft) WithCodeFiles(ctx context.Context, read func(path string) ([]str
 
 		codes, err := read(field.text)
 		if err != nil {
-			detail := fmt.Sprintf("%q %v", field.text, err)
+			detail := message.New("%q %v", field.text, err)
 			return nil, Problems{{Path: at("prizes", i) + ".codes", Line: field.line, Detail: detail}}.err()
 		}
 

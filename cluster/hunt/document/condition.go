@@ -9,6 +9,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // Limits of conditions. Those of the rules are higher, because compiling adds conditions.
@@ -158,13 +159,13 @@ func (v *validator) checkCondition(path string, c *Condition, depth int) {
 		v.checkOperands(under(path, "any"), c.Of, depth)
 	case rules.AtLeast:
 		if c.Round == "" {
-			v.checkAtLeast(path, c.K, len(c.Of), "there are")
+			v.checkAtLeast(path, c.K, len(c.Of), message.Plain("there are"))
 			v.checkOperands(under(path, "of"), c.Of, depth)
 			return
 		}
 		checkRoundReference(v, under(path, "round"), &c.Round)
 		if n, ok := v.rounds[c.Round]; ok {
-			v.checkAtLeast(path, c.K, n, "round "+c.Round+" has")
+			v.checkAtLeast(path, c.K, n, message.New("round %s has", c.Round))
 		}
 	case rules.SinceSolve:
 		checkClueReference(v, under(path, "since"), &c.Clue)
@@ -180,7 +181,7 @@ func (v *validator) checkCondition(path string, c *Condition, depth int) {
 			v.problem(under(path, "score"), "must be from 1 to %d", rules.MaxScore)
 		}
 	case rules.MinSolves:
-		v.checkAtLeast(path, c.K, len(v.doc.Clues)-1, "the other clues are")
+		v.checkAtLeast(path, c.K, len(v.doc.Clues)-1, message.Plain("the other clues are"))
 	}
 }
 
@@ -206,7 +207,7 @@ func (v *validator) checkOperands(path string, operands []Condition, depth int) 
 
 // checkAtLeast checks that k of n things can be required. subject begins the message's clause about n, as in
 // "there are".
-func (v *validator) checkAtLeast(path string, k, n int, subject string) {
+func (v *validator) checkAtLeast(path string, k, n int, subject message.Message) {
 	if k < 1 {
 		v.problem(under(path, "at_least"), "must be at least 1; leave the condition out if nothing is needed")
 	} else if k > n {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Draft is a document that is being edited: its syntax is correct, but it may have any other
@@ -42,7 +43,7 @@ func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Proble
 		}
 		return nil, bad.Problems, nil
 	} else if err != nil {
-		return nil, Problems{{Detail: err.Error()}}, nil
+		return nil, Problems{{Detail: message.Of(err)}}, nil
 	}
 	return doc, nil, d.Locate(doc.WarningsContext(ctx))
 }

@@ -242,7 +242,8 @@ func (in inputValue) variant(to any, kind string) {
 		}
 		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
 		case j < 0:
-			in.problems.add(value.line, in.path, "unknown field %s; known fields: %v", quote(key), fieldNames(known))
+			in.problems.addKind(UnknownField, value.line, in.path,
+				"unknown field %s; known fields: %v", quote(key), fieldNames(known))
 		case seen[j]:
 			value.problem("is given twice")
 		default:

@@ -223,7 +223,7 @@ func TestTags(t *testing.T) {
 		each(&s, "markdown", func(path string, text *string) { *text = path })
 		got := string(writeJSON(new(new(writer).object(&s)), nil))
 		for _, p := range v.problems {
-			got = p.Path + ": " + p.Detail
+			got = p.Path + ": " + p.Detail.Text
 		}
 		if got != want {
 			t.Errorf("%s: got %s, want %s", source, got, want)

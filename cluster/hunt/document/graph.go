@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // unlockGraph computes the earliest time at which a team can unlock each clue, by solving every
@@ -36,10 +37,10 @@ type unlockGraph struct {
 type gate struct {
 	need   int // how many inputs must be open
 	inputs []int
-	op     rules.CondOp  // for MinScore and MinSolves, need counts points or clues, and there are no inputs
-	delay  time.Duration // after the inputs are open
-	date   fsm.Time      // before which the gate does not open
-	route  string        // the name in messages of the route that the gate represents
+	op     rules.CondOp    // for MinScore and MinSolves, need counts points or clues, and there are no inputs
+	delay  time.Duration   // after the inputs are open
+	date   fsm.Time        // before which the gate does not open
+	route  message.Message // the name in messages of the route that the gate represents
 }
 
 // alwaysOpen stands for a condition without a gate.
@@ -153,9 +154,9 @@ func (g *unlockGraph) addRoute(r *Round) {
 		return
 	}
 
-	name := "the route of round " + r.ID
+	name := message.New("the route of round %s", r.ID)
 	if r.ID == "" {
-		name = "the hunt's route"
+		name = message.Plain("the hunt's route")
 	}
 
 	var passed []int // for each station so far, a gate that opens when it is solved or closed

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/message"
 )
 
 // Over plain HTTP, browsers allow no location, live camera, service worker or cryptography. The app replaces the live
@@ -27,15 +28,16 @@ func (d *Document) WarningsWithoutHTTPS() (w Problems) {
 		}
 	}
 
-	const advice = "; use a printed code instead, or play at an address with HTTPS"
-	if affected == 1 {
-		w.add(0, first, "%s", noCheckIn+advice)
-	} else if affected > 1 {
-		w.add(0, first, "%s (%d clues are affected)%s", noCheckIn, affected, advice)
+	problem := message.Plain(noCheckIn)
+	if affected > 1 {
+		problem = message.New("%s (%d clues are affected)", problem, affected)
+	}
+	if affected > 0 {
+		w.add(0, first, "%s; use a printed code instead, or play at an address with HTTPS", problem)
 	}
 
 	if d.Offline != "" {
-		w.add(0, "offline", "%s", noOffline+"; turn it off, or play at an address with HTTPS")
+		w.add(0, "offline", "%s; turn it off, or play at an address with HTTPS", noOffline)
 	}
 	return w
 }

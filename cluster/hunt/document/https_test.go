@@ -37,7 +37,7 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 		if tt.path == "" && len(got) == 0 {
 			continue
 		}
-		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail, tt.detail) {
+		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail.Text, tt.detail) {
 			t.Errorf("%s: got %v, want a warning at %q with %q", source, got, tt.path, tt.detail)
 		}
 	}

@@ -5,9 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // LooksLikeJSON reports whether a hunt without a file extension or media type is meant as JSON: it is an object whose
@@ -41,14 +42,18 @@ func buildJSON(data []byte, stored bool) (*node, *Problem) {
 	return &root, nil
 }
 
+// endsEarly reports whether the input has ended within a value. Package json says that only in the error's text: the
+// offset is the same for a wrong last character.
+func endsEarly(err *json.SyntaxError) bool { return strings.Contains(err.Error(), "unexpected end") }
+
 func jsonProblem(data []byte, err error) *Problem {
 	syntax, ok := errors.AsType[*json.SyntaxError](err)
 	if !ok {
-		return &Problem{Detail: "is not JSON: " + err.Error()}
+		return &Problem{Detail: message.New("is not JSON: %s", err)}
 	}
-	detail := "is not JSON: " + syntax.Error()
-	if strings.Contains(detail, "unexpected end") {
-		detail = "is not JSON: unexpected end of input"
+	detail := message.New("is not JSON: %s", syntax)
+	if endsEarly(syntax) {
+		detail = message.Plain("is not JSON: unexpected end of input")
 	}
 	seen := data[:min(int(syntax.Offset), len(data))]
 	return &Problem{Detail: detail, Line: 1 + bytes.Count(seen, []byte("\n"))}
@@ -70,7 +75,7 @@ type jsonBuilder struct {
 func (b *jsonBuilder) value(n *node, depth int) *Problem {
 	token, err := b.dec.Token()
 	if err != nil {
-		return &Problem{Detail: "is not JSON: " + err.Error(), Line: b.line}
+		return &Problem{Detail: message.New("is not JSON: %s", err), Line: b.line}
 	}
 
 	end := int(b.dec.InputOffset())
@@ -95,7 +100,7 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 		n.text = v
 		// The YAML parser reserves these characters (see yamlMask), so such a document could not be exported.
 		if strings.ContainsAny(v, "\uFDD0\uFDD1\uFDD2\uFDD3") {
-			return &Problem{Detail: "the noncharacters U+FDD0 to U+FDD3 are not allowed", Line: b.line}
+			return &Problem{Detail: message.Plain("the noncharacters U+FDD0 to U+FDD3 are not allowed"), Line: b.line}
 		}
 	case json.Delim:
 		n.kind = listNode
@@ -132,7 +137,7 @@ func (b *jsonBuilder) elements(n *node, depth int) *Problem {
 		}
 	}
 	if _, err := b.dec.Token(); err != nil {
-		return &Problem{Detail: "is not JSON: " + err.Error(), Line: b.line}
+		return &Problem{Detail: message.New("is not JSON: %s", err), Line: b.line}
 	}
 	return nil
 }
@@ -151,9 +156,9 @@ func (b *jsonBuilder) verbatim() node {
 func checkTreeSize(values, depth, line int) *Problem {
 	switch {
 	case values > MaxValues:
-		return &Problem{Detail: fmt.Sprintf("has too many values; a hunt has at most %d", MaxValues), Line: line}
+		return &Problem{Detail: message.New("has too many values; a hunt has at most %d", MaxValues), Line: line}
 	case depth > MaxNesting:
-		return &Problem{Detail: fmt.Sprintf("is nested too deeply; at most %d levels", MaxNesting), Line: line}
+		return &Problem{Detail: message.New("is nested too deeply; at most %d levels", MaxNesting), Line: line}
 	}
 	return nil
 }

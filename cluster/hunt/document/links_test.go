@@ -14,7 +14,7 @@ func TestWarnsOfSpaceInImageName(t *testing.T) {
 	} {
 		var warnings Problems
 		(&Document{Description: markdown}).warnLinks(t.Context(), &warnings)
-		if got := len(warnings) > 0 && strings.Contains(warnings[0].Detail, "has a space"); got != want {
+		if got := len(warnings) > 0 && strings.Contains(warnings[0].Detail.Text, "has a space"); got != want {
 			t.Errorf("%s: warnings %v, want one about a space: %t", markdown, warnings, want)
 		}
 	}

@@ -37,7 +37,7 @@ func TestMapProblems(t *testing.T) {
 			var warnings Problems
 			d.warnPlaces(t.Context(), &warnings)
 			for _, w := range warnings {
-				got += w.Detail
+				got += w.Detail.Text
 			}
 		}
 		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {

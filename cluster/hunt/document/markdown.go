@@ -2,9 +2,10 @@ package document
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // Limits of Markdown. Nodes and players' browsers both parse it, and neither can interrupt the
@@ -21,7 +22,7 @@ const (
 )
 
 var (
-	errNested = fmt.Errorf("has a list or a quotation that is indented by more than %d columns; indent it less",
+	errNested = message.Errorf("has a list or a quotation that is indented by more than %d columns; indent it less",
 		maxMarkerColumn)
 	errComplex = errors.New("has too much formatting; divide it with empty lines, or attach long code as a file")
 

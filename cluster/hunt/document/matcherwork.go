@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/message"
 )
 
 // MaxAnswerText limits the text that a node normalizes whenever it compiles a hunt, in the units of answerText. The
@@ -30,7 +31,7 @@ func (d *Document) checkAnswerText(before *Document) error {
 	}
 	return Problems{{
 		Path:   "clues",
-		Detail: "the answers and codes have too much text; use fewer or shorter ones",
+		Detail: message.Plain("the answers and codes have too much text; use fewer or shorter ones"),
 	}}.err()
 }
 

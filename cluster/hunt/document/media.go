@@ -68,7 +68,7 @@ func checkFile(v *validator, path string, f *File) {
 		v.problem(name, "is missing; give the name under which teams download the file")
 	case strings.ContainsAny(f.Name, `/\`):
 		v.problem(name, "must be a file name without a directory")
-	case problem != "":
+	case problem.Text != "":
 		v.problem(name, "%s", problem)
 	}
 }

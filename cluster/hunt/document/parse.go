@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -16,6 +15,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
@@ -113,11 +113,12 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	}
 	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
 		return nil, Problems{
-			{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"},
+			{Detail: message.Plain("is a zip archive, not a hunt file; " +
+				"pass an export to cairn hunt create -f or POST /v1/archives")},
 		}.err()
 	}
 	if !utf8.Valid(data) {
-		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
+		return nil, Problems{{Detail: message.Plain("is not valid UTF-8")}}.err()
 	}
 
 	root, problem := syntax(ctx, data)
@@ -148,8 +149,8 @@ func decode(ctx context.Context, root *node, stored bool) (*Document, error) {
 		for _, p := range d.validate(ctx, stored) {
 			// A value that could not be read is left zero, so a second problem with it is only a consequence. A cycle
 			// is the exception: an invalid part of a condition counts as satisfied, and so cannot cause one.
-			if !problems.hasRelated(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
-				problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
+			if !problems.hasRelated(p.Path) || p.Kind == Cycle {
+				problems.addKind(p.Kind, root.lineOf(p.Path), p.Path, "%s", p.Detail)
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func TestRetainWarnings(t *testing.T) {
 		var got string
 		for _, w := range mustParse(t, `{"id":"h","privacy":{`+tt.privacy+`},"clues":[{"id":"a",`+tt.clue+`}]}`).Warnings() {
 			if w.Path == "privacy.retain" {
-				got = w.Detail
+				got = w.Detail.Text
 			}
 		}
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // maxProblems caps the problems reported, so that a malicious document cannot cause a large
@@ -20,29 +21,48 @@ const shownProblems = 5
 
 // Problem is one error or warning about a document.
 type Problem struct {
-	Path   string // as in clues[3].unlock.all[0]; empty for the whole document
-	Detail string // what is wrong and, unless obvious, how to fix it
-	Line   int    // 1-based source line; 0 if unknown
+	Path   string          // as in clues[3].unlock.all[0]; empty for the whole document
+	Detail message.Message // what is wrong and, unless obvious, how to fix it
+	Line   int             // 1-based source line; 0 if unknown
+	Kind   ProblemKind
 }
 
+// ProblemKind marks the problems that some code treats differently from the others.
+type ProblemKind uint8
+
+// The kinds of problem.
+const (
+	OtherProblem ProblemKind = iota
+	UnknownField             // an object has a field that its type lacks
+	Cycle                    // clues need each other
+	Unreachable              // a clue can never be unlocked, and is on no cycle itself
+)
+
 // String formats the problem on one line.
-func (p Problem) String() string {
-	out := p.Detail
+func (p Problem) String() string { return p.Message().Text }
+
+// Message returns the detail, after the line and the path if the problem has them.
+func (p Problem) Message() message.Message {
+	m := p.Detail
 	if p.Path != "" {
-		out = p.Path + ": " + out
+		m = message.New("%s: %s", p.Path, m)
 	}
 	if p.Line > 0 {
-		out = fmt.Sprintf("line %d: %s", p.Line, out)
+		m = message.New("line %d: %s", p.Line, m)
 	}
-	return out
+	return m
 }
 
 // Problems lists up to 100 problems of one document, ordered by line.
 type Problems []Problem
 
 func (p *Problems) add(line int, path, format string, args ...any) {
+	p.addKind(OtherProblem, line, path, format, args...)
+}
+
+func (p *Problems) addKind(kind ProblemKind, line int, path, format string, args ...any) {
 	if len(*p) < maxProblems {
-		*p = append(*p, Problem{Path: path, Detail: fmt.Sprintf(format, args...), Line: line})
+		*p = append(*p, Problem{Path: path, Detail: message.New(format, args...), Line: line, Kind: kind})
 	}
 }
 
@@ -65,31 +85,31 @@ func (p Problems) err() error {
 // text.
 type Error struct{ Problems Problems }
 
-func (e *Error) Error() string {
-	var b strings.Builder
-	if n := len(e.Problems); n == 1 {
-		b.WriteString("the hunt has a problem: ")
-	} else if n < maxProblems {
-		fmt.Fprintf(&b, "the hunt has %d problems: ", n)
-	} else {
-		fmt.Fprintf(&b, "the hunt has %d problems or more: ", n)
+func (e *Error) Error() string { return e.Message().Text }
+
+// Message implements message.Carrier.
+func (e *Error) Message() message.Message {
+	count := len(e.Problems)
+	var shown []message.Message
+	for _, p := range e.Problems[:min(count, shownProblems)] {
+		shown = append(shown, p.Message())
+	}
+	list := message.Join("%s; %s", shown)
+	if count > shownProblems {
+		list = message.New("%s; and %d more", list, count-shownProblems)
 	}
 
-	for i, p := range e.Problems {
-		if i == shownProblems {
-			fmt.Fprintf(&b, "; and %d more", len(e.Problems)-i)
-			break
-		}
-		if i > 0 {
-			b.WriteString("; ")
-		}
-		b.WriteString(p.String())
+	switch {
+	case count == 1:
+		return message.New("the hunt has a problem: %s", list)
+	case count < maxProblems:
+		return message.New("the hunt has %d problems: %s", count, list)
 	}
-	return b.String()
+	return message.New("the hunt has %d problems or more: %s", count, list)
 }
 
 // Unwrap returns the error as an *fsm.Error of kind Invalid.
-func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
 
 var listElement = regexp.MustCompile(`(\w+)\[(\d+)\]`)
 
@@ -98,7 +118,6 @@ var elementNames = map[string]string{
 	"answers":    "answer %d",
 	"categories": "category %d",
 	"choices":    "choice %d",
-	"clues":      "clue %d",
 	"divisions":  "division %d",
 	"hints":      "hint %d",
 	"nudges":     "near miss %d",
@@ -109,17 +128,20 @@ var elementNames = map[string]string{
 
 // inWords names the list element at a path for use in a message: clues[2].answers[0] is `answer 1 of clue "Tower"`, or
 // "answer 1 of clue 3" if the clue has no title.
-func (d *Document) inWords(path string) string {
-	var parts []string
+func (d *Document) inWords(path string) message.Message {
+	var parts []message.Message
 	for _, m := range slices.Backward(listElement.FindAllStringSubmatch(path, -1)) {
 		index, _ := strconv.Atoi(m[2]) // at wrote it
-		if m[1] == "clues" && d.Clues[index].Title != "" {
-			parts = append(parts, "clue "+d.Clues[index].name())
-		} else {
-			parts = append(parts, fmt.Sprintf(cmp.Or(elementNames[m[1]], "element %d"), index+1))
+		switch {
+		case m[1] != "clues":
+			parts = append(parts, message.New(cmp.Or(elementNames[m[1]], "element %d"), index+1))
+		case d.Clues[index].Title != "":
+			parts = append(parts, message.New("clue %s", d.Clues[index].name()))
+		default: // a translation would take any other argument after "clue" for an id
+			parts = append(parts, message.New("clue %s", message.Verbatim(strconv.Itoa(index+1))))
 		}
 	}
-	return strings.Join(parts, " of ")
+	return message.Join("%s of %s", parts)
 }
 
 // name returns the clue's quoted title for use in a message, or its id if it has none.

@@ -2,19 +2,18 @@ package document
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // blocker is what keeps a clue locked: another clue, or a gate of MinScore or MinSolves.
 type blocker struct {
 	gate  int
-	route string // the name of the route that leads to it, if any
+	route message.Message // the name of the route that leads to it, if any
 }
 
 // blocker follows the closed inputs of a locked clue until it reaches another clue, or a gate without inputs.
@@ -25,7 +24,7 @@ func (g *unlockGraph) blocker(r *reach, clue int) (b blocker) {
 		if b.gate < len(g.doc.Clues) {
 			break
 		}
-		if route := g.gates[b.gate].route; route != "" {
+		if route := g.gates[b.gate].route; route.Text != "" {
 			b.route = route
 		}
 	}
@@ -57,18 +56,19 @@ func (d *Document) validateReach(p *Problems) {
 		switch {
 		case !locked || inCycle[i]:
 		case gate.op == rules.MinScore:
-			p.add(0, path, "can never be unlocked: it needs a score of %d, but the reachable clues give %d",
+			p.addKind(Unreachable, 0, path,
+				"can never be unlocked: it needs a score of %d, but the reachable clues give %d",
 				gate.need, r.score)
 		case gate.op == rules.MinSolves:
-			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable",
+			p.addKind(Unreachable, 0, path,
+				"can never be unlocked: it needs %d solves, but only %d clues are reachable",
 				gate.need, r.solves)
 		default:
-			p.add(0, path, "can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].name())
+			p.addKind(Unreachable, 0, path,
+				"can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].name())
 		}
 	}
 }
-
-const cycleDetail = "has a dependency cycle: "
 
 // shownCycle is the maximum number of clues listed for a cycle.
 const shownCycle = 12
@@ -90,25 +90,27 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 		}
 
 		first := i
-		route := ""
+		var route message.Message
 		for ; !inCycle[i]; i = blockers[i].gate {
 			inCycle[i] = true
 			first = min(first, i)
-			route = max(route, blockers[i].route)
+			if other := blockers[i].route; other.Text > route.Text {
+				route = other
+			}
 		}
 
-		var names []string
+		var names []message.Message
 		for i := first; len(names) == 0 || i != first; i = blockers[i].gate {
-			names = append(names, d.Clues[i].name())
+			names = append(names, message.Plain(d.Clues[i].name()))
 		}
 		if more := len(names) - shownCycle; more > 0 {
-			names = append(names[:shownCycle], fmt.Sprintf("… (%d more)", more))
+			names = append(names[:shownCycle], message.New("… (%d more)", more))
 		}
-		cycle := strings.Join(append(names, names[0]), " needs ")
-		if route != "" {
-			cycle += fmt.Sprintf("; on %s, a clue needs those before it", route)
+		cycle := message.Join("%s needs %s", append(names, names[0]))
+		if route.Text != "" {
+			cycle = message.New("%s; on %s, a clue needs those before it", cycle, route)
 		}
-		p.add(0, under(at("clues", first), "unlock"), "%s%s", cycleDetail, cycle)
+		p.addKind(Cycle, 0, under(at("clues", first), "unlock"), "has a dependency cycle: %s", cycle)
 	}
 	return inCycle
 }
@@ -159,7 +161,7 @@ type deadline struct {
 	at    fsm.Time // zero: none
 	name  string
 	reach *reach
-	show  func(fsm.Time) string
+	show  func(fsm.Time) message.Message
 }
 
 // warnLate reports clues, hints and skips that even a team that solves every clue at once gets
@@ -174,9 +176,9 @@ func (d *Document) warnLate(w *Problems) {
 
 	// If all teams start at a known time, the time limit is a date. Otherwise it is relative to a team's start, and
 	// the best case is a team that starts after all the dates in conditions.
-	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
-	sinceStart := func(t fsm.Time) string {
-		return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
+	date := func(t fsm.Time) message.Message { return message.Plain(t.Std().Format(time.RFC3339)) }
+	sinceStart := func(t fsm.Time) message.Message {
+		return message.New("%s after the start", formatDuration(time.Duration(t)*time.Microsecond))
 	}
 	common := []deadline{{d.EndsAt, "the hunt's end", dated, date}}
 	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {

@@ -61,7 +61,7 @@ func stringFormat(name string, words []string) format[string] {
 // lineFormat accepts no control characters other than the allowed ones.
 func lineFormat(name string, maxChars int, allowed string) format[string] {
 	check := func(v *validator, path string, s *string) {
-		if problem := input.LineProblem(*s, 1, maxChars, allowed); problem != "" {
+		if problem := input.LineProblem(*s, 1, maxChars, allowed); problem.Text != "" {
 			v.problem(path, "%s", problem)
 		}
 	}

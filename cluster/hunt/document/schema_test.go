@@ -105,7 +105,7 @@ func TestSchema(t *testing.T) {
 		for _, probe := range probes {
 			_, err := Parse([]byte(before + probe + after))
 			for _, p := range err.(*Error).Problems {
-				if _, list, ok := strings.Cut(p.Detail, "known fields: "); ok {
+				if _, list, ok := strings.Cut(p.Detail.Text, "known fields: "); ok {
 					for name := range strings.SplitSeq(list, ", ") {
 						known[name] = true
 					}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // foldCode returns the form in which the codes of different runs are compared. Whoever redeems a code is likely to
@@ -58,8 +60,8 @@ func (d *Document) RejectTakenPrizeCodes(taken map[string]bool) error {
 		if j := slices.IndexFunc(d.Prizes[i].Codes, isTaken); j >= 0 {
 			return Problems{{
 				Path: at(under(at("prizes", i), "codes"), j),
-				Detail: "belongs to another run of this hunt, so two teams could get it; give this run new codes, " +
-					"or first remove the unused ones from the other run",
+				Detail: message.Plain("belongs to another run of this hunt, so two teams could get it; " +
+					"give this run new codes, or first remove the unused ones from the other run"),
 			}}.err()
 		}
 	}

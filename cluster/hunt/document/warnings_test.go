@@ -41,7 +41,7 @@ func TestOfflineWarnings(t *testing.T) {
 		if tt.path == "" && len(got) == 0 {
 			continue
 		}
-		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail, tt.detail) {
+		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail.Text, tt.detail) {
 			t.Errorf("%s: got %v, want a warning at %q with %q", source, got, tt.path, tt.detail)
 		}
 	}
@@ -61,7 +61,7 @@ func TestWarningOfAnotherNumber(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := doc.Warnings()
-		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Detail, want)) {
+		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Detail.Text, want)) {
 			t.Errorf("%s: got %v, want %q", answer, got, want)
 		}
 	}

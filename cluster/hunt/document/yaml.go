@@ -3,11 +3,12 @@ package document
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"cairn/fsm/message"
 )
 
 // MaxRemoteYAML limits the bytes of YAML that a server parses for a client. It is lower than
@@ -18,11 +19,11 @@ func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
 	docs, err := ParseYAMLNodesContext(ctx, data)
 	switch {
 	case err != nil:
-		return nil, &Problem{Detail: "is not YAML: " + err.Msg, Line: err.Line}
+		return nil, &Problem{Detail: err.WithAdvice(message.New("is not YAML: %s", err.Msg)), Line: err.Line}
 	case len(docs) == 0:
-		return nil, &Problem{Detail: "is empty"}
+		return nil, &Problem{Detail: message.Plain("is empty")}
 	case len(docs) > 1:
-		return nil, &Problem{Detail: "is more than one YAML document", Line: docs[1].Line}
+		return nil, &Problem{Detail: message.Plain("is more than one YAML document"), Line: docs[1].Line}
 	}
 
 	var b yamlBuilder
@@ -58,7 +59,7 @@ func (b *yamlBuilder) value(n *node, from *yaml.Node, depth int) *Problem {
 	}
 	if feature := b.unsupported(from); feature != "" {
 		return &Problem{
-			Detail: fmt.Sprintf("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line,
+			Detail: message.New("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line,
 		}
 	}
 
@@ -105,7 +106,7 @@ func (b *yamlBuilder) fields(n *node, from []*yaml.Node, depth int) *Problem {
 			return p
 		}
 		if key.kind != textNode {
-			return &Problem{Detail: "a field's name must be a plain word", Line: key.line}
+			return &Problem{Detail: message.Plain("a field's name must be a plain word"), Line: key.line}
 		}
 		n.keys[i] = key.text
 		if p := b.value(&n.elems[i], from[2*i+1], depth+1); p != nil {
@@ -158,8 +159,8 @@ func (b *yamlBuilder) checkUnquoted(n *yaml.Node) *Problem {
 		source = skipSpace(b.source(line, 1))
 		if firstRune(source) == '-' && firstRune(source[1:]) == ' ' {
 			return &Problem{
-				Detail: "this text continues on a line that starts with a dash; align the dash with the others, or " +
-					"quote the text",
+				Detail: message.Plain("this text continues on a line that starts with a dash; " +
+					"align the dash with the others, or quote the text"),
 				Line: line,
 			}
 		}
@@ -168,7 +169,7 @@ func (b *yamlBuilder) checkUnquoted(n *yaml.Node) *Problem {
 	// A comment usually has a space after its number sign. Without one, it is probably the rest of the text.
 	rest := skipSpace(source[len(text):])
 	if len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
-		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML treats as a comment; "+
+		return &Problem{Line: line, Detail: message.New("the text ends before %s, which YAML treats as a comment; "+
 			"quote the text, or add a space after the # if it is a comment", quote(strings.TrimSpace(string(rest))))}
 	}
 	return nil

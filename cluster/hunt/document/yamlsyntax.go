@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"cairn/fsm/message"
 )
 
 // This file parses YAML into the syntax trees of go.yaml.in/yaml/v3, for hunt files and configuration files. It adds
@@ -18,6 +20,16 @@ import (
 type YAMLSyntaxError struct {
 	Line int    // from 1
 	Msg  string // does not quote the surrounding lines, which may hold secrets
+
+	advice string // a format that appends advice to a message, or ""
+}
+
+// WithAdvice appends what to do about the error, if that is known, to a message that quotes Msg.
+func (e *YAMLSyntaxError) WithAdvice(m message.Message) message.Message {
+	if e.advice == "" {
+		return m
+	}
+	return message.New(e.advice, m)
 }
 
 // The library rejects {prompt: Who?}, and takes three more characters for line
@@ -98,13 +110,14 @@ func locateYAMLError(ctx context.Context, text string, err error) *YAMLSyntaxErr
 		Line: 1 + strings.Count(text[:end], "\n"),
 		Msg:  yamlErrorPrefix.ReplaceAllString(err.Error(), ""),
 	}
+	// The library's syntax errors have no type or code, so only their texts distinguish them.
 	switch {
 	case strings.HasPrefix(strings.TrimLeft(text[end:], " "), "\t"):
-		e.Msg += "; this line is indented with a tab: use spaces"
+		e.advice = "%s; this line is indented with a tab: use spaces"
 	case e.Msg == "did not find expected key", e.Msg == "did not find expected '-' indicator":
-		e.Msg += "; check the indentation and the quotes of this line"
+		e.advice = "%s; check the indentation and the quotes of this line"
 	case e.Msg == "mapping values are not allowed in this context":
-		e.Msg += "; put a text that contains a colon in quotes, or check the indentation of this line"
+		e.advice = "%s; put a text that contains a colon in quotes, or check the indentation of this line"
 	case strings.HasPrefix(e.Msg, "unknown anchor"): // the message quotes the value
 		e.Msg = "unknown alias; put a text that starts with * in quotes"
 	}

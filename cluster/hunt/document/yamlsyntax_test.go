@@ -3,6 +3,8 @@ package document
 import (
 	"strings"
 	"testing"
+
+	"cairn/fsm/message"
 )
 
 func TestSyntaxErrorLine(t *testing.T) {
@@ -23,7 +25,7 @@ func TestSyntaxErrorLine(t *testing.T) {
 		{"    title: \"\\ufdd0\"\n", 33, "noncharacters"},
 	} {
 		_, err := ParseYAMLNodes([]byte(start + tt.text + "  - id: z\n    points: 2\n"))
-		if err == nil || err.Line != tt.line || !strings.Contains(err.Msg, tt.msg) {
+		if err == nil || err.Line != tt.line || !strings.Contains(err.WithAdvice(message.Plain(err.Msg)).Text, tt.msg) {
 			t.Errorf("%q: got %+v, want line %d and %q", tt.text, err, tt.line, tt.msg)
 		}
 	}

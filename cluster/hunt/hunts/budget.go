@@ -2,7 +2,6 @@ package hunts
 
 import (
 	"context"
-	"fmt"
 	"math/bits"
 
 	"cairn/cluster/engine"
@@ -15,6 +14,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 )
 
 // budgetPerTeam keeps a hunt whose teams send 200 answers each below game.WarnPercent.
@@ -100,5 +100,5 @@ func warnBudget(h *catalog.Hunt) document.Problems {
 		return nil
 	}
 	const format = "the hunt's storage budget of %d MiB suits about %d teams; ask an admin to raise it"
-	return document.Problems{{Path: "max_teams", Detail: fmt.Sprintf(format, h.Budget>>20, teams)}}
+	return document.Problems{{Path: "max_teams", Detail: message.New(format, h.Budget>>20, teams)}}
 }

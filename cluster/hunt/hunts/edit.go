@@ -2,7 +2,6 @@ package hunts
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/message"
 )
 
 // Create creates a hunt from a JSON document, which it does not retain.
@@ -64,8 +64,8 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, err
 	}
 	if id != session.Ref().ID {
-		return nil, input.Invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed",
-			id, session.Ref().ID))
+		return nil, input.Invalid("id", "is %s, but the path names %s; a hunt cannot be renamed",
+			id, session.Ref().ID)
 	}
 
 	// The upload may have been slow. If the hunt was deleted and created again meanwhile, ifVersion is a version of the
@@ -181,14 +181,14 @@ func (s *Service) warnKeptUnlocks(
 		return nil
 	}
 
-	clues := "clue " + string(ids[0])
+	clues := message.New("clue %s", ids[0])
 	if len(ids) > 1 {
-		clues += fmt.Sprintf(" and %d more", len(ids)-1)
+		clues = message.New("%s and %d more", clues, len(ids)-1)
 	}
 	return document.Problems{
 		{
 			Path: "clues",
-			Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
+			Detail: message.New("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
 				"even if they have not played; to apply it to them, make the hunt a draft and open it again, "+
 				"or move its start into the future, which can restart their clocks and timers", clues),
 		},

@@ -2,7 +2,6 @@ package hunts
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"cairn/cluster/engine"
@@ -15,6 +14,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 )
 
 // EditPauses adds a past interval to the hunt's pauses, or removes it from them. Repeating it has no effect. It
@@ -84,13 +84,13 @@ func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h
 }
 
 func warnShift(hunt fsm.HuntID, starts view.Starts, problem string, micros fsm.Time) document.Problems {
-	advice := "a shift is limited to a year, so give the teams new starts"
+	advice := message.Plain("a shift is limited to a year, so give the teams new starts")
 	if max(micros, -micros) <= fsm.Time(game.MaxShift.Microseconds()) {
 		by := (time.Duration(micros) * time.Microsecond).Round(time.Second)
-		advice = fmt.Sprintf("to move them, use teams:shift or run: cairn team shift %s --by=%v", hunt, by)
+		advice = message.New("to move them, use teams:shift or run: cairn team shift %s --by=%v", hunt, by)
 	}
 	const format = "the teams' own starts (%d, from %v) %s; %s"
 	return document.Problems{
-		{Path: "starts_at", Detail: fmt.Sprintf(format, starts.Teams, starts.First, problem, advice)},
+		{Path: "starts_at", Detail: message.New(format, starts.Teams, starts.First, problem, advice)},
 	}
 }

@@ -277,6 +277,6 @@ func (v *View) warn(problems document.Problems) {
 		v.Warnings = []show.FieldError{}
 	}
 	for _, p := range problems {
-		v.Warnings = append(v.Warnings, show.FieldError{Path: p.Path, Detail: p.Detail})
+		v.Warnings = append(v.Warnings, show.NewFieldError(p.Path, p.Detail))
 	}
 }

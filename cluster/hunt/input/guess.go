@@ -2,7 +2,6 @@ package input
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 
 	"cairn/fsm"
@@ -117,7 +116,7 @@ func (g *Guess) Check() error {
 		return Invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
 	case g.Answer != "":
 		if err := CheckAnswer(g.Answer); err != nil {
-			return Invalid("answer", err.Error())
+			return Invalid("answer", "%v", err)
 		}
 	}
 	return g.Position.check()
@@ -153,7 +152,7 @@ func CheckClaim(claim game.Offline) error {
 		return Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
 	}
 	if len(claim.Phone) > game.MaxPhoneID {
-		return Invalid("phone", fmt.Sprintf("must have at most %d bytes", game.MaxPhoneID))
+		return Invalid("phone", "must have at most %d bytes", game.MaxPhoneID)
 	}
 	return nil
 }

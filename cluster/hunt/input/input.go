@@ -3,26 +3,33 @@
 package input
 
 import (
-	"fmt"
-
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // FieldError is an Invalid error that names the offending field of a request.
-type FieldError struct{ Path, Detail string }
+type FieldError struct {
+	Path   string
+	Detail message.Message
+}
 
-func (e *FieldError) Error() string { return e.Path + ": " + e.Detail }
+func (e *FieldError) Error() string { return e.Message().Text }
+
+// Message implements message.Carrier.
+func (e *FieldError) Message() message.Message { return message.New("%s: %s", e.Path, e.Detail) }
 
 // Unwrap gives the error its kind.
-func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
 
-// Invalid returns a *FieldError.
-func Invalid(path, detail string) error { return &FieldError{path, detail} }
+// Invalid returns a *FieldError, whose detail is that of message.New.
+func Invalid(path, format string, args ...any) error {
+	return &FieldError{Path: path, Detail: message.New(format, args...)}
+}
 
 // CleanName validates a name and replaces it with its stored form; see StoredName.
 func CleanName(path string, name *string) (err error) {
 	if *name, err = StoredName(*name); err != nil {
-		return Invalid(path, err.Error())
+		return Invalid(path, "%v", err)
 	}
 	return nil
 }
@@ -37,7 +44,7 @@ func CleanDivision(name *string) error {
 		return err
 	}
 	if len(*name) > fsm.MaxID {
-		return Invalid("division", fmt.Sprintf("has more than %d bytes", fsm.MaxID))
+		return Invalid("division", "has more than %d bytes", fsm.MaxID)
 	}
 	return nil
 }
@@ -48,7 +55,7 @@ func CheckReason(reason string) error {
 		return nil
 	}
 	if err := CheckName(reason); err != nil {
-		return Invalid("reason", err.Error())
+		return Invalid("reason", "%v", err)
 	}
 	return nil
 }

@@ -1,13 +1,13 @@
 package input
 
 import (
-	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Limits of texts, in characters.
@@ -25,7 +25,7 @@ const PastedControls = "\t\n\r"
 // characters are not, because they are invisible in the history and terminals interpret them.
 func CheckAnswer(guess string) error {
 	if guess != "" && answer.Blank(guess) {
-		return invalidText("the answer %s", "is blank")
+		return invalidText("the answer %s", message.Plain("is blank"))
 	}
 	return invalidText("the answer %s", LineProblem(guess, 1, MaxAnswer, PastedControls))
 }
@@ -36,34 +36,34 @@ func CheckName(name string) error {
 	return invalidText("the name %s", LineProblem(name, 1, MaxName, ""))
 }
 
-func invalidText(format, problem string) error {
-	if problem == "" {
+func invalidText(format string, problem message.Message) error {
+	if problem.Text == "" {
 		return nil
 	}
 	return fsm.Errorf(fsm.Invalid, format, problem)
 }
 
-// LineProblem describes why s is invalid, or returns "". s must have between least and most
-// characters, and no control characters other than those in allowed.
-func LineProblem(s string, least, most int, allowed string) string {
+// LineProblem describes why s is invalid, or returns the empty message. s must have between least
+// and most characters, and no control characters other than those in allowed.
+func LineProblem(s string, least, most int, allowed string) message.Message {
 	if !utf8.ValidString(s) {
-		return "is not valid UTF-8"
+		return message.Plain("is not valid UTF-8")
 	}
 
 	n := utf8.RuneCountInString(s)
 	switch {
 	case n == 0 && least > 0:
-		return "is empty"
+		return message.Plain("is empty")
 	case n > most:
-		return fmt.Sprintf("has %d characters; at most %d are allowed", n, most)
+		return message.New("has %d characters; at most %d are allowed", n, most)
 	}
 
 	for _, c := range s {
 		if unicode.IsControl(c) && !strings.ContainsRune(allowed, c) {
-			return fmt.Sprintf("contains the control character %U", c)
+			return message.New("contains the control character %U", c)
 		}
 	}
-	return ""
+	return message.Message{}
 }
 
 // StoredName returns the name of a team, division or player as it is stored: without
@@ -85,7 +85,7 @@ func StoredName(name string) (string, error) {
 	}
 
 	if name != "" && !strings.ContainsFunc(clean, visible) {
-		return "", invalidText("the name %s", "has no visible character")
+		return "", invalidText("the name %s", message.Plain("has no visible character"))
 	}
 	return clean, CheckName(clean)
 }

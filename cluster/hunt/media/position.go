@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // PositionWarning is the detail of a warning about a setting whose file has picture.HasPosition.
@@ -72,7 +73,7 @@ func (s *Service) WarnOfPositions(
 		}
 
 		if found {
-			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: PositionWarning})
+			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: message.Plain(PositionWarning)})
 		}
 	}
 	return warnings

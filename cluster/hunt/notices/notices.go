@@ -88,15 +88,15 @@ func (n *Notice) clean() error {
 	case strings.TrimSpace(n.Text) == "":
 		return input.Invalid("text", "must not be empty")
 	case len(n.Text) > MaxText:
-		return input.Invalid("text", fmt.Sprintf("has %d bytes; at most %d are allowed", len(n.Text), MaxText))
+		return input.Invalid("text", "has %d bytes; at most %d are allowed", len(n.Text), MaxText)
 	case !utf8.ValidString(n.Text) || strings.ContainsFunc(n.Text, control):
 		return input.Invalid("text", "must be UTF-8 without control characters")
 	case len(n.Teams) > MaxTeams:
-		return input.Invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices",
-			len(n.Teams), MaxTeams))
+		return input.Invalid("teams", "has %d teams; at most %d are allowed, so send several notices",
+			len(n.Teams), MaxTeams)
 	}
 	if err := document.CheckMarkdown(n.Text); err != nil {
-		return input.Invalid("text", err.Error())
+		return input.Invalid("text", "%v", err)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (s *Service) Send(
 // checkAudience rejects a mistyped clue or team, whose notice would silently reach no one.
 func (s *Service) checkAudience(ctx context.Context, session *access.Session, n *Notice) error {
 	if n.Clue != "" && session.Hunt().Document.Clue(n.Clue) == nil {
-		return input.Invalid("clue", fmt.Sprintf("the hunt has no clue %.64q", n.Clue))
+		return input.Invalid("clue", "the hunt has no clue %.64q", n.Clue)
 	}
 
 	for _, team := range n.Teams {
@@ -163,7 +163,7 @@ func (s *Service) checkAudience(ctx context.Context, session *access.Session, n 
 				return err
 			}
 		}
-		return input.Invalid("teams", fmt.Sprintf("the hunt has no team %.64q", team))
+		return input.Invalid("teams", "the hunt has no team %.64q", team)
 	}
 	return nil
 }

@@ -142,7 +142,8 @@ func (b *sectionBuilder) addCodes(i int, m *match.Clue) {
 	matcher := sync.OnceValue(func() *answer.Matcher { return answer.NewMatcher(&whole) })
 	for j, a := range whole.Answers {
 		if b.graph.SealsAnswer(i, j) {
-			reply := matcher().Match(answer.Guess{Text: a.Value}).Reply // an earlier answer may accept the code too
+			// An earlier answer may accept the code too.
+			reply := matcher().Match(answer.Guess{Text: a.Value}).Reply.Text
 			move(seal.Answer(i, j), answer.CodeKey(a.Value), reply)
 			m.Answers[j] = answer.Answer{Kind: answer.Code}
 		}

@@ -2,7 +2,6 @@ package organize
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -152,8 +151,8 @@ func (s *Privacy) nextToErase(ctx context.Context, session *access.Session, e *E
 	}
 
 	if len(e.Only) == 0 || len(e.Only) > MaxErasureTeams {
-		return nil, input.Invalid("teams", fmt.Sprintf("must have 1 to %d ids; leave it out for all teams",
-			MaxErasureTeams))
+		return nil, input.Invalid("teams", "must have 1 to %d ids; leave it out for all teams",
+			MaxErasureTeams)
 	}
 	ids = slices.Compact(slices.Sorted(slices.Values(e.Only)))
 	for _, id := range ids {

@@ -122,13 +122,13 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 		return nil, input.Invalid("clue", "is missing; accept adds an answer to one clue")
 	}
 	if err := input.CheckAnswer(r.Accept); err != nil {
-		return nil, input.Invalid("accept", err.Error())
+		return nil, input.Invalid("accept", "%v", err)
 	}
 
 	var doc *document.Document
 	err := s.catalog.WithLease(ctx, func() (err error) {
 		if doc, err = document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept); err != nil {
-			return input.Invalid("accept", err.Error())
+			return input.Invalid("accept", "%v", err)
 		}
 		return admission.Hold(ctx, session.Hunt().Memory())
 	})

@@ -62,7 +62,7 @@ func cleanMessage(path string, text *string, required bool) error {
 	case *text == "" && required:
 		return input.Invalid(path, "must not be empty")
 	case utf8.RuneCountInString(*text) > MaxMessage:
-		return input.Invalid(path, fmt.Sprintf("has more than %d characters", MaxMessage))
+		return input.Invalid(path, "has more than %d characters", MaxMessage)
 	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, isControl):
 		return input.Invalid(path, "must be UTF-8 without control characters")
 	}
@@ -274,7 +274,7 @@ func (s *Inbox) Decide(
 		return nil, err
 	}
 	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
-		return nil, input.Invalid("bonus", fmt.Sprintf("must be from 0 to %d", rules.MaxPoints))
+		return nil, input.Invalid("bonus", "must be from 0 to %d", rules.MaxPoints)
 	}
 
 	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus))

@@ -15,6 +15,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 	"cairn/fsm/partition"
 )
 
@@ -86,18 +87,35 @@ func Propose(
 	// Matching here spares the leader, through which all of a partition's guesses pass. But compiling a hunt takes
 	// milliseconds, so a node that does not have it ready leaves the matching to the leader. A pattern can be costly,
 	// and is paid for before it runs.
+	var reply message.Message
 	if h := hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
 		if err := admission.Pay(ctx, h.Matcher.Cost(cmd.Answer)); err != nil {
 			return nil, err
 		}
-		h.Match(cmd)
+		reply = h.Match(cmd)
 	}
 
 	result, _, err := call.Propose[view.Submission](ctx, e, class, cmd)
 	if err != nil {
-		return nil, err
+		return nil, withArguments(err, reply)
 	}
-	return result, input.MissedPlace(result)
+	return result, withArguments(input.MissedPlace(result), reply)
+}
+
+// withArguments restores the arguments of a rejection that repeats the reply to a guess, such as "you are 80 m from
+// this clue's place". The log has only the reply's text. If the leader has matched the guess instead of this node,
+// the rejection stays English.
+func withArguments(err error, reply message.Message) error {
+	if reply.Spans == "" {
+		return err
+	}
+	rejection, ok := err.(*fsm.Error)
+	if !ok || rejection.Msg != reply.Text {
+		return err
+	}
+	restored := *rejection
+	restored.Spans = reply.Spans
+	return &restored
 }
 
 // FormOf returns the form of a team's upload.

@@ -385,7 +385,7 @@ func (s *Service) Resume(ctx context.Context, session *access.Session, prize str
 		return nil, err
 	}
 	if skip < 0 || skip > rules.MaxPrizeCount {
-		return nil, input.Invalid("skip", fmt.Sprintf("must be from 0 to %d", rules.MaxPrizeCount))
+		return nil, input.Invalid("skip", "must be from 0 to %d", rules.MaxPrizeCount)
 	}
 
 	// Maintain may not have finished the recovery yet. The ledger must have the teams' wins, and the teams the

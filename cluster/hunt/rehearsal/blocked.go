@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // checkIdeal reports whether ideal, which is the play of an instant team, gets to the end, so that other teams can be
@@ -22,7 +23,7 @@ func (c *course) checkIdeal(ideal *team) bool {
 	}
 
 	f := Finding{Code: Stranded, Clue: c.doc.FinishClue, Path: "finish_clue"}
-	f.Text = c.aTeam() + " cannot get to the end, even if it solves every clue as soon as it opens"
+	f.Text = message.New("%s cannot get to the end, even if it solves every clue as soon as it opens", c.aTeam())
 	if lacksRounds := c.declared != none && len(c.clues) < len(c.doc.Clues); lacksRounds {
 		f.Path = fmt.Sprintf("divisions[%d].rounds", c.declared)
 		c.report(f, "Give the division every round that it needs for the finish, or for its own rounds to open.")
@@ -56,7 +57,7 @@ type mishap struct {
 	move        move
 	possible    func(*clue) bool
 	code, field string
-	text        string // with verbs for the clue's title, and for a mention of other clues
+	text        string // with a verb for the clue's title
 	advice      string
 }
 
@@ -67,7 +68,7 @@ func (c *course) checkMishaps(ideal *team) {
 		possible: (*clue).stops,
 		code:     Stranded,
 		field:    "attempts",
-		text:     "A team that uses up its attempts at %s%s is left with no open clue and no way to the end",
+		text:     "A team that uses up its attempts at %s is left with no open clue and no way to the end",
 		advice:   "Let teams continue once their attempts are used up, or give them another way on, such as a skip.",
 	})
 	if c.finish != none && c.clues[c.finish].continues() {
@@ -87,7 +88,7 @@ func (c *course) checkMishaps(ideal *team) {
 			possible: (*clue).needsStaff,
 			code:     WaitsForStaff,
 			field:    "answers",
-			text:     "A team cannot go on until staff have judged %s%s, and its time runs while it waits",
+			text:     "A team cannot go on until staff have judged %s, and its time runs while it waits",
 			advice: "Let a photo count at once and review it afterwards, " +
 				"or add an answer that needs no staff, such as a code.",
 		}
@@ -108,7 +109,7 @@ func (c *course) checkMishaps(ideal *team) {
 			possible: func(c *clue) bool { return len(c.Hints) > 0 },
 			code:     Stranded,
 			field:    "hints",
-			text:     "A team that takes the hints of %s%s is left with too few points to open the next clues",
+			text:     "A team that takes the hints of %s is left with too few points to open the next clues",
 			advice:   advice,
 		})
 		c.checkMishap(ideal, mishap{
@@ -116,7 +117,7 @@ func (c *course) checkMishaps(ideal *team) {
 			possible: func(c *clue) bool { return c.guessable() && c.rule.Wrong.Cost > 0 },
 			code:     Stranded,
 			field:    "attempts",
-			text:     "A team that pays for wrong answers to %s%s is left with too few points to open the next clues",
+			text:     "A team that pays for wrong answers to %s is left with too few points to open the next clues",
 			advice:   advice,
 		})
 		c.checkMishap(ideal, mishap{
@@ -124,7 +125,7 @@ func (c *course) checkMishaps(ideal *team) {
 			possible: func(c *clue) bool { return c.Skip != nil },
 			code:     Stranded,
 			field:    "skip",
-			text:     "A team that skips %s%s is left with too few points to open the next clues",
+			text:     "A team that skips %s is left with too few points to open the next clues",
 			advice:   advice,
 		})
 		c.checkMishap(ideal, mishap{
@@ -132,7 +133,7 @@ func (c *course) checkMishaps(ideal *team) {
 			possible: func(q *clue) bool { return q.continues() && q.ID != c.doc.FinishClue },
 			code:     Stranded,
 			field:    "attempts",
-			text:     "A team that answers %s%s wrongly is left with too few points to open the next clues",
+			text:     "A team that answers %s wrongly is left with too few points to open the next clues",
 			advice:   "Lower the score that later clues need.",
 		})
 	}
@@ -168,7 +169,7 @@ func (c *course) checkMishap(ideal *team, m mishap) {
 		lostToCooldown := m.move == misguess && t.outOfTime
 		if t.clues[i].affected() && c.blocked(t, ideal) && !lostToCooldown {
 			found = true
-			if !c.report(c.clues[i].finding(m.code, m.field, m.text, ""), m.advice) {
+			if !c.report(c.clues[i].finding(m.code, m.field, m.text), m.advice) {
 				return
 			}
 		}
@@ -177,7 +178,8 @@ func (c *course) checkMishap(ideal *team, m mishap) {
 	// No single clue is to blame, so the finding names the first of those that block the team together.
 	first := slices.IndexFunc(together.clues, func(p progress) bool { return p.affected() })
 	if !found && !ordinary && first != none && !together.outOfTime {
-		c.report(c.clues[first].finding(m.code, m.field, m.text, " and other clues"), m.advice)
+		clues := message.New("%s and other clues", c.clues[first].quotedTitle())
+		c.report(c.clues[first].findingOf(m.code, m.field, message.New(m.text, clues)), m.advice)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/offline/keygraph"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // clue is what it takes to solve a clue of the document.
@@ -122,18 +123,24 @@ func (c *clue) newTask(doc *document.Document, a *answer.Answer) (t task) {
 	}
 
 	if a.Station != "" {
-		t.station = "station " + a.Station
+		t.station = "station/" + a.Station
 	} else if t.place != nil || c.Location != nil || a.Kind == answer.Code {
-		t.station = "clue " + string(c.ID)
+		t.station = "clue/" + string(c.ID)
 	}
 	return t
 }
 
 // finding returns a finding about a field of the clue. The first verb of format is for the clue's title.
 func (c *clue) finding(code, field, format string, args ...any) Finding {
-	text := fmt.Sprintf(format, append([]any{"“" + c.DisplayTitle() + "”"}, args...)...)
+	return c.findingOf(code, field, message.New(format, append([]any{c.quotedTitle()}, args...)...))
+}
+
+// findingOf is finding for a text that is complete.
+func (c *clue) findingOf(code, field string, text message.Message) Finding {
 	return Finding{Code: code, Clue: c.ID, Path: c.path + "." + field, Text: text}
 }
+
+func (c *clue) quotedTitle() string { return "“" + c.DisplayTitle() + "”" }
 
 func (c *clue) needsStaff() bool { return c.tasks[len(c.tasks)-1].judging != automatic }
 

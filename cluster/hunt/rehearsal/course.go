@@ -2,12 +2,12 @@ package rehearsal
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"sync"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // none is the index of no clue.
@@ -164,11 +164,11 @@ func (r *rehearsal) route(c *clue) *rules.Route {
 }
 
 // aTeam returns the subject of a sentence about one of the course's teams.
-func (c *course) aTeam() string {
+func (c *course) aTeam() message.Message {
 	if c.declared == none {
-		return "A team"
+		return message.Plain("A team")
 	}
-	return fmt.Sprintf("A team of the division “%s”", c.doc.Divisions[c.declared].DisplayTitle())
+	return message.New("A team of the division “%s”", c.doc.Divisions[c.declared].DisplayTitle())
 }
 
 // check runs all checks that concern one course.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm/message"
 )
 
 // WithoutHTTPS returns the further findings for a server that players reach over plain HTTP, which only the caller
@@ -24,7 +25,7 @@ func WithoutHTTPS(doc *document.Document) (found []Finding) {
 			Code: NeedsHTTPS,
 			Clue: c.ID,
 			Path: fmt.Sprintf("clues[%d].%s", i, field),
-			Text: fmt.Sprintf("“%s” needs the phone's location, which phones do not allow because this address has "+
+			Text: message.New("“%s” needs the phone's location, which phones do not allow because this address has "+
 				"no HTTPS. %s", c.DisplayTitle(), advice),
 		})
 	}
@@ -33,8 +34,9 @@ func WithoutHTTPS(doc *document.Document) (found []Finding) {
 		found = append(found, Finding{
 			Code: NeedsHTTPS,
 			Path: "offline",
-			Text: "Without a signal, teams can play only while the page stays open, because this address has no " +
-				"HTTPS. Keep the hunt within reach of the network, or play at an address with HTTPS.",
+			Text: message.Plain("Without a signal, teams can play only while the page stays open, " +
+				"because this address has no HTTPS. Keep the hunt within reach of the network, " +
+				"or play at an address with HTTPS."),
 		})
 	}
 	return found

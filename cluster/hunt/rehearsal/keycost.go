@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // purchase returns the action of buying an offered clue, which takes no time.
@@ -141,15 +142,17 @@ func (c *course) reportKeys(t *team) {
 	if mishaps != nil {
 		i := slices.MaxFunc(mishaps, func(a, b int) int { return cmp.Compare(c.clues[a].KeyCost, c.clues[b].KeyCost) })
 		texts := mishapTexts[t.moves[i]]
-		mishap := texts.free
+		format := texts.free
 		if c.clues[i].KeyCost > 0 {
-			mishap = texts.bought
+			format = texts.bought
 		}
+		mishap := message.New(format, c.clues[i].quotedTitle())
 		if len(mishaps) > 1 {
-			mishap += ", and loses other clues too,"
+			mishap = message.New("%s, and loses other clues too,", mishap)
 		}
-		text := "A team that " + mishap + " can be left with too few keys to go on, and no way to the end"
-		c.report(c.clues[i].finding(Stranded, texts.field, text), "Start teams with more keys, or "+texts.advice+".")
+		text := message.New("A team that %s can be left with too few keys to go on, and no way to the end", mishap)
+		advice := message.New("Start teams with more keys, or %s.", texts.advice)
+		c.reportMessage(c.clues[i].findingOf(Stranded, texts.field, text), advice)
 		return
 	}
 

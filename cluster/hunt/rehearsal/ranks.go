@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // checkPrices reports the costs and penalties that no criterion of the ranking reads. It needs no play.
@@ -19,41 +20,41 @@ func (r *rehearsal) checkPrices() {
 	}
 	penaltiesCount := r.rules.Ranks(rules.ByElapsed) || r.rules.Ranks(rules.BySolveTime)
 
-	check := func(id fsm.ClueID, path, what string, cost, penalty bool) {
+	check := func(id fsm.ClueID, path string, what message.Message, cost, penalty bool) {
 		if cost && !costsCount {
-			text := what + " costs points, but points do not count for the rank"
+			text := message.New("%s costs points, but points do not count for the rank", what)
 			r.report(Finding{Code: NoEffect, Clue: id, Path: path + ".cost", Text: text},
 				"Add points to the ranking, or remove this cost.")
 		}
 		if penalty && !penaltiesCount {
-			text := what + " adds time, but the ranking ignores added time"
+			text := message.New("%s adds time, but the ranking ignores added time", what)
 			r.report(Finding{Code: NoEffect, Clue: id, Path: path + ".penalty", Text: text},
 				"Rank by elapsed time, or replace this penalty with a cost in points.")
 		}
 	}
 
 	if !ranksPoints && r.doc.Clock.Late.Points > 0 {
-		const text = "Being late costs points, but points do not count for the rank"
+		text := message.Plain("Being late costs points, but points do not count for the rank")
 		r.report(Finding{Code: NoEffect, Path: "clock.late_penalty", Text: text},
 			"Add points to the ranking, or set the penalty to 0 points.")
 	}
 
 	for _, c := range r.clues {
-		title := "“" + c.DisplayTitle() + "”"
+		title := c.quotedTitle()
 
 		// The finding names the setting that has the price: the hunt's, unless the clue has its own.
 		wrong := c.rule.Wrong
 		own := c.Attempts
-		check("", "attempts", "A wrong answer",
+		check("", "attempts", message.Plain("A wrong answer"),
 			wrong.Cost > 0 && own.Cost == nil, wrong.Penalty > 0 && own.Penalty == nil)
-		check(c.ID, c.path+".attempts", "A wrong answer to "+title,
+		check(c.ID, c.path+".attempts", message.New("A wrong answer to %s", title),
 			wrong.Cost > 0 && own.Cost != nil, wrong.Penalty > 0 && own.Penalty != nil)
 
 		if c.Skip != nil {
-			check(c.ID, c.path+".skip", "Skipping "+title, c.Skip.Cost > 0, c.Skip.Penalty > 0)
+			check(c.ID, c.path+".skip", message.New("Skipping %s", title), c.Skip.Cost > 0, c.Skip.Penalty > 0)
 		}
 		for i, h := range c.Hints {
-			what := fmt.Sprintf("Hint %d of %s", i+1, title)
+			what := message.New("Hint %d of %s", i+1, title)
 			check(c.ID, fmt.Sprintf("%s.hints[%d]", c.path, i), what, h.Cost > 0, h.Penalty > 0)
 		}
 	}
@@ -113,10 +114,10 @@ func (c *course) checkLateStart(fast *team) {
 		switch {
 		case c.decides(rules.ByPoints, early, late) && bonuses != nil:
 			c.report(c.clues[bonuses[0]].finding(LateStartLoses, "first_solves",
-				"The bonus for solving %s first goes to the teams that start early, so "+loses),
+				"The bonus for solving %s first goes to the teams that start early, so %s", loses),
 				"Remove the bonuses for first solves, or start all teams together.")
 		case c.decides(rules.ByFinish, early, late):
-			const text = "The ranking compares the time of day, so " + loses
+			text := message.New("The ranking compares the time of day, so %s", loses)
 			c.report(Finding{Code: LateStartLoses, Path: "ranking", Text: text},
 				"Rank by elapsed time instead of finish time, or start all teams together.")
 		}
@@ -242,8 +243,8 @@ func (c *course) checkWaiting(fast *team) {
 	if starts := c.laterStarts(fast); c.freeStart && c.usesDate && starts != nil {
 		waiting := s
 		waiting.start = starts[len(starts)-1]
-		const text = "A clue opens at a time of day, so a team that waits before it presses Start needs less time " +
-			"and ranks above one that starts at once"
+		text := message.Plain("A clue opens at a time of day, so a team that waits before it presses Start " +
+			"needs less time and ranks above one that starts at once")
 		if wins(waiting) {
 			c.report(Finding{Code: ShortcutWins, Path: "clock.start", Text: text},
 				"Open the clue some time after each team's start instead, or start all teams together.")
@@ -266,7 +267,7 @@ func (c *course) checkWaiting(fast *team) {
 			"A team that waits until another has solved %s gets a larger bonus and ranks above it"),
 			"List the bonuses from the largest to the smallest.")
 	} else {
-		const text = "A team that waits for free hints ranks above one that solves the same clues at once"
+		text := message.Plain("A team that waits for free hints ranks above one that solves the same clues at once")
 		c.report(Finding{Code: ShortcutWins, Path: "ranking", Text: text}, "Rank by a time, such as the elapsed time.")
 	}
 }
@@ -306,19 +307,21 @@ func (c *course) checkSkips(fast, slow *team) {
 		advice = "Put points or solves first in the ranking, or remove the skip."
 	}
 
-	const text = "A team that skips %s%s ranks above one that plays the same way and solves everything"
+	const text = "A team that skips %s ranks above one that plays the same way and solves everything"
 	slices.SortStableFunc(all, func(a, b int) int { return compareSkips(c.clues[a].Clue, c.clues[b].Clue) })
 	found := false
 	for _, i := range all[:min(len(all), maxSingleSkips)] {
 		if wins(i) {
 			found = true
-			if !c.report(c.clues[i].finding(ShortcutWins, "skip", text, ""), advice) {
+			if !c.report(c.clues[i].finding(ShortcutWins, "skip", text), advice) {
 				return
 			}
 		}
 	}
 	if !found && len(all) > 1 && wins(all...) {
-		c.report(c.clues[all[0]].finding(ShortcutWins, "skip", text, " and every other clue that it can"), advice)
+		first := c.clues[all[0]]
+		clues := message.New("%s and every other clue that it can", first.quotedTitle())
+		c.report(first.findingOf(ShortcutWins, "skip", message.New(text, clues)), advice)
 	}
 }
 

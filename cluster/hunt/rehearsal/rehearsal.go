@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // Limits of a rehearsal.
@@ -67,9 +68,9 @@ type Result struct {
 // Finding is something that would go wrong.
 type Finding struct {
 	Code string
-	Clue fsm.ClueID // empty if it concerns no single clue
-	Path string     // of the setting to change, as in a document.Problem
-	Text string     // two sentences for an organizer: what happens, and what to change
+	Clue fsm.ClueID      // empty if it concerns no single clue
+	Path string          // of the setting to change, as in a document.Problem
+	Text message.Message // two sentences for an organizer: what happens, and what to change
 }
 
 // rehearsal is the state of one Run.
@@ -86,11 +87,12 @@ type rehearsal struct {
 
 	searchSteps int // for each search of a course; see maxSearchSteps
 
-	steps   int  // that are left
-	stopped bool // a play was cut short, so nothing more may be reported
-	result  Result
-	alike   map[string][]int // the indexes of findings, by their advice
-	visits  []visit
+	steps    int  // that are left
+	stopped  bool // a play was cut short, so nothing more may be reported
+	result   Result
+	alike    map[message.Message][]int // the indexes of findings, by their advice
+	problems []message.Message         // the first sentence of each finding
+	visits   []visit
 }
 
 // Run rehearses a valid document whose ranking has been chosen; see Document.ChooseRanking. teams may be empty.
@@ -107,7 +109,7 @@ func newRehearsal(ctx context.Context, doc *document.Document, teams []Team, ste
 		return nil, err
 	}
 
-	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[string][]int{}}
+	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[message.Message][]int{}}
 	if err := r.setTeams(teams); err != nil {
 		return nil, err
 	}
@@ -148,7 +150,7 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 
 func (r *rehearsal) setTeams(teams []Team) error {
 	if len(teams) > MaxTeams {
-		return input.Invalid("teams", fmt.Sprintf("has %d elements; at most %d are allowed", len(teams), MaxTeams))
+		return input.Invalid("teams", "has %d elements; at most %d are allowed", len(teams), MaxTeams)
 	}
 	for i, t := range teams {
 		err := r.rules.CheckDivision(t.Division)
@@ -239,11 +241,17 @@ func (r *rehearsal) spend(steps int) bool {
 // report adds a finding whose text is the sentence f.Text, without its period, and the advice. It returns whether
 // to look for more with this advice.
 func (r *rehearsal) report(f Finding, advice string) (more bool) {
+	return r.reportMessage(f, message.Plain(advice))
+}
+
+// reportMessage is report for advice that has arguments.
+func (r *rehearsal) reportMessage(f Finding, advice message.Message) (more bool) {
 	if r.stopped {
 		return false
 	}
 
-	f.Text += ". " + advice
+	problem := f.Text
+	f.Text = message.New("%s. %s", problem, advice)
 	found := r.result.Findings
 	alike := r.alike[advice]
 	switch {
@@ -253,14 +261,15 @@ func (r *rehearsal) report(f Finding, advice string) (more bool) {
 		return true
 	case len(alike) == maxAlike:
 		// This is one too many. The last finding says so, and the extra entry keeps it from saying so twice.
-		last := &found[alike[maxAlike-1]]
-		last.Text = last.Text[:len(last.Text)-len(". "+advice)] + " (and there are more cases like this). " + advice
+		last := alike[maxAlike-1]
+		found[last].Text = message.New("%s (and there are more cases like this). %s", r.problems[last], advice)
 		r.alike[advice] = append(alike, -1)
 		return false
 	}
 
 	r.alike[advice] = append(alike, len(found))
 	r.result.Findings = append(found, f)
+	r.problems = append(r.problems, problem)
 	return true
 }
 
@@ -280,16 +289,16 @@ func duration(t fsm.Time) time.Duration {
 func orNever(t fsm.Time) fsm.Time { return cmp.Or(t, fsm.Never) }
 
 // inWords formats a duration, rounded down.
-func inWords(t fsm.Time) string {
+func inWords(t fsm.Time) message.Message {
 	hours := t / minute / 60
 	minutes := t / minute % 60
 	switch {
 	case t < minute:
-		return fmt.Sprintf("%d s", t/second)
+		return message.New("%d s", t/second)
 	case hours == 0:
-		return fmt.Sprintf("%d min", minutes)
+		return message.New("%d min", minutes)
 	case minutes == 0:
-		return fmt.Sprintf("%d h", hours)
+		return message.New("%d h", hours)
 	}
-	return fmt.Sprintf("%d h %d min", hours, minutes)
+	return message.New("%d h %d min", hours, minutes)
 }

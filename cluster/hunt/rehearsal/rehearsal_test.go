@@ -444,7 +444,7 @@ func TestFindings(t *testing.T) {
 			}
 			for _, f := range result.Findings {
 				t.Log(f.Text)
-				if strings.Count(f.Text, ". ") != 1 || strings.Contains(f.Text, "%") {
+				if strings.Count(f.Text.Text, ". ") != 1 || strings.Contains(f.Text.Text, "%") {
 					t.Errorf("not two sentences: %s", f.Text)
 				}
 			}
@@ -519,7 +519,7 @@ func generate(fields string, n int, clue func(i int) string) string {
 
 func TestFindingsAreCapped(t *testing.T) {
 	got := rehearse(t, generate(`"ranking":["solves"],`, 50, func(int) string { return `,"attempts":{"cost":1}` }), nil)
-	if len(got.Findings) != maxAlike || !strings.Contains(got.Findings[maxAlike-1].Text, "more cases") {
+	if len(got.Findings) != maxAlike || !strings.Contains(got.Findings[maxAlike-1].Text.Text, "more cases") {
 		t.Errorf("got %+v", got.Findings)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // checkLength reports that no team can finish in time. The fast team's way may not be the shortest, so its
@@ -29,8 +30,8 @@ func (c *course) checkLength(fast *team) {
 		if fast.due == fsm.Never || c.inTime(fast, c.finish) {
 			continue
 		}
-		if problem := c.proveTooLong(start); problem != "" {
-			c.report(Finding{Code: TooLong, Clue: c.doc.FinishClue, Path: c.duePath(fast), Text: c.aTeam() + problem},
+		if problem := c.proveTooLong(start); problem.Text != "" {
+			c.report(Finding{Code: TooLong, Clue: c.doc.FinishClue, Path: c.duePath(fast), Text: problem},
 				"Allow more time, or shorten the way to the finish.")
 			return
 		}
@@ -54,23 +55,26 @@ func (c *course) duePath(t *team) string {
 
 // proveTooLong returns the predicate of a sentence that says why no team with this start can finish in time, or ""
 // if one might.
-func (c *course) proveTooLong(start fsm.Time) string {
+func (c *course) proveTooLong(start fsm.Time) message.Message {
 	s := c.instant()
 	s.start = start
 	ideal := c.playAlone(s)
 	allowed := max(ideal.due-start, 0)
-	has := " has " + inWords(allowed) + ", but "
+	because := func(reason message.Message) message.Message {
+		return message.New("%s has %s, but %s", c.aTeam(), inWords(allowed), reason)
+	}
 
 	if !c.inTime(ideal, c.finish) {
 		if !ideal.outOfTime && !c.completed(ideal) { // see checkIdeal
-			return ""
+			return message.Message{}
 		}
-		return has + "the finish does not open in that time, however fast the team is"
+		return because(message.Plain("the finish does not open in that time, however fast the team is"))
 	}
 
-	const walking = ", at 4 km/h and with no time for the tasks"
+	const walking = "%s, at 4 km/h and with no time for the tasks"
 	if least := c.leastTime(ideal); least > allowed {
-		return has + "even the shortest way to the finish takes at least " + inWords(least) + walking
+		reason := message.New("even the shortest way to the finish takes at least %s", inWords(least))
+		return because(message.New(walking, reason))
 	}
 
 	// A hunt with alternatives may need no place in particular. Whichever a team visits first, the others that it
@@ -80,13 +84,13 @@ func (c *course) proveTooLong(start fsm.Time) string {
 		from := c.clues[first].area
 		far := c.cluesWith(func(other *clue) bool { return shortestWalk(from, c.mustVisit(other)) > allowed })
 		if c.stopped || c.inTime(c.playAlone(s.with(avoid, far...)), c.finish) {
-			return ""
+			return message.Message{}
 		}
 	}
 	if placed == nil {
-		return ""
+		return message.Message{}
 	}
-	return has + "every way to the finish takes longer" + walking
+	return because(message.New(walking, "every way to the finish takes longer"))
 }
 
 // mustVisit returns where a team must go to get past a clue, or nil if it may have another way.
@@ -238,7 +242,8 @@ func (r *rehearsal) checkCrowding() {
 			continue
 		}
 
-		f := c.finding(Crowding, "", "About %[2]d teams reach %[1]s within two minutes, and have to queue", teams)
+		text := message.New("About %d teams reach %s within two minutes, and have to queue", teams, c.quotedTitle())
+		f := c.findingOf(Crowding, "", text)
 		f.Path = c.path
 		advice := "Start the teams a few minutes apart, or give them more stations to begin with."
 		if route != nil && c.Round == "" {

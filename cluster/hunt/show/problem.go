@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Problem is an RFC 9457 problem+json body.
@@ -24,12 +25,35 @@ type Problem struct {
 	// LocalizedDetail is the detail in the language of the header Cairn-Language, which staff can send: de, en, es or
 	// fr. It names clues by their titles. It is absent if there is no translation.
 	LocalizedDetail string `json:"localized_detail,omitempty"`
+
+	// Reason distinguishes a few errors from the others with their code: starting (the node has not started yet),
+	// admin_address (the node serves this only at its admin address) and upgrade_pending (a feature cannot be used
+	// until an upgrade is finalized). Later versions may add reasons.
+	Reason string `json:"reason,omitempty"`
+
+	Spans message.Spans `json:"-"` // of Detail, for its translation by the server
 }
 
 // FieldError is an error or a warning about one part of a request.
 type FieldError struct {
 	Path   string `json:"path,omitempty"` // the field, such as clues[2].points; absent for the request as a whole
 	Detail string `json:"detail"`         // what is wrong and what to do
+
+	Spans message.Spans `json:"-" cbor:"spans,omitempty"` // of Detail, for its translation by the server
+}
+
+// NewFieldError returns the FieldError with a message.
+func NewFieldError(path string, detail message.Message) FieldError {
+	return FieldError{Path: path, Detail: detail.Text, Spans: detail.Spans}
+}
+
+// Message returns the detail, after the path if there is one.
+func (e FieldError) Message() message.Message {
+	detail := message.Message{Text: e.Detail, Spans: e.Spans}
+	if e.Path == "" {
+		return detail
+	}
+	return message.New("%s: %s", e.Path, detail)
 }
 
 // defaultRetry is the retry delay of a retryable error that has none.
@@ -65,10 +89,12 @@ func ProblemOf(err error) *Problem {
 		Status:       info.Status,
 		Code:         info.Code,
 		Detail:       disclosed.Msg,
+		Spans:        disclosed.Spans,
+		Reason:       string(disclosed.Reason),
 		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond), // rounded up
 	}
 	if e, ok := errors.AsType[*input.FieldError](err); ok {
-		p.Errors = []FieldError{{Path: e.Path, Detail: e.Detail}}
+		p.Errors = []FieldError{NewFieldError(e.Path, e.Detail)}
 	}
 	_, p.Late = errors.AsType[*input.LateError](err)
 	if kind == fsm.Cooldown || kind == fsm.NotThere {

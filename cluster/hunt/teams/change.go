@@ -66,7 +66,7 @@ func compactMeta(meta *string) error {
 		return input.Invalid("meta", "must be a JSON object")
 	}
 	if b.Len() > rules.MaxMeta {
-		return input.Invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), rules.MaxMeta))
+		return input.Invalid("meta", "has %d bytes; at most %d are allowed", b.Len(), rules.MaxMeta)
 	}
 	*meta = b.String()
 	return nil

@@ -17,8 +17,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
+
+	"cairn/fsm/message"
 )
 
 const (
@@ -101,7 +104,7 @@ func (s *Sender) CheckURL(raw string) error {
 	u, err := url.Parse(raw)
 	switch {
 	case len(raw) > MaxURL:
-		return fmt.Errorf("has %d bytes; at most %d are allowed", len(raw), MaxURL)
+		return message.Errorf("has %d bytes; at most %d are allowed", len(raw), MaxURL)
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
 		return errors.New("must begin with https:// or http:// and a host")
 	}
@@ -140,10 +143,36 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse)
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("the receiver responded with status %d", resp.StatusCode)
+		return errStatus(resp.StatusCode)
 	}
 	return nil
 }
+
+func errStatus(status int) error {
+	return message.Errorf("the receiver responded with status %d", status)
+}
+
+var errTimeout = message.Errorf("the receiver did not respond within %v", sendTimeout)
+
+// FailureMessage returns the message for Progress.Failure. Only its English text is stored, so the failures that have
+// an argument are looked up in a list of all of them. Any other text is its own key.
+func FailureMessage(stored string) message.Message {
+	return message.Message{Text: stored, Spans: failureSpans()[stored]}
+}
+
+var failureSpans = sync.OnceValue(func() map[string]message.Spans {
+	failures := []error{errTimeout}
+	for status := 100; status <= 999; status++ { // net/http accepts any three digits
+		failures = append(failures, errStatus(status))
+	}
+
+	spans := map[string]message.Spans{}
+	for _, err := range failures {
+		m := message.Of(err)
+		spans[m.Text] = m.Spans
+	}
+	return spans
+})
 
 // describeFailure returns a fixed text for the cause of a failed request. Organizers see it, and
 // the original error may quote the receiver's response, its certificate, or internal addresses.
@@ -155,7 +184,7 @@ func describeFailure(err error) error {
 		return errors.New("the host name could not be resolved")
 	}
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
-		return fmt.Errorf("the receiver did not respond within %v", sendTimeout)
+		return errTimeout
 	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno

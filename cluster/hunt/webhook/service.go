@@ -60,7 +60,7 @@ func (s *Service) Add(
 	}
 
 	if err := s.sender.CheckURL(url); err != nil {
-		return nil, false, input.Invalid("url", err.Error())
+		return nil, false, input.Invalid("url", "%v", err)
 	}
 	if types == nil {
 		types = Types
@@ -69,7 +69,7 @@ func (s *Service) Add(
 	unknown := func(t string) bool { return !slices.Contains(Types, t) }
 	if len(types) == 0 || slices.ContainsFunc(types, unknown) {
 		return nil, false, input.Invalid("events",
-			"must be one or more of "+strings.Join(Types, ", ")+"; omit it for all")
+			"must be one or more of %s; omit it for all", strings.Join(Types, ", "))
 	}
 
 	// The id derives from the idempotency key, so a retry names the same webhook and adds none.

@@ -1,5 +1,11 @@
 package raftgroup
 
+import (
+	"errors"
+
+	"cairn/store"
+)
+
 import "github.com/hashicorp/raft"
 
 // voteStore persists a vote's candidate before its term. The library uses the opposite order (its
@@ -42,7 +48,8 @@ func undoPartialBootstrap(c Config) error {
 	if term, err := c.Stable.GetUint64([]byte("CurrentTerm")); err != nil || term != 1 {
 		return nil //nolint:nilerr // Raft reads the key next and reports the error
 	}
-	if voted, err := c.Stable.GetUint64([]byte("LastVoteTerm")); voted > 0 || err != nil && err.Error() != "not found" {
+	voted, err := c.Stable.GetUint64([]byte("LastVoteTerm"))
+	if voted > 0 || err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil //nolint:nilerr // as above
 	}
 	return c.Stable.SetUint64([]byte("CurrentTerm"), 0)

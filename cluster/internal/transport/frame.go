@@ -155,7 +155,10 @@ const maxErrorBody = 2 * maxErrorMsg
 // encodeError returns the body of an error frame: fsm.AsError(err) in the tagged encoding.
 func encodeError(err error) []byte {
 	e := *fsm.AsError(err)
-	e.Msg = e.Msg[:min(len(e.Msg), maxErrorMsg)]
+	if len(e.Msg)+len(e.Spans) > maxErrorMsg {
+		e.Msg = e.Msg[:min(len(e.Msg), maxErrorMsg)]
+		e.Spans = "" // the message stays English
+	}
 	return wire.Marshal(&e)
 }
 
@@ -165,7 +168,7 @@ func decodeError(b []byte) (*fsm.Error, error) {
 	if err := wire.Unmarshal(b, &e); err != nil {
 		return nil, err
 	}
-	if len(e.Msg) > maxErrorMsg || len(e.Leader) > fsm.MaxID {
+	if len(e.Msg)+len(e.Spans) > maxErrorMsg || len(e.Leader) > fsm.MaxID {
 		return nil, fmt.Errorf("%w: the message or the hint of an error is too long", wire.ErrMalformed)
 	}
 	return &e, nil

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 // TestFrameGolden pins the encoding of every frame type. Any change requires a new protocol
@@ -198,5 +199,31 @@ func TestDeadlineIn(t *testing.T) {
 		if got := deadlineIn(left); got != want {
 			t.Errorf("%v: got %d, want %d", left, got, want)
 		}
+	}
+}
+
+// TestErrorKeepsItsArguments checks that a message can be translated on the node that receives it, and that nodes of
+// version 1.1.0, which know no arguments, can exchange errors with this one.
+func TestErrorKeepsItsArguments(t *testing.T) {
+	sent := fsm.Errorf(fsm.ClueClosed, "clue %s has closed", "harbor")
+	sent.Reason = fsm.ReasonUpgradePending
+	if got, err := decodeError(encodeError(sent)); err != nil || *got != *sent {
+		t.Errorf("got %+v, %v", got, err)
+	}
+
+	var old struct {
+		Kind fsm.Kind `cbor:"1,keyasint,omitempty"`
+		Msg  string   `cbor:"2,keyasint,omitempty"`
+	}
+	if err := wire.Unmarshal(encodeError(sent), &old); err != nil || old.Msg != sent.Msg {
+		t.Errorf("an old node got %+v, %v", old, err)
+	}
+	if got, err := decodeError(wire.Marshal(old)); err != nil || *got != (fsm.Error{Kind: sent.Kind, Msg: sent.Msg}) {
+		t.Errorf("from an old node: got %+v, %v", got, err)
+	}
+
+	long := fsm.Errorf(fsm.Invalid, "has %s", strings.Repeat("x", maxErrorMsg))
+	if got, err := decodeError(encodeError(long)); err != nil || got.Spans != "" {
+		t.Errorf("a truncated message: got the spans %q, %v", got.Spans, err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -269,6 +268,6 @@ func truncationError(err error, line int) error {
 			"no data arrived for %v: line %d was not applied; send it and the following lines in another request",
 			batchIdle, line)
 	}
-	return problem.Invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v",
-		line, bodyError(err, 0)))
+	return problem.Invalid("", "the stream was truncated in line %d, which was not applied: %v",
+		line, bodyError(err, 0))
 }

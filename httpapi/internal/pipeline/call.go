@@ -121,7 +121,7 @@ func (c *Call) timeout() (time.Duration, error) {
 	d, err := time.ParseDuration(header)
 	if err != nil || d <= 0 || d > MaxTimeout {
 		return 0, problem.Invalid("Cairn-Timeout",
-			"must be a duration like 3s, more than 0 and at most "+MaxTimeout.String())
+			"must be a duration like 3s, more than 0 and at most %v", MaxTimeout)
 	}
 
 	// These routes need no token, so any client could otherwise hold a connection for longer.

@@ -20,6 +20,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -157,7 +158,7 @@ func decodeFields(data []byte, v any) error {
 	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
 		return &problem.InvalidError{Fields: d.fieldErrs}
 	} else if err != nil {
-		return problem.Invalid("", syntaxDetail(err, d.dec.InputOffset()))
+		return problem.Invalid("", "%s", syntaxDetail(err, d.dec.InputOffset()))
 	}
 
 	if _, err := d.dec.Token(); err != io.EOF {
@@ -245,7 +246,8 @@ func (d *strictDecoder) addError(path, format string, args ...any) {
 		path = strings.ToValidUTF8(path[:maxPath], "") + "…"
 	}
 	if len(d.fieldErrs) < maxFieldErrors {
-		d.fieldErrs = append(d.fieldErrs, rest.FieldError{Path: path, Detail: fmt.Sprintf(format, args...)})
+		detail := message.New(format, args...)
+		d.fieldErrs = append(d.fieldErrs, rest.FieldError{Path: path, Detail: detail.Text, Spans: detail.Spans})
 	}
 }
 

@@ -2,7 +2,6 @@ package pipeline
 
 import (
 	"crypto/rand"
-	"strconv"
 	"strings"
 
 	"cairn/fsm/partition"
@@ -44,7 +43,7 @@ func parseKey(header string) (string, error) {
 // CheckKey returns Invalid, for the field at path, unless key is a valid idempotency key.
 func CheckKey(path, key string) error {
 	if key == "" || len(key) > partition.MaxKey || !printable(key) {
-		return problem.Invalid(path, "must have 1 to "+strconv.Itoa(partition.MaxKey)+" printable ASCII characters")
+		return problem.Invalid(path, "must have 1 to %d printable ASCII characters", partition.MaxKey)
 	}
 	return nil
 }

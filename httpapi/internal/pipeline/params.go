@@ -58,7 +58,7 @@ func decodeParam(p *rest.Param, text string, field reflect.Value) error {
 	case field.CanInt():
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > p.Max {
-			return problem.Invalid(p.Name, "must be a number from 1 to "+strconv.Itoa(p.Max))
+			return problem.Invalid(p.Name, "must be a number from 1 to %d", p.Max)
 		}
 		field.SetInt(int64(n))
 	case field.CanUint(): // an id in the path
@@ -70,7 +70,7 @@ func decodeParam(p *rest.Param, text string, field reflect.Value) error {
 	default: // a time.Time
 		t, err := time.Parse(time.RFC3339Nano, text)
 		if err != nil {
-			return problem.Invalid(p.Name, "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")
+			return problem.Invalid(p.Name, "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %%2B")
 		}
 		field.Set(reflect.ValueOf(t))
 	}

@@ -10,32 +10,26 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/rest"
 )
 
 // InvalidError lists the invalid fields of a request.
 type InvalidError struct{ Fields []rest.FieldError }
 
-func (e *InvalidError) Error() string {
-	msg := ""
-	for i, f := range e.Fields {
-		if i > 0 {
-			msg += "; "
-		}
-		if f.Path != "" {
-			msg += f.Path + ": "
-		}
-		msg += f.Detail
-	}
-	return msg
+func (e *InvalidError) Error() string { return e.Message().Text }
+
+// Message implements message.Carrier.
+func (e *InvalidError) Message() message.Message {
+	return message.Join("%s; %s", show.List(e.Fields, (*rest.FieldError).Message))
 }
 
 // Unwrap makes the error's kind Invalid.
-func (e *InvalidError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+func (e *InvalidError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
 
-// Invalid returns the error for one invalid field.
-func Invalid(path, detail string) error {
-	return &InvalidError{[]rest.FieldError{{Path: path, Detail: detail}}}
+// Invalid returns the error for one invalid field, whose detail is that of message.New.
+func Invalid(path, format string, args ...any) error {
+	return &InvalidError{[]rest.FieldError{show.NewFieldError(path, message.New(format, args...))}}
 }
 
 // Of is show.ProblemOf, with the invalid fields of an InvalidError or a document.
@@ -55,7 +49,7 @@ func fieldErrors(err error) []rest.FieldError {
 	}
 	fields := make([]rest.FieldError, len(e.Problems))
 	for i, p := range e.Problems {
-		fields[i] = rest.FieldError{Path: p.Path, Detail: p.Detail}
+		fields[i] = show.NewFieldError(p.Path, p.Detail)
 	}
 	return fields
 }

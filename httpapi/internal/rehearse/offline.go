@@ -1,11 +1,10 @@
 package rehearse
 
 import (
-	"fmt"
-
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/offline/keygraph"
 	"cairn/cluster/hunt/rehearsal"
+	"cairn/fsm/message"
 	"cairn/httpapi/rest"
 )
 
@@ -24,12 +23,12 @@ func OfflineClues(doc *document.Document) (clues []rest.OfflineClue) {
 			Obstacles: []rest.OfflineObstacle{},
 		}
 		for _, o := range rehearsal.Obstacles(i, status) {
-			text := fmt.Sprintf("It %s. %s", o.Reason, o.Advice)
+			text := message.New("It %s. %s", o.Reason, o.Advice)
 			if o.Code == keygraph.Clue {
-				text = fmt.Sprintf("It follows %s, which needs a signal.", status.Blocker)
+				text = message.New("It follows %s, which needs a signal.", status.Blocker)
 			}
 			clue.Obstacles = append(clue.Obstacles,
-				rest.OfflineObstacle{Code: string(o.Code), Path: o.Path, Text: text})
+				rest.OfflineObstacle{Code: string(o.Code), Path: o.Path, Text: text.Text, Spans: text.Spans})
 		}
 		clues = append(clues, clue)
 	}

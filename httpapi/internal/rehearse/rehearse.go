@@ -30,7 +30,7 @@ func Run(ctx context.Context, doc *document.Document, teams []rest.RehearsalTeam
 		t.TimeLimit, _ = time.ParseDuration(in.TimeLimit) // 0 after an error
 		if in.TimeLimit != "" && (t.TimeLimit < time.Second || t.TimeLimit > rules.MaxDuration) {
 			return nil, input.Invalid(fmt.Sprintf("teams[%d].time_limit", i),
-				fmt.Sprintf("must be a duration with a unit, as in 90m, from 1s to %.0fh", rules.MaxDuration.Hours()))
+				"must be a duration with a unit, as in 90m, from 1s to %.0fh", rules.MaxDuration.Hours())
 		}
 	}
 
@@ -44,7 +44,12 @@ func Run(ctx context.Context, doc *document.Document, teams []rest.RehearsalTeam
 	out.Duration.Fast = result.Fast.Round(time.Second).String()
 	out.Duration.Slow = result.Slow.Round(time.Second).String()
 	for _, f := range result.Findings {
-		out.Findings = append(out.Findings, rest.Finding(f))
+		out.Findings = append(out.Findings, Finding(f))
 	}
 	return out, nil
+}
+
+// Finding returns a finding as the API has it.
+func Finding(f rehearsal.Finding) rest.Finding {
+	return rest.Finding{Code: f.Code, Clue: f.Clue, Path: f.Path, Text: f.Text.Text, Spans: f.Text.Spans}
 }

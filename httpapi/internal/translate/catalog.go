@@ -1,16 +1,14 @@
 package translate
 
 import (
-	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"unicode"
 )
 
 // source is the language of the formats.
@@ -19,57 +17,66 @@ const source = "en"
 // quotation is the format whose translation has a language's quotation marks.
 const quotation = "“%s”"
 
-// kind says what an argument can be. The kinds that allow less come first.
+// kind says how an argument is translated.
 type kind uint8
 
 const (
-	number   kind = iota // the argument of %d, %f or %g
-	clueID               // a word or a quotation after "clue"
-	phrase               // a word, a quotation, or a message
-	freeText             // anything
+	phrase   kind = iota // a message is translated, and a word or a quotation is copied
+	clueID               // the argument after "clue" is replaced by the clue's title
+	freeText             // anything is copied
 )
 
-// message is an English format and its translations.
-type message struct {
-	format       string
-	literals     []string // the texts before, between and after the arguments
-	kinds        []kind   // by argument
-	translations map[string]template
+// entry is an English format and its translations.
+type entry struct {
+	kinds        []kind // by argument
+	english      template
+	translations map[string]template // by language; nil if all languages use the English format
 }
 
-// verbs matches what stands for one argument. Adjacent verbs are one, because a text does not show where they meet.
-var verbs = regexp.MustCompile(`%%|(?:%[-+#.\d\[\]]*[a-zA-Z])+`)
+// verbs matches a verb of a format, or an escaped percent sign.
+var verbs = regexp.MustCompile(`%%|%[-+#.\d]*[a-zA-Z]`)
 
-func parseFormat(format string) *message {
-	m := &message{format: format, translations: map[string]template{}}
-	literal, from := "", 0
-	for _, at := range verbs.FindAllStringIndex(format, -1) {
-		verb := format[at[0]:at[1]]
-		literal += format[from:at[0]]
-		from = at[1]
+// keyOf returns the key of the messages that a format produces; see message.Message.Split.
+func keyOf(format string) string {
+	return verbs.ReplaceAllStringFunc(format, func(verb string) string {
 		if verb == "%%" {
+			return verb
+		}
+		return "%s"
+	})
+}
+
+// newEntry returns the entry for a key, without translations.
+func newEntry(key string) *entry {
+	e := &entry{}
+	literal, from := "", 0
+	for _, at := range verbs.FindAllStringIndex(key, -1) {
+		literal += key[from:at[0]]
+		from = at[1]
+		if key[at[0]:at[1]] == "%%" {
 			literal += "%"
 			continue
 		}
 
 		k := phrase
-		if strings.Count(verb, "%") == 1 && strings.ContainsAny(verb, "dfg") {
-			k = number
-		} else if strings.HasSuffix(literal, "clue ") {
+		if strings.HasSuffix(literal, "clue ") {
 			k = clueID
 		}
-		m.literals = append(m.literals, literal)
-		m.kinds = append(m.kinds, k)
+		e.english.literals = append(e.english.literals, literal)
+		e.english.args = append(e.english.args, len(e.kinds))
+		e.kinds = append(e.kinds, k)
 		literal = ""
 	}
-	m.literals = append(m.literals, literal+format[from:])
+	e.english.literals = append(e.english.literals, literal+key[from:])
+	return e
+}
 
-	english := template{literals: m.literals}
-	for i := range m.kinds {
-		english.args = append(english.args, i)
+func (e *entry) translation(language string) (template, bool) {
+	if language == source || e.translations == nil {
+		return e.english, true
 	}
-	m.translations[source] = english
-	return m
+	t, ok := e.translations[language]
+	return t, ok
 }
 
 // template is a translation.
@@ -82,19 +89,19 @@ type template struct {
 var placeholder = regexp.MustCompile(`\{([1-9])(, text)?\}`)
 
 // add adds a translation, unless it has an argument that the format lacks.
-func (m *message) add(language, translation string) {
+func (e *entry) add(language, translation string) {
 	t := template{literals: placeholder.Split(translation, -1)}
 	for _, found := range placeholder.FindAllStringSubmatch(translation, -1) {
 		position, _ := strconv.Atoi(found[1])
-		if position > len(m.kinds) {
+		if position > len(e.kinds) {
 			return
 		}
 		t.args = append(t.args, position-1)
 		if found[2] != "" {
-			m.kinds[position-1] = freeText
+			e.kinds[position-1] = freeText
 		}
 	}
-	m.translations[language] = t
+	e.translations[language] = t
 }
 
 func (t template) fill(args []string) string {
@@ -111,16 +118,23 @@ func (t template) fill(args []string) string {
 // catalog has the messages of all languages. It does not change once it is loaded.
 type catalog struct {
 	languages map[string]bool
-	byFormat  map[string]*message
-	// byInitial lists the messages whose texts can begin with a byte. Those with the most literal text come first.
-	byInitial [256][]*message
+	byKey     map[string]*entry
 }
 
-func (c *catalog) candidates(text string) []*message {
-	if text == "" {
-		return nil
+// find returns the entry for a key, or nil. A key that only joins its arguments, such as "%s (%s)", needs no entry
+// unless a language has other punctuation.
+func (c *catalog) find(key string) *entry {
+	if e := c.byKey[key]; e != nil {
+		return e
 	}
-	return c.byInitial[text[0]]
+	if strings.Contains(key, "%s") && !hasWords(key) {
+		return newEntry(key)
+	}
+	return nil
+}
+
+func hasWords(format string) bool {
+	return strings.ContainsFunc(verbs.ReplaceAllString(format, ""), unicode.IsLetter)
 }
 
 //go:embed catalog/*.json
@@ -142,30 +156,16 @@ func readFiles() map[string]map[string]string {
 }
 
 var loadCatalog = sync.OnceValue(func() *catalog {
-	c := &catalog{languages: map[string]bool{source: true}, byFormat: map[string]*message{}}
+	c := &catalog{languages: map[string]bool{source: true}, byKey: map[string]*entry{}}
 	for language, translations := range readFiles() {
 		c.languages[language] = translations[quotation] != ""
 		for format, translation := range translations {
-			if c.byFormat[format] == nil {
-				c.byFormat[format] = parseFormat(format)
+			key := keyOf(format)
+			if c.byKey[key] == nil {
+				c.byKey[key] = newEntry(key)
+				c.byKey[key].translations = map[string]template{}
 			}
-			c.byFormat[format].add(language, translation)
-		}
-	}
-
-	length := func(m *message) int { return len(strings.Join(m.literals, "")) }
-	bySpecificity := func(a, b *message) int {
-		return cmp.Or(length(b)-length(a), slices.Compare(a.kinds, b.kinds), cmp.Compare(a.format, b.format))
-	}
-	for _, m := range slices.SortedFunc(maps.Values(c.byFormat), bySpecificity) {
-		// Quotations are arguments. As a message, this format would also match two of them with the text between.
-		if m.format == quotation {
-			continue
-		}
-		for initial := range c.byInitial {
-			if start := m.literals[0]; start == "" || int(start[0]) == initial {
-				c.byInitial[initial] = append(c.byInitial[initial], m)
-			}
+			c.byKey[key].add(language, translation)
 		}
 	}
 	return c

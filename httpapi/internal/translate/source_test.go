@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"unicode"
 )
 
 // sourceFiles have the messages that an organizer can meet in the console. The paths are relative to the module.
@@ -81,10 +80,17 @@ var (
 type sourceTexts struct {
 	files     *token.FileSet
 	positions map[string]token.Position
+	// flattened are the formats that package fmt, + or strings.Join turns into a string. Such a string does not know
+	// its arguments, so it cannot be translated.
+	flattened map[string]token.Position
 }
 
-func readSource(t *testing.T) map[string]token.Position {
-	s := sourceTexts{files: token.NewFileSet(), positions: map[string]token.Position{}}
+func readSource(t *testing.T) sourceTexts {
+	s := sourceTexts{
+		files:     token.NewFileSet(),
+		positions: map[string]token.Position{},
+		flattened: map[string]token.Position{},
+	}
 	for _, pattern := range sourceFiles {
 		names, _ := filepath.Glob("../../../" + pattern)
 		if len(names) == 0 {
@@ -101,7 +107,7 @@ func readSource(t *testing.T) map[string]token.Position {
 			ast.Inspect(file, s.visit)
 		}
 	}
-	return s.positions
+	return s
 }
 
 func (s sourceTexts) visit(node ast.Node) bool {
@@ -109,7 +115,10 @@ func (s sourceTexts) visit(node ast.Node) bool {
 	case *ast.CallExpr:
 		function := types.ExprString(n.Fun)
 		if function == "strings.Join" {
-			s.add(n, "%s"+s.concatenate(n.Args[1])+"%s")
+			s.add(n, operand+s.concatenate(n.Args[1])+operand)
+		}
+		if function == "fmt.Sprintf" || function == "fmt.Errorf" {
+			s.flattened[s.concatenate(n.Args[0])] = s.files.Position(n.Pos())
 		}
 		hasCode := len(n.Args) > 0 && codedError.MatchString(types.ExprString(n.Args[0]))
 		return !hasCode && !internalCall.MatchString(function)
@@ -173,6 +182,9 @@ func (s sourceTexts) add(at ast.Node, text string) {
 	}
 
 	format := strings.ReplaceAll(text, operand, "%s")
+	if format != text {
+		s.flattened[format] = s.files.Position(at.Pos())
+	}
 	if _, seen := s.positions[format]; !seen {
 		s.positions[format] = s.files.Position(at.Pos())
 	}
@@ -199,7 +211,7 @@ func readEnglishOnly(t *testing.T) map[string]bool {
 
 // TestCatalogsMatchSource reads the source, so that it covers the messages that no other test causes.
 func TestCatalogsMatchSource(t *testing.T) {
-	inSource := readSource(t)
+	inSource := readSource(t).positions
 	exempt := readEnglishOnly(t)
 	catalogs := readFiles()
 
@@ -212,8 +224,7 @@ func TestCatalogsMatchSource(t *testing.T) {
 	for language, translations := range catalogs {
 		for format := range translations {
 			// A format without words joins other messages, in many ways that the source does not show.
-			hasWords := strings.ContainsFunc(verbs.ReplaceAllString(format, ""), unicode.IsLetter)
-			if _, ok := inSource[format]; hasWords && !ok || exempt[format] {
+			if _, ok := inSource[format]; hasWords(format) && !ok || exempt[format] {
 				t.Errorf("obsolete in %s.json: %q", language, format)
 			} else {
 				needed[format] = true
@@ -242,6 +253,31 @@ func TestCatalogsMatchSource(t *testing.T) {
 	}
 }
 
+// TestMessagesKeepTheirArguments finds the messages whose translation could never be used.
+func TestMessagesKeepTheirArguments(t *testing.T) {
+	const titleOfControls = "%s or %s" // the importer also uses it for a clue's title, as in "Control 31 or 32"
+	translations := readFiles()["de"]
+	for format, position := range readSource(t).flattened {
+		isTitle := format == titleOfControls && filepath.Base(position.Filename) == "iof.go"
+		if hasWords(format) && translations[format] != "" && !isTitle {
+			t.Errorf("%s: %q becomes a plain string; build it with message.New or message.Errorf", position, format)
+		}
+	}
+}
+
+// TestFormatsOfOneKeyAgree checks the formats that differ only in their verbs, as "no team %s" and "no team %q" do.
+func TestFormatsOfOneKeyAgree(t *testing.T) {
+	for language, translations := range readFiles() {
+		byKey := map[string]string{}
+		for format, translation := range translations {
+			if other, ok := byKey[keyOf(format)]; ok && other != translation {
+				t.Errorf("%s.json: %q is translated as %q and as %q", language, keyOf(format), other, translation)
+			}
+			byKey[keyOf(format)] = translation
+		}
+	}
+}
+
 func TestTranslationsAreNotEnglish(t *testing.T) {
 	phrase := regexp.MustCompile(`\pL{2} \pL{2}`) // a single word is often the same in another language
 	for language, translations := range readFiles() {
@@ -258,7 +294,7 @@ func TestTranslationsHaveTheirArguments(t *testing.T) {
 	for language, translations := range readFiles() {
 		for format, translation := range translations {
 			var want []string
-			for i, k := range loadCatalog().byFormat[format].kinds {
+			for i, k := range loadCatalog().byKey[keyOf(format)].kinds {
 				if k == freeText { // in any language
 					want = append(want, "{"+strconv.Itoa(i+1)+", text}")
 				} else {

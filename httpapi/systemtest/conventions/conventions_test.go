@@ -190,7 +190,7 @@ func TestSources(t *testing.T) {
 		t.Fatalf("only %d files found: is %s the repository?", len(all), repository)
 	}
 	for _, s := range all {
-		for _, rule := range []func(*source) []string{goroutines, sleeps} {
+		for _, rule := range []func(*source) []string{goroutines, sleeps, errorTexts} {
 			for _, problem := range rule(s) {
 				t.Error(problem)
 			}
@@ -231,6 +231,13 @@ func TestRules(t *testing.T) {
 		{"polls", "cluster/a_test.go", `package a; import "time"; func f() { for range 9 { time.Sleep(1) } }`, sleeps, 0},
 		{"sleeps before it polls", "cluster/a_test.go", `package a; import "time"; func f() { time.Sleep(1); for range 9 {} }`, sleeps, 1},
 		{"no test", "cluster/a.go", `package a; import "time"; func f() { time.Sleep(1) }`, sleeps, 0},
+
+		{"searches an error", "fsm/a.go", `package a; var b = strings.Contains(err.Error(), "x")`, errorTexts, 1},
+		{"compares a detail", "fsm/a.go", `package a; var b = p.Detail.Text == "x"`, errorTexts, 1},
+		{"switches on a text", "fsm/a.go", `package a; func f() { switch e.Msg {} }`, errorTexts, 1},
+		{"matches a copy", "fsm/a.go", `package a; func f() { s := strings.ToLower(e.Msg); re.MatchString(s) }`, errorTexts, 1},
+		{"checks for a text", "fsm/a.go", `package a; var b = e.Msg == "" || future.Error() != nil`, errorTexts, 0},
+		{"a test of a text", "fsm/a_test.go", `package a; var b = e.Msg == "x"`, errorTexts, 0},
 	} {
 		s, err := parse(tc.name, []byte(tc.text))
 		if err != nil {

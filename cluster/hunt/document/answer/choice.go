@@ -2,9 +2,10 @@ package answer
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // Multiple reports whether teams may select several choices.
@@ -62,7 +63,7 @@ func (m *choiceMatcher) match(g Guess) (int, uint64, error) {
 	ids := selection(g.Text)
 	for _, id := range ids {
 		if !slices.Contains(m.choices, id) {
-			return noMatch, 0, fmt.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
+			return noMatch, 0, message.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
 		}
 	}
 	if len(ids) > 1 && !m.multiple {

@@ -1,9 +1,8 @@
 package answer
 
 import (
-	"fmt"
-
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/message"
 )
 
 // coordinatesMatcher matches a typed position. A short Plus Code is read near the first answer.
@@ -14,7 +13,7 @@ func newCoordinatesMatcher(*Clue) matcher { return &coordinatesMatcher{} }
 func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
 	p, err := geo.Parse(trim(g.Text), m.values[0].Center)
 	if err != nil {
-		return noMatch, 0, fmt.Errorf("the answer must be coordinates: %w", err)
+		return noMatch, 0, message.Errorf("the answer must be coordinates: %w", err)
 	}
 	return m.locate(p)
 }

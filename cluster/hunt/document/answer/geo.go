@@ -3,11 +3,11 @@ package answer
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/message"
 )
 
 // Defaults and limits of places, in meters.
@@ -46,8 +46,8 @@ func (c *Clue) WithinAccuracy(g Guess) bool {
 }
 
 // NearMissReply is the reply to a position that is not at a place, but whose accuracy reaches it.
-func NearMissReply(accuracyM float64) string {
-	return fmt.Sprintf("the position is accurate to %.0f m, which does not show whether you are at the place; %v",
+func NearMissReply(accuracyM float64) message.Message {
+	return message.New("the position is accurate to %.0f m, which does not show whether you are at the place; %v",
 		math.Ceil(accuracyM), errPoorFix)
 }
 
@@ -69,7 +69,7 @@ func CheckAccuracy(accuracyM, limit float64) error {
 	if accuracyM <= limit {
 		return nil
 	}
-	return fmt.Errorf("the position is accurate to %.0f m, but %g m are needed; %w",
+	return message.Errorf("the position is accurate to %.0f m, but %g m are needed; %w",
 		math.Ceil(accuracyM), limit, errPoorFix)
 }
 

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm/game"
+	"cairn/fsm/message"
 )
 
 // Guess is what a team sent. It is a photo if it has Media, else typed if it has Text, and else a
@@ -84,8 +84,8 @@ type Result struct {
 	// Digest is equal for guesses that are duplicates if both are wrong. A correct guess may share
 	// the digest of a wrong one ("Fe" and "fe"), so Match takes precedence.
 	Digest uint64
-	Reply  string // of the entry that matched, or the reason why the guess was not judged
-	Index  int    // of the answer, if Match is Correct or Pending
+	Reply  message.Message // of the entry that matched, or the reason why the guess was not judged
+	Index  int             // of the answer, if Match is Correct or Pending
 
 	Lenient bool // it matched only because of Answer.Typos, Answer.Ignore or Clue.Forgiving
 }
@@ -179,14 +179,14 @@ func (m *Matcher) Match(g Guess) Result {
 	case best < len(m.clue.Answers):
 		a := &m.clue.Answers[best]
 		r.Match = game.Correct
-		r.Reply = a.Reply
+		r.Reply = message.Plain(a.Reply)
 		r.Index = best
 		if a.Kind.Judged() && !a.ReviewAfter {
 			r.Match = game.Pending
 		}
 	case best != noMatch:
 		r.Match = game.Nudged
-		r.Reply = m.clue.entry(best).Reply
+		r.Reply = message.Plain(m.clue.entry(best).Reply)
 	case parsed && g.IsCheckIn() && m.clue.WithinAccuracy(g):
 		// The position is outside, but so inaccurate that the team may be at the place.
 		r.Match = game.NearMiss
@@ -195,10 +195,10 @@ func (m *Matcher) Match(g Guess) Result {
 		r.Match = game.Wrong
 	case errors.Is(problem, errPoorFix):
 		r.Match = game.PoorFix
-		r.Reply = problem.Error()
+		r.Reply = message.Of(problem)
 	case problem != nil:
 		r.Match = game.Malformed
-		r.Reply = problem.Error()
+		r.Reply = message.Of(problem)
 	default:
 		r.Match = game.Malformed
 		r.Reply = m.usage()
@@ -207,8 +207,8 @@ func (m *Matcher) Match(g Guess) Result {
 }
 
 // usage describes the guesses that the clue takes.
-func (m *Matcher) usage() string {
-	var forms []string
+func (m *Matcher) usage() message.Message {
+	var forms []message.Message
 	descriptions := [...]string{
 		typed:       "an answer",
 		checkIn:     "a check-in (a position without an answer)",
@@ -217,14 +217,14 @@ func (m *Matcher) usage() string {
 	}
 	for f, text := range descriptions {
 		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == guessForm(f) }) {
-			forms = append(forms, text)
+			forms = append(forms, message.Plain(text))
 		}
 	}
 
 	if forms == nil {
-		return "this clue takes no guesses; ask the staff to mark it as solved"
+		return message.Plain("this clue takes no guesses; ask the staff to mark it as solved")
 	}
-	return "this clue takes only " + strings.Join(forms, " or ")
+	return message.New("this clue takes only %s", message.Join("%s or %s", forms))
 }
 
 // entries is a matcher's list of parsed values, in the order of their indexes.

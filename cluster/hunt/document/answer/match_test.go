@@ -81,7 +81,8 @@ func TestTypedGuesses(t *testing.T) {
 		m := NewMatcher(&tt.clue)
 		for want, guesses := range tt.guesses {
 			for text := range strings.SplitSeq(guesses, "|") {
-				if got := m.Match(Guess{Text: text}); got.Match != want || want == game.Malformed && got.Reply == "" {
+				got := m.Match(Guess{Text: text})
+				if got.Match != want || want == game.Malformed && got.Reply.Text == "" {
 					t.Errorf("%s, %q: got %+v, want match %d", name, text, got, want)
 				}
 			}
@@ -165,7 +166,7 @@ func TestCheckInsAndPhotos(t *testing.T) {
 	}
 	text := NewMatcher(&Clue{Answers: []Answer{{Value: "x"}}})
 	for _, g := range []Guess{fix(0, 0, 5), {Media: "id"}} {
-		if got := text.Match(g); got.Match != game.Malformed || got.Reply != "this clue takes only an answer" {
+		if got := text.Match(g); got.Match != game.Malformed || got.Reply.Text != "this clue takes only an answer" {
 			t.Errorf("%+v for a text clue: got %+v", g, got)
 		}
 	}
@@ -185,7 +186,7 @@ func FuzzMatch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, m := range matchers {
 			r := m.Match(Guess{Text: strings.ToValidUTF8(text, "")})
-			if len(r.Reply) > rules.MaxReply || !utf8.ValidString(r.Reply) {
+			if len(r.Reply.Text) > rules.MaxReply || !utf8.ValidString(r.Reply.Text) {
 				t.Fatalf("the reply to %q is %q", text, r.Reply)
 			}
 		}

@@ -84,7 +84,7 @@ func TestMatchAgainstModel(t *testing.T) {
 		}
 		r := NewMatcher(&Clue{Answers: answers, Nudges: nudges}).Match(Guess{Text: given})
 		got, reply := r.Match, r.Reply
-		if got != want || reply != wantReply {
+		if got != want || reply.Text != wantReply {
 			t.Fatalf("%q: got %v %q, want %v %q", given, got, reply, want, wantReply)
 		}
 	})

@@ -45,7 +45,7 @@ type builder struct {
 // clue is a clue under construction.
 type clue struct {
 	document.Clue
-	item     string   // its name in notes
+	item     itemName // its name in notes
 	key      string   // its id in the source, if any
 	requires []string // the keys or titles of the clues that must be solved first
 	hintIDs  ids
@@ -75,9 +75,9 @@ func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
 
 // newClue starts a clue for a node of the source. Its id derives from key, or else from its title.
 // fallback names a clue that has neither.
-func (b *builder) newClue(n *node, key, title, fallback string) *clue {
-	c := &clue{key: key, item: cmp.Or(oneLine(title), oneLine(key), fallback), notes: &b.notes}
-	c.ID = fsm.ClueID(b.clueIDs.unique(slug(cmp.Or(key, c.item), "clue"), ""))
+func (b *builder) newClue(n *node, key, title string, fallback itemName) *clue {
+	c := &clue{key: key, item: cmp.Or(named(oneLine(title)), named(oneLine(key)), fallback), notes: &b.notes}
+	c.ID = fsm.ClueID(b.clueIDs.unique(slug(cmp.Or(key, c.item.Text), "clue"), ""))
 	c.Title = b.title(c.item, title)
 	n.item = c.item
 	return c
@@ -104,17 +104,17 @@ func (b *builder) round(title string) string {
 // newRound adds a round, which may be changed until the next one is added. If there is no room, its id is empty.
 func (b *builder) newRound(title string) *document.Round {
 	if len(b.doc.Rounds) == document.MaxRounds {
-		b.notes.add(title, "its clues are in no round, because a hunt has at most %d rounds", document.MaxRounds)
+		b.notes.add(named(title), "its clues are in no round, because a hunt has at most %d rounds", document.MaxRounds)
 		return &document.Round{}
 	}
 	b.doc.Rounds = append(b.doc.Rounds, document.Round{
-		ID: b.roundIDs.unique(slug(title, "round"), ""), Title: b.title(title, title),
+		ID: b.roundIDs.unique(slug(title, "round"), ""), Title: b.title(named(title), title),
 	})
 	return &b.doc.Rounds[len(b.doc.Rounds)-1]
 }
 
 // title returns a text as a valid title.
-func (b *builder) title(item, s string) string {
+func (b *builder) title(item itemName, s string) string {
 	s = oneLine(s)
 	if short := truncate(s, document.MaxNameChars); short != s {
 		b.notes.add(item, "the title was shortened to %d characters", document.MaxNameChars)
@@ -187,7 +187,7 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	}
 
 	name := path.Base(strings.ReplaceAll(cmp.Or(b.options.Name, "hunt"), `\`, "/"))
-	b.doc.Title = b.title("", cmp.Or(b.doc.Title, strings.TrimSuffix(name, path.Ext(name))))
+	b.doc.Title = b.title(wholeSource, cmp.Or(b.doc.Title, strings.TrimSuffix(name, path.Ext(name))))
 	b.doc.ID = fsm.HuntID(slug(cmp.Or(b.doc.Title, "hunt"), "hunt"))
 	if format != "iof" {
 		b.detectRace()
@@ -219,7 +219,7 @@ func (b *builder) resolveRequirements() {
 	byTitle := map[string]fsm.ClueID{}
 	for _, c := range b.clues {
 		byKey[c.key] = cmp.Or(byKey[c.key], c.ID)
-		byTitle[c.item] = cmp.Or(byTitle[c.item], c.ID)
+		byTitle[c.item.Text] = cmp.Or(byTitle[c.item.Text], c.ID)
 	}
 
 	for _, c := range b.clues {

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"encoding/csv"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -10,6 +9,8 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
+
+	"cairn/fsm/message"
 )
 
 // convertCSV converts a table with one clue per row (RFC 4180, with any usual delimiter).
@@ -36,7 +37,7 @@ func (b *builder) convertCSV(text string) error {
 		if line == 1 && strings.HasPrefix(cells[0], "sep=") { // Excel's declaration of the delimiter
 			continue
 		}
-		if err := t.add(row{fmt.Sprintf("line %d", line), cells}); err != nil {
+		if err := t.add(row{message.New("line %d", line), cells}); err != nil {
 			return err
 		}
 	}

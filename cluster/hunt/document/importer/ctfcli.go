@@ -35,7 +35,7 @@ func (b *builder) convertCtfcli(names []string) error {
 		if fsm.KindOf(err) == fsm.TooLarge || b.ctx.Err() != nil {
 			return err
 		} else if err != nil {
-			b.notes.add(name, "not imported: %v", err)
+			b.notes.add(named(name), "not imported: %v", err)
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ func (b *builder) challengeFile(text, name string) error {
 	}
 
 	n.ignore("version")
-	c := b.newClue(n, "", n.str("name"), name)
+	c := b.newClue(n, "", n.str("name"), named(name))
 	b.challenge(c, n, n.get("extra"))
 	for _, flag := range n.get("flags").values() {
 		b.addFlag(c, flag)
@@ -74,7 +74,7 @@ func (b *builder) challengeFile(text, name string) error {
 	b.solutionFile(c, cmp.Or(n.str("solution"), n.str("solution", "path")))
 
 	b.addChallenge(c)
-	b.notes.unread(n, "")
+	b.notes.unread(n, wholeSource)
 	return nil
 }
 

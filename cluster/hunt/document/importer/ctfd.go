@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // ctfdTables are the tables that are read. The others, which hold accounts, addresses, tokens and
@@ -32,7 +33,8 @@ func (b ctfdReader) read(root string, names []string) error {
 			continue
 		}
 		if !slices.Contains(ctfdTables, table) {
-			b.notes.add("table "+table, "not imported; only challenges are, and never accounts, tokens or results")
+			b.notes.add(message.New("table %s", table),
+				"not imported; only challenges are, and never accounts, tokens or results")
 			continue
 		}
 		var err error
@@ -50,12 +52,12 @@ func (b ctfdReader) read(root string, names []string) error {
 	// Report what was not read of the tables that refer to challenges. A row that a challenge has claimed has an item.
 	for _, table := range ctfdTables[2:] {
 		for _, row := range tables[table] {
-			if row.item != "" {
+			if row.item.Text != "" {
 				// Wrapping the row puts the table's name in front of each field that is reported.
-				named := &node{name: table, read: true, children: row.children}
-				b.notes.unread(&node{children: []*node{named}}, row.item)
+				wrapped := &node{name: table, read: true, children: row.children}
+				b.notes.unread(&node{children: []*node{wrapped}}, row.item)
 			} else if location := row.str("location"); b.attachments.attached[location] == "" {
-				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")),
+				b.notes.add(named(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id"))),
 					"not imported, because it belongs to no challenge")
 			}
 		}
@@ -77,14 +79,14 @@ func (b ctfdReader) ctfdTable(name string) ([]*node, error) {
 
 // ctfdConfig reads the name and the schedule. Other settings may be passwords, so only their keys are reported.
 func (b ctfdReader) ctfdConfig(rows []*node) {
-	config := &node{item: "settings"}
+	config := &node{item: named("settings")}
 	for _, row := range rows {
 		config.children = append(config.children, &node{name: row.str("key"), text: row.raw("value")})
 	}
 	config.ignore("ctf_version", "setup", "version_latest", "next_update_check", "dynamic_challenges_alembic_version")
 
 	b.doc.Title = config.str("ctf_name")
-	b.doc.Description = b.linkFiles("", "", b.uploadLinks(config.raw("ctf_description")))
+	b.doc.Description = b.linkFiles(wholeSource, "", b.uploadLinks(config.raw("ctf_description")))
 
 	// A time is marked as read only if it is used, so that a malformed one is reported.
 	at := func(key string) fsm.Time {
@@ -93,7 +95,7 @@ func (b ctfdReader) ctfdConfig(rows []*node) {
 			return 0
 		}
 		config.get(key)
-		b.notes.add("settings",
+		b.notes.add(named("settings"),
 			"the schedule was imported; to run the event again, change starts_at, ends_at and freeze_at")
 		return fsm.TimeOf(time.Unix(int64(seconds), 0))
 	}
@@ -101,7 +103,7 @@ func (b ctfdReader) ctfdConfig(rows []*node) {
 	b.doc.EndsAt = at("end")
 	b.doc.FreezeAt = at("freeze")
 
-	b.notes.unread(config, "")
+	b.notes.unread(config, wholeSource)
 }
 
 func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
@@ -130,7 +132,7 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 	solutions := rows("solutions", "challenge_id")
 
 	for _, n := range inDisplayOrder(tables["challenges"]) {
-		c := b.newClue(n, "", n.str("name"), "challenge "+n.str("id"))
+		c := b.newClue(n, "", n.str("name"), message.New("challenge %s", n.str("id")))
 		c.key = n.str("id")
 		b.challenge(c, n, cmp.Or(dynamic(c, c.key)...))
 		c.Prompt = b.uploadLinks(c.Prompt)
@@ -163,7 +165,7 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 		b.decodeColumn(n, "requirements")
 		c.requires = prerequisites(n.get("requirements"))
 		b.addChallenge(c)
-		b.notes.unread(n, "")
+		b.notes.unread(n, wholeSource)
 	}
 }
 

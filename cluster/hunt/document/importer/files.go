@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -17,6 +16,7 @@ import (
 	"cairn/cluster/hunt/media/picture"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // Limits of attachments, which are those of a hunt's media. A file that exceeds one is left out, with a note.
@@ -111,7 +111,7 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (s
 	case a.attached[name] != "":
 		return a.attached[name], nil
 	case size > MaxFile || a.bytes+size > MaxFileBytes || len(a.files) == MaxFiles:
-		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt",
+		return "", message.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt",
 			MaxFile>>20, MaxFiles, MaxFileBytes>>30)
 	}
 
@@ -150,8 +150,12 @@ func (b *builder) addDownload(c *clue, file string) {
 }
 
 // fileOf names a file of an item in a note.
-func fileOf(item, file string) string {
-	return strings.TrimSpace(truncate(item, 40) + " (" + truncate(path.Base(file), 50) + ")")
+func fileOf(item itemName, file string) itemName {
+	name := named(oneLine("(" + truncate(path.Base(file), 50) + ")"))
+	if item == wholeSource {
+		return name
+	}
+	return message.New("%s %s", shorten(item, 40), name)
 }
 
 func isWebAddress(s string) bool {
@@ -162,7 +166,7 @@ var remotePicture = regexp.MustCompile(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=
 
 // linkFiles attaches the files that a Markdown text refers to. A reference to an unusable file gets
 // a leading slash, which makes it plain text for players, and keeps the document valid.
-func (b *builder) linkFiles(item string, owner fsm.ClueID, markdown string) string {
+func (b *builder) linkFiles(item itemName, owner fsm.ClueID, markdown string) string {
 	if remotePicture.MatchString(markdown) {
 		b.notes.add(item,
 			"pictures from other sites appear as links; download them and add them to the hunt to show them")
@@ -233,7 +237,7 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		}
 		f, known := files[name]
 		if !known {
-			return "", fmt.Errorf("the file %s is not part of the source", quote(name))
+			return "", message.Errorf("the file %s is not part of the source", quote(name))
 		}
 
 		left -= f.Size
@@ -244,7 +248,7 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		}
 		data, err := f.load(use)
 		if err != nil {
-			return "", fmt.Errorf("the file %s cannot be used: %w", quote(f.name), err)
+			return "", message.Errorf("the file %s cannot be used: %w", quote(f.name), err)
 		}
 
 		sum := sha256.Sum256(data)

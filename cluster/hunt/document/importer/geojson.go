@@ -3,11 +3,11 @@ package importer
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"regexp"
 	"strings"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/message"
 )
 
 // wgs84 matches the names of the only coordinate system of RFC 7946. Older files may name another.
@@ -38,13 +38,13 @@ func (b *builder) convertGeoJSON(text string) error {
 	}
 
 	for i, n := range features {
-		b.addFeature(n, fmt.Sprintf("feature %d", i+1))
+		b.addFeature(n, message.New("feature %d", i+1))
 	}
-	b.notes.unread(root, "")
+	b.notes.unread(root, wholeSource)
 	return nil
 }
 
-func (b *builder) addFeature(n *node, fallback string) {
+func (b *builder) addFeature(n *node, fallback itemName) {
 	n.ignore("bbox")
 	properties := cmp.Or(n.get("properties"), &node{})
 	r := newFieldSet(properties.children)

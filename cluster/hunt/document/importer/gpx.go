@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // gpxReader reads GPX into a builder.
@@ -14,7 +16,7 @@ func (b gpxReader) read(root *node) {
 	about := cmp.Or(root.get("metadata"), root)
 	about.ignore("bounds")
 	b.doc.Title = about.str("name")
-	b.doc.Description = b.linkFiles("", "", b.markdown("", about.str("desc")))
+	b.doc.Description = b.linkFiles(wholeSource, "", b.markdown(wholeSource, about.str("desc")))
 
 	// Planners list a route's points as waypoints too, and only those have descriptions.
 	identity := func(n *node) [3]string { return [3]string{n.str("name"), n.str("lat"), n.str("lon")} }
@@ -29,33 +31,34 @@ func (b gpxReader) read(root *node) {
 		if id := identity(point); routed[id] && waypoints[id] == nil {
 			waypoints[id] = point
 		} else {
-			b.waypoint(point, "", fmt.Sprintf("waypoint %d", i+1))
+			b.waypoint(point, "", message.New("waypoint %d", i+1))
 		}
 	}
 
 	for i, route := range root.all("rte") {
-		route.item = cmp.Or(route.str("name"), fmt.Sprintf("Route %d", i+1))
-		round := b.newRound(route.item)
+		title := cmp.Or(route.str("name"), fmt.Sprintf("Route %d", i+1))
+		route.item = named(title)
+		round := b.newRound(title)
 		round.Open = 1
 		round.Description = b.linkFiles(route.item, "", b.markdown(route.item, route.str("desc")))
 		for j, point := range route.all("rtept") {
 			if listed := waypoints[identity(point)]; listed != nil {
 				delete(waypoints, identity(point))
-				point.item = point.str("name")
+				point.item = named(point.str("name"))
 				point = listed
 			}
-			b.waypoint(point, round.ID, fmt.Sprintf("%s, point %d", truncate(route.item, 60), j+1))
+			b.waypoint(point, round.ID, named(fmt.Sprintf("%s, point %d", truncate(title, 60), j+1)))
 		}
 	}
 
 	for i, track := range root.all("trk") {
 		track.ignored = true
-		b.notes.add(cmp.Or(track.str("name"), fmt.Sprintf("track %d", i+1)),
+		b.notes.add(cmp.Or(named(track.str("name")), message.New("track %d", i+1)),
 			"tracks were not imported; only waypoints and routes become clues")
 	}
 }
 
-func (b gpxReader) waypoint(n *node, round, fallback string) {
+func (b gpxReader) waypoint(n *node, round string, fallback itemName) {
 	// gpsbabel writes the cache directly under wpt even in GPX 1.1.
 	cache := cmp.Or(n.get("cache"), n.get("extensions", "cache"))
 	c := b.newClue(n, n.str("name"), cmp.Or(cache.str("name"), n.str("name")), fallback)

@@ -155,7 +155,7 @@ func (b *builder) convertTree(names []string) (format string, _ error) {
 
 	for _, name := range names {
 		if !b.attachments.parsed[name] && b.attachments.attached[name] == "" {
-			b.notes.add(name, "the file was not imported, because %s does not refer to it", main)
+			b.notes.add(named(name), "the file was not imported, because %s does not refer to it", main)
 		}
 	}
 	return format, err
@@ -209,7 +209,7 @@ func (b *builder) convertXML(text string) (format string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	defer b.notes.unread(root, "")
+	defer b.notes.unread(root, wholeSource)
 	root.ignore("version", "creator")
 
 	switch root.name {

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/message"
 )
 
 // control is a Control element, or a code that a course names without one.
@@ -67,7 +68,7 @@ func (b iofReader) read(root *node) error {
 
 	courses, controls := iofCourses(root)
 	for i := 0; len(courses) > 1 && i < min(len(courses), document.MaxRounds); i++ {
-		b.courses = append(b.courses, courses[i].item)
+		b.courses = append(b.courses, courses[i].item.Text)
 	}
 	if b.options.Course != "" {
 		var err error
@@ -83,18 +84,18 @@ func (b iofReader) read(root *node) error {
 		switch {
 		case len(courses) == 0 && len(b.clues) == rules.MaxClues:
 			c.ignored = true
-			b.notes.add("Control "+c.code, "not imported, because a hunt has at most %d clues", rules.MaxClues)
+			b.notes.add(named("Control "+c.code), "not imported, because a hunt has at most %d clues", rules.MaxClues)
 		case len(courses) == 0:
-			controlClue := b.newClue(c.node, c.code, "Control "+c.code, "")
+			controlClue := b.newClue(c.node, c.code, "Control "+c.code, itemName{})
 			b.addVisit(controlClue, visit{kind: "Control", controls: []*control{c}})
 		case c.station == "":
 			c.ignored = true
-			b.notes.add("Control "+c.code, "not imported, because no imported course visits it")
+			b.notes.add(named("Control "+c.code), "not imported, because no imported course visits it")
 		}
 	}
 
 	if slices.ContainsFunc(b.doc.Stations, func(s document.Station) bool { return s.Point != nil }) {
-		b.notes.add("", "a control with a position counts by its printed code or by a check-in within %d m; "+
+		b.notes.add(wholeSource, "a control with a position counts by its printed code or by a check-in within %d m; "+
 			"to require the code, remove the check-in from the clue's answers", answer.DefaultRadiusM)
 	}
 	return nil
@@ -122,19 +123,21 @@ func iofCourses(root *node) (courses []*course, controls []*control) {
 	}
 
 	for i, c := range courses {
-		c.item = cmp.Or(c.name, fmt.Sprintf("Course %d", i+1))
+		c.item = named(cmp.Or(c.name, fmt.Sprintf("Course %d", i+1)))
 		if names[c.name] > 1 { // the forks of two families
-			c.item = strings.TrimSpace(c.family + " " + c.item)
+			c.item = named(strings.TrimSpace(c.family + " " + c.item.Text))
 		}
 	}
 	return courses, controls
 }
 
 func (b iofReader) selectCourse(courses []*course) ([]*course, error) {
-	var names []string
-	selected := slices.IndexFunc(courses, func(c *course) bool { return strings.EqualFold(c.item, b.options.Course) })
+	var names []itemName
+	selected := slices.IndexFunc(courses, func(c *course) bool {
+		return strings.EqualFold(c.item.Text, b.options.Course)
+	})
 	for i, c := range courses {
-		names = append(names, quote(c.item))
+		names = append(names, named(quote(c.item.Text)))
 		if i != selected {
 			c.ignored = true
 			b.notes.add(c.item, "not imported, because another course was selected")
@@ -144,7 +147,7 @@ func (b iofReader) selectCourse(courses []*course) ([]*course, error) {
 		return nil, invalid("there is no course %s; the courses are: %s",
 			quote(b.options.Course), enumerate(names[:min(len(names), 50)], len(names)))
 	}
-	b.doc.Title = strings.TrimPrefix(b.doc.Title+": "+courses[selected].item, ": ")
+	b.doc.Title = strings.TrimPrefix(b.doc.Title+": "+courses[selected].item.Text, ": ")
 	return courses[selected : selected+1], nil
 }
 
@@ -220,18 +223,18 @@ func (b iofReader) fittingCourses(courses []*course, purplePen bool) (fit []*cou
 			}
 		}
 
-		const advice = "; import it as a hunt of its own, by its name"
+		exceeds := func(format string, limit int) {
+			b.notes.add(c.item, "%s; import it as a hunt of its own, by its name", message.New(format, limit))
+		}
 		switch {
 		case len(c.visits) == 0:
 			b.notes.add(c.item, "not imported, because it has no controls")
 		case len(fit) == maxCourses:
-			b.notes.add(c.item, "not imported, because a hunt has at most %d courses"+advice, maxCourses)
+			exceeds("not imported, because a hunt has at most %d courses", maxCourses)
 		case clues+len(c.visits) > rules.MaxClues || stations+added > rules.MaxClues:
-			b.notes.add(c.item, "not imported, because the courses of a hunt have at most %d controls in all"+advice,
-				rules.MaxClues)
+			exceeds("not imported, because the courses of a hunt have at most %d controls in all", rules.MaxClues)
 		case busiest > rules.MaxTargets:
-			b.notes.add(c.item, "not imported, because the courses of a hunt visit a control at most %d times"+advice,
-				rules.MaxTargets)
+			exceeds("not imported, because the courses of a hunt visit a control at most %d times", rules.MaxTargets)
 		default:
 			for ctrl, n := range uses {
 				ctrl.uses += n
@@ -273,7 +276,7 @@ func (b iofReader) addRace(courses []*course) {
 			b.notes.add(c.item, "has no finish; it is timed only if another course has one, which it then shares")
 			continue
 		}
-		c.finish.item = "Finish"
+		c.finish.item = named("Finish")
 		for _, ctrl := range c.finish.controls {
 			if !slices.Contains(finish.controls, ctrl) {
 				finish.controls = append(finish.controls, ctrl)
@@ -286,7 +289,7 @@ func (b iofReader) addRace(courses []*course) {
 	}
 
 	// A team may finish once it has completed any of the courses. With several, the finish is in none of their rounds.
-	finishClue := b.newClue(finish.node, "finish", "Finish", "")
+	finishClue := b.newClue(finish.node, "finish", "Finish", itemName{})
 	finishClue.Unlock = completed[0]
 	if len(courses) > 1 {
 		finishClue.Unlock = document.Condition{Op: rules.Any, Of: completed}
@@ -301,13 +304,13 @@ func (b iofReader) addRace(courses []*course) {
 
 	b.timeRace(finishClue, score)
 	if score {
-		b.notes.add("", noTimeLimit)
+		b.notes.add(wholeSource, noTimeLimit)
 	}
 }
 
 // addCourse adds the round of a course, and returns the condition on which its teams may finish.
 func (b iofReader) addCourse(c *course, only bool) document.Condition {
-	round := b.newRound(c.item)
+	round := b.newRound(c.item.Text)
 	c.round = round.ID
 
 	var stops []stop
@@ -326,7 +329,7 @@ func (b iofReader) addCourse(c *course, only bool) document.Condition {
 			key = round.ID + "-" + key
 		}
 
-		visitClue := b.newClue(v.node, key, title, "")
+		visitClue := b.newClue(v.node, key, title, itemName{})
 		if v.kind == "Start" {
 			visitClue.Tags = []string{document.StartTag}
 		} else if c.score && v.kind == "Control" {
@@ -386,16 +389,18 @@ func (b iofReader) addStation(ctrl *control, kind string) {
 	case valid && point != geo.Point{}:
 		ctrl.point = &point
 	case valid || lat+lon == "":
-		b.notes.add(title, "has no geographic position, so only its printed code counts; print the station sheets")
+		b.notes.add(named(title),
+			"has no geographic position, so only its printed code counts; print the station sheets")
 	default:
-		b.notes.add("", "the positions are not latitudes and longitudes in degrees (WGS84), so only printed codes "+
-			"count; print the station sheets")
+		b.notes.add(wholeSource,
+			"the positions are not latitudes and longitudes in degrees (WGS84), so only printed codes "+
+				"count; print the station sheets")
 	}
 
 	ctrl.station = b.newStation(cmp.Or(ctrl.code, kind), title, ctrl.point)
-	ctrl.prompt = escape(b.title(title, truncate(ctrl.str("Name"), document.MaxNameChars+1)))
+	ctrl.prompt = escape(b.title(named(title), truncate(ctrl.str("Name"), document.MaxNameChars+1)))
 	if ctrl.node != nil {
-		ctrl.item = title
+		ctrl.item = named(title)
 		ctrl.ignore("type")
 	}
 }
@@ -413,7 +418,7 @@ func (b iofReader) addDivisions(courses []*course) {
 		}
 	}
 	if total > rules.MaxDivisions {
-		b.notes.add("", "the classes were not imported, because a hunt has at most %d divisions; "+
+		b.notes.add(wholeSource, "the classes were not imported, because a hunt has at most %d divisions; "+
 			"teams are ranked by course", rules.MaxDivisions)
 		clear(classes)
 	}
@@ -422,14 +427,14 @@ func (b iofReader) addDivisions(courses []*course) {
 	for _, c := range courses {
 		names := classes[c]
 		if len(names) == 0 && len(courses) > 1 {
-			names = []string{c.item}
+			names = []string{c.item.Text}
 		}
 		for _, name := range names {
 			if forks[name] > 1 && len(classes[c]) > 0 {
-				b.notes.add(name, "the class has several courses, and each is ranked as a division of its own")
-				name += " (" + c.item + ")"
+				b.notes.add(named(name), "the class has several courses, and each is ranked as a division of its own")
+				name += " (" + c.item.Text + ")"
 			}
-			d := document.Division{ID: used.unique(slug(name, "division"), ""), Title: b.title(name, name)}
+			d := document.Division{ID: used.unique(slug(name, "division"), ""), Title: b.title(named(name), name)}
 			if len(courses) > 1 {
 				d.Rounds = []string{c.round}
 			}

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"path"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // kmlReader reads KML into a builder.
@@ -37,7 +37,7 @@ func (b kmlReader) read(container *node, round string) (err error) {
 			b.overlay(n, len(overlays) == 1)
 		case "Style", "StyleMap":
 			n.ignored = true
-			b.notes.add("", "icons, colors and other styles were not imported")
+			b.notes.add(wholeSource, "icons, colors and other styles were not imported")
 		case "Schema": // declares the fields of placemarks
 			n.ignored = true
 		default:
@@ -62,7 +62,7 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 		_, err = b.attachments.stat(name)
 	}
 	if err != nil || !strings.EqualFold(path.Ext(name), ".kml") {
-		b.notes.add(n.str("name"),
+		b.notes.add(named(n.str("name")),
 			"a link to another map was not followed; export the map with its data, and not as a network link")
 		return nil
 	}
@@ -89,7 +89,7 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 	b.attachments.dir = path.Dir(name)
 	err = b.read(root, round)
 	b.attachments.dir = dir
-	b.notes.unread(root, "")
+	b.notes.unread(root, wholeSource)
 	return cmp.Or(err, b.ctx.Err())
 }
 
@@ -97,17 +97,17 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 func (b kmlReader) overlay(n *node, alone bool) {
 	name := n.str("name")
 	if !alone || b.doc.Map != nil {
-		b.notes.add(name, "an image overlay was not imported, because a hunt's map is a single picture")
+		b.notes.add(named(name), "an image overlay was not imported, because a hunt's map is a single picture")
 		return
 	}
 	frame := overlayFrame(n)
 	if !frame.Valid() {
-		b.notes.add(name, "an image overlay was not imported, because its corners are missing or mirrored")
+		b.notes.add(named(name), "an image overlay was not imported, because its corners are missing or mirrored")
 		return
 	}
 	image, err := b.attachments.attach("", n.str("Icon", "href"), document.UseImage)
 	if err != nil {
-		b.notes.add(name, "the picture of an image overlay %v", err)
+		b.notes.add(named(name), "the picture of an image overlay %v", err)
 		return
 	}
 	b.doc.Map = &document.Map{Image: image, Corners: frame[:]}
@@ -146,12 +146,12 @@ func (b kmlReader) kmlFolder(n *node, round string) error {
 	switch name := n.str("name"); {
 	case n.name == "Document" && b.doc.Title+b.doc.Description == "" && len(b.clues) == 0:
 		b.doc.Title = name
-		b.doc.Description = b.linkFiles("", "", b.markdown("", n.str("description")))
+		b.doc.Description = b.linkFiles(wholeSource, "", b.markdown(wholeSource, n.str("description")))
 	case name != "":
-		n.item = name
+		n.item = named(name)
 		r := b.newRound(name)
 		round = r.ID
-		r.Description = b.linkFiles(name, "", b.markdown(name, n.str("description")))
+		r.Description = b.linkFiles(named(name), "", b.markdown(named(name), n.str("description")))
 	}
 	return b.read(n, round)
 }
@@ -164,7 +164,7 @@ func (b kmlReader) placemark(n *node, round string) {
 	if title == "" {
 		title = r.one(Title)
 	}
-	c := b.newClue(n, r.one(ID), title, fmt.Sprintf("placemark %d", len(b.clueIDs)+1))
+	c := b.newClue(n, r.one(ID), title, message.New("placemark %d", len(b.clueIDs)+1))
 	c.Round = round
 	c.Prompt = b.markdown(c.item, withoutData(n.str("description"), data))
 

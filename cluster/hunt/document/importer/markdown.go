@@ -65,7 +65,7 @@ func markdownLink(text, target string) string {
 }
 
 // markdown converts a description that is either HTML or plain text.
-func (b *builder) markdown(item, s string) string {
+func (b *builder) markdown(item itemName, s string) string {
 	if htmlTag.MatchString(s) {
 		return b.fromHTML(item, s)
 	}
@@ -84,7 +84,7 @@ var htmlStarts = map[string]string{"br": "\n", "li": "\n- ", "tr": "\n", "dt": "
 
 // fromHTML keeps the text, paragraphs, lists, links and pictures of HTML. Emphasis stays HTML, which
 // Markdown allows, because asterisks do not work next to spaces and punctuation.
-func (b *builder) fromHTML(item, s string) string {
+func (b *builder) fromHTML(item itemName, s string) string {
 	var out strings.Builder
 	var href string // of the open link
 	hidden := false // in a script or a style

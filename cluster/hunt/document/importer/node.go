@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // node is an XML element or attribute, a JSON or YAML value, or a row or cell of a table. Methods
@@ -24,8 +25,9 @@ type node struct {
 	literal  bool // text is a JSON number or boolean
 
 	read    bool
-	ignored bool   // nothing in it is reported
-	item    string // if set, the name under which its unread descendants are reported
+	ignored bool            // nothing in it is reported
+	item    itemName        // if set, the name under which its unread descendants are reported
+	label   message.Message // if set, the name is not from the source, and is the text of this message
 }
 
 // all returns the children that have one of the names.
@@ -204,7 +206,8 @@ func (b *budget) decodeYAML(ctx context.Context, text string) (*node, error) {
 	}
 	docs, syntax := document.ParseYAMLNodesContext(ctx, []byte(text))
 	if syntax != nil {
-		return nil, invalid("the YAML is malformed in line %d: %s", syntax.Line, syntax.Msg)
+		problem := message.New("the YAML is malformed in line %d: %s", syntax.Line, syntax.Msg)
+		return nil, invalid("%s", syntax.WithAdvice(problem))
 	}
 	if len(docs) != 1 {
 		return nil, invalid("the file has %d YAML documents instead of one", len(docs))

@@ -2,10 +2,11 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
+
+	"cairn/fsm/message"
 )
 
 // Limits of the report. What exceeds them is counted.
@@ -18,17 +19,35 @@ const (
 
 // Note describes something that an import left out or changed.
 type Note struct {
-	Item   string // the waypoints, rows or challenges concerned; empty for the source as a whole
-	Detail string
+	Item   message.Message // the waypoints, rows or challenges concerned; empty for the source as a whole
+	Detail message.Message
 	Items  []string // the full list, if Item names only the first
 }
 
 // String formats the note on one line.
 func (n Note) String() string {
-	if n.Item == "" {
-		return n.Detail
+	if n.Item.Text == "" {
+		return n.Detail.Text
 	}
-	return n.Item + ": " + n.Detail
+	return n.Item.Text + ": " + n.Detail.Text
+}
+
+// itemName is what a note calls a part of the source. It is the part's own name, or else a message such as "line 3".
+type itemName = message.Message
+
+// wholeSource is the item of a note that concerns no single part.
+var wholeSource itemName
+
+// named returns the itemName for a name in the source. That is never translated, even if it looks like a message, as
+// "photo" does.
+func named(name string) itemName { return message.Verbatim(name) }
+
+// shorten returns an item's name on one line, with at most the given number of characters.
+func shorten(item itemName, most int) itemName {
+	if short := oneLine(truncate(item.Text, most)); short != item.Text {
+		return named(short)
+	}
+	return item
 }
 
 // notes collects notes, and merges those that differ only in their item.
@@ -39,33 +58,43 @@ type notes struct {
 }
 
 // subject is the detail of a note, or the path of a field that was not imported.
-type subject struct{ detail, field string }
+type subject struct {
+	detail message.Message
+	field  message.Message
+}
 
 // group is the items that have the same subject.
 type group struct {
 	subject
-	items []string // the first maxItems
+	items []itemName // the first maxItems
 	count int
-	last  string
+	last  itemName
 }
 
-func (g *group) note(detail string) Note {
-	n := Note{Detail: oneLine(detail)}
-	if g.count == 1 && g.last == "" {
+func (g *group) names() (names []string) {
+	for _, item := range g.items {
+		names = append(names, item.Text)
+	}
+	return names
+}
+
+func (g *group) note(detail message.Message) Note {
+	n := Note{Detail: onOneLine(detail)}
+	if g.count == 1 && g.last == wholeSource {
 		return n
 	}
 	n.Item = enumerate(g.items[:min(len(g.items), shownItems)], g.count)
 	if g.count > shownItems {
-		n.Items = g.items
+		n.Items = g.names()
 	}
 	return n
 }
 
-func (ns *notes) add(item, format string, args ...any) {
-	ns.addSubject(item, subject{detail: fmt.Sprintf(format, args...)})
+func (ns *notes) add(item itemName, format string, args ...any) {
+	ns.addSubject(item, subject{detail: message.New(format, args...)})
 }
 
-func (ns *notes) addSubject(item string, s subject) {
+func (ns *notes) addSubject(item itemName, s subject) {
 	g := ns.index[s]
 	switch {
 	case g == nil && len(ns.groups) == maxNotes:
@@ -75,21 +104,21 @@ func (ns *notes) addSubject(item string, s subject) {
 		g = &group{subject: s}
 		ns.index[s] = g
 		ns.groups = append(ns.groups, g)
-	case g.last == item:
+	case g.last.Text == item.Text:
 		return
 	}
 	g.count++
 	g.last = item
 	if g.count <= maxItems {
-		g.items = append(g.items, cmp.Or(oneLine(truncate(item, 100)), "the source itself"))
+		g.items = append(g.items, cmp.Or(shorten(item, 100), message.Plain("the source itself")))
 	}
 }
 
 // unread reports the descendants of n that have content but were not read.
-func (ns *notes) unread(n *node, item string) { ns.walk(n, item, "") }
+func (ns *notes) unread(n *node, item itemName) { ns.walk(n, item, "") }
 
-func (ns *notes) walk(n *node, item, path string) {
-	if n.item != "" {
+func (ns *notes) walk(n *node, item itemName, path string) {
+	if n.item.Text != "" {
 		item = n.item
 		path = ""
 	}
@@ -99,7 +128,7 @@ func (ns *notes) walk(n *node, item, path string) {
 		case c.read:
 			ns.walk(c, item, field)
 		case !c.empty():
-			ns.addSubject(item, subject{field: field})
+			ns.addSubject(item, subject{field: cmp.Or(c.label, named(field))})
 		}
 	}
 }
@@ -107,14 +136,14 @@ func (ns *notes) walk(n *node, item, path string) {
 // list returns the notes in the order of their first occurrence, followed by the fields that were
 // not imported. Fields of the same items share a note.
 func (ns *notes) list() (list []Note) {
-	var order []*group              // the first group of each entry of fields
-	fields := map[string][]string{} // by the items that have them
+	var order []*group                       // the first group of each entry of fields
+	fields := map[string][]message.Message{} // by the items that have them
 	for _, g := range ns.groups {
-		if g.detail != "" {
+		if g.detail.Text != "" {
 			list = append(list, g.note(g.detail))
 			continue
 		}
-		items := strings.Join(g.items, "\n")
+		items := strings.Join(g.names(), "\n")
 		if fields[items] == nil {
 			order = append(order, g)
 		}
@@ -122,14 +151,14 @@ func (ns *notes) list() (list []Note) {
 	}
 
 	for _, g := range order {
-		for some := range slices.Chunk(fields[strings.Join(g.items, "\n")], shownFields) {
-			list = append(list, g.note("not imported: "+strings.Join(some, ", ")))
+		for some := range slices.Chunk(fields[strings.Join(g.names(), "\n")], shownFields) {
+			list = append(list, g.note(message.New("not imported: %s", message.Join("%s, %s", some))))
 		}
 	}
 
 	if ns.omitted > 0 {
 		list = append(list, Note{
-			Detail: fmt.Sprintf("%d more notes are not listed; import a smaller part of the source to see them",
+			Detail: message.New("%d more notes are not listed; import a smaller part of the source to see them",
 				ns.omitted),
 		})
 	}
@@ -137,12 +166,30 @@ func (ns *notes) list() (list []Note) {
 }
 
 // enumerate lists the first of total names.
-func enumerate(first []string, total int) string {
-	s := strings.Join(first, "; ")
+func enumerate(first []itemName, total int) message.Message {
+	list := message.Join("%s; %s", first)
 	if total > len(first) {
-		s += fmt.Sprintf(" and %d more", total-len(first))
+		return message.New("%s and %d more", list, total-len(first))
 	}
-	return s
+	return list
+}
+
+// onOneLine is oneLine for a message. White space comes from the arguments, which quote the source.
+func onOneLine(m message.Message) message.Message {
+	want := oneLine(m.Text)
+	if want == m.Text {
+		return m
+	}
+
+	key, args := m.Split()
+	var cleaned []any
+	for _, arg := range args {
+		cleaned = append(cleaned, onOneLine(arg))
+	}
+	if m = message.New(key, cleaned...); m.Text != want { // an argument is empty, or there is none
+		return message.Plain(want)
+	}
+	return m
 }
 
 // oneLine replaces each run of white space and control characters with a space.

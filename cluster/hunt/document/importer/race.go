@@ -22,7 +22,7 @@ type stop struct {
 // newStation adds a station, and returns its id. point may be nil.
 func (b *builder) newStation(key, title string, point *geo.Point) string {
 	id := b.stationIDs.unique(slug(key, "station"), "")
-	b.doc.Stations = append(b.doc.Stations, document.Station{ID: id, Title: b.title(title, title), Point: point})
+	b.doc.Stations = append(b.doc.Stations, document.Station{ID: id, Title: b.title(named(title), title), Point: point})
 	return id
 }
 
@@ -136,7 +136,7 @@ func (b *builder) detectRace() {
 			finish.Unlock = document.Condition{Op: rules.AtLeast, K: k, Of: finish.Unlock.Of}
 		}
 	}
-	b.notes.add("", "%s and %s were read as the start and the finish of a timed race, %s",
+	b.notes.add(wholeSource, "%s and %s were read as the start and the finish of a timed race, %s",
 		start.Title, finish.Title, kind)
 }
 
@@ -163,7 +163,7 @@ func (b *builder) scorePoints(controls []*clue, name string) bool {
 	if m == nil {
 		score := slices.ContainsFunc(controls, func(c *clue) bool { return c.Points > 0 })
 		if score {
-			b.notes.add("", noTimeLimit)
+			b.notes.add(wholeSource, noTimeLimit)
 		}
 		return score
 	}
@@ -183,14 +183,15 @@ func (b *builder) scorePoints(controls []*clue, name string) bool {
 			points = int64(code) / 10 * 10
 			late.Points = 30
 		default:
-			b.notes.add("", "the scoring scheme Score%s is unknown; set the points and clock.late_penalty", scheme)
+			b.notes.add(wholeSource,
+				"the scoring scheme Score%s is unknown; set the points and clock.late_penalty", scheme)
 		}
 		c.Points = cmp.Or(c.Points, points)
 	}
 
 	minutes, _ := strconv.Atoi(m[2])
 	if minutes == 0 {
-		b.notes.add("", noTimeLimit)
+		b.notes.add(wholeSource, noTimeLimit)
 		return true
 	}
 	b.doc.Clock.Limit = time.Duration(minutes) * time.Minute

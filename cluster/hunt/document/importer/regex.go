@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"regexp/syntax"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/message"
 )
 
 // pythonToken matches the next unit of a pattern of Python's re module.
@@ -72,7 +74,7 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 		case len(token) == 2 && strings.Contains("123456789", token[1:]) && class < 0: // RE2 reads \12 as octal
 			return "", nil, errors.New("it has a backreference")
 		case strings.Contains("pPQEC", token[1:]):
-			return "", nil, errors.New("Python rejects its " + token)
+			return "", nil, message.Errorf("Python rejects its %s", token)
 		}
 
 		out.WriteString(token)
@@ -81,6 +83,14 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 		}
 	}
 	return out.String(), asciiOnly, nil
+}
+
+// regexProblem describes why a pattern cannot be used, without the prefix that package syntax gives its errors.
+func regexProblem(err error) string {
+	if bad, ok := errors.AsType[*syntax.Error](err); ok {
+		return fmt.Sprintf("%v: `%s`", bad.Code, bad.Expr)
+	}
+	return err.Error()
 }
 
 // translateRegex converts the value of a regex flag, and reports whether it is usable.
@@ -98,7 +108,7 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 	}
 	if err != nil {
 		c.note("the regex flag %s was left out, because it has no equivalent in RE2: %s",
-			quote(source), truncate(strings.TrimPrefix(err.Error(), "error parsing regexp: "), 100))
+			quote(source), truncate(regexProblem(err), 100))
 		return false
 	}
 	if len(asciiOnly) > 0 {

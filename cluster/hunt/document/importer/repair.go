@@ -19,7 +19,7 @@ const maxRepairs = 50
 // validDocument repairs each clue on its own, which takes linear time, and then what depends on
 // several: cycles, repeated codes and the limits of a hunt.
 func (b *builder) validDocument() (*document.Document, error) {
-	b.doc.Description = b.finalMarkdown("", b.doc.Description)
+	b.doc.Description = b.finalMarkdown(wholeSource, b.doc.Description)
 
 	// A clue is checked in a document of its own, so its references to the round and other clues are set aside.
 	sizes := map[string]int{}
@@ -39,7 +39,7 @@ func (b *builder) validDocument() (*document.Document, error) {
 
 	b.doc.Rounds = slices.DeleteFunc(b.doc.Rounds, func(r document.Round) bool {
 		if sizes[r.ID] == 0 {
-			b.notes.add(r.Title, "not imported as a round, because it has no clues")
+			b.notes.add(named(r.Title), "not imported as a round, because it has no clues")
 		}
 		return sizes[r.ID] == 0
 	})
@@ -47,11 +47,11 @@ func (b *builder) validDocument() (*document.Document, error) {
 	routes := 0
 	for i := range b.doc.Rounds {
 		r := &b.doc.Rounds[i]
-		r.Description = b.finalMarkdown(r.Title, r.Description)
+		r.Description = b.finalMarkdown(named(r.Title), r.Description)
 		routes += r.Open
 		if r.Open > 0 && (routes > rules.MaxRoutes || sizes[r.ID] > rules.MaxStops) {
 			r.Open = 0
-			b.notes.add(r.Title,
+			b.notes.add(named(r.Title),
 				"its clues can be solved in any order, because a hunt has at most %d routes of %d clues",
 				rules.MaxRoutes, rules.MaxStops)
 		}
@@ -88,7 +88,7 @@ func (b *builder) fitLimits(c *clue) {
 // finalMarkdown returns Markdown in its final form: without carriage returns and outer empty lines, within
 // the size limit, and without links to files other than attachments. Creating the hunt would take
 // those from the organizer's own directory.
-func (b *builder) finalMarkdown(item, s string) string {
+func (b *builder) finalMarkdown(item itemName, s string) string {
 	if b.ctx.Err() != nil {
 		return ""
 	}
@@ -109,7 +109,7 @@ func (b *builder) finalMarkdown(item, s string) string {
 }
 
 // cutMarkdown shortens Markdown to the limits of its size and its complexity.
-func (b *builder) cutMarkdown(item, s string) string {
+func (b *builder) cutMarkdown(item itemName, s string) string {
 	if len(s) > document.MaxText {
 		b.notes.add(item, "a text was cut off at %d KiB", document.MaxText>>10)
 		s = strings.ToValidUTF8(s[:document.MaxText], "")
@@ -151,7 +151,7 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 		repaired := map[int]bool{}
 		for _, p := range bad.Problems {
 			m := cluePath.FindStringSubmatch(p.Path)
-			if m == nil || strings.HasPrefix(p.Detail, "can never be unlocked") { // the consequence of a cycle
+			if m == nil || p.Kind == document.Unreachable { // the consequence of a cycle
 				continue
 			}
 			i, _ := strconv.Atoi(m[1])

@@ -1,14 +1,13 @@
 package importer
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 const (
@@ -30,7 +29,7 @@ type table struct {
 }
 
 type row struct {
-	item  string // its name in notes
+	item  itemName // its name in notes
 	cells []string
 }
 
@@ -97,7 +96,7 @@ func (t *table) findHeader() (index, known int) {
 // convertTable adds a clue for each row.
 func (b *builder) convertTable(t *table) error {
 	if t.cropped {
-		b.notes.add("", "only the first %d columns were imported", maxColumns)
+		b.notes.add(wholeSource, "only the first %d columns were imported", maxColumns)
 	}
 
 	names := make([]string, t.width)
@@ -166,7 +165,7 @@ func (b *builder) chooseColumns(names []string, rows []row, hasHeader bool) ([]C
 // guessPrompt handles a table in which no header was recognized. The column with the most text is taken for the
 // prompts, so that there is a hunt to show while the organizer chooses the other columns.
 func (b *builder) guessPrompt(columns []Column, rows []row) {
-	b.notes.add("", "no header was recognized, so every row became a clue")
+	b.notes.add(wholeSource, "no header was recognized, so every row became a clue")
 	sizes := make([]int, len(columns))
 	for _, r := range rows {
 		for i, cell := range r.cells {
@@ -189,7 +188,7 @@ func (b *builder) addRows(rows []row, columns []Column, asTyped bool) error {
 	keys := d.with(RightOption)
 	fromZero := len(keys) > 0 && countsFromZero(rows, d.with(Option), keys[0])
 	if fromZero {
-		b.notes.add("", "the options were counted from 0, because a right one has that number")
+		b.notes.add(wholeSource, "the options were counted from 0, because a right one has that number")
 	}
 
 	for _, r := range rows {
@@ -212,7 +211,7 @@ func (b *builder) addRows(rows []row, columns []Column, asTyped bool) error {
 		var p place
 		b.applyFields(c, &p, fields)
 		b.addPlace(c, p)
-		b.notes.unread(n, "")
+		b.notes.unread(n, wholeSource)
 		if err := b.ctx.Err(); err != nil {
 			return err
 		}
@@ -224,7 +223,11 @@ func (b *builder) addRows(rows []row, columns []Column, asTyped bool) error {
 func (b *builder) rowNode(r row, columns []Column) *node {
 	n := &node{}
 	for i, c := range columns {
-		cell := &node{name: cmp.Or(c.Header, fmt.Sprintf("column %d", i+1))}
+		cell := &node{name: c.Header}
+		if c.Header == "" {
+			cell.label = message.New("column %d", i+1)
+			cell.name = cell.label.Text
+		}
 		if i < len(r.cells) {
 			cell.text = r.cells[i]
 		}

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"io/fs"
 	"math"
 	"path"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"cairn/fsm/message"
 )
 
 // An .xlsx file is a zip archive of XML parts (ECMA-376, part 1, section 18). They are read with the importer's own
@@ -67,11 +68,12 @@ func (b *builder) convertWorkbook(parts fs.FS) error {
 
 	for _, sheet := range sheets {
 		if sheet != chosenSheet {
-			b.notes.add(sheet.str("name"), "the sheet was not imported; only %s was", quote(chosenSheet.str("name")))
+			b.notes.add(named(sheet.str("name")),
+				"the sheet was not imported; only %s was", quote(chosenSheet.str("name")))
 		}
 	}
 	if pictures, _ := fs.Glob(parts, "xl/media/*"); len(pictures) > 0 {
-		b.notes.add("", "the pictures in the spreadsheet were not imported; add them in the editor")
+		b.notes.add(wholeSource, "the pictures in the spreadsheet were not imported; add them in the editor")
 	}
 
 	// The notes on cells are made now, so that those of the other sheets are left out.
@@ -151,7 +153,7 @@ func (w *workbook) readSheet(sheet *node) (*table, error) {
 	for _, n := range root.get("sheetData").all("row") {
 		stated, _ := strconv.Atoi(n.str("r"))
 		rowNumber = cmp.Or(stated, rowNumber+1)
-		r := row{item: fmt.Sprintf("row %d", rowNumber)}
+		r := row{item: message.New("row %d", rowNumber)}
 
 		column := -1
 		for _, cell := range n.all("c") {
@@ -166,7 +168,7 @@ func (w *workbook) readSheet(sheet *node) (*table, error) {
 				return nil, err
 			}
 			if problem != "" {
-				t.notes = append(t.notes, Note{Item: r.item, Detail: problem})
+				t.notes = append(t.notes, Note{Item: r.item, Detail: message.Plain(problem)})
 			}
 
 			if isFilled(text) {

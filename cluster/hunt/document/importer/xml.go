@@ -38,11 +38,11 @@ func (b *builder) decodeText(data []byte) string {
 		from = legacyTableEncoding(data)
 	case bytes.ContainsFunc(data, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError }):
 		// Some characters beyond ASCII are valid, so this is damaged UTF-8 and not another encoding.
-		b.notes.add("",
+		b.notes.add(wholeSource,
 			"the text is not valid UTF-8, so some characters were replaced with �; check them, or save the file as UTF-8")
 	default:
 		from = charmap.Windows1252
-		b.notes.add("",
+		b.notes.add(wholeSource,
 			"the text is not UTF-8, and was read as Windows-1252; if letters look wrong, save the file as UTF-8")
 	}
 
@@ -59,7 +59,7 @@ var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?(?:\]\]>|$)|(?:&#(?:\d{1,
 func (b *builder) repairXML(text string) string {
 	allowed := func(c rune) rune {
 		if c < ' ' && c != '\t' && c != '\n' && c != '\r' || c == 0xfffe || c == 0xffff {
-			b.notes.add("", "control characters, which XML forbids, were removed")
+			b.notes.add(wholeSource, "control characters, which XML forbids, were removed")
 			return -1
 		}
 		return c
@@ -105,6 +105,7 @@ func (b *builder) decodeXML(text string) (*node, error) {
 	var top node
 	err := b.xmlContent(dec, text, &top, 0)
 	if errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
+		// "EOF" means nothing to an organizer. A SyntaxError has it only in its text.
 		return nil, invalid("the XML is malformed: %v",
 			strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))
 	} else if err != io.EOF {

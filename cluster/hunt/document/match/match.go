@@ -3,7 +3,6 @@
 package match
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 )
 
 // Hunt is what matching needs to know about a hunt, apart from its clues.
@@ -90,11 +90,12 @@ func New(hunt Hunt, clues []*Clue) *Matcher {
 // Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore
 // not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
 // for a clue that does not exist is Wrong.
-func (m *Matcher) Match(s *game.Submit) {
+//
+// The result is s.Reply as a message, which can be translated.
+func (m *Matcher) Match(s *game.Submit) (reply message.Message) {
 	// s may have been matched before, against another version of the hunt.
 	s.Match = game.Wrong
 	s.Digest = 0
-	s.Reply = ""
 	s.Target = ""
 	s.Part = 0
 	s.Distance = 0
@@ -104,40 +105,46 @@ func (m *Matcher) Match(s *game.Submit) {
 	}
 
 	if s.Clue != "" {
-		m.clues[s.Clue].match(s)
-		return
+		reply = m.clues[s.Clue].match(s)
+	} else {
+		reply = m.matchCode(s)
 	}
+	s.Reply = reply.Text
+	return reply
+}
 
-	// A guess without a clue must be a code, which identifies its clues.
+// matchCode matches a guess without a clue. That must be a code, which identifies its clues.
+func (m *Matcher) matchCode(s *game.Submit) (reply message.Message) {
 	code, digest, err := answer.ReadCode(m.hunt.ID, m.hunt.Series, s.Answer)
 	switch {
 	case !m.hunt.HasCodes:
 		s.Match = game.Malformed
-		s.Reply = "clue: is missing; only a code identifies its clue, and this hunt has none"
+		reply = message.Plain("clue: is missing; only a code identifies its clue, and this hunt has none")
 	case err != nil:
 		s.Match = game.Malformed
-		s.Reply = err.Error()
+		reply = message.Of(err)
 	default:
-		m.matchTargets(s, m.targets(code))
+		reply = m.matchTargets(s, m.targets(code))
 
 		// The digest depends on the code alone, so a locked clue's code cannot be told from an unknown one.
 		s.Digest = digest
 	}
+	return reply
 }
 
 // matchTargets matches a code against each of its clues. Several clues may share a station, and only the state
 // machine knows which of them the team has open, so s carries the outcomes of all.
-func (m *Matcher) matchTargets(s *game.Submit, clues []fsm.ClueID) {
+func (m *Matcher) matchTargets(s *game.Submit, clues []fsm.ClueID) (reply message.Message) {
 	if len(clues) == 0 {
-		return
+		return message.Message{}
 	}
 	for _, clue := range clues[1:] {
 		other := game.Submit{Answer: s.Answer, Position: s.Position}
-		m.clues[clue].match(&other)
+		other.Reply = m.clues[clue].match(&other).Text
 		s.Others = append(s.Others, game.Target{Clue: clue, Match: other.Match, Reply: other.Reply, Part: other.Part})
 	}
 	s.Target = clues[0]
-	m.clues[s.Target].match(s)
+	return m.clues[s.Target].match(s)
 }
 
 // targets returns the clues of a code that was sent without one, in the hunt's order. A qualified code counts for
@@ -172,10 +179,10 @@ func (m *Matcher) IgnoresPosition(s *game.Submit) bool {
 	})
 }
 
-// match sets the outcome of s for this clue. It does nothing if c is nil.
-func (c *clueMatcher) match(s *game.Submit) {
+// match sets the outcome of s for this clue, and returns the reply. It does nothing if c is nil.
+func (c *clueMatcher) match(s *game.Submit) (reply message.Message) {
 	if c == nil {
-		return
+		return message.Message{}
 	}
 
 	g := answer.Guess{Text: s.Answer, Media: s.Media, Video: s.Form == view.FormVideo, Team: string(s.Team)}
@@ -185,8 +192,8 @@ func (c *clueMatcher) match(s *game.Submit) {
 		g.Position = geo.Point{Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree}
 	}
 
-	if c.matchArrival(s, g) {
-		return
+	if reply, isArrival := c.matchArrival(s, g); isArrival {
+		return reply
 	}
 
 	// A station's code is not an open answer. With that form, the scan would reveal in the timeline that it belongs to
@@ -199,14 +206,13 @@ func (c *clueMatcher) match(s *game.Submit) {
 	// A clue may take guesses only at its place. A guess that cannot be judged is rejected without a record. If that
 	// happened only at the place, a team could search for the place without a trace, so such a guess skips the check.
 	if r.Match != game.Malformed && r.Match != game.PoorFix {
-		if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
-			return
+		if s.Match, reply = c.checkPresence(g); s.Match != game.Wrong {
+			return reply
 		}
 	}
 
 	s.Match = r.Match
 	s.Digest = r.Digest
-	s.Reply = r.Reply
 	if r.Match == game.Correct && c.Parts != nil {
 		s.Part = c.Parts[r.Index]
 	}
@@ -216,15 +222,16 @@ func (c *clueMatcher) match(s *game.Submit) {
 	if missed && g.IsCheckIn() && c.Place != nil && c.Pinned {
 		s.Distance = uint64(math.Round(1000 * geo.Distance(*c.Place, g.Position)))
 	}
+	return r.Reply
 }
 
 // checkPresence enforces required_within_m. It returns Wrong if matching may proceed.
-func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
+func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, message.Message) {
 	if c.RequiredWithinM == 0 {
-		return game.Wrong, ""
+		return game.Wrong, message.Message{}
 	}
 	if !g.Located {
-		return game.NotThere, fmt.Sprintf(
+		return game.NotThere, message.New(
 			"this clue takes guesses only within %g m of its place; send your position with the guess",
 			c.RequiredWithinM,
 		)
@@ -233,41 +240,41 @@ func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
 }
 
 // checkWithin returns Wrong if a position is accurate enough and within a distance, and else why it is not.
-func (c *clueMatcher) checkWithin(g answer.Guess, withinM, maxAccuracyM float64) (game.Match, string) {
+func (c *clueMatcher) checkWithin(g answer.Guess, withinM, maxAccuracyM float64) (game.Match, message.Message) {
 	if err := answer.CheckAccuracy(g.AccuracyM, maxAccuracyM); err != nil {
-		return game.PoorFix, err.Error()
+		return game.PoorFix, message.Of(err)
 	}
 	switch d := geo.Distance(*c.Place, g.Position); {
 	case d <= withinM:
-		return game.Wrong, ""
+		return game.Wrong, message.Message{}
 	case d <= withinM+g.AccuracyM:
 		return game.NearMiss, answer.NearMissReply(g.AccuracyM)
 	case c.Pinned:
-		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again",
+		return game.NotThere, message.New("you are %.0f m from this clue's place; go within %g m of it and try again",
 			math.Ceil(d), withinM)
 	}
-	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", withinM)
+	return game.NotThere, message.New("you are not at this clue's place; go within %g m of it and try again", withinM)
 }
 
 // matchArrival reports whether g is an arrival or a check-in that missed. If so, it sets the outcome of s.
-func (c *clueMatcher) matchArrival(s *game.Submit, g answer.Guess) bool {
+func (c *clueMatcher) matchArrival(s *game.Submit, g answer.Guess) (reply message.Message, isArrival bool) {
 	a := &c.Arrival
 	if a.WithinM != 0 && g.IsCheckIn() {
-		s.Match, s.Reply = c.checkWithin(g, a.WithinM, a.MaxAccuracyM)
+		s.Match, reply = c.checkWithin(g, a.WithinM, a.MaxAccuracyM)
 		if s.Match == game.Wrong {
 			s.Match = game.Arrived
 		}
-		return true
+		return reply, true
 	}
 
 	if a.Code == "" || s.Clue != "" && !a.WithClue {
-		return false
+		return reply, false
 	}
 	code, digest, err := answer.ReadCode(c.Hunt, c.Series, g.Text)
 	if err != nil || answer.CodeKey(code) != a.Code {
-		return false
+		return reply, false
 	}
 	s.Match = game.Arrived
 	s.Digest = digest
-	return true
+	return reply, true
 }

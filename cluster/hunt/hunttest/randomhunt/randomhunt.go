@@ -8,12 +8,12 @@ package randomhunt
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
-	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -184,7 +184,7 @@ func (g *Generator) set(s slot) bool {
 		if err == nil {
 			return true
 		}
-		if strings.Contains(err.Error(), fmt.Sprintf("unknown field %q", s.key)) { // it is for another kind of answer
+		if hasUnknownField(err) { // it is for another kind of answer
 			break
 		}
 	}
@@ -235,3 +235,9 @@ func clone[T any](value T) (out T) {
 }
 
 func pick[T any](g *Generator, options ...T) T { return options[g.Rand.IntN(len(options))] }
+
+func hasUnknownField(err error) bool {
+	bad, ok := errors.AsType[*document.Error](err)
+	isUnknown := func(p document.Problem) bool { return p.Kind == document.UnknownField }
+	return ok && slices.ContainsFunc(bad.Problems, isUnknown)
+}

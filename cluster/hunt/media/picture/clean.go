@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"html"
 	"io"
 	"regexp"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 // MaxSVG is the size limit in bytes of a drawing, which is cleaned in memory.
@@ -106,7 +107,7 @@ func cleanSVG(w io.Writer, r io.Reader) error {
 		return err
 	}
 	if len(svg) > MaxSVG {
-		return fmt.Errorf("the drawing exceeds %d MiB, so %w", MaxSVG>>20, ErrCannotClean)
+		return message.Errorf("the drawing exceeds %d MiB, so %w", MaxSVG>>20, ErrCannotClean)
 	}
 
 	svg = svgEmbedded.ReplaceAllFunc(svgMetadata.ReplaceAll(svg, nil), func(match []byte) []byte {
@@ -116,7 +117,7 @@ func cleanSVG(w io.Writer, r io.Reader) error {
 		return match
 	})
 	if err != nil {
-		return fmt.Errorf("an embedded picture: %w", err)
+		return message.Errorf("an embedded picture: %w", err)
 	}
 
 	_, err = w.Write(svg)

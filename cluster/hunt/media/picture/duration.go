@@ -1,6 +1,6 @@
 package picture
 
-import "fmt"
+import "cairn/fsm/message"
 
 // A video's duration is taken from its frames, because recorders may leave it out of the header.
 
@@ -14,7 +14,7 @@ const (
 )
 
 // ErrTooLong means that a video is longer than the app would record.
-var ErrTooLong = fmt.Errorf("the video is longer than %d seconds", maxSeconds)
+var ErrTooLong = message.Errorf("the video is longer than %d seconds", maxSeconds)
 
 func (c *copier) checkDuration(seconds float64) {
 	if seconds > maxSeconds+toleranceSeconds && !c.forHunt {

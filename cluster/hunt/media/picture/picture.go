@@ -10,11 +10,12 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"net/http"
 	"regexp"
+
+	"cairn/fsm/message"
 )
 
 // SniffLen is the number of leading bytes that Type needs.
@@ -47,7 +48,7 @@ const (
 var ErrMalformed = errors.New("the picture is damaged or incomplete")
 
 // ErrTooManyPixels means that a picture exceeds MaxPixels.
-var ErrTooManyPixels = fmt.Errorf("the picture has more than %d megapixels", MaxPixels/1_000_000)
+var ErrTooManyPixels = message.Errorf("the picture has more than %d megapixels", MaxPixels/1_000_000)
 
 // svgStart matches an svg element after an optional XML prolog.
 var svgStart = regexp.MustCompile(`^\x{FEFF}?(\s|<\?[^>]*>|<!--(?s:.*?)-->|<!DOCTYPE svg[^>\[]*(\[[^\]]*\])?\s*>)*(<svg[\s>]|<!DOCTYPE svg)`)

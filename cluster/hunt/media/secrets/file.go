@@ -2,7 +2,6 @@ package secrets
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"cairn/fsm/message"
 )
 
 const (
@@ -90,7 +91,7 @@ func check(dir fs.FS, name string) error {
 	return nil
 }
 
-func unreadable(err error) error { return fmt.Errorf("cannot be read: %w", err) }
+func unreadable(err error) error { return message.Errorf("cannot be read: %w", err) }
 
 func isHidden(name string) bool {
 	for element := range strings.SplitSeq(name, "/") {

@@ -11,14 +11,20 @@ import (
 	"io"
 	"regexp"
 	"unicode/utf8"
+
+	"cairn/fsm/message"
 )
 
 // Error is the reason not to publish a file. Its text continues a sentence about the file, and
 // never quotes the content.
 type Error string
 
-func (e Error) Error() string {
-	return string(e) + ", so it is not published; if players are meant to have it, put it in a zip archive"
+func (e Error) Error() string { return e.Message().Text }
+
+// Message implements message.Carrier.
+func (e Error) Message() message.Message {
+	return message.New("%s, so it is not published; if players are meant to have it, put it in a zip archive",
+		string(e))
 }
 
 const (

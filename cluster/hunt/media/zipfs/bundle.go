@@ -4,12 +4,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"strings"
 
 	"cairn/cluster/hunt/media/secrets"
+	"cairn/fsm/message"
 )
 
 // A bundle holds the files of an interactive clue: it is a zip archive with index.html at its root. It is a single
@@ -24,16 +24,16 @@ const (
 	MaxBundleBytes = 64 << 20 // of all files, uncompressed
 )
 
-var errBundleTooLarge = fmt.Errorf("has more than %d files or %d MiB", MaxBundleFiles, MaxBundleBytes>>20)
+var errBundleTooLarge = message.Errorf("has more than %d files or %d MiB", MaxBundleFiles, MaxBundleBytes>>20)
 
 // OpenBundle checks the directory of an untrusted bundle. Its errors continue a sentence about the bundle.
 func OpenBundle(r io.ReaderAt, size int64) (*zip.Reader, error) {
 	z, err := Open(r, size, Limits{Files: MaxBundleFiles, Bytes: MaxBundleBytes})
 	if err != nil {
-		return nil, fmt.Errorf("cannot be used as a page: %w", err)
+		return nil, message.Errorf("cannot be used as a page: %w", err)
 	}
 	if Find(z, BundleIndex) == nil {
-		return nil, errors.New("has no " + BundleIndex)
+		return nil, message.Errorf("has no %s", BundleIndex)
 	}
 	return z, nil
 }
@@ -53,7 +53,7 @@ func Find(z *zip.Reader, name string) *zip.File {
 func LoadBundle(dir fs.FS, name string) ([]byte, error) {
 	info, err := fs.Stat(dir, name)
 	if err != nil {
-		return nil, fmt.Errorf("cannot be read: %w", err)
+		return nil, message.Errorf("cannot be read: %w", err)
 	}
 
 	var data []byte
@@ -82,7 +82,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 	z := zip.NewWriter(&out)
 	err := fs.WalkDir(dir, root, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
-			return fmt.Errorf("cannot be read: %w", err)
+			return message.Errorf("cannot be read: %w", err)
 		}
 		hidden := name != root && strings.HasPrefix(entry.Name(), ".")
 		if hidden && entry.IsDir() {
@@ -97,7 +97,7 @@ func packBundle(dir fs.FS, root string) ([]byte, error) {
 			return err
 		}
 		if err != nil {
-			return fmt.Errorf("has the file %q, which %w", name, err)
+			return message.Errorf("has the file %q, which %w", name, err)
 		}
 
 		return store(z, strings.TrimPrefix(name, root+"/"), data)
@@ -113,7 +113,7 @@ func readPublishable(dir fs.FS, name string, limit int) ([]byte, error) {
 	info, err := fs.Stat(dir, name) // before Open, which would block on a named pipe
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("cannot be read: %w", err)
+		return nil, message.Errorf("cannot be read: %w", err)
 	case !info.Mode().IsRegular():
 		return nil, errors.New("is not a regular file")
 	case info.Size() > int64(limit):

@@ -4,12 +4,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/media/picture"
+	"cairn/fsm/message"
 )
 
 // CleanBundle writes a bundle whose pictures and recordings have no metadata. It holds one file in memory at a time.
@@ -34,7 +34,7 @@ func CleanBundle(out io.Writer, bundle *io.SectionReader) error {
 	for _, f := range z.File {
 		cleaned, err := cleanEntry(f)
 		if err != nil {
-			return fmt.Errorf("has the file %q, which cannot be published: %w", f.Name, err)
+			return message.Errorf("has the file %q, which cannot be published: %w", f.Name, err)
 		}
 
 		if cleaned == nil {
@@ -43,7 +43,7 @@ func CleanBundle(out io.Writer, bundle *io.SectionReader) error {
 			err = store(w, f.Name, cleaned)
 		}
 		if err != nil {
-			return fmt.Errorf("cannot be read: %w", err)
+			return message.Errorf("cannot be read: %w", err)
 		}
 	}
 	return w.Close()

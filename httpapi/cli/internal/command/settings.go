@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm/message"
 )
 
 // maxSettingsFile bounds a --config file, in bytes.
@@ -144,7 +145,7 @@ func readSettings(path string, known map[string]bool) (map[string]setting, error
 func parseSettings(path string, data []byte, known map[string]bool) (map[string]setting, error) {
 	docs, bad := document.ParseYAMLNodes(data)
 	if bad != nil {
-		return nil, fmt.Errorf("%s:%d: %s", path, bad.Line, bad.Msg)
+		return nil, fmt.Errorf("%s:%d: %s", path, bad.Line, bad.WithAdvice(message.Plain(bad.Msg)))
 	}
 
 	out := map[string]setting{}

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm/message"
 )
 
 // Load is Resolve for a hunt file whose prizes may name files of codes. The codes become part of the
@@ -34,7 +35,7 @@ func Load(draft *document.Draft, dir fs.FS) (*document.Document, *Set, error) {
 
 	for _, name := range codeFiles {
 		if s.uploads(name) {
-			detail := fmt.Sprintf("%q has voucher codes, so it must not be among the files that teams get", name)
+			detail := message.New("%q has voucher codes, so it must not be among the files that teams get", name)
 			return nil, nil, &document.Error{Problems: document.Problems{{Path: "prizes", Detail: detail}}}
 		}
 

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -78,7 +79,7 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 	}
 
 	if err := s.resolveUnpacked(doc, resolve); err != nil {
-		return s, &document.Error{Problems: document.Problems{{Detail: err.Error()}}}
+		return s, &document.Error{Problems: document.Problems{{Detail: message.Of(err)}}}
 	}
 	err := doc.ResolveMedia(resolve)
 
@@ -91,7 +92,8 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 			s.files = append(s.files, f)
 		}
 		if f.position {
-			s.Warnings = append(s.Warnings, document.Problem{Path: ref.Path, Detail: media.PositionWarning})
+			s.Warnings = append(s.Warnings,
+				document.Problem{Path: ref.Path, Detail: message.Plain(media.PositionWarning)})
 		}
 		s.list(f, audience(doc, ref.Path))
 	}
@@ -128,7 +130,7 @@ func (s *Set) inspect(f *file, doc *document.Document) error {
 	}
 	defer closer.Close()
 	if f.hevc {
-		s.Warnings = append(s.Warnings, document.Problem{Detail: fmt.Sprintf("%q %s", f.path, HEVCWarning)})
+		s.Warnings = append(s.Warnings, document.Problem{Detail: message.New("%q %s", f.path, HEVCWarning)})
 	}
 	if f.use == document.UsePMTiles {
 		if err := s.checkTiles(content, doc); err != nil {

@@ -10,6 +10,7 @@ import (
 	"math"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm/message"
 )
 
 // This file looks up tiles in an archive of the PMTiles specification, version 3. The bounds in
@@ -55,7 +56,7 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *document.Document) error {
 		if !found {
 			s.Warnings = append(s.Warnings, document.Problem{
 				Path: fmt.Sprintf("clues[%d].location", i),
-				Detail: fmt.Sprintf(
+				Detail: message.New(
 					"the map has no tile here (%d/%d/%d); extract the archive again with bounds that "+
 						"include this place", a.zoom, x, y,
 				),

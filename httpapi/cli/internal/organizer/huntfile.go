@@ -169,7 +169,7 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document, files *huntf
 	printed := append(doc.Warnings(), files.Warnings...)
 	printWarnings(a, slices.DeleteFunc(slices.Clone(h.Warnings), func(w rest.FieldError) bool {
 		return slices.ContainsFunc(printed, func(p document.Problem) bool {
-			return p.Path == w.Path && p.Detail == w.Detail
+			return p.Path == w.Path && p.Detail.Text == w.Detail
 		})
 	}))
 }
@@ -222,7 +222,7 @@ play, it shows which clues need a signal, and what to change.`,
 				Offline  []rest.OfflineClue `json:"offline,omitempty"`
 			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing, rehearse.OfflineClues(doc)}
 			for _, w := range append(doc.Warnings(), files.Warnings...) {
-				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
+				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail.Text})
 			}
 
 			return a.Print(body, func(p *term.Page) {

@@ -126,7 +126,7 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 		fmt.Fprintln(a.Stderr, term.Printable(describeColumn(c)))
 	}
 	for _, n := range r.Notes {
-		body.Notes = append(body.Notes, rest.ImportNote(n))
+		body.Notes = append(body.Notes, rest.ImportNote{Item: n.Item.Text, Detail: n.Detail.Text, Items: n.Items})
 		fmt.Fprintf(a.Stderr, "note: %s\n", term.Printable(n.String()))
 	}
 	for _, f := range r.Files {

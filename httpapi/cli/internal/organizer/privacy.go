@@ -9,7 +9,6 @@ import (
 
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
@@ -134,7 +133,7 @@ has no date if the hunt keeps everything, or if it has not played and the hunt h
 // A cluster that cannot reset yet, because its upgrade is not finalized, must not be left with a stopped hunt.
 func resetStep(ctx context.Context, c *client.Client, hunt rest.HuntPath, in rest.NewReset) (*rest.Reset, error) {
 	step, err := client.Call(ctx, c, rest.ResetHunt, hunt, in)
-	needsDraft := in.PageToken == "" && fsm.KindOf(err) == fsm.Conflict && !feature.IsPending(err)
+	needsDraft := in.PageToken == "" && fsm.KindOf(err) == fsm.Conflict && fsm.ReasonOf(err) != fsm.ReasonUpgradePending
 	if !needsDraft {
 		return step, err
 	}
