@@ -47,13 +47,13 @@ const auditScript = `-POST /cluster/recover {"accept_loss": true}
 POST H/rejudge {"clue": "gate", "accept": "cast iron"}
 -POST H/state {"state": "open"}
 -POST H/submissions:batch {"key": "paper-2", "team": "blue", "clue": "gate", "answer": "rust"}
-POST H/webhooks {"url": "https://example.org/hook"} > WEBHOOK
+POST H/webhooks > WEBHOOK
 DELETE H/webhooks/$WEBHOOK
-POST H/judges {"name": "Grace"} > JUDGE
+POST H/judges > JUDGE
 DELETE H/judges/$JUDGE
-POST H/displays {"name": "Hall"} > DISPLAY
+POST H/displays > DISPLAY
 DELETE H/displays/$DISPLAY
-POST H/colleagues {"name": "Alan", "role": "judge"} > COLLEAGUE
+POST H/colleagues > COLLEAGUE
 DELETE H/colleagues/$COLLEAGUE
 POST H/media unused > FILE
 DELETE H/media/$FILE

@@ -71,13 +71,14 @@ func TestSignInsAreLimited(t *testing.T) {
 func TestCookieAloneIsNotEnough(t *testing.T) {
 	w := newMatrixWorld(t, false)
 	cookie := w.signIn(t, apitest.Admin, keyHeader, sessionKey)
+	bodies := bodiesOf(t, false)
 	_, rows := parseMatrix(t)
 	for _, r := range rows {
 		if r.open() || r.reads() && (r.path == "/v1/whoami" || strings.Contains(r.path, "/media/")) {
 			continue
 		}
 		send := func(headers ...string) response {
-			return w.do(unchecked{t}, r.method, withFileIDs(r.path), "", matrixBodies[r.String()], headers...)
+			return w.do(unchecked{t}, r.method, withFileIDs(r.path), "", bodies[r.String()], headers...)
 		}
 		anonymous := send().status
 		send("Cookie", cookie).is(t, anonymous, r.String())
@@ -94,7 +95,7 @@ func TestCookieAloneIsNotEnough(t *testing.T) {
 		"/v1/tokens", "/v1/cluster/backups",
 		"/v1/hunts/maze/judges", "/v1/hunts/maze/displays", "/v1/hunts/maze/webhooks",
 	} {
-		a := w.do(t, "POST", path, "", matrixBodies["POST "+path], "Cookie", keyless, keyHeader, sessionKey)
+		a := w.do(t, "POST", path, "", bodies["POST "+path], "Cookie", keyless, keyHeader, sessionKey)
 		a.is(t, 403, path+" with a session that has no key")
 	}
 }
@@ -211,7 +212,6 @@ func (b interruptedBody) Read(p []byte) (int, error) {
 // TestRevokedWhileBodyArrives revokes a token between the headers of each request and its body.
 func TestRevokedWhileBodyArrives(t *testing.T) {
 	bodies := bodiesOf(t, true)
-	bodies["POST /v1/cluster/backups"] = "{}"
 	_, rows := parseMatrix(t)
 	for _, r := range rows {
 		for column, revocation := range map[string]row{

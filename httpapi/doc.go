@@ -35,7 +35,8 @@
 //
 // # Adding an endpoint
 //
-// Declare it in package rest. Then bind a handler to it in the file of its subject here:
+// Declare it in package rest, with a Sample if it requires a body, and say in roles_test.go who may call it. Then bind
+// a handler to it in the file of its subject here:
 //
 //	bind(rest.SendNotice, sendNotice)
 //

@@ -29,7 +29,7 @@ func (r row) open() bool {
 		strings.HasSuffix(r.path, ":find")
 }
 
-func parseMatrix(t *testing.T) (columns []string, rows []row) {
+func parseMatrix(t testing.TB) (columns []string, rows []row) {
 	lines := strings.Split(strings.TrimSpace(matrix), "\n")
 	columns = strings.Fields(lines[0])
 	for _, line := range lines[1:] {

@@ -22,9 +22,9 @@ const lake = `{"id": "lake", "public": true, "clues": [{"id": "one", "points": 1
 //
 // Any other status stands for itself.
 //
-// The fixture is rebuilt after every change, so rows may delete things. A word in
-// capitals is the id of a file; see matrixFiles. TestRoles derives the other cases from each row:
-// cookies, other sites, private hunts and tokens that are not valid.
+// A row's body is the sample of its endpoint; see bodiesOf. The fixture is rebuilt after every change, so rows may
+// delete things. A word in capitals is the id of a file; see matrixFiles. TestRoles derives the other cases from
+// each row: cookies, other sites, private hunts and tokens that are not valid.
 const matrix = `
                                                         none other own  peer otherorg org  orgall admin judge
 POST   /v1/hunts                                        a    f     f    f    f        y    y      y     f
@@ -281,71 +281,6 @@ var creatorRows = map[string]map[string]string{
 	"DELETE /v1/hunts/maze":       {"owner": "y"},
 	"POST /v1/hunts/maze/copies":  {"owner": "y"},
 	"POST /v1/invitations:attach": {"owner": "n", "otherowner": "n"},
-}
-
-// matrixBodies are the request bodies of the rows that need one.
-var matrixBodies = map[string]string{
-	"POST /v1/hunts/maze/media":                 photo(2),
-	"POST /v1/hunts/maze/media?team=red":        photo(2),
-	"PATCH /v1/cluster/site":                    `{"public_url":"https://hunt.example.org"}`,
-	"POST /v1/hunts":                            maze,
-	"PUT /v1/hunts/maze":                        strings.Replace(maze, "The maze", "The new maze", 1),
-	"POST /v1/hunts:validate":                   maze,
-	"POST /v1/hunts:rehearse":                   `{"document":` + maze + `}`,
-	"POST /v1/hunts:try":                        `{"document":` + maze + `,"clue":"gate","answer":"friend"}`,
-	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
-	"PUT /v1/hunts/nowhere":                     maze,
-	"POST /v1/hunts/maze/texts":                 "key,de\ntitle,Irrgarten\n",
-	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
-	"POST /v1/hunts/maze/pauses":                `{"from":"2020-05-01T14:00:00Z","until":"2020-05-01T15:00:00Z"}`,
-	"POST /v1/hunts/maze/teams:shift":           `{"by":"30m"}`,
-	"PUT /v1/hunts/maze/budget":                 `{"bytes":268435456}`,
-	"POST /v1/cluster/partitions/0/split":       `{"at":100}`,
-	"POST /v1/cluster/partitions/9/split":       `{"at":100}`,
-	"POST /v1/cluster/partitions/0/transfer":    `{"to":"n1"}`,
-	"POST /v1/cluster/partitions/9/transfer":    `{"to":"n1"}`,
-	"POST /v1/hunts/maze/teams/red/late_play":   `{"decision":"accept","actions":[2]}`,
-	"POST /v1/hunts/maze/teams/red/reports":     `{"phone":"a"}`,
-	"POST /v1/hunts/maze/results/preview":       `{"rejudge":{}}`,
-	"POST /v1/hunts/maze/rejudge":               `{"dry_run":true}`,
-	"POST /v1/cluster/recover":                  `{}`,
-	"POST /v1/cluster/consistency-checks":       `{}`,
-	"POST /v1/hunts/maze/teams":                 `{"name":"New"}`,
-	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
-	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,
-	"POST /v1/hunts/maze/teams/red/submissions": `{"clue":"gate","answer":"friend"}`,
-	"PUT /v1/hunts/maze/teams/red/pack/receipt": `{"pack":"1"}`,
-	"POST /v1/hunts/maze/teams/red/skips":       `{"clue":"door"}`,
-	"POST /v1/hunts/maze/teams/red/purchases":   `{"clue":"door"}`,
-	"POST /v1/hunts/maze/teams/red/hints":       `{"clue":"gate","hint":"h1"}`,
-	"POST /v1/hunts/maze/teams/red/adjustments": `{"kind":"points","value":1,"reason":"bonus"}`,
-	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,
-	"POST /v1/hunts/maze/inbox/blue.2/answer":   `{"text":"Left"}`,
-	"POST /v1/hunts/maze/prizes:redeem":         `{"ticket":"x"}`,
-	"POST /v1/hunts/maze/prizes:unredeem":       `{"ticket":"x"}`,
-	"POST /v1/hunts/maze/prizes/mug/awards":     `{"team":"red"}`,
-	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
-	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
-	"POST /v1/hunts:find":                       `{"code":"AAAA-AAAA-AAAA"}`,
-	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
-	"POST /v1/imports":                          "title,answer\nGate,iron\n",
-	"POST /v1/hunts/maze/colleagues":            `{"name":"Ada","role":"judge"}`,
-	"POST /v1/invitations:accept":               `{"invitation":"cairn_i_x","nonce":"` + sessionKey + `"}`,
-	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
-	"PATCH /v1/owners/ow-2":                     `{"suspended":true}`,
-	"POST /v1/owners:invite":                    `{"name":"Cy"}`,
-	"POST /v1/hunts/maze/transfer":              `{"owner":"ow-2"}`,
-	"PATCH /v1/cluster/quota":                   `{"hunts":5}`,
-	"POST /v1/invitations:attach":               `{"invitation":"cairn_i_x"}`,
-	"POST /v1/hunts/maze/reset":                 `{}`,
-	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
-	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,
-	"POST /v1/hunts/maze/webhooks":              `{"url":"https://example.org/hook"}`,
-	"POST /v1/tokens":                           `{"role":"admin"}`,
-	"POST /v1/hunts/maze/submissions:batch":     batchLine("k", "red", "gate", "friend"),
-	"POST /v1/hunts/maze/teams:batch":           `{"id":"new","name":"New"}` + "\n",
-
-	"PUT /v1/hunts/maze/teams/red/clues/gate/page/state": `{"version":0,"state":1}`,
 }
 
 // TestRevokedTokens checks that a rotated or forged token, or one of a deleted incarnation, is

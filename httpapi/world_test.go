@@ -2,7 +2,6 @@ package httpapi_test
 
 import (
 	"context"
-	"maps"
 	"net"
 	"strings"
 	"testing"
@@ -105,17 +104,33 @@ func (s *server) createIllustratedMaze(t testing.TB, public bool) {
 	}
 }
 
-// bodiesOf returns matrixBodies, with those that must equal the world's document.
+// bodiesOf returns the body for each row of the matrix, which is the sample of the row's endpoint.
 func bodiesOf(t testing.TB, public bool) map[string]string {
 	s := newServer(t)
 	s.createIllustratedMaze(t, public)
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/gray/submissions", s.team(t, "maze", "gray"), `{"clue":"gate","answer":"friend"}`)
-	archive := s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
-	bodies := maps.Clone(matrixBodies)
-	bodies["POST "+restores] = fairExtract(t)
-	bodies["POST /v1/hunts"], bodies["POST /v1/archives"], bodies["POST /v1/hunts/maze/results"] = illustratedMaze(
-		public,
-	), archive, archive
+	values := apitest.SampleValues{
+		"document": maze, "team": "red", "open_clue": "gate", "answer": "friend", "hint": "h1",
+		"skippable_clue": "door", "offered_clue": "door", "pack": "1", "photo": photo(2),
+		"token": apitest.Organizer, "hunt_owner": "ow-2",
+		"archive": s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body,
+		"extract": fairExtract(t),
+
+		// These are well formed, but do not exist.
+		"join_code": "AAAA-AAAA-AAAA", "ticket": "x", "invitation": "cairn_i_x", "attachment": "cairn_i_x",
+	}
+
+	bodies := map[string]string{}
+	_, rows := parseMatrix(t)
+	for _, r := range rows {
+		if op := operationAt(r.method, r.path); op != nil { // the pages are no endpoints
+			bodies[r.String()] = sampleBody(t, values, op)
+		}
+	}
+
+	// Creating the maze succeeds only as a repetition, with the world's document. An edit must change something.
+	bodies["POST /v1/hunts"] = illustratedMaze(public)
+	bodies["PUT /v1/hunts/maze"] = strings.Replace(maze, "The maze", "The new maze", 1)
 	return bodies
 }
 

@@ -227,6 +227,8 @@ func (n *node) create(id string, doc object) *hunt {
 	brand := n.field(n.must("GET", h.path(""), "", ""), "logo_url")
 	h.values = map[string]string{
 		"hunt": id, "team": heavyTeam, "clue": "page", "prize": "prize", "node": "n1", "partition": "0",
+		"open_clue": "text", "answer": "no", "hint": "hint", "skippable_clue": "skipped", "offered_clue": "bought",
+		"token": apitest.Organizer,
 		"media": photo, "bundle": mediaID(pageBundle), "picture": brand[strings.LastIndex(brand, "/")+1:],
 		"item": item, "question": n.field(post("/teams/heavy/requests", h.tokens["team"], `{"text":"?"}`), "id"),
 		"good_photo": sendPhoto("good-photo"), "bad_photo": sendPhoto("bad-photo"),
@@ -234,7 +236,7 @@ func (n *node) create(id string, doc object) *hunt {
 		"judge": n.field(judge, "id"), "display": n.field(display, "id"),
 		"colleague": n.field(invitation, "id"), "invitation": n.field(invitation, "invitation"),
 		"webhook":    n.field(post("/webhooks", apitest.Organizer, `{"url":"https://example.org/hook"}`), "id"),
-		"adjustment": n.field(post("/teams/heavy/adjustments", apitest.Organizer, adjustment), "id"),
+		"adjustment": n.field(post("/teams/heavy/adjustments", apitest.Organizer, rest.AdjustTeam.Sample), "id"),
 		"id":         n.field(n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"organizer"}`), "id"),
 		"unused":     n.field(post("/media", apitest.Organizer, "No clue shows this file."), "id"),
 		"file":       "none", "pack": "none", "hunt_owner": "", "attachment": "none",
@@ -242,8 +244,6 @@ func (n *node) create(id string, doc object) *hunt {
 	}
 	return h
 }
-
-const adjustment = `{"kind":"points","value":1,"reason":"A bonus"}`
 
 func (h *hunt) path(below string) string { return "/v1/hunts/" + h.id + below }
 

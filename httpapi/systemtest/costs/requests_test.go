@@ -3,6 +3,7 @@
 package costs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -16,7 +17,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// In the tables below, $NAME is one of hunt.values, and $N a number that differs for each request.
+// In the samples and the tables below, $NAME is one of hunt.values, and $N a number that differs for each request.
 
 // queryValues are the expensive values of the query parameters that are texts or times. A search is most
 // expensive if it finds nothing. Numbers, flags and enumerations need no entry.
@@ -36,8 +37,8 @@ var queryValues = map[string][]string{
 	"actor":         {"absent"},
 	"target":        {"absent"},
 	"since":         {"2020-01-01T00:00:00Z"},
-	"from":          {"2020-05-01T14:00:00Z"},
-	"until":         {"2020-05-01T15:00:00Z"},
+	"from":          {"2020-05-01T14:10:00Z"}, // the pause in the sample of addPause
+	"until":         {"2020-05-01T14:25:00Z"},
 	"name":          {"clues.csv"},
 	"columns":       {"B=option"},
 	"id":            {"copy"},
@@ -58,81 +59,25 @@ var pathValues = map[*rest.Operation]map[string]string{
 	rest.ReleaseInboxItem.Operation:    {"item": "$question"},
 }
 
-// bodies are the expensive bodies of the operations that take one.
-var bodies = map[*rest.Operation]string{
-	rest.CreateHunt.Operation:   "$document",
-	rest.ReplaceHunt.Operation:  "$document",
-	rest.ValidateHunt.Operation: "$document",
-	rest.RehearseHunt.Operation: `{"document":$document}`,
-	rest.TryGuess.Operation:     `{"document":$document,"clue":"text","answer":"no"}`,
-	rest.PreviewClue.Operation:  `{"document":$document,"clue":"text"}`,
-	rest.ImportHunt.Operation:   "title,answer\n" + numbered(1000, "Clue %d,yes\n"),
-	rest.ImportTexts.Operation:  "key,de\ntitle,Titel $N\n",
-
-	rest.ImportArchive.Operation: "$archive",
-	rest.ImportResults.Operation: "$archive",
-	rest.RestoreHunt.Operation:   "$archive",
-	rest.UploadMedia.Operation:   "$logo",
-
-	rest.SetHuntState.Operation:   `{"state":"open","reason":"Reason $N"}`,
-	rest.AddPause.Operation:       `{"from":"2020-05-01T14:00:00Z","until":"2020-05-01T15:00:00Z"}`,
-	rest.SetBudget.Operation:      `{"bytes":268435456}`,
-	rest.FreezeHunt.Operation:     `{}`,
-	rest.CreateRun.Operation:      `{}`,
-	rest.CreateCopy.Operation:     `{}`,
-	rest.FindHunt.Operation:       `{"code":"$join_code"}`,
-	rest.FindRun.Operation:        `{"join_code":"$join_code"}`,
-	rest.RejudgeHunt.Operation:    `{"revoke":true}`,
-	rest.PreviewResults.Operation: `{"rejudge":{"clue":"text","accept":"no"}}`,
-	rest.DecideLatePlay.Operation: `{"decision":"accept","actions":[2,3,4]}`,
-	rest.ReportPhone.Operation:    `{"phone":"$N"}`,
-	rest.SendNotice.Operation:     `{"text":"Lunch"}`,
-	rest.CreateWebhook.Operation:  `{"url":"https://example.org/$N"}`,
-	rest.ResetHunt.Operation:      `{}`,
-	rest.EraseHunt.Operation:      `{"photos":true,"positions":true}`,
-
-	rest.CreateTeam.Operation:        `{"name":"Team $N"}`,
-	rest.UpdateTeam.Operation:        `{"name":"Heavy $N"}`,
-	rest.ShiftTeams.Operation:        `{"by":"30m"}`,
-	rest.AdjustTeam.Operation:        adjustment,
+// expensiveBodies replace the samples that cost less than another body, or that do their work only the first time.
+var expensiveBodies = map[*rest.Operation]string{
+	rest.ImportHunt.Operation:        "title,answer\n" + numbered(1000, "Clue %d,yes\n"),
 	rest.ImportTeams.Operation:       numbered(200, `{"id":"b$N-%d","name":"Team"}`+"\n"),
 	rest.ImportSubmissions.Operation: numbered(200, `{"key":"$N","team":"t%d","clue":"text","answer":"no"}`+"\n"),
-	rest.JoinTeam.Operation:          `{"code":"$join_code"}`,
+	rest.SetPageState.Operation:      `{"version":0,"state":"` + prose(8000) + `"}`,
+	rest.FindRun.Operation:           `{"join_code":"$join_code"}`,
+	rest.RejudgeHunt.Operation:       `{"revoke":true}`,
+	rest.PreviewResults.Operation:    `{"rejudge":{"clue":"text","accept":"no"}}`,
+	rest.DecideLatePlay.Operation:    `{"decision":"accept","actions":[2,3,4]}`,
+	rest.CheckConsistency.Operation:  `{}`, // all partitions
 
-	rest.SubmitGuess.Operation:  `{"clue":"text","answer":"no"}`,
-	rest.StartClock.Operation:   `{}`,
-	rest.TakeHint.Operation:     `{"clue":"text","hint":"hint"}`,
-	rest.SkipClue.Operation:     `{"clue":"skipped"}`,
-	rest.BuyClue.Operation:      `{"clue":"bought"}`,
-	rest.AskQuestion.Operation:  `{"text":"Where?"}`,
-	rest.SetPageState.Operation: `{"version":0,"state":"` + prose(8000) + `"}`,
-	rest.ConfirmPack.Operation:  `{"pack":"$pack"}`,
-
-	rest.AnswerQuestion.Operation:      `{"text":"There."}`,
-	rest.RedeemPrizeTicket.Operation:   `{"ticket":"$ticket"}`,
-	rest.UnredeemPrizeTicket.Operation: `{"ticket":"$ticket"}`,
-	rest.GivePrize.Operation:           `{"team":"$team"}`,
-
-	rest.CreateToken.Operation:      `{"role":"organizer"}`,
-	rest.CreateJudge.Operation:      `{"name":"Judge"}`,
-	rest.CreateDisplay.Operation:    `{"name":"Hall"}`,
-	rest.InviteColleague.Operation:  `{"name":"Ada","role":"judge"}`,
-	rest.AcceptInvitation.Operation: `{"invitation":"$invitation","nonce":"` + strings.Repeat("n", 32) + `"}`,
-	rest.SignIn.Operation:           `{"token":"` + apitest.Organizer + `"}`,
-	rest.StartSignIn.Operation:      `{}`,
-	rest.FinishSignIn.Operation:     `{"code":"a","state":"b"}`,
-
-	rest.InviteOwner.Operation:        `{"name":"Cy"}`,
-	rest.UpdateOwner.Operation:        `{"name":"Bo $N"}`,
-	rest.UpdateDefaultQuota.Operation: `{"tokens":300}`,
-	rest.TransferHunt.Operation:       `{"owner":"$hunt_owner"}`,
-	rest.AttachInvitation.Operation:   `{"invitation":"$attachment"}`,
-
-	rest.UpdateSite.Operation:         `{"address_search":false}`,
-	rest.SplitPartition.Operation:     `{"at":100}`,
-	rest.TransferLeadership.Operation: `{"to":"n1"}`,
-	rest.CheckConsistency.Operation:   `{}`,
-	rest.RecoverPartitions.Operation:  `{}`,
+	rest.ImportTexts.Operation:   "key,de\ntitle,Titel $N\n",
+	rest.SetHuntState.Operation:  `{"state":"open","reason":"Reason $N"}`, // a pause would stop the later requests
+	rest.ReportPhone.Operation:   `{"phone":"$N"}`,
+	rest.CreateWebhook.Operation: `{"url":"https://example.org/$N"}`,
+	rest.CreateTeam.Operation:    `{"name":"Team $N"}`,
+	rest.UpdateTeam.Operation:    `{"name":"Heavy $N"}`,
+	rest.UpdateOwner.Operation:   `{"name":"Bo $N"}`,
 }
 
 // last are the operations that remove what others need, in the order in which they are called.
@@ -244,14 +189,10 @@ func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 
 // bodyOf returns the body with which an operation is called.
 func (n *node) bodyOf(op *rest.Operation) string {
-	body, listed := bodies[op]
-	if !listed && op.Move {
-		return `{"clue":"text"}`
+	if err := apitest.CheckSample(op); err != nil {
+		n.t.Error(err)
 	}
-	if !listed && op.In != nil && !op.OptionalBody {
-		n.t.Errorf("%s: add its most expensive body to bodies", op.ID)
-	}
-	return body
+	return cmp.Or(expensiveBodies[op], op.Sample)
 }
 
 // expand replaces the names in a URL or a body.
@@ -263,8 +204,10 @@ func (n *node) expand(h *hunt, text string) string {
 			return strconv.Itoa(n.keys)
 		case name == "document":
 			return h.document
-		case name == "logo":
+		case name == "photo":
 			return logo
+		case name == "extract": // see neverSucceed
+			return h.values["archive"]
 		case !known:
 			n.t.Errorf("add a value of the parameter %s to hunt.values", name)
 			fallthrough

@@ -3,15 +3,18 @@
 package traffic
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -65,6 +68,40 @@ func read[Params, Out any](
 	}}
 }
 
+// sample returns the operation that sends an endpoint's sample request as a player.
+func sample(endpoint *rest.Operation) operation {
+	return operation{endpoint, "", func(ctx context.Context, p *phone, n int) error {
+		values := p.sampleValues(n)
+		params, noParams := values.Params(endpoint)
+		body, noBody := values.Body(endpoint)
+		if err := cmp.Or(noParams, noBody); err != nil {
+			return err
+		}
+
+		request := client.Request{Params: params}
+		if body != "" {
+			request.Body = []byte(body)
+		}
+		return p.player.Send(ctx, endpoint, request, func(r client.Response) error {
+			_, err := io.Copy(io.Discard, r.Body)
+			return err
+		})
+	}}
+}
+
+// sampleValues returns the values for a phone's request number n. Each has its own clue, so that none is a repetition.
+func (p *phone) sampleValues(n int) apitest.SampleValues {
+	hard := string(clue("hard", n))
+	values := apitest.SampleValues{
+		"hunt": string(p.Hunt), "team": string(p.Team), "token": p.player.Token,
+		"open_clue": hard, "answer": "wrong", "hint": "tip", "offered_clue": hard, "skippable_clue": hard,
+	}
+	if p.pack != nil {
+		values["pack"] = p.pack.ID
+	}
+	return values
+}
+
 func zero[Params any](*phone) (none Params) { return none }
 
 // guess submits a guess, and checks its verdict.
@@ -112,27 +149,17 @@ var writes = []operation{
 		}
 		return err
 	}},
-	write(rest.ConfirmPack, "", func(p *phone, _ int) (rest.TeamPath, rest.PackReceipt) {
-		return p.TeamPath, rest.PackReceipt{Pack: p.pack.ID}
-	}),
+	sample(rest.ConfirmPack.Operation),
 	write(rest.SetPageState, "", func(p *phone, n int) (rest.CluePagePath, rest.PageState) {
 		return pagePath(p, n), rest.PageState{State: []byte("1")}
 	}),
 	read(rest.GetCluePage, "", asPlayer, func(p *phone) rest.CluePagePath { return pagePath(p, 0) }),
 	wrongGuess,
 	solve("easy"),
-	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
-		return p.TeamPath, rest.NewHint{Clue: clue("hard", n), Hint: "tip"}
-	}),
-	write(rest.BuyClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewPurchase) {
-		return p.TeamPath, rest.NewPurchase{Clue: clue("hard", n)}
-	}),
-	write(rest.SkipClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewSkip) {
-		return p.TeamPath, rest.NewSkip{Clue: clue("hard", n)}
-	}),
-	write(rest.AskQuestion, "", func(p *phone, _ int) (rest.TeamPath, rest.NewRequest) {
-		return p.TeamPath, rest.NewRequest{Text: "Where?"}
-	}),
+	sample(rest.TakeHint.Operation),
+	sample(rest.BuyClue.Operation),
+	sample(rest.SkipClue.Operation),
+	sample(rest.AskQuestion.Operation),
 	{rest.UploadMedia.Operation, "", func(ctx context.Context, p *phone, n int) error {
 		media, err := client.Call(ctx, p.player, rest.UploadMedia, rest.UploadMediaParams{Hunt: p.Hunt}, photo(n))
 		if err == nil {
@@ -145,24 +172,13 @@ var writes = []operation{
 	}),
 }
 
+// reads are those that need more than a sample request.
 var reads = []operation{
-	read(rest.ListPrizes, "", asPlayer, (*phone).hunt),
 	leaderboard,
 	read(rest.GetLeaderboard, "screen", asScreen, leaderboardParams),
 	history,
 	read(rest.GetTeam, "with rank", asPlayer, func(p *phone) rest.TeamParams {
 		return rest.TeamParams{Hunt: p.Hunt, Team: p.Team, Rank: true}
-	}),
-	read(rest.ListClues, "", asPlayer, func(p *phone) rest.CluesParams {
-		return rest.CluesParams{Hunt: p.Hunt, Team: p.Team}
-	}),
-	read(rest.GetTimeline, "", asPlayer, teamPage),
-	read(rest.AwaitChanges, "", asPlayer, func(p *phone) rest.StateParams {
-		return rest.StateParams{Hunt: p.Hunt, Team: p.Team}
-	}),
-	read(rest.ListTeamSubmissions, "", asPlayer, teamPage),
-	read(rest.ListQuestions, "", asPlayer, func(p *phone) rest.TeamRead {
-		return rest.TeamRead{Hunt: p.Hunt, Team: p.Team}
 	}),
 	read(rest.GetBrandPicture, "", asPlayer, func(p *phone) rest.BrandPictureParams {
 		return rest.BrandPictureParams{Hunt: p.Hunt, Picture: p.logo}
@@ -173,14 +189,10 @@ var reads = []operation{
 	read(rest.DownloadMedia, "photo", asPlayer, func(p *phone) rest.DownloadMediaParams {
 		return rest.DownloadMediaParams{Hunt: p.Hunt, Media: lastPhoto(p).Media}
 	}),
-	read(rest.GetCheckpoint, "", asPlayer, func(p *phone) rest.TeamPath { return p.TeamPath }),
 	read(rest.DownloadPackFile, "", asPlayer, func(p *phone) rest.PackFilePath {
 		return rest.PackFilePath{Hunt: p.Hunt, Team: p.Team, File: p.pack.Files[0].Name}
 	}),
 	screen,
-	read(rest.GetPhotoFeed, "", asPlayer, func(p *phone) rest.PhotoFeedParams {
-		return rest.PhotoFeedParams{Hunt: p.Hunt, Team: p.Team}
-	}),
 	read(rest.DownloadSharedPhoto, "", asPlayer, lastPhoto),
 }
 
@@ -189,9 +201,7 @@ var general = []operation{
 	read(rest.GetWhoAmI, "", asPlayer, zero),
 	read(rest.GetWhoAmI, "screen", asScreen, zero),
 	read(rest.GetIdentityProvider, "", asPlayer, zero),
-	write(rest.SignIn, "", func(p *phone, _ int) (rest.None, rest.NewSession) {
-		return nil, rest.NewSession{Token: p.player.Token}
-	}),
+	sample(rest.SignIn.Operation),
 	read(rest.SignOut, "", asPlayer, zero),
 	read(rest.GetRouting, "", asPlayer, zero),
 }
@@ -206,8 +216,6 @@ func lastPhoto(p *phone) rest.MediaPath {
 	return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}
 }
 
-func teamPage(p *phone) rest.TeamPage { return rest.TeamPage{Hunt: p.Hunt, Team: p.Team} }
-
 // forPlayers reports whether a phone or the big screen can use an endpoint. A new level of access counts as such.
 func forPlayers(op *rest.Operation) bool {
 	staff := []permission.Level{permission.Admin, permission.Create, permission.Organize, permission.Judge}
@@ -216,20 +224,29 @@ func forPlayers(op *rest.Operation) bool {
 	return op.BigScreen || !slices.Contains(staff, op.Access) && !node
 }
 
-// TestEndpointsAreCovered requires that each endpoint for players is measured or is an exception.
-func TestEndpointsAreCovered(t *testing.T) {
-	// These are measured by measureStreams.
-	measured := map[*rest.Operation]bool{rest.StreamEvents.Operation: true, rest.OpenSocket.Operation: true}
-	for _, op := range slices.Concat(writes, reads, general) {
-		measured[op.endpoint] = true
-	}
+// isListed reports whether one of the lists above, or measureStreams, measures an endpoint.
+func isListed(endpoint *rest.Operation) bool {
+	isStream := endpoint == rest.StreamEvents.Operation || endpoint == rest.OpenSocket.Operation
+	return isStream || slices.ContainsFunc(slices.Concat(writes, reads, general), func(op operation) bool {
+		return op.endpoint == endpoint
+	})
+}
+
+// unlisted returns the sample requests of all other endpoints for players, so that a new endpoint is measured too.
+func unlisted() (list []operation) {
 	for _, op := range rest.Operations() {
-		switch excepted := exceptions[op] != ""; {
-		case measured[op] && excepted:
+		// Each move is one proposal, by the same code as those in writes, and may need a setting that the hunt lacks.
+		if forPlayers(op) && !op.Move && !isListed(op) && exceptions[op] == "" {
+			list = append(list, sample(op))
+		}
+	}
+	return list
+}
+
+func TestExceptionsAreNotMeasured(t *testing.T) {
+	for op := range exceptions {
+		if isListed(op) {
 			t.Errorf("%s is measured, so remove it from the exceptions", op.ID)
-		case op.Move && measured[rest.BuyClue.Operation]: // each is one proposal, by the same code
-		case forPlayers(op) && !measured[op] && !excepted:
-			t.Errorf("players can use %s: add it to writes, reads or general, or to exceptions with a reason", op.ID)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -93,7 +94,7 @@ func (r *run) measureHunts(hunts string, phones crowd) {
 	// More teams of a spread hunt have played in the large cluster, so their rows and scores are fetched first.
 	r.send(phones, history)
 	r.send(phones, screen)
-	r.record(hunts, phones, reads)
+	r.record(hunts, phones, slices.Concat(reads, unlisted()))
 	r.measureStreams(hunts, "streams", phones, r.openStreams)
 	r.measureStreams(hunts, "sockets", phones, r.openSockets)
 }
