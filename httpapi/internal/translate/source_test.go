@@ -49,6 +49,7 @@ var sourceFiles = []string{
 	"fsm/game/*.go",
 	"fsm/game/internal/state/*.go",
 	"fsm/game/rules/category.go",
+	"fsm/game/rules/division.go",
 	"fsm/game/view/inbox.go",
 	"httpapi/colleagues.go",
 	"httpapi/imports.go",
