@@ -19,7 +19,7 @@ TEST = $(GO) test -tags full
 .DEFAULT_GOAL := help
 .PHONY: fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz search clean
-.PHONY: dependencies lower-layers test-inputs lint-go lint-api release test-upgrade test-interop test-deploy toolchain vulncheck
+.PHONY: dependencies lower-layers test-inputs lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -96,11 +96,18 @@ test-inputs: node
 test: test-inputs ## the fast tier: "go test ./..." and the checks and unit tests of the pages
 	@.ci/test.sh fast
 
-test-full: web ## the full tier: simulations, mutants, long histories, and process, fault and browser tests
+test-full: web ## the full tier: simulations, long histories, and process, fault and browser tests
 	@.ci/test.sh full
 
+# The shorter steps come first. The last step, "sim", includes the mutants of TestCosts and the next release.
+test-release: build ## before a release: Firefox and WebKit, all mutants, and the long form of every test (make deps ARGS=engines)
+	CAIRN_BINARY="$(CURDIR)/cairn" $(NPM) run e2e:engines
+	MUTANT=every CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
+	$(MAKE) jepsen MUTANT=every TIME=1m
+	$(MAKE) sim
+
 test-upgrade: web ## upgrade from the last release, roll back and finalize, with open pages and under faults (needs a full clone)
-	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestBaseline' ./httpapi/systemtest/e2e
+	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^Test(Baseline|Upgrade|Fixtures)' ./httpapi/systemtest/e2e
 	$(MAKE) jepsen NEMESIS=upgrade
 
 test-interop: web ## test with other S3 stores, identity providers, proxies and client generators (make deps ARGS=interop)
@@ -138,7 +145,7 @@ lint-api: ## check with oasdiff that the API is compatible with that of each rel
 release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
 	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
 
-deps: ## install the system packages that some tests need (as root; ARGS=interop adds those of make test-interop)
+deps: ## install the system packages that some tests need (as root; ARGS=engines or interop adds those of make test-release or test-interop)
 	.ci/deps.sh $(ARGS)
 
 bench: build ## run a benchmark (ARGS=crowd, the default; compare, service, scale, throughput, overload, failure or help)
@@ -146,8 +153,8 @@ bench: build ## run a benchmark (ARGS=crowd, the default; compare, service, scal
 	bin/bench $(or $(ARGS),crowd)
 
 sim: build ## run the long form of every test, verbosely
-	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 60m $(OTHERS)
-	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 90m -p 1 $(PROCESSES)
+	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h $(OTHERS)
+	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
 seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1 REPLICAS=5)

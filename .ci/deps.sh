@@ -1,18 +1,22 @@
 #!/usr/bin/env bash
 # Installs the system packages that some tests need: iptables for network partitions, fuse3 for
-# a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, three browsers,
+# a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, Chromium,
 # zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
 # jq for the API guide, openssl for a certificate, and SeaweedFS as an S3 server.
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
 # Tests whose package is missing are skipped.
-# "deps.sh interop" also installs the programs of "make test-interop", which the merge gate does not run.
+# "deps.sh engines" also installs Firefox and WebKitGTK for "make test-release", which the merge gate does not run.
+# "deps.sh interop" also installs the programs of "make test-interop".
 # "deps.sh check" prints what the full tier will skip, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq systemd
-	firefox-esr webkit2gtk-driver gir1.2-webkit2-4.1 python3-gi xvfb openssl)
+packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq systemd openssl)
 # From conda-forge, as program:package. Debian has no S3 server, and its Caddy and Compose are too old.
 programs=(weed:seaweedfs caddy:caddy docker-compose:docker-compose)
+
+if [ "${1:-}" = engines ]; then
+	packages+=(firefox-esr webkit2gtk-driver gir1.2-webkit2-4.1 python3-gi xvfb)
+fi
 
 if [ "${1:-}" = interop ]; then
 	# S3 stores

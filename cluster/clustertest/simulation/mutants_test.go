@@ -135,13 +135,28 @@ var (
 	}
 )
 
-// TestMutants requires that every mutant is killed by its directed test. With CAIRN_LONG=1 or TIME
-// (per mutant), it also runs random seeds against those in seeded. They must kill more than half,
-// which shows that the history checkers are effective.
+// TestMutants requires that every mutant is killed by its directed test. That needs a second build of the whole
+// module, so it runs only with MUTANT=every, as in "make test-release", or with the name of one mutant.
+//
+// With CAIRN_LONG=1 or TIME (per mutant), it also runs random seeds against the mutants in seeded. The seeds must kill
+// more than half of those mutants, which shows that the history checkers are effective.
 func TestMutants(t *testing.T) {
 	if os.Getenv(clustertest.MutantVariable) != "" {
 		t.Skip("this is a mutant")
 	}
+	for _, m := range clustertest.Mutants {
+		if _, known := directed[m.Name]; !known {
+			t.Fatalf("the mutant %s has no directed test", m.Name)
+		}
+	}
+	chosen := os.Getenv("MUTANT")
+	if chosen == "" {
+		t.Skip("MUTANT=every (make test-release) runs this test")
+	}
+	if _, known := directed[chosen]; !known && chosen != "every" {
+		t.Fatalf("MUTANT: there is no mutant %q", chosen)
+	}
+
 	b := buildMutants(t)
 	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives" +
 		"|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv" +
@@ -165,19 +180,17 @@ func TestMutants(t *testing.T) {
 	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
 	found := 0
 	for _, m := range clustertest.Mutants {
-		tr, known := directed[m.Name]
-		if !known {
-			t.Errorf("the mutant %s has no directed test", m.Name)
+		if chosen != "every" && chosen != m.Name {
 			continue
 		}
-		b.kill(t, m, tr, 0)
+		b.kill(t, m, directed[m.Name], 0)
 		if kinds := seeded[m.Name]; kinds != "" && seedTime > 0 {
 			if b.kill(t, m, trial{run: "TestFaultSeeds", kinds: kinds}, seedTime) {
 				found++
 			}
 		}
 	}
-	if seedTime > 0 && found <= len(seeded)/2 {
+	if chosen == "every" && seedTime > 0 && found <= len(seeded)/2 {
 		t.Errorf("random seeds found only %d of %d mutants", found, len(seeded))
 	}
 }

@@ -1,5 +1,3 @@
-//go:build full && !race
-
 package costs
 
 import (
@@ -42,8 +40,8 @@ var faultsOfFirstRelease = []struct {
 	},
 }
 
-// TestCostsFindsFaults shows that TestCosts can fail. It needs a build of its own, so without CAIRN_LONG it only
-// checks that the changes still apply.
+// TestCostsFindsFaults shows that TestCosts can fail. That needs a build of its own, which "make test-release" asks
+// for with CAIRN_LONG=1. In the fast tier the test only checks that the changes still match the source.
 func TestCostsFindsFaults(t *testing.T) {
 	var changes []clustertest.Change
 	for _, fault := range faultsOfFirstRelease {
@@ -54,7 +52,7 @@ func TestCostsFindsFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if os.Getenv("CAIRN_LONG") == "" {
-		t.Skip("SKIPPED: set CAIRN_LONG=1 to run TestCosts on a build with these faults")
+		return
 	}
 
 	for _, fault := range faultsOfFirstRelease {

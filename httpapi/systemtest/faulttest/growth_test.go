@@ -31,7 +31,7 @@ type growing struct {
 
 func (g *growing) Nodes() int { return int(g.joined.Load()) }
 
-// TestGrowth grows a cluster with the default settings from 1 to 3 and 9 nodes, and with CAIRN_LONG=1 to 21,
+// TestGrowth grows a cluster with the default settings from 1 to 3 and 5 nodes, or with CAIRN_LONG=1 to 3, 9 and 21,
 // under the workload and the checkers of TestFaults. No client may see two submissions in a row fail.
 func TestGrowth(t *testing.T) {
 	w := clustertest.Workload{
@@ -39,9 +39,9 @@ func TestGrowth(t *testing.T) {
 		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second,
 		BoardPoll: time.Second / 2,
 	}
-	sizes := []int{3, 9}
+	sizes := []int{3, 5}
 	if os.Getenv("CAIRN_LONG") == "1" {
-		sizes = append(sizes, 21)
+		sizes = []int{3, 9, 21}
 	}
 	r := newSingleNode(t, slices.Max(sizes))
 	r.open(w)
