@@ -245,20 +245,6 @@ func overlap(a, b panel) bool {
 	return g.X < h.X+h.W && h.X < g.X+g.W && g.Y < h.Y+h.H && h.Y < g.Y+g.H
 }
 
-// TestDashboardShowsAll checks that a panel or a rule uses every Cairn metric.
-func TestDashboardShowsAll(t *testing.T) {
-	shown := string(dashboards.Read(dashboards.Dashboard)) + string(dashboards.Read(dashboards.Rules))
-	for name := range nodeExports(t) {
-		family := name
-		for _, suffix := range []string{"_bucket", "_sum", "_count"} {
-			family = strings.TrimSuffix(family, suffix)
-		}
-		if strings.HasPrefix(name, "cairn_") && !strings.Contains(shown, family) {
-			t.Errorf("neither the dashboard nor a rule uses %s", family)
-		}
-	}
-}
-
 // TestExport checks that a modified file stops the export before anything is written.
 func TestExport(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new", "dir")

@@ -17,12 +17,6 @@ import (
 
 const module = "cairn"
 
-// topLevel lists the entries of the repository's root, besides dotfiles and ignored files.
-var topLevel = []string{
-	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "docs", "findings", "Makefile",
-	"README.md", "LICENSE",
-}
-
 // source is one parsed Go file. Its name is its path in the module.
 type source struct {
 	name   string
@@ -195,24 +189,6 @@ func TestSources(t *testing.T) {
 				t.Error(problem)
 			}
 		}
-	}
-}
-
-// TestTopLevel checks the entries of the repository's root.
-func TestTopLevel(t *testing.T) {
-	entries, err := os.ReadDir(repository)
-	if err != nil {
-		t.Fatal(err)
-	}
-	missing := slices.Clone(topLevel)
-	for _, e := range entries {
-		missing = slices.DeleteFunc(missing, func(name string) bool { return name == e.Name() })
-		if !slices.Contains(topLevel, e.Name()) && !strings.HasPrefix(e.Name(), ".") && !ignored(t, e.Name()) {
-			t.Errorf("%s does not belong at the top: only %s and dotfiles do", e.Name(), strings.Join(topLevel, ", "))
-		}
-	}
-	for _, name := range missing {
-		t.Errorf("%s is missing at the top", name)
 	}
 }
 

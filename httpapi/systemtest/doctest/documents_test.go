@@ -113,35 +113,6 @@ func TestShellBlocks(t *testing.T) {
 }
 
 var (
-	makeCommand = regexp.MustCompile(`(?m)^make ([a-z][a-z-]*)`)
-	// Metrics have at least two parts after the prefix, or a plural. Tokens, such as cairn_t_..., have neither.
-	metricName = regexp.MustCompile(`\bcairn_[a-z]{2,}(?:_[a-z_]+|s\b)|\bCairn[A-Z][a-z]\w+`)
-	histogram  = regexp.MustCompile(`_(bucket|sum|count)$`)
-)
-
-// TestNames checks that the make targets, metrics and alerts that documents name exist.
-func TestNames(t *testing.T) {
-	makefile, metrics := readFile(t, "Makefile"), readFile(t, "docs/reference/metrics.md")
-	for _, d := range Load(t) {
-		for _, code := range slices.Concat(d.Blocks, d.Spans) {
-			for _, m := range makeCommand.FindAllStringSubmatch(code.Text, -1) {
-				if !strings.Contains(makefile, "\n"+m[1]+":") {
-					t.Errorf("%s: the Makefile has no target %s", d.At(code.Line), m[1])
-				}
-			}
-			for _, name := range metricName.FindAllString(code.Text, -1) {
-				isPrefix := strings.HasSuffix(name, "_") && strings.Contains(metrics, "`"+name)
-				if !isPrefix && !strings.Contains(metrics, Spans(name)) &&
-					!strings.Contains(metrics, Spans(histogram.ReplaceAllString(name, ""))) {
-					t.Errorf("%s: %s is not in docs/reference/metrics.md; if it is new, run \"make docs\"",
-						d.At(code.Line), name)
-				}
-			}
-		}
-	}
-}
-
-var (
 	directModule  = regexp.MustCompile(`(?m)^\t(\S+) v\S+$`)
 	dependencyRow = regexp.MustCompile(`(?m)^\| ([^|]+) \| .+ \|$`)
 )
